@@ -1,0 +1,32 @@
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+
+/**
+ * Whether tests must be skipped because the machine lacks something; prints the reason.
+ *
+ *     test.skipIf(lacks(missingProgram('sipp'), whyNoNetworks()))(...)
+ *
+ * @param reasons one for each need; undefined where the need is met
+ * @throws Error with CI=true on Linux, where every need can be met and a skipped test would pass unseen
+ */
+export function lacks(...reasons: readonly (string | undefined)[]): boolean {
+  const reason = reasons.filter((one) => one !== undefined).join('; ');
+  if (reason === '') return false;
+  if (process.env['CI'] === 'true' && process.platform === 'linux')
+    throw new Error(`with CI=true nothing may be skipped: ${reason} (see .ci/packages)`);
+  console.warn(`skipped: ${reason}`);
+  return true;
+}
+
+/** A reason for `lacks` if one of the programs is not on the PATH. */
+export function missingProgram(...names: readonly string[]): string | undefined {
+  const folders = (process.env['PATH'] ?? '').split(delimiter);
+  const ending = process.platform === 'win32' ? '.exe' : '';
+  const missing = names.filter((name) => !folders.some((folder) => existsSync(join(folder, name + ending))));
+  return missing.length === 0 ? undefined : `not installed: ${missing.join(', ')}`;
+}
+
+/** A reason for `lacks` on other systems. @param what for example "127.0.0.2" or "util-linux" */
+export function missingLinux(what: string): string | undefined {
+  return process.platform === 'linux' ? undefined : `needs Linux, for ${what}`;
+}
