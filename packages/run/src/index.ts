@@ -1,7 +1,7 @@
 export { readEnvironment } from './client/environment.ts';
 export { JobReporter } from './client/job-reporter.ts';
-export { defaultKeepMs, PoolRun } from './client/run-jobs.ts';
-export type { RunOptions } from './client/run-jobs.ts';
+export { defaultKeepMs, PoolRun } from './client/pool-run.ts';
+export type { RunOptions } from './client/pool-run.ts';
 export { runOnAll } from './client/run-on-all.ts';
 export { startInSlurm } from './client/slurm.ts';
 export { runPpid, timingThatKeeps } from './conversation.ts';
@@ -16,3 +16,5 @@ export type { ValueSource } from './jobs/job-values.ts';
 export { checkedPath, planJob } from './jobs/plan-jobs.ts';
 export type { JobTemplate } from './jobs/plan-jobs.ts';
 export { JobSigner } from './permit.ts';
+export { runJobs } from './run-jobs.ts';
+export type { RunJobsOptions } from './run-jobs.ts';

@@ -6,8 +6,8 @@ import { JobQueue } from '../jobs/job-queue.ts';
 import type { Job, JobLimits } from '../jobs/job-queue.ts';
 import { JobSender } from './job-attempt.ts';
 import type { Attempt } from './job-attempt.ts';
-import { defaultKeepMs } from './run-jobs.ts';
-import type { RunOptions } from './run-jobs.ts';
+import { defaultKeepMs } from './pool-run.ts';
+import type { RunOptions } from './pool-run.ts';
 import { receiveGreeting } from '../rsplib/greeting.ts';
 import { ScratchFolder } from './scratch-folder.ts';
 
