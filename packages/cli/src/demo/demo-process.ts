@@ -13,6 +13,9 @@ const launcher = join(dirname(packageFile), 'bin/rserpool.js');
 /** A module to import into a process that shall be able to lose its network. */
 export const unpluggable = pathToFileURL(join(dirname(packageFile), 'dist/bundle/unpluggable.js')).href;
 
+/** Windows has no signals: `child.kill` ends the child at once, or throws. Standard input carries them there. */
+const hasSignals = process.platform !== 'win32';
+
 /** Each process of the demo prints one JSON object per line, with the name of an event. */
 const eventSchema = z.looseObject({ event: z.string() });
 export type DemoEvent = z.infer<typeof eventSchema>;
@@ -30,13 +33,15 @@ export class DemoProcess extends EventEmitter<{ event: [event: DemoEvent] }> {
   constructor(name: string, commandLine: readonly string[], nodeOptions: readonly string[] = []) {
     super();
     this.name = name;
+    const node = hasSignals ? nodeOptions : [...nodeOptions, '--import', unpluggable];
     // Detached, so that Ctrl-C reaches only this process, which then stops its children in the right order.
     this.#child = spawn(
       process.execPath,
-      [...nodeOptions, launcher, ...commandLine, '--json', '--until-stdin-ends', '--log-level', 'warn'],
+      [...node, launcher, ...commandLine, '--json', '--until-stdin-ends', '--log-level', 'warn'],
       {
         stdio: ['pipe', 'pipe', 'pipe'],
         detached: true,
+        windowsHide: true,
       },
     );
     this.exited = new Promise((resolve) => this.#child.once('close', resolve)); // `close` comes after its last line of output
@@ -90,7 +95,11 @@ export class DemoProcess extends EventEmitter<{ event: [event: DemoEvent] }> {
   }
 
   kill(signal: NodeJS.Signals): void {
-    if (this.running) this.#child.kill(signal);
+    if (!this.running) return;
+    if (hasSignals || signal === 'SIGKILL') this.#child.kill(signal);
+    else if (signal === 'SIGINT' || signal === 'SIGTERM')
+      this.#child.stdin?.end(); // --until-stdin-ends
+    else this.#child.stdin?.write(`${signal}\n`); // see unpluggable.ts
   }
 
   /** Shuts it down gracefully, and kills it after `limitMs`. Resolves like {@link exited}. */

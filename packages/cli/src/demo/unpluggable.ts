@@ -1,4 +1,5 @@
 import { Socket } from 'node:dgram';
+import { readSync } from 'node:fs';
 
 /*
  * Imported into the processes of the demo: SIGUSR2 takes them off the network, and back. To pull a real cable would take the rights of root. Only
@@ -6,6 +7,31 @@ import { Socket } from 'node:dgram';
  */
 let isUnplugged = false;
 process.on('SIGUSR2', () => (isUnplugged = !isUnplugged));
+
+// On Windows the names of signals come on standard input. Paused, so that the command does not miss its end.
+process.stdin.on('data', (data: Buffer) => obey(data.toString())).pause();
+
+function obey(signals: string): void {
+  let hangs = false;
+  for (const signal of signals.trim().split('\n')) {
+    if (signal === 'SIGUSR2') isUnplugged = !isUnplugged;
+    hangs = signal === 'SIGSTOP';
+  }
+  if (hangs) obey(blockUntilInput());
+}
+
+/** Stops the event loop, as SIGSTOP would. @returns nothing if the demo has gone */
+function blockUntilInput(): string {
+  const buffer = Buffer.alloc(1024);
+  for (;;) {
+    try {
+      return buffer.toString('utf8', 0, readSync(0, buffer));
+    } catch (error) {
+      if (!(error instanceof Error && 'code' in error && error.code === 'EAGAIN')) return '';
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    }
+  }
+}
 
 /** @param act does what the method does now, or something else */
 function replaceMethod(
