@@ -1,25 +1,17 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { rfcTimers } from '@rserpool/core';
 import { measureConvergence, scenarios } from '@rserpool/testkit';
 import type { Convergence } from '@rserpool/testkit';
 import { readOptions, refuse } from './command-line.ts';
 import { boundMs } from './convergence/bound.ts';
 import type { Cell } from './convergence/bound.ts';
-import { formatPage } from './format-page.ts';
 
-const page = 'docs/evidence/convergence.md';
-const path = fileURLToPath(new URL(`../${page}`, import.meta.url));
-const help = `Writes the tables of docs/evidence/convergence.md: how soon all registrars agree again after a crash, a restart and a partition.
+const help = `Prints how soon all registrars agree again after a crash, a restart and a partition, in virtual time.
 
-  npx tsx scripts/convergence.ts                measures all rows (some 20 minutes)
-  npx tsx scripts/convergence.ts --elements N   measures the rows of 10, 1000 or 10000 elements only
-  npx tsx scripts/convergence.ts --check        writes nothing; fails where a row of 10 elements differs from the page
+  npm run convergence                    all rows (some 20 minutes)
+  npm run convergence -- --elements N    the rows of 10, 1000 or 10000 elements only
 
-Example
-  npm run convergence -- --elements 1000
-
-Exit code 1: a world took longer than its bound, or the page is stale; 2: wrong options.
+The last two columns count living elements that a registrar did not list meanwhile.
+Exit code 1: a world took longer than its bound (scripts/convergence/bound.ts); 2: wrong options.
 `;
 
 /** How many worlds for each number of elements. */
@@ -30,30 +22,31 @@ const seedsOf = new Map([
 ]);
 
 const values = readOptions(help, {
-  check: { type: 'boolean', default: false },
   elements: { type: 'string' },
 });
 if (values.elements !== undefined && !seedsOf.has(Number(values.elements)))
   refuse(`--elements: expected 10, 1000 or 10000, got '${values.elements}'`);
-const wanted = values.check ? '10' : values.elements;
+const wanted = values.elements;
 
-const before = readFileSync(path, 'utf8');
-let text = before;
 const problems: string[] = [];
 for (const { name } of scenarios) {
+  console.log(`\n## ${name}\n`);
+  console.log(
+    '| timers | registrars | elements | seeds | median | longest | bound | missing for | missing |',
+  );
+  console.log(`|${' --- |'.repeat(9)}`);
   for (const [elements, seeds] of seedsOf) {
     if (wanted !== undefined && Number(wanted) !== elements) continue;
     for (const registrars of [3, 5, 7])
-      await measure({ scenario: name, timers: 'default', registrars, elements }, seeds);
-    if (elements === 10) await measure({ scenario: name, timers: 'rfc', registrars: 3, elements }, seeds);
+      measure({ scenario: name, timers: 'default', registrars, elements }, seeds);
+    if (elements === 10) measure({ scenario: name, timers: 'rfc', registrars: 3, elements }, seeds);
   }
 }
-if (values.check && text !== before) problems.push(`${page} is stale: run "npx tsx scripts/convergence.ts"`);
 for (const problem of problems) console.error(problem);
 if (problems.length > 0) process.exitCode = 1;
 
-/** Runs the worlds of a row, one after the other, and puts the row into the page. */
-async function measure(cell: Cell, seeds: number): Promise<void> {
+/** Runs the worlds of a row, one after the other, and prints the row. */
+function measure(cell: Cell, seeds: number): void {
   const scenario = scenarios.find(({ name }) => name === cell.scenario);
   if (scenario === undefined) return;
   const { registrars, elements } = cell;
@@ -67,19 +60,7 @@ async function measure(cell: Cell, seeds: number): Promise<void> {
       problems.push(
         `${cell.scenario}, ${registrars} registrars, ${elements} elements, seed ${seed}: expected agreement after at most ${limitMs} ms, took ${agreedAfterMs} ms`,
       );
-  const row = renderRow(cell, results);
-  console.error(`${cell.scenario}: ${row}`);
-  text = await formatPage(path, withRow(cell, row));
-  if (!values.check) writeFileSync(path, text); // so that nothing is lost when it is stopped
-}
-
-/** The page with another row in the table of its scenario. */
-function withRow({ scenario, timers, registrars, elements }: Cell, row: string): string {
-  const start = text.indexOf(`\n## ${scenario}\n`);
-  const old = new RegExp(`^\\| ${timers} *\\| *${registrars} *\\| *${count(elements)} *\\|.*$`, 'm');
-  if (start < 0 || !old.test(text.slice(start)))
-    throw new Error(`${page}: expected a row like ${row} in '${scenario}'`);
-  return text.slice(0, start) + text.slice(start).replace(old, row);
+  console.log(renderRow(cell, results));
 }
 
 function renderRow(cell: Cell, results: readonly Convergence[]): string {

@@ -7,7 +7,7 @@ import { transports } from '../packages/cli/test/endurance/pool.ts';
 import { runEndurance } from '../packages/cli/test/endurance/run-endurance.ts';
 import type { EnduranceResult } from '../packages/cli/test/endurance/run-endurance.ts';
 
-const help = `The shipped commands as processes on the loopback interface under load, with a fault every few seconds: docs/evidence/endurance.md.
+const help = `The shipped commands as processes on the loopback interface under load, with a fault every few seconds: docs/testing.md.
 Run "npm run build" first.
 
   npx tsx scripts/endurance.ts [--minutes 10] [--transport sctp-udp] [--seed 1]

@@ -1,17 +1,15 @@
 /*
- * Writes docs/evidence/rfc9260-coverage.md: section by section what implements and what tests SCTP.
+ * Prints section by section what implements and what tests SCTP.
  *
- *     npx tsx scripts/sctp-coverage.ts            writes the page, and says what is missing
- *     npx tsx scripts/sctp-coverage.ts --check    writes nothing; fails where the page is stale or something is missing
+ *     npx tsx scripts/sctp-coverage.ts            prints Markdown; fails where something is missing
+ *     npx tsx scripts/sctp-coverage.ts --check    prints only what is missing
  */
-import { writeOrCheck } from './rfc-coverage/coverage-page.ts';
+import { printAndCheck } from './rfc-coverage/coverage-page.ts';
 import { sctpNotes } from './rfc-coverage/sctp-notes.ts';
 import { sctpRfcs } from './rfc-coverage/sctp-sections.ts';
 
-writeOrCheck({
-  path: 'docs/evidence/rfc9260-coverage.md',
+printAndCheck({
   title: 'RFC 9260 coverage',
-  command: 'npx tsx scripts/sctp-coverage.ts',
   notesPath: 'scripts/rfc-coverage/sctp-notes.ts',
   citation: 'RFC 9260 section 5.4',
   rfcs: sctpRfcs,

@@ -1,13 +1,11 @@
-import { readFileSync, writeFileSync } from 'node:fs';
 import { runSctpWorld, sctpWorldTrace } from '@rserpool/testkit';
 import type { SctpWorldOptions, SctpWorldResult } from '@rserpool/testkit';
 import { integerFrom, numberFrom, readOptions } from './command-line.ts';
-import { formatPage } from './format-page.ts';
-import { SctpTotals, writeHunt } from './sctp-worlds/hunt-record.ts';
+import { SctpTotals } from './sctp-worlds/hunt-record.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './worlds/run-seeds.ts';
 
 const help = `Seeded worlds of SCTP: the engine that ships, on a virtual network that loses, doubles, delays, changes and cuts.
-The checkers of docs/evidence/sctp-worlds.md watch every world. It stops at the first broken invariant.
+The checkers of docs/testing.md watch every world. It stops at the first broken invariant.
 
   npm run sctp-worlds -- [options]          on the compiled packages, which it builds
   npx tsx -C @rserpool/source scripts/sctp-worlds.ts [options]     from source
@@ -18,13 +16,12 @@ The checkers of docs/evidence/sctp-worlds.md watch every world. It stops at the 
   --minutes M   start no further world after M minutes of real time
   --length F    multiplies the time with faults (1)
   --all         continue after a failure
-  --record      write the result into docs/evidence/sctp-worlds.md
   --seed N      one world; prints what happened in it
   --trace       with --seed: a line for each packet and event
   --help        this
 
 Examples:
-  npm run sctp-worlds -- --seeds 20000 --workers 2 --record
+  npm run sctp-worlds -- --seeds 20000 --workers 2
   npm run sctp-worlds -- --seed 4711 --trace | grep 'b1>a'
 
 Every 50th seed is run twice; both runs must be the same, byte for byte. The last line of output is JSON. Exit code 1: an invariant was broken.
@@ -34,7 +31,6 @@ const values = readOptions(help, {
   ...huntOptions,
   minutes: { type: 'string' },
   length: { type: 'string', default: '1' },
-  record: { type: 'boolean', default: false },
 });
 
 /** The plan comes first. */
@@ -43,7 +39,6 @@ const traceWithPlan: SctpWorldOptions['observer'] = (world, plan) => {
   return sctpWorldTrace(world, print);
 };
 
-const page = new URL('../docs/evidence/sctp-worlds.md', import.meta.url);
 const length = numberFrom(0, 'length', values.length);
 if (values.seed === undefined) await runMany();
 else {
@@ -69,7 +64,5 @@ async function runMany(): Promise<void> {
   });
   const record = totals.record(from, (performance.now() - startedMs) / 1_000, failures);
   print(JSON.stringify(record));
-  if (values.record)
-    writeFileSync(page, await formatPage(page.pathname, writeHunt(readFileSync(page, 'utf8'), record)));
   if (failures.length > 0) process.exitCode = 1;
 }

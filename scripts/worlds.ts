@@ -7,7 +7,7 @@ import { huntOptions, print, runOne, runSeeds, seedRange } from './worlds/run-se
 import type { SeedFailure } from './worlds/run-seeds.ts';
 import { Totals } from './worlds/totals.ts';
 
-const help = `Runs mixed worlds drawn from seeds, all invariants watching: docs/evidence/invariants.md. Run "npm run build" first.
+const help = `Runs mixed worlds drawn from seeds, all invariants watching: docs/testing.md. Run "npm run build" first.
 
   npx tsx scripts/worlds.ts [--seeds 2000] [--from 1]  many; stops at the first broken invariant
   npx tsx scripts/worlds.ts --seed N [--trace]         one; with every message and event of it
@@ -26,8 +26,8 @@ Options
 Examples
   npm run worlds -- --seeds 100 --minutes 60
   npx tsx scripts/worlds.ts --seed 4711 --trace | grep ' r2'
-  npm run worlds -- --record docs/evidence/world-hunt.jsonl --seeds 50000 --workers 1
-  npm run worlds -- --record docs/evidence/world-hunt.jsonl --again
+  npm run worlds -- --record sweep.jsonl --seeds 50000 --workers 1
+  npm run worlds -- --record sweep.jsonl --again
 
 For each broken invariant, it prints the address of a page that shows the world, beginning a little before.
 Standard output: one line of JSON at the end. Exit code 1: an invariant was broken; 2: wrong options.

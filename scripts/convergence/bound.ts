@@ -16,7 +16,7 @@ const transportMs = 10_000;
 /** 60,000 bytes, divided by an element of 512 bytes and a pool handle of 256, which are the limits. */
 const elementsPerPage = 77;
 
-/** The longest time that a world may need. The page has the formulas in words. */
+/** The longest time that a world may need. */
 export function boundMs({ scenario, timers, elements }: Cell): number {
   const times = timers === 'rfc' ? rfcTimers : defaultTimers;
   const heartbeatMs = 1.125 * times.heartbeatCycleMs; // the cycle varies by 12.5 %

@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { readSeeds, renderDocument } from './document.ts';
 import { mutate } from './mutation.ts';
 import type { Mutation } from './mutation.ts';
 import { callSuite, poolSuite, saraSuite, sctpSuite } from './suites.ts';
@@ -35,11 +34,5 @@ describe('mutations', () => {
     ['is there twice', 'one(); one();'],
   ])('complain, with the file, when their text %s', (_, source) => {
     expect(() => mutate(source, example)).toThrow('some/file.ts');
-  });
-
-  it('are found again in the document, with their seeds', () => {
-    const trial = { seed: 17, invariant: 'one-owner', what: '', timeMs: 1_234 };
-    const document = renderDocument([{ mutation: example, trial, seedsTried: 3 }], '# Mutations');
-    expect(readSeeds(document)).toEqual(new Map([['example', 17]]));
   });
 });

@@ -14,9 +14,8 @@ export interface Trial {
   readonly seed: number;
   /** The one that was violated; empty when none was. */
   readonly invariant: string;
+  /** The violation or exception; empty when the world held. */
   readonly what: string;
-  /** Virtual time of the violation. */
-  readonly timeMs: number;
 }
 
 /** What a child process came to. */
@@ -113,11 +112,6 @@ function parseTrials(output: string): Trial[] {
 
 function isTrial(value: unknown): value is Trial {
   if (typeof value !== 'object' || value === null) return false;
-  const { seed, invariant, what, timeMs }: Partial<Record<keyof Trial, unknown>> = value;
-  return (
-    typeof seed === 'number' &&
-    typeof invariant === 'string' &&
-    typeof what === 'string' &&
-    typeof timeMs === 'number'
-  );
+  const { seed, invariant, what }: Partial<Record<keyof Trial, unknown>> = value;
+  return typeof seed === 'number' && typeof invariant === 'string' && typeof what === 'string';
 }

@@ -22,14 +22,11 @@ for (const seed of seeds) {
 async function tryWorld(seed) {
   try {
     await runWorld(seed);
-    return { seed, invariant: '', what: '', timeMs: 0 };
+    return { seed, invariant: '', what: '' };
   } catch (error) {
-    const isViolation = error instanceof WorldViolation;
-    return {
-      seed,
-      invariant: isViolation ? error.invariant : 'engines-do-not-throw',
-      what: isViolation ? error.message : String(error?.stack ?? error),
-      timeMs: isViolation ? error.timeMs : 0,
-    };
+    // An exception says nothing about the invariants: the mutation may only name something that is gone.
+    if (error instanceof WorldViolation && error.invariant !== 'engines-do-not-throw')
+      return { seed, invariant: error.invariant, what: error.message };
+    return { seed, invariant: '', what: String(error?.stack ?? error) };
   }
 }

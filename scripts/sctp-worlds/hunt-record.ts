@@ -50,15 +50,3 @@ export class SctpTotals {
     };
   }
 }
-
-const startMark = '<!-- hunt: written by npm run sctp-worlds -- --record -->';
-const endMark = '<!-- end of hunt -->';
-
-/** The page with another record. @throws Error where the page has no place for it */
-export function writeHunt(page: string, record: HuntRecord): string {
-  const start = page.indexOf(startMark);
-  const end = page.indexOf(endMark);
-  if (start < 0 || end < start) throw new Error(`expected ${startMark} and ${endMark} in the page`);
-  const json = JSON.stringify(record, null, 2);
-  return `${page.slice(0, start + startMark.length)}\n\n\`\`\`json\n${json}\n\`\`\`\n\n${page.slice(end)}`;
-}

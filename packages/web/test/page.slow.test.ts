@@ -9,6 +9,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { AxeBuilder } from '@axe-core/playwright';
 import { chromium } from 'playwright-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { lacks } from '@rserpool/testkit/needs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { tileWidth } from '../src/scene/scene.ts';
 import type { ComponentView, PoolView } from '../src/view.ts';
@@ -21,13 +22,24 @@ const address = new URL('../dist/live.html', import.meta.url).href;
 const executablePath = ['chromium', 'chromium-browser', 'google-chrome']
   .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
   .find((path) => existsSync(path));
-const reason = existsSync(fileURLToPath(address)) ? 'Chromium is not installed' : 'npm run build comes first';
 const patient = { timeout: 30_000 };
-const isMissing = executablePath === undefined || !existsSync(fileURLToPath(address));
-if (isMissing) console.warn(`skipped: the live page in a browser: ${reason}`);
+const isMissing = lacks(
+  executablePath === undefined ? 'not installed: chromium' : undefined,
+  existsSync(fileURLToPath(address)) ? undefined : 'npm run build comes first',
+);
 
 /** A moment in which an element is off, one hangs and a registrar is gone. */
 const moment = '#seed=1&at=11&do=kill-A-4,hang-B-6,kill-R1-8';
+/** What it shows whatever the timing of the transport. */
+const factsOfMoment = [
+  'points lost0',
+  'Registrar 1off',
+  'Element Aoff',
+  'Element Bhangs',
+  '4.00 A killed (SIGKILL)',
+  '6.00 B hangs (SIGSTOP)',
+  '8.00 R1 killed (SIGKILL)',
+];
 
 describe.skipIf(isMissing)('the live page', () => {
   let browser: Browser;
@@ -97,7 +109,11 @@ describe.skipIf(isMissing)('the live page', () => {
     'a link to a moment, %s, %i wide: what it always shows, no violation that axe finds',
     async (colorScheme, width) => {
       const page = await open(moment, { colorScheme, viewport: { width, height: 900 } });
-      await expect(await contentOf(page)).toMatchFileSnapshot('golden-moment.txt');
+      const content = await contentOf(page);
+      expect(content.split('\n')).toEqual(expect.arrayContaining(factsOfMoment));
+      expect(content).toMatch(/R[23] lost registrar R1/);
+      expect(content).toMatch(/part \d: B → [C-F], a pause of \d+ ms/);
+      expect(content).toBe(await contentOf(await open(moment)));
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
       const { violations } = await new AxeBuilder({ page }).analyze();
       expect(violations.map(({ id, nodes }) => [id, nodes.map(({ html }) => html)])).toEqual([]);
