@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { describe, expect, test } from 'vitest';
 import { commandTree, completionScript } from '../src/completion/completion-script.ts';
 import { buildProgram } from '../src/program/program.ts';
@@ -14,7 +14,7 @@ COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); COMPREPLY=(); _rserpool; printf '%s\\
   return printed.split('\n').filter((word) => word !== '');
 }
 
-describe('bash', () => {
+describe.skipIf(lacks(missingProgram('bash')))('bash', () => {
   test('completes commands', () => {
     expect(complete('rserpool', '')).toEqual([...tree.map((command) => command.name), '--help']);
     expect(complete('rserpool', 'comp')).toEqual(['completion']);
@@ -59,15 +59,9 @@ test('fish and zsh scripts name every command and option', () => {
 });
 
 for (const shell of ['zsh', 'fish'] as const) {
-  const installed = ['/bin', '/usr/bin', '/usr/local/bin'].some((folder) => existsSync(`${folder}/${shell}`));
-  test.skipIf(!installed)(
-    `${shell} accepts its script${installed ? '' : ' (skipped: not installed)'}`,
-    () => {
-      const script =
-        shell === 'zsh'
-          ? `compdef() { :; }\n${completionScript(shell, tree)}`
-          : completionScript(shell, tree);
-      expect(execFileSync(shell, ['-c', script], { encoding: 'utf8' })).toBe('');
-    },
-  );
+  test.skipIf(lacks(missingProgram(shell)))(`${shell} accepts its script`, () => {
+    const script =
+      shell === 'zsh' ? `compdef() { :; }\n${completionScript(shell, tree)}` : completionScript(shell, tree);
+    expect(execFileSync(shell, ['-c', script], { encoding: 'utf8' })).toBe('');
+  });
 }

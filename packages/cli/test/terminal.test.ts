@@ -1,5 +1,6 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import type { ComponentView } from '@rserpool/web/view';
+import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
 import { afterAll, describe, expect, test } from 'vitest';
 import { topScreen } from '../src/dashboard/top-screen.ts';
 import { ExitCode } from '../src/exit-code.ts';
@@ -18,7 +19,7 @@ test('the first steps are those of the README', () => {
   for (const program of programs) expect(firstSteps.replaceAll('\n  ', '\n')).toContain(program);
 });
 
-describe.skipIf(!existsSync('/usr/bin/script'))('in a terminal (needs /usr/bin/script)', () => {
+describe.skipIf(lacks(missingLinux('util-linux'), missingProgram('script')))('in a terminal', () => {
   test('a registrar says in sentences who comes and goes', async () => {
     const registrar = new CliProcess(
       ['registrar', '--asap', '127.0.0.1:0', '--enrp', '127.0.0.1:0'],

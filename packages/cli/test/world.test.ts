@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { decodeCapture } from '@rserpool/capture';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { afterAll, describe, expect, test } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
 import { CliProcess, endAll, runHere } from './cli-process.ts';
@@ -85,38 +86,37 @@ test('a missing file, and raw bytes in a world of typed messages, are wrong usag
   expect(bytes.code).toBe(ExitCode.usage);
 });
 
-const tshark = spawnSync('tshark', ['--version']).error?.message;
-if (tshark !== undefined) console.log(`skipped: dissection of a world's packets needs tshark: ${tshark}`);
-
-test('--capture writes what Wireshark reads, with the names of the hosts', async () => {
-  const capture = join(folder, 'takeover.pcapng');
-  const { code } = await runHere(['world', file('captured.world', takeover), '--capture', capture]);
-  expect(code).toBe(ExitCode.ok);
-  const frames = new Set<number>();
-  for (const { frame, protocol, type } of decodeCapture(readFileSync(capture))) {
-    expect(type).not.toBe('malformed');
-    if (protocol === 'asap' || protocol === 'enrp') frames.add(frame);
-  }
-  expect(frames.size).toBeGreaterThan(30);
-  if (tshark !== undefined) return;
-  const options = [
-    '-N',
-    'n',
-    '-o',
-    'sctp.checksum:CRC 32c',
-    '-T',
-    'fields',
-    '-e',
-    'frame.number',
-    '-e',
-    'ip.src_host',
-  ];
-  const dissected = (filter: string): string[] => {
-    const { stdout } = spawnSync('tshark', ['-r', capture, ...options, '-Y', filter], { encoding: 'utf8' });
-    return stdout.split('\n').slice(0, -1);
-  };
-  const lines = dissected('asap || enrp').map((line) => line.split('\t'));
-  expect(lines.map(([frame]) => Number(frame))).toEqual([...frames]);
-  expect(new Set(lines.map(([, name]) => name))).toEqual(new Set(['r1', 'r2', 'e1']));
-  expect(dissected('_ws.malformed || sctp.checksum.status != 1')).toEqual([]);
-});
+test.skipIf(lacks(missingProgram('tshark')))(
+  '--capture writes what Wireshark reads, with the names of the hosts',
+  async () => {
+    const capture = join(folder, 'takeover.pcapng');
+    const { code } = await runHere(['world', file('captured.world', takeover), '--capture', capture]);
+    expect(code).toBe(ExitCode.ok);
+    const frames = new Set<number>();
+    for (const { frame, protocol, type } of decodeCapture(readFileSync(capture))) {
+      expect(type).not.toBe('malformed');
+      if (protocol === 'asap' || protocol === 'enrp') frames.add(frame);
+    }
+    expect(frames.size).toBeGreaterThan(30);
+    const options = [
+      '-N',
+      'n',
+      '-o',
+      'sctp.checksum:CRC 32c',
+      '-T',
+      'fields',
+      '-e',
+      'frame.number',
+      '-e',
+      'ip.src_host',
+    ];
+    const dissected = (filter: string): string[] => {
+      const { stdout } = spawnSync('tshark', ['-r', capture, ...options, '-Y', filter], { encoding: 'utf8' });
+      return stdout.split('\n').slice(0, -1);
+    };
+    const lines = dissected('asap || enrp').map((line) => line.split('\t'));
+    expect(lines.map(([frame]) => Number(frame))).toEqual([...frames]);
+    expect(new Set(lines.map(([, name]) => name))).toEqual(new Set(['r1', 'r2', 'e1']));
+    expect(dissected('_ws.malformed || sctp.checksum.status != 1')).toEqual([]);
+  },
+);

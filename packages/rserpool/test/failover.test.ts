@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { lacks, missingPosix } from '@rserpool/testkit/needs';
 import { expect, test } from 'vitest';
 import type { PoolElement, ServedSession, Session } from '../src/index.ts';
 import { TestProcess } from './process.ts';
@@ -89,7 +90,7 @@ test('when all elements are gone a session waits for one to come', async () => {
   expect(await reply).toBe('b=2');
 });
 
-test.each(['SIGKILL', 'SIGSTOP'] as const)(
+test.skipIf(lacks(missingPosix('SIGSTOP'))).each(['SIGKILL', 'SIGSTOP'] as const)(
   'a registrar that gets %s takes nothing with it: its peer takes over',
   async (signal) => {
     const victim = new TestProcess('registrar', { registrarId: 1, timers: quickTimers, timing: quickTiming });

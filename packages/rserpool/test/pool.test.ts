@@ -1,3 +1,4 @@
+import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { expect, test } from 'vitest';
 import { TcpTransport } from '@rserpool/transport';
 import type { MessageTransport, Policy } from '@rserpool/wire';
@@ -84,29 +85,32 @@ test('a full element rejects, its user tries another, and nobody is reported', a
   expect(registrar.engine.statistics.failureReports).toBe(0);
 });
 
-test('one client cannot hold all sessions of an element', async () => {
-  const registrar = await startRegistrar();
-  const element = await startElement([registrar], {
-    listen: 'tcp://127.0.0.1',
-    maxSessions: 22,
-    serve: echo('one'),
-  });
-  const at = (address: string, port: number): MessageTransport => ({
-    protocol: 'tcp',
-    port,
-    use: 'data',
-    addresses: [address],
-  });
-  const nothing = (): void => undefined;
-  const handler = { onUp: nothing, onMessage: nothing, onWritable: nothing, onDown: nothing };
-  const greedy = await new TcpTransport().listen(at('127.0.0.3', 0), () => handler);
-  const port = Number(element.address.split(':').at(-1));
-  for (let count = 0; count < 30; count++) greedy.connect(at('127.0.0.1', port), handler);
-  await until(() => element.sessions.size === 20);
-  const session = await newUser([registrar]).openSession('TestPool');
-  expect(await ask(session, 'x')).toBe('one:x');
-  greedy.close();
-});
+test.skipIf(lacks(missingLinux('127.0.0.3')))(
+  'one client cannot hold all sessions of an element',
+  async () => {
+    const registrar = await startRegistrar();
+    const element = await startElement([registrar], {
+      listen: 'tcp://127.0.0.1',
+      maxSessions: 22,
+      serve: echo('one'),
+    });
+    const at = (address: string, port: number): MessageTransport => ({
+      protocol: 'tcp',
+      port,
+      use: 'data',
+      addresses: [address],
+    });
+    const nothing = (): void => undefined;
+    const handler = { onUp: nothing, onMessage: nothing, onWritable: nothing, onDown: nothing };
+    const greedy = await new TcpTransport().listen(at('127.0.0.3', 0), () => handler);
+    const port = Number(element.address.split(':').at(-1));
+    for (let count = 0; count < 30; count++) greedy.connect(at('127.0.0.1', port), handler);
+    await until(() => element.sessions.size === 20);
+    const session = await newUser([registrar]).openSession('TestPool');
+    expect(await ask(session, 'x')).toBe('one:x');
+    greedy.close();
+  },
+);
 
 test('an unknown pool is an error with its own code', async () => {
   const user = newUser([await startRegistrar()]);

@@ -2,6 +2,7 @@
 import { createSocket } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
 import { SctpUdpTransport } from '@rserpool/transport';
+import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { expect, test } from 'vitest';
 import { preSharedKeyTls } from '../src/index.ts';
 import type { PoolUser, Registrar } from '../src/index.ts';
@@ -106,21 +107,24 @@ test('a registrar calls others from its ENRP port, for RSPLIB believes nobody el
   peer.close();
 });
 
-test('several addresses of one endpoint are registered, announced and connected to', async () => {
-  const registrar = await startRegistrar({ asap: 'sctp://127.0.0.1,127.0.0.2:0' });
-  expect(registrar.asapAddress).toMatch(/^sctp:\/\/127\.0\.0\.1,127\.0\.0\.2:\d+$/);
-  const element = await startElement([registrar], { listen: '127.0.0.1,127.0.0.2:0', serve: echo('two') });
-  const addresses = ['127.0.0.1', '127.0.0.2'];
-  // The registrar adds the second address once its path is confirmed.
-  await expect
-    .poll(() => registrar.state.pools[0]?.elements[0])
-    .toMatchObject({
-      userTransport: { protocol: 'sctp', addresses },
-      asapTransport: { protocol: 'sctp', addresses },
-    });
-  expect(element.address).toMatch(/^sctp:\/\/127\.0\.0\.1,127\.0\.0\.2:\d+$/);
-  expect(await ask(newUser([registrar]), 'TestPool')).toBe('two:hello');
-});
+test.skipIf(lacks(missingLinux('127.0.0.2')))(
+  'several addresses of one endpoint are registered, announced and connected to',
+  async () => {
+    const registrar = await startRegistrar({ asap: 'sctp://127.0.0.1,127.0.0.2:0' });
+    expect(registrar.asapAddress).toMatch(/^sctp:\/\/127\.0\.0\.1,127\.0\.0\.2:\d+$/);
+    const element = await startElement([registrar], { listen: '127.0.0.1,127.0.0.2:0', serve: echo('two') });
+    const addresses = ['127.0.0.1', '127.0.0.2'];
+    // The registrar adds the second address once its path is confirmed.
+    await expect
+      .poll(() => registrar.state.pools[0]?.elements[0])
+      .toMatchObject({
+        userTransport: { protocol: 'sctp', addresses },
+        asapTransport: { protocol: 'sctp', addresses },
+      });
+    expect(element.address).toMatch(/^sctp:\/\/127\.0\.0\.1,127\.0\.0\.2:\d+$/);
+    expect(await ask(newUser([registrar]), 'TestPool')).toBe('two:hello');
+  },
+);
 
 test('all SCTP endpoints of a process in one UDP port, found by its number in the address', async () => {
   const udpPort = await freeUdpPort();

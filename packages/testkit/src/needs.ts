@@ -30,3 +30,8 @@ export function missingProgram(...names: readonly string[]): string | undefined 
 export function missingLinux(what: string): string | undefined {
   return process.platform === 'linux' ? undefined : `needs Linux, for ${what}`;
 }
+
+/** A reason for `lacks` on Windows. @param what for example "SIGSTOP" */
+export function missingPosix(what: string): string | undefined {
+  return process.platform === 'win32' ? `Windows has no ${what}` : undefined;
+}

@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { lacks } from '@rserpool/testkit/needs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TransportError } from '@rserpool/core';
 import type { AnnounceGroupOptions, DatagramSource } from '../src/udp-multicast/announce-group.ts';
@@ -99,7 +100,9 @@ const places: Place[] = [
 
 for (const { family, group, on, isLoopback } of places) {
   const reason = await whyNoMulticast(group, on);
-  if (reason !== undefined) console.log(`skipped: multicast over ${family} on ${on}: ${reason}`);
+  // Every Linux has IPv4 multicast on loopback; the others depend on the machine's network.
+  if (on === '127.0.0.1') lacks(reason);
+  else if (reason !== undefined) console.log(`skipped: multicast over ${family} on ${on}: ${reason}`);
   describe.skipIf(reason !== undefined)(`announcements over ${family} on ${on}`, () => {
     it('reach every member on the port, including the sender, with their source', async () => {
       const port = await freePort();

@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import type { MessageTransport } from '@rserpool/wire';
+import { lacks, missingPosix } from '@rserpool/testkit/needs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TcpTransport } from '../src/tcp/tcp-transport.ts';
 import { EchoEndpoint, Notes, message } from './support/echo-endpoint.ts';
@@ -50,7 +51,7 @@ describe('a peer in another process', () => {
     ]);
   });
 
-  it("that is stopped is 'lost' because of its silence", async () => {
+  it.skipIf(lacks(missingPosix('SIGSTOP')))("that is stopped is 'lost' because of its silence", async () => {
     const { child, remote } = await echoProcess();
     const notes = new Notes();
     const association = new TcpTransport({ timing }).connect(remote, notes);

@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { expect, test } from 'vitest';
 import { hex } from '../hex.ts';
 import { sampleMessages } from '../sample-messages.ts';
@@ -42,9 +43,7 @@ const excused: readonly { readonly mark: RegExp; readonly reason: string }[] = [
   },
 ];
 
-const version = spawnSync('tshark', ['--version'], { encoding: 'utf8' });
-const missing = version.error?.message;
-if (missing !== undefined) console.log(`skipped: dissection of our messages needs tshark: ${missing}`);
+const noTshark = lacks(missingProgram('tshark'));
 
 const messages = [
   ...[...rsplibVectors, ...rfcAsapVectors, ...rfcEnrpVectors, ...rsplibDerivedVectors].map((vector) => ({
@@ -54,7 +53,7 @@ const messages = [
   ...sampleMessages(12),
 ];
 
-test.skipIf(missing !== undefined)(`tshark dissects ${messages.length} messages without a complaint`, () => {
+test.skipIf(noTshark)(`tshark dissects ${messages.length} messages without a complaint`, () => {
   const frames = dissect(
     pcap(messages.map(({ protocol, bytes }) => ({ protocolId: protocol === 'asap' ? 11 : 12, bytes }))),
   );
@@ -79,7 +78,7 @@ test.skipIf(missing !== undefined)(`tshark dissects ${messages.length} messages 
   expect(complaints).toEqual([]);
 });
 
-test.skipIf(missing !== undefined)('tshark complains about a message that is wrong', () => {
+test.skipIf(noTshark)('tshark complains about a message that is wrong', () => {
   const [lines] = dissect(pcap([{ protocolId: 11, bytes: hex('02000010 0009000c 4563686f 506f6f') }]));
   expect(lines?.some((line) => /malformed/i.test(line))).toBe(true);
 });
