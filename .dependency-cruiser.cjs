@@ -12,6 +12,7 @@ const rows = [
   'services',
   'sara',
   'run',
+  'gateway',
   'web',
   'simulator',
   'cli',
@@ -57,6 +58,7 @@ module.exports = {
         path: [
           '^packages/(wire|core|capture|world)/src/',
           '^packages/run/src/jobs/',
+          '^packages/gateway/src/engines/',
           '^packages/sara/src/(sip/|rtsp/|calls/|admission/|selection/|[^/]+[.]ts$)',
           '^packages/sctp/src/(port|packet|chunks|parameters|causes|association|endpoint|extensions)/',
         ],
