@@ -7,7 +7,6 @@ import {
   servePingPong,
   type ServiceOptions,
 } from '@rserpool/services';
-import { serveScripting } from '@rserpool/run';
 import { fromWirePolicy, type PoolElement } from 'rserpool';
 import {
   type ComponentStatus,
@@ -18,6 +17,7 @@ import {
 import { ExitCode } from '../exit-code.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
+import { scriptingService, scriptingSettings } from '../run/scripting-service.ts';
 import { cookieOptions, cookieSettings } from '../settings/cookie-settings.ts';
 import {
   identifier,
@@ -60,16 +60,7 @@ const settings = {
     integer('<n>', 'maximum number of sessions; further clients go to other servers', { min: 1 }),
     defaultMaxSessions,
   ),
-  ...inGroup('Scripting', {
-    allow: text(
-      '<file>',
-      'SSH keys whose jobs may run here, one in each line as in authorized_keys (default: only programs on this machine can send jobs)',
-    ),
-    allowUnsigned: flag(
-      "run the jobs of everybody who can reach this machine, also of RSPLIB's scriptingclient, which cannot sign",
-    ),
-    jobs: integer('<n>', 'jobs at the same time (default: the number of cores)', { min: 1 }),
-  }),
+  ...scriptingSettings,
   leaveWhenIdle: duration('<seconds>', 'stop when there was no session for this time (default: never)', {
     minMs: 1,
   }),
@@ -108,9 +99,7 @@ const services: Readonly<
     servePingPong({ ...options, ...given({ failAfterReplies: failAfter }) }),
   fractal: (options, { failAfter }) =>
     serveFractal({ ...options, ...given({ failAfterMessages: failAfter }) }),
-  // Its limit is the number of jobs.
-  scripting: (options, { allow, allowUnsigned, jobs }) =>
-    serveScripting({ ...options, maxSessions: undefined, allow, allowUnsigned, jobs }),
+  scripting: scriptingService,
 };
 
 /** `rserpool serve`: runs a pool element until it is stopped. */
