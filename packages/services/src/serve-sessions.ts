@@ -1,5 +1,6 @@
 import type { PoolElementOptions } from 'rserpool';
 import { PoolElement, type Policy, type ServedSession } from 'rserpool';
+import { type PolicyModule, reportedPolicy } from './policy-module.ts';
 
 /** Options of every service. */
 export type ServiceOptions = Omit<PoolElementOptions, 'pool' | 'serve' | 'maxSessions'> & {
@@ -7,6 +8,8 @@ export type ServiceOptions = Omit<PoolElementOptions, 'pool' | 'serve' | 'maxSes
   readonly pool?: string;
   /** Maximum number of sessions. Further clients go to other elements. With a least-used policy, the load is sessions / maxSessions. Default 100. */
   readonly maxSessions?: number;
+  /** A custom policy, instead of `policy`. The registrars need it, too. */
+  readonly policyModule?: PolicyModule;
 };
 
 /**
@@ -19,11 +22,11 @@ const defaultPolicy: Policy = { name: 'round-robin' };
 
 /** Registers an element that serves each session with `serve`, and reports its load. */
 export async function serveSessions(
-  options: ServiceOptions & { readonly pool: string },
+  { policyModule, ...options }: ServiceOptions & { readonly pool: string },
   serve: (session: ServedSession) => Promise<void>,
 ): Promise<PoolElement> {
   const maxSessions = options.maxSessions ?? defaultMaxSessions;
-  const load = new SessionLoad(options.policy ?? defaultPolicy, maxSessions);
+  const load = new SessionLoad(policyModule ?? options.policy ?? defaultPolicy, maxSessions);
   const element = await PoolElement.register({
     ...options,
     policy: load.policy,
@@ -50,13 +53,15 @@ interface LoadListener {
 
 /** Reports the number of sessions divided by the maximum as the load of an element, if its policy has a load. */
 export class SessionLoad {
-  readonly #policy: Policy;
+  readonly #policy: Policy | PolicyModule;
+  readonly #capacity: number;
   readonly #maxSessions: number;
   #listener: LoadListener | undefined;
   #sessions = 0;
 
   /** @param policy its load is ignored */
-  constructor(policy: Policy, maxSessions: number) {
+  constructor(policy: Policy | PolicyModule, maxSessions: number, capacity = 1) {
+    this.#capacity = capacity;
     this.#policy = policy;
     this.#maxSessions = maxSessions;
   }
@@ -67,6 +72,10 @@ export class SessionLoad {
 
   /** The policy with the current load. */
   get policy(): Policy {
+    if ('createOrder' in this.#policy) {
+      const status = { sessions: this.#sessions, maxSessions: this.#maxSessions, capacity: this.#capacity };
+      return reportedPolicy(this.#policy, status);
+    }
     if (!('load' in this.#policy)) return this.#policy;
     return { ...this.#policy, load: Math.min(this.#sessions / this.#maxSessions, 1) };
   }
@@ -88,6 +97,6 @@ export class SessionLoad {
   }
 
   #update(): void {
-    if ('load' in this.#policy) this.#listener?.updatePolicy(this.policy);
+    if ('load' in this.#policy || 'report' in this.#policy) this.#listener?.updatePolicy(this.policy);
   }
 }
