@@ -39,18 +39,21 @@ import {
   serviceSettings,
   statusReportSettings,
 } from '../settings/shared-settings.ts';
+import { servedPolicyModule } from '../settings/policy-settings.ts';
+import { calcAppService, calcAppSettings } from './calcapp.ts';
 
 const settings = {
   ...clientSettings,
   pool: text(
     '<handle>',
-    'pool to join (default: EchoPool, PingPongPool, FractalGeneratorPool or ScriptingPool)',
+    'pool to join (default: EchoPool, PingPongPool, FractalGeneratorPool, CalcAppPool or ScriptingPool)',
   ),
   policy: parsed(
     '<policy>',
     'how clients choose among the servers of the pool (default: round-robin, for scripting least-used-degradation)',
     (text) => fromWirePolicy(parsePolicy(text)),
   ),
+  policyModule: text('<file>', 'JavaScript module with a custom policy, which the registrars have loaded'),
   listen: text(
     '<address>',
     'address for clients (default: a free port at the addresses that the registrar can reach)',
@@ -61,6 +64,17 @@ const settings = {
     defaultMaxSessions,
   ),
   ...scriptingSettings,
+  ...inGroup('Scripting', {
+    allow: text(
+      '<file>',
+      'SSH keys whose jobs may run here, one in each line as in authorized_keys (default: only programs on this machine can send jobs)',
+    ),
+    allowUnsigned: flag(
+      "run the jobs of everybody who can reach this machine, also of RSPLIB's scriptingclient, which cannot sign",
+    ),
+    jobs: integer('<n>', 'jobs at the same time (default: the number of cores)', { min: 1 }),
+  }),
+  ...calcAppSettings,
   leaveWhenIdle: duration('<seconds>', 'stop when there was no session for this time (default: never)', {
     minMs: 1,
   }),
@@ -95,6 +109,7 @@ const services: Readonly<
   Record<string, (options: ServiceOptions, settings: ServeSettings) => Promise<PoolElement>>
 > = {
   echo: (options) => serveEcho(options),
+  calcapp: calcAppService,
   'ping-pong': (options, { failAfter }) =>
     servePingPong({ ...options, ...given({ failAfterReplies: failAfter }) }),
   fractal: (options, { failAfter }) =>
@@ -163,6 +178,7 @@ export const serveCommand = defineCommand({
         ...given({
           pool: values.pool,
           policy: values.policy,
+          policyModule: await servedPolicyModule(service, values),
           listen: values.listen,
           advertise: values.advertise === undefined ? undefined : { users: values.advertise },
           elementId: values.id,

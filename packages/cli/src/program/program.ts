@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import { Command } from 'commander';
 import { exitCodeMeanings } from '../exit-code.ts';
+import { calcAppCommand } from '../commands/calcapp.ts';
 import { callCommand } from '../commands/call.ts';
 import { completionCommand } from '../commands/completion.ts';
 import { dashboardCommand } from '../commands/dashboard.ts';
@@ -32,6 +33,7 @@ const commands: readonly CommandMaker[] = [
   pingCommand,
   terminalCommand,
   fractalCommand,
+  calcAppCommand,
   runCommand,
   saraCommand,
   dumpCommand,
