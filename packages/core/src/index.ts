@@ -1,3 +1,4 @@
+export * from './compatibility.ts';
 export { callFailures, jsonOf } from './calls/call-messages.ts';
 export type { CallFailure, CallMeta } from './calls/call-messages.ts';
 export * from './calls/call-server.ts';

@@ -1,3 +1,4 @@
+export * from './compatibility.ts';
 export * from './transport-compliance/compliance-world.ts';
 export * from './transport-compliance/transport-compliance.ts';
 export * from './call-world/run-call-world.ts';

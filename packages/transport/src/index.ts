@@ -1,3 +1,4 @@
+export * from './compatibility.ts';
 export { IncomingQueue, NodeHost, addressesFor } from '@rserpool/sctp';
 export * from './limits.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';

@@ -1,3 +1,4 @@
+export * from './compatibility.ts';
 export { hexText, printable, textBytes, textFromBytes } from './text.ts';
 export { ByteReader } from './bytes/byte-reader.ts';
 export { ByteWriter } from './bytes/byte-writer.ts';
@@ -65,3 +66,4 @@ export * from './services/fractal.ts';
 export * from './services/pingpong.ts';
 export * from './services/scripting.ts';
 export * from './status/component-status.ts';
+export type { DecodeOptions } from './message-header.ts';

@@ -1,4 +1,4 @@
-import type { Profile } from './deviations.ts';
+import { deviations, type Profile } from './deviations.ts';
 import { CauseCode } from './parameters/operation-error.ts';
 import { ParameterReader } from './parameters/parameter-reader.ts';
 import { ParameterWriter } from './parameters/parameter-writer.ts';
@@ -35,6 +35,11 @@ interface MessageFormat<Message> {
 export type MessageOf<Table extends Readonly<Record<string, Pick<MessageFormat<unknown>, 'read'>>>> =
   NonNullable<ReturnType<Table[keyof Table]['read']>>;
 
+export interface DecodeOptions {
+  /** The sender's format, which tells the unit of registration lives. Default: the number itself tells. */
+  readonly profile?: Profile;
+}
+
 const shared = new ParameterWriter();
 
 /** Encodes and decodes the messages of one protocol. */
@@ -50,10 +55,12 @@ export class MessageCodec<Message extends { readonly type: string }> {
   }
 
   /** Decodes one message that fills all the bytes, with or without padding at its end. Never throws. */
-  decode(data: Uint8Array): DecodeResult<Message> {
+  decode(data: Uint8Array, options?: DecodeOptions): DecodeResult<Message> {
     const code = data[0] ?? 0;
     const [name, format] = this.#byCode.get(code) ?? [];
     const reader = new ParameterReader(data, name);
+    if (options?.profile !== undefined)
+      reader.registrationLifeUnit = deviations[options.profile].registrationLifeUnit;
     let message: Message | null = null;
     if (format === undefined) {
       const isReported = (code & actionBits) === stopAndReport;

@@ -1,4 +1,11 @@
-import type { AsapMessage, DecodeResult, EnrpMessage, ErrorCause, Profile } from '@rserpool/wire';
+import type {
+  AsapMessage,
+  DecodeOptions,
+  DecodeResult,
+  EnrpMessage,
+  ErrorCause,
+  Profile,
+} from '@rserpool/wire';
 import { decodeAsap, decodeEnrp, encodeAsap, encodeEnrp } from '@rserpool/wire';
 import { PayloadProtocol } from '../port/association.ts';
 
@@ -7,7 +14,7 @@ export interface MessageCodec<M> {
   /** Name for logs. */
   readonly protocol: 'asap' | 'enrp';
   readonly payloadProtocolId: number;
-  decode(data: Uint8Array): DecodeResult<M>;
+  decode(data: Uint8Array, options?: DecodeOptions): DecodeResult<M>;
   /** @param profile the peer's message format; undefined until it is known */
   encode(message: M, profile: Profile | undefined): Uint8Array;
   /**
@@ -41,8 +48,8 @@ export function enrpCodec(registrarId: number): MessageCodec<EnrpMessage> {
  * need our updates in their own format before that. They differ by not naming their ASAP transports, which our
  * registrars do in each presence on an association.
  */
-function decodeFromPeer(data: Uint8Array): DecodeResult<EnrpMessage> {
-  const result = decodeEnrp(data);
+function decodeFromPeer(data: Uint8Array, options?: DecodeOptions): DecodeResult<EnrpMessage> {
+  const result = decodeEnrp(data, options);
   if (!result.ok || result.message.type !== 'presence') return result;
   return { ...result, profile: result.message.asapTransports === undefined ? 'rsplib' : 'rfc' };
 }

@@ -1,5 +1,5 @@
 import type { Profile } from '../deviations.ts';
-import { MessageCodec } from '../message-header.ts';
+import { type DecodeOptions, MessageCodec } from '../message-header.ts';
 import type { MessageOf } from '../message-header.ts';
 import type { DecodeResult } from '../wire-error.ts';
 import { readAsapError, writeAsapError } from './asap-error.ts';
@@ -64,8 +64,8 @@ export type AsapMessage = MessageOf<typeof asapMessages>;
 const codec = new MessageCodec<AsapMessage>(asapMessages);
 
 /** Decodes one ASAP message. Never throws. */
-export function decodeAsap(data: Uint8Array): DecodeResult<AsapMessage> {
-  return codec.decode(data);
+export function decodeAsap(data: Uint8Array, options?: DecodeOptions): DecodeResult<AsapMessage> {
+  return codec.decode(data, options);
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Profile } from '../deviations.ts';
-import { MessageCodec } from '../message-header.ts';
+import { type DecodeOptions, MessageCodec } from '../message-header.ts';
 import type { MessageOf } from '../message-header.ts';
 import type { DecodeResult } from '../wire-error.ts';
 import { readEnrpError, writeEnrpError } from './enrp-error.ts';
@@ -34,8 +34,8 @@ export type EnrpMessage = MessageOf<typeof enrpMessages>;
 const codec = new MessageCodec<EnrpMessage>(enrpMessages);
 
 /** Decodes one ENRP message. Never throws. */
-export function decodeEnrp(data: Uint8Array): DecodeResult<EnrpMessage> {
-  return codec.decode(data);
+export function decodeEnrp(data: Uint8Array, options?: DecodeOptions): DecodeResult<EnrpMessage> {
+  return codec.decode(data, options);
 }
 
 /**

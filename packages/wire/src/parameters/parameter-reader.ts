@@ -28,6 +28,8 @@ export class ParameterReader extends ByteReader {
   type = 0;
   /** The message's flags (RFC 5354 section 4). */
   flags = 0;
+  /** Set if the caller knows the sender's format. */
+  registrationLifeUnit: 'second' | 'millisecond' | undefined;
   /** The first failure. */
   error: WireError | undefined;
   /** Unrecognized parameters to report although the message is accepted. */

@@ -115,7 +115,14 @@ const leastMilliseconds = 10_000;
 function readRegistrationLife(reader: ParameterReader): number {
   const life = reader.u32();
   if (life === infinite) return Infinity;
-  return life < leastMilliseconds ? life * 1000 : life;
+  const unit = reader.registrationLifeUnit ?? (looksLikeSeconds(life) ? 'second' : 'millisecond');
+  return unit === 'second' ? life * 1000 : life;
+}
+
+/** Other senders do ask for hours or days: 10,800 is three hours, since nobody chooses 10.8 seconds. */
+function looksLikeSeconds(life: number): boolean {
+  const isHalfHours = life % 1_800 === 0 && life <= 30 * 86_400;
+  return life < leastMilliseconds || (isHalfHours && life % 1_000 !== 0);
 }
 
 /** Rounds the life up, so that no registration ends too early, and limits it to the largest finite number. */
@@ -123,5 +130,6 @@ function registrationLife(writer: ParameterWriter, lifeMs: number): number {
   if (lifeMs === Infinity) return infinite;
   if (writer.profile.registrationLifeUnit === 'second' || lifeMs <= 0)
     return Math.min(Math.ceil(lifeMs / 1000), leastMilliseconds - 1);
-  return Math.min(Math.ceil(Math.max(lifeMs, leastMilliseconds)), infinite - 1);
+  const life = Math.min(Math.ceil(Math.max(lifeMs, leastMilliseconds)), infinite - 1);
+  return looksLikeSeconds(life) ? life + 1 : life;
 }

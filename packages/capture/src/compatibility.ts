@@ -1,0 +1,5 @@
+// Names of the first release. docs/upgrading.md lists them.
+import type { CaptureOptions } from './read-messages.ts';
+
+/** @deprecated Use {@link CaptureOptions}. */
+export type DecodeCaptureOptions = CaptureOptions;
