@@ -26,16 +26,25 @@ const maxConnections = 64;
 const requestTimeoutMs = 10_000;
 const timeoutCheckMs = 1_000;
 
+/** Prometheus and load balancers ask under any name that leads here. */
+const monitoringPaths = ['/metrics', '/healthz', '/readyz'];
+
 /**
  * Serves GET requests by path, for a registrar's `--http`.
+ * @param allowedNames further host names under which all paths answer
  * @throws CommandError when the address cannot be bound
  */
 export function serveHttp(
   at: HostAndPort,
   routes: ReadonlyMap<string, () => HttpAnswer | Promise<HttpAnswer>>,
+  allowedNames: readonly string[] = [],
 ): Promise<HttpServer> {
-  return listenHttp(at, { option: '--http', names: 'own' }, (request, response) => {
-    void answer(request, routes).then((result) => sendAnswer(request, response, result));
+  return listenHttp(at, { option: '--http', names: 'any' }, (request, response) => {
+    const [path = ''] = (request.url ?? '').split('?', 1);
+    const isNamed = [at.host, ...allowedNames].some((name) => isOurName(request.headers.host, name));
+    if (isNamed || monitoringPaths.includes(path))
+      void answer(request, path, routes).then((result) => sendAnswer(request, response, result));
+    else sendAnswer(request, response, textAnswer(421, `${wrongNameText}--http-name allows a name.\n`));
   });
 }
 
@@ -113,9 +122,9 @@ function isOurName(hostHeader: string | undefined, ownHost: string): boolean {
 
 async function answer(
   request: IncomingMessage,
+  path: string,
   routes: ReadonlyMap<string, () => HttpAnswer | Promise<HttpAnswer>>,
 ): Promise<HttpAnswer> {
-  const [path = ''] = (request.url ?? '').split('?', 1);
   const route = routes.get(path);
   if (route === undefined) return textAnswer(404, `not found; available: ${[...routes.keys()].join(' ')}\n`);
   if (request.method !== 'GET' && request.method !== 'HEAD') return textAnswer(405, 'only GET and HEAD\n');

@@ -91,6 +91,22 @@ test.each([
   expect(await exchange(at, request)).toMatch(new RegExp(`^HTTP/1\\.1 ${status} `));
 });
 
+test.each([
+  ['/metrics', 'registrar-0.registrar', 200],
+  ['/healthz', 'registrar-0.registrar', 200],
+  ['/readyz?verbose', 'registrar-0.registrar', 200],
+  ['/state', 'registrar-0.registrar', 421],
+  ['/state', 'Pool.Example:9090', 200],
+])('%s under the name %s gets %d', async (path, host, status) => {
+  const paths = ['/metrics', '/healthz', '/readyz', '/state'];
+  const routes = new Map(paths.map((each) => [each, () => textAnswer(200, 'fine')]));
+  const server = await serveHttp({ host: '127.0.0.1', port: 0 }, routes, ['pool.example']);
+  servers.push(server);
+  const at = { host: '127.0.0.1', port: Number(server.address.split(':')[1]) };
+  const request = `GET ${path} HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n\r\n`;
+  expect(await exchange(at, request)).toContain(`HTTP/1.1 ${status} `);
+});
+
 test('an address in use is an error that names it', async () => {
   const { host, port } = await start();
   await expect(serveHttp({ host, port }, new Map())).rejects.toThrow(

@@ -5,6 +5,7 @@ import { constants, createGunzip } from 'node:zlib';
 import { CaptureDecoder, type CaptureNote, type DecodedMessage } from '@rserpool/capture';
 import { messageText } from '@rserpool/wire';
 import type { Log } from 'rserpool';
+import { retiredDecodeSettings } from '../compatibility.ts';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { choice, flag, texts } from '../settings/setting.ts';
@@ -28,6 +29,7 @@ export const decodeCommand = defineCommand({
     { name: '<file>', description: 'pcapng or pcap file, may be compressed with gzip; - for standard input' },
   ],
   settings: {
+    ...retiredDecodeSettings,
     protocol: choice('<protocol>', 'print only messages of this protocol', protocols),
     type: texts(
       '<type>',

@@ -5,6 +5,7 @@ import { PoolUser } from 'rserpool';
 import { reportUserStatus } from '../component-status/status-reporter.ts';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
+import { deadlineSetting, patience } from '../settings/deadline-setting.ts';
 import { duration, integer, parsed, text, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings, statusReportSettings } from '../settings/shared-settings.ts';
 
@@ -41,10 +42,7 @@ export const fractalCommand = defineCommand({
       }),
       5_000,
     ),
-    deadline: withDefault(
-      duration('<ms>', 'give up after this long without any server', { minMs: 1 }),
-      30_000,
-    ),
+    deadline: deadlineSetting,
   },
   logLevel: 'warn',
   examples: [
@@ -70,7 +68,7 @@ export const fractalCommand = defineCommand({
       const picture = await computeFractal(user, parameters, {
         pool: values.pool,
         silenceTimeoutMs: values.silence,
-        deadlineMs: values.deadline,
+        ...patience(values.deadline),
         signal: interruption.signal,
         onSession: (session) =>
           session.on('failover', ({ from, to, reason, tookMs }) =>

@@ -5,6 +5,7 @@ import { reportUserStatus } from '../component-status/status-reporter.ts';
 import { ExitCode, exitCodeOf } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
+import { deadlineSetting, patience } from '../settings/deadline-setting.ts';
 import { duration, flag, integer, text, withDefault } from '../settings/setting.ts';
 import {
   clientOptions,
@@ -30,10 +31,7 @@ export const pingCommand = defineCommand({
       duration('<ms>', 'switch to another server after this long without a reply', { minMs: 1 }),
       2000,
     ),
-    deadline: withDefault(
-      duration('<ms>', 'give up after this long without any server', { minMs: 1 }),
-      30_000,
-    ),
+    deadline: deadlineSetting,
     wait: withDefault(duration('<ms>', 'how long to wait for outstanding replies', { minMs: 0 }), 10_000),
     json: flag('print JSON: one object for each reply and failover, and a summary'),
     untilStdinEnds,
@@ -60,7 +58,7 @@ export const pingCommand = defineCommand({
       silenceTimeoutMs: settings.silence,
       lastAnswerTimeoutMs: settings.wait,
       dataBytes: settings.size,
-      session: { deadlineMs: settings.deadline },
+      session: patience(settings.deadline),
       ...given({ count: settings.count }),
     });
     report(client, context, settings.json);

@@ -6,6 +6,7 @@ import { reportStatus, type StatusReporter } from '../component-status/status-re
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
+import { retiredRegistrarSettings } from '../compatibility.ts';
 import type { HttpServer } from '../http-server.ts';
 import { eventSentence, firstSteps } from '../registrar-view/terminal-events.ts';
 import { type HostAndPort, parseAddress } from '../settings/address.ts';
@@ -63,7 +64,9 @@ const settings = {
       'serve /metrics, /healthz, /readyz and /state at this address (default: off)',
       (address) => parseAddress(address, { host: '127.0.0.1', port: 9090 }),
     ),
+    httpName: texts('<name>', 'a further host name under which /state answers; repeatable'),
   }),
+  ...retiredRegistrarSettings,
   ...statusReportSettings,
   ...inGroup('Advanced', {
     timer: numbers(
@@ -146,7 +149,8 @@ export const registrarCommand = defineCommand({
         });
       });
       if (values.untilStdinEnds) interruption.followStandardInput();
-      const http = values.http === undefined ? undefined : await startHttp(values.http, registrar);
+      const http =
+        values.http === undefined ? undefined : await startHttp(values.http, registrar, values.httpName);
       if (http !== undefined) shutdownSteps.push(() => http.close());
       const reporter = startReporter(registrar, values, log);
       if (reporter !== undefined) shutdownSteps.push(() => reporter.stop());
@@ -190,9 +194,13 @@ function registrarOptions(values: RegistrarValues, log: Log): RegistrarOptions {
 }
 
 /** Imports the HTTP server only when it is needed, because the metrics library takes longer to load than everything else. */
-async function startHttp(at: HostAndPort, registrar: Registrar): Promise<HttpServer> {
+async function startHttp(
+  at: HostAndPort,
+  registrar: Registrar,
+  names: readonly string[],
+): Promise<HttpServer> {
   const { serveRegistrarHttp } = await import('../registrar-http/registrar-http.ts');
-  return serveRegistrarHttp(at, registrar);
+  return serveRegistrarHttp(at, registrar, names);
 }
 
 function startReporter(registrar: Registrar, values: RegistrarValues, log: Log): StatusReporter | undefined {

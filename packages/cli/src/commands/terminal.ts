@@ -7,6 +7,7 @@ import { idText, printable } from '@rserpool/wire';
 import { reportUserStatus } from '../component-status/status-reporter.ts';
 import { ExitCode } from '../exit-code.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
+import { deadlineSetting, patience } from '../settings/deadline-setting.ts';
 import { duration, flag, text, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings, statusReportSettings } from '../settings/shared-settings.ts';
 
@@ -19,10 +20,7 @@ export const terminalCommand = defineCommand({
     ...clientSettings,
     ...statusReportSettings,
     pool: withDefault(text('<handle>', 'pool handle'), echoPool),
-    deadline: withDefault(
-      duration('<ms>', 'give up after this long without any server', { minMs: 1 }),
-      30_000,
-    ),
+    deadline: deadlineSetting,
     wait: withDefault(
       duration('<ms>', 'how long to wait for outstanding replies at the end of the input', { minMs: 0 }),
       2000,
@@ -43,7 +41,7 @@ export const terminalCommand = defineCommand({
     const reporter = reportUserStatus(user, PayloadProtocol.unspecified, settings, log);
     try {
       const session = await user.openSession(settings.pool, {
-        deadlineMs: settings.deadline,
+        ...patience(settings.deadline),
         resend: true,
         signal,
       });

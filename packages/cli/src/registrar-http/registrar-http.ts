@@ -9,7 +9,11 @@ import { stateJson } from './state-json.ts';
  * handlespace or if its peers refuse it), and `/state` with the output of `rserpool dump --json`.
  * @throws CommandError when the address cannot be bound
  */
-export function serveRegistrarHttp(at: HostAndPort, registrar: Registrar): Promise<HttpServer> {
+export function serveRegistrarHttp(
+  at: HostAndPort,
+  registrar: Registrar,
+  allowedNames: readonly string[],
+): Promise<HttpServer> {
   const state = stateJson(registrar);
   const routes = new Map<string, () => HttpAnswer | Promise<HttpAnswer>>([
     ['/metrics', metricsRoute(registrarMetrics(registrar))],
@@ -26,5 +30,5 @@ export function serveRegistrarHttp(at: HostAndPort, registrar: Registrar): Promi
     ],
     ['/state', async () => ({ status: 200, contentType: 'application/json', body: await state() })],
   ]);
-  return serveHttp(at, routes);
+  return serveHttp(at, routes, allowedNames);
 }

@@ -1,0 +1,13 @@
+import type { SessionOptions } from 'rserpool';
+import { duration } from './setting.ts';
+
+export const deadlineSetting = duration(
+  '<ms>',
+  'give up after this long without any server (default: 30s, and at once if the pool is unknown)',
+  { minMs: 1 },
+);
+
+/** Whoever names a deadline may start before the servers do. */
+export function patience(deadlineMs: number | undefined): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
+  return { deadlineMs: deadlineMs ?? 30_000, waitForPool: deadlineMs !== undefined };
+}
