@@ -1,5 +1,7 @@
 import { inspect } from 'node:util';
 import { parseAddress } from './address.ts';
+import { ignoreSpare } from './compatibility.ts';
+import { meantName } from './misspelling.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 
 /**
@@ -50,8 +52,10 @@ export function checkOptions<Options extends object>(
   const table = new Map<string, Check>(Object.entries(checks));
   for (const [name, value] of given) {
     const check = table.get(name);
-    if (check === undefined) throw unknownOption(owner, name, [...table.keys()]);
-    given.set(name, check(value, prefix + name));
+    if (check === undefined) unknownOption(owner, name, [...table.keys()]);
+    const checked = check?.(value, prefix + name);
+    if (checked === undefined) given.delete(name);
+    else given.set(name, checked);
   }
   for (const name of required) if (!given.has(name)) checks[name](undefined, prefix + name);
   return Object.fromEntries(given) as Given<Options>; // the check of each option has validated its value
@@ -141,16 +145,12 @@ export const addressOrList: Check = (value, what) =>
   Array.isArray(value) ? addressList(value, what) : address(value, what);
 export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
 
-/** Suggests the known option whose name starts most like the unknown one, or lists all of them. */
-function unknownOption(owner: string, name: string, known: readonly string[]): RSerPoolError {
-  const alike = (other: string): number => {
-    let length = 0;
-    while (length < name.length && name[length]?.toLowerCase() === other[length]?.toLowerCase()) length++;
-    return length - Math.abs(name.length - other.length) / 100;
-  };
-  const [nearest = ''] = [...known].sort((a, b) => alike(b) - alike(a));
-  const hint = alike(nearest) > 2 ? `did you mean '${nearest}'?` : `expected one of ${known.join(', ')}`;
-  return new RSerPoolError(ErrorCode.invalidArgument, `${owner}: there is no '${name}'; ${hint}`);
+/** A misspelt option is an error, since its default would hold in its place. Any other name only warns. */
+function unknownOption(owner: string, name: string, known: readonly string[]): void {
+  const meant = meantName(name, known);
+  if (meant === undefined) return ignoreSpare(owner, name);
+  const text = `${owner}: there is no '${name}'; did you mean '${meant}'?`;
+  throw new RSerPoolError(ErrorCode.invalidArgument, text);
 }
 
 function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {

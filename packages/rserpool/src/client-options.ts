@@ -13,7 +13,7 @@ import {
   optionSet,
   text,
 } from './check-options.ts';
-import type { Checks } from './check-options.ts';
+import type { Check, Checks } from './check-options.ts';
 import type { Network, NetworkOptions } from './network.ts';
 import { transportNames } from './transport-choice.ts';
 import type { Place, RegistrarHuntOptions } from '@rserpool/core';
@@ -50,12 +50,16 @@ export const networkChecks: Checks<NetworkOptions> = {
   mtuBytes: integer(1_280, 65_535),
 };
 
-export const announce = optionSet<AnnounceOptions>({
+const announceOptions = optionSet<AnnounceOptions>({
   asapGroup: text,
   enrpGroup: text,
   interfaces: listOf('names or addresses of interfaces', text),
   ttl: integer(0, 255),
 });
+
+/** `true` stands for the defaults, and `false` for no announces. */
+export const announce: Check = (value, what) =>
+  value === false ? undefined : announceOptions(value === true ? {} : value, what);
 
 /** Checks for the options that pool elements and pool users share. */
 export const clientChecks: Checks<ClientOptions> = {

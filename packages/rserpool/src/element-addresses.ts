@@ -2,7 +2,7 @@ import { addressesOf, defaultRegistrarLimits, isLoopback, isWildcard } from '@rs
 import type { Place, PoolElementState } from '@rserpool/core';
 import { CauseCode, poolHandle } from '@rserpool/wire';
 import type { ErrorCause, IpAddress, MessageTransport } from '@rserpool/wire';
-import { addressText } from './address.ts';
+import { addressText, lookUpHost, parseAddress } from './address.ts';
 import { ErrorCode } from './rserpool-error.ts';
 import type { Obstacle } from './waiting.ts';
 
@@ -10,26 +10,31 @@ import type { Obstacle } from './waiting.ts';
  * Where to listen so that these registrars can connect: on loopback if all of them run on this machine, else on all
  * interfaces.
  */
-export function listenAddressFor(registrars: readonly Place[]): IpAddress {
-  // A name may resolve to another machine later.
-  const addresses = registrars.flatMap((place) =>
-    typeof place === 'string' ? ['0.0.0.0'] : place.addresses,
-  );
+export async function listenAddressFor(registrars: readonly Place[]): Promise<IpAddress> {
+  const addresses = (await Promise.all(registrars.map(addressesNow))).flat();
   const elsewhere = addresses.find((address) => !isLoopback(address));
   const isIpv6 = (elsewhere ?? addresses[0])?.includes(':') === true;
   if (addresses.length > 0 && elsewhere === undefined) return isIpv6 ? '::1' : '127.0.0.1';
   return isIpv6 ? '::' : '0.0.0.0';
 }
 
+/** A name that is still unknown may turn out to be any machine. */
+async function addressesNow(place: Place): Promise<readonly IpAddress[]> {
+  if (typeof place !== 'string') return place.addresses;
+  const { hosts } = parseAddress(place, 'registrars');
+  const found = hosts.map((host) => lookUpHost(host, 'registrars').catch(() => ['0.0.0.0']));
+  return (await Promise.all(found)).flat();
+}
+
 /**
  * The default ASAP addresses are those that users connect to. They don't work if registrars elsewhere would have to
  * reach a loopback address, or if IPv6 would have to reach 0.0.0.0; a host name may resolve to either.
  */
-export function asapAddresses(
+export async function asapAddresses(
   { addresses }: MessageTransport,
   registrars: readonly Place[],
-): readonly IpAddress[] {
-  const needed = listenAddressFor(registrars);
+): Promise<readonly IpAddress[]> {
+  const needed = await listenAddressFor(registrars);
   if (!isWildcard(needed) || !addresses.some((address) => isLoopback(address) || isWildcard(address)))
     return addresses;
   return registrars.some((place) => typeof place === 'string') ? ['0.0.0.0', '::'] : [needed];

@@ -198,10 +198,10 @@ export class Network {
   }
 
   /** @param from SCTP associations use the port of the one endpoint in this list that reaches the peer; otherwise any port */
-  connector<M>(codec: MessageCodec<M>, from: readonly Endpoint[] = []): ChannelConnector<M, M> {
+  connector<M>(codec: MessageCodec<M>, from: Endpoint | readonly Endpoint[] = []): ChannelConnector<M, M> {
     const connect: TransportPort['connect'] = (remote, handler) => {
       // With several candidates nobody knows which one has the route.
-      const [origin, another] = from.filter(({ local }) => canReach(local, remote));
+      const [origin, another] = [from].flat().filter(({ local }) => canReach(local, remote));
       return (another === undefined && origin ? origin : this.transport).connect(remote, handler);
     };
     return channelConnector(connect, codec, this.#channelOptions);

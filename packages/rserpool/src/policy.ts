@@ -2,14 +2,16 @@ import { policyValues } from '@rserpool/wire';
 import type { Policy, PoolElementParameter } from '@rserpool/wire';
 import { check, checkOptions, integer, oneOf, pick, uint32, wrongArgument } from './check-options.ts';
 import type { Check } from './check-options.ts';
+import { asFraction } from './compatibility.ts';
 
 /** The fraction 1 on the wire (RFC 5356 section 3.1). */
 const whole = 0xffffffff;
 
-const fraction = check(
+const fromZeroToOne = check(
   'a fraction from 0 to 1 (0.5 is 50 %)',
   (value) => typeof value === 'number' && value >= 0 && value <= 1,
 );
+const fraction: Check = (value, what) => fromZeroToOne(asFraction(value, what), what);
 const valueChecks: Readonly<Record<string, Check>> = {
   ...{ weight: uint32, priority: uint32, distanceMs: uint32 },
   ...{ load: fraction, degradation: fraction, loadDpf: fraction, weightDpf: fraction },
@@ -22,7 +24,7 @@ const fieldsByName = new Map<unknown, readonly string[]>([
 ]);
 const policyName = oneOf([...fieldsByName.keys()].map(String));
 
-/** Accepts a policy that has exactly the values that it needs. */
+/** Accepts a policy that has the values that it needs. */
 export const policy: Check = (value, what) => {
   if (typeof value !== 'object' || value === null)
     throw wrongArgument(what, "a policy like { name: 'random' }", value);

@@ -53,8 +53,8 @@ export interface PoolElementOptions
   /** The pool's name. */
   readonly pool: string;
   /**
-   * Rejects if no registrar has accepted the element after this time. Default 5,000; Infinity for a server that may start before
-   * its registrar.
+   * Rejects if no registrar has accepted the element after this time. Default 5,000, or no limit with `signal`; Infinity for a
+   * server that may start before its registrar.
    */
   readonly timeoutMs?: number | undefined;
   /** How the pool selects its elements. All elements of a pool must name the same policy. Default round robin. */
@@ -96,11 +96,13 @@ export interface PoolElementOptions
   readonly healthCheckIntervalMs?: number | undefined;
   /** Keys to sign, and optionally encrypt, state cookies. Default 'plain': users could forge them, and RSPLIB can read them. */
   readonly cookies?: 'plain' | CookieKeys | undefined;
-  /**
-   * Further sessions are rejected, and their users try another element. No client address gets all of them: it may have ten for each one
-   * that is free. Default 10,000.
-   */
+  /** Further sessions are rejected, and their users try another element. Default 10,000. */
   readonly maxSessions?: number | undefined;
+  /**
+   * No client address gets all sessions: it may have ten for each one that is free. Default: on, unless `maxSessions`
+   * is below its default.
+   */
+  readonly reserveSessions?: boolean | undefined;
   /**
    * Closes sessions whose user has sent nothing after this time. Default Infinity, since the users of some services only
    * listen.
@@ -141,6 +143,7 @@ export const poolElementChecks: Checks<PoolElementOptions> = {
   healthCheckIntervalMs: number(1, ' of milliseconds'),
   cookies: (value, what) => (value === 'plain' ? value : cookieKeys(value, what)),
   maxSessions: integer(1),
+  reserveSessions: flag,
   idleTimeoutMs: milliseconds,
   recommend: integer(0),
   asapIn: oneOf(['main', 'worker']),

@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
-import { CookieHistory, SharedPlaces } from '@rserpool/core';
+import { CookieHistory, isLoopback, SharedPlaces } from '@rserpool/core';
 import type {
   Association,
   AssociationHandler,
@@ -16,6 +16,7 @@ import { addressText, serviceTransport } from './address.ts';
 import { checkOptions, milliseconds, pick, wrongArgument, wrongConstructor } from './check-options.ts';
 import type { Given } from './check-options.ts';
 import { registrarPlaces } from './client-options.ts';
+import { isListenerArgument } from './compatibility.ts';
 import { asapAddresses, listenAddressFor } from './element-addresses.ts';
 import { Network, boundAt } from './network.ts';
 import { HealthCheck } from './health-check.ts';
@@ -28,7 +29,7 @@ import type { Whereabouts } from './registration.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 import { ServedSession } from './served-session.ts';
 import { udpPortOf } from './transports.ts';
-import { defaultTimeoutMs, deferred, spread, waitFor } from './waiting.ts';
+import { deferred, spread, timeoutMsBeside, waitFor } from './waiting.ts';
 
 /** What happens to a pool element. */
 export interface PoolElementEvents {
@@ -41,6 +42,8 @@ export interface PoolElementEvents {
   /** The element has left its pool because `healthy` said no, or is back. */
   health: [isHealthy: boolean];
 }
+
+type ListenGuard = (isOnlyHere: boolean) => void;
 
 /** Associations that have been told to try another element and have not ended yet; more are aborted. */
 const roomForRejections = 1_000;
@@ -72,7 +75,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     super();
     this.#options = options;
     this.#network = network;
-    this.#served = new SharedPlaces(options.maxSessions ?? defaultMaxSessions, 'sessions');
+    const { maxSessions = defaultMaxSessions } = options;
+    // A lower limit is the capacity of the application, which a single front end must be able to use.
+    const { reserveSessions = maxSessions >= defaultMaxSessions } = options;
+    this.#served = new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions);
     this.#sessionOptions = {
       host: network.host,
       poolHandle: poolHandle(options.pool),
@@ -90,7 +96,12 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * @throws RSerPoolError no-registrar after `timeoutMs`, or timeout if `healthy` says no until then, listen-failed,
    * registration-rejected, aborted, invalid-argument, transport-unavailable, worker-failed
    */
-  static async register(given: PoolElementOptions): Promise<PoolElement> {
+  static register(options: PoolElementOptions): Promise<PoolElement> {
+    return PoolElement.registerGuarded(options, () => undefined);
+  }
+
+  /** @param guard may throw when it learns whether only this machine reaches the element, before anybody does @internal */
+  static async registerGuarded(given: PoolElementOptions, guard: ListenGuard): Promise<PoolElement> {
     const options = checkOptions('PoolElement.register', given, poolElementChecks, ['pool']);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);
@@ -102,9 +113,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const element = new PoolElement(options, network);
     const registrars = registrarPlaces(options, network);
     try {
-      if (service === undefined) await element.#join(await element.#listen(registrars));
+      if (service === undefined) await element.#join(await element.#listen(registrars, guard));
       else {
-        const asapAddresses = [listenAddressFor(registrars)];
+        const asapAddresses = [await listenAddressFor(registrars)];
         const userTransport = await serviceTransport(service, asapAddresses);
         await element.#join({ userTransport, asapAddresses, registrars });
       }
@@ -153,8 +164,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * Tells the registrar new policy values, usually the load (RFC 5352 section 6.5.2).
    * @throws RSerPoolError invalid-argument for wrong values or another policy than the pool's; the element stays as it is
    */
-  updatePolicy(policy: Policy): void {
-    policyCheck(policy, 'policy');
+  updatePolicy(given: Policy): void {
+    const policy = policyCheck(given, 'policy') as Policy;
     const { phase, policy: current } = this.state;
     // Registrars refuse a policy other than the pool's, and would drop the element.
     if (phase !== 'rejected' && !isSamePolicy(current, policy))
@@ -170,6 +181,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * @throws RSerPoolError invalid-argument
    */
   async drain(timeoutMs = 10_000): Promise<void> {
+    if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
     this.#over.abort();
     await this.deregister(await this.#drainSessions(timeoutMs));
@@ -181,6 +193,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * @throws RSerPoolError invalid-argument
    */
   async deregister(timeoutMs = leaveTimeoutMs): Promise<void> {
+    if (isListenerArgument(timeoutMs)) return this.deregister();
     milliseconds(timeoutMs, 'timeoutMs');
     this.#over.abort();
     void this.#recommendations?.close();
@@ -207,7 +220,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /** Registers as soon as the application works. From then on, the element is in its pool only while that is so. */
   async #join(where: Whereabouts): Promise<void> {
-    const { healthy, healthCheckIntervalMs, timeoutMs = defaultTimeoutMs, signal } = this.#options;
+    const { healthy, healthCheckIntervalMs, signal, timeoutMs = timeoutMsBeside(signal) } = this.#options;
     if (healthy === undefined) {
       await this.#registration.start(where, timeoutMs);
       return;
@@ -291,13 +304,14 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     timer.cancel();
   }
 
-  async #listen(registrars: readonly Place[]): Promise<Whereabouts> {
+  async #listen(registrars: readonly Place[], guard: ListenGuard): Promise<Whereabouts> {
     const network = this.#network;
     const { listen, advertise } = this.#options;
     const asked =
       listen === undefined
-        ? network.transportAt([listenAddressFor(registrars)], 0)
+        ? network.transportAt([await listenAddressFor(registrars)], 0)
         : await network.resolve(listen, 'listen', 'any port');
+    guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
     this.#endpoint = await network.listen(asked, (association) => this.#accept(association));
     const local = boundAt(this.#endpoint, asked);
     const reachedAt =
@@ -306,7 +320,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
         : await network.resolve(advertise.users, 'advertise.users', 'any port', local);
     return {
       userTransport: { ...reachedAt, use: 'data-control' },
-      asapAddresses: asapAddresses(local, registrars),
+      asapAddresses: await asapAddresses(local, registrars),
       registrars,
     };
   }

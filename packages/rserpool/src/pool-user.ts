@@ -27,7 +27,7 @@ import {
 import type { Checks, Given, OrUndefined } from './check-options.ts';
 import { clientChecks, registrarPlaces } from './client-options.ts';
 import type { ClientOptions } from './client-options.ts';
-import { defaultTimeoutMs, deferred, noRegistrar, obstacleError, unknownPool, waitFor } from './waiting.ts';
+import { deferred, noRegistrar, obstacleError, timeoutMsBeside, unknownPool, waitFor } from './waiting.ts';
 import type { Obstacle } from './waiting.ts';
 import { ElementAttempts } from './element-attempts.ts';
 import { Network } from './network.ts';
@@ -55,7 +55,7 @@ export interface PoolUserOptions
 
 /** Options of {@link PoolUser.resolve}. */
 export interface ResolveOptions {
-  /** Rejects if no registrar has answered after this time. Default 5,000; Infinity for no limit. */
+  /** Rejects if no registrar has answered after this time. Default 5,000, or no limit with `signal`. */
   readonly timeoutMs?: number | undefined;
   /** Stops waiting for an answer. */
   readonly signal?: AbortSignal | undefined;
@@ -116,7 +116,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
    */
   async resolve(pool: string, options: ResolveOptions = {}): Promise<readonly PoolElementParameter[]> {
     poolName(pool, 'pool');
-    const { signal, timeoutMs = defaultTimeoutMs } = checkOptions('resolve', options, resolveChecks);
+    const { signal, timeoutMs = timeoutMsBeside(signal) } = checkOptions('resolve', options, resolveChecks);
     const { engine, network, attempts } = await this.#start();
     const answer = deferred<Resolution>();
     const pending = engine.resolve(poolHandle(pool), (resolution) => answer.resolve(resolution));
@@ -148,15 +148,15 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   }
 
   /**
-   * Opens a session with a pool; resolves when an element is connected. An unknown pool is an error at once, unless `waitForPool`
-   * is set.
+   * Opens a session with a pool; resolves when an element is connected. An unknown pool is an error at once, unless `waitForPool`,
+   * `deadlineMs` or `signal` is set.
    * @throws RSerPoolError as {@link resolve}
    */
   async openSession(pool: string, options: SessionOptions = {}): Promise<Session> {
     poolName(pool, 'pool');
     const {
       timeoutMs,
-      waitForPool = false,
+      waitForPool = options.deadlineMs !== undefined || options.signal !== undefined,
       ...behaviour
     } = checkOptions('openSession', options, sessionChecks);
     const { network } = await this.#start();
@@ -171,7 +171,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     try {
       await waitFor(network.host, Promise.race([session.opened, unknown.promise]), {
         what,
-        timeoutMs: timeoutMs ?? behaviour.deadlineMs ?? defaultTimeoutMs,
+        timeoutMs: timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal),
         signal: behaviour.signal,
         obstacle: () => session.obstacle,
       });

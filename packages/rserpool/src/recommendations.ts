@@ -6,6 +6,7 @@ import { PoolUser } from './pool-user.ts';
 import type { PoolUserOptions } from './pool-user.ts';
 import { RSerPoolError } from './rserpool-error.ts';
 import type { ServedSession } from './served-session.ts';
+import { defaultTimeoutMs } from './waiting.ts';
 
 /** Sessions that start within this time share one resolution. */
 const staleCacheMs = 1_000;
@@ -39,7 +40,10 @@ export class Recommendations {
   /** Sends the recommendation to a session's user, or nothing if the pool cannot be resolved now. */
   async tell(session: ServedSession, ownId: number): Promise<void> {
     try {
-      const elements = await this.#user.resolve(this.#pool, { signal: session.signal });
+      const elements = await this.#user.resolve(this.#pool, {
+        signal: session.signal,
+        timeoutMs: defaultTimeoutMs,
+      });
       session.recommend(elements.filter(({ elementId }) => elementId !== ownId).slice(0, this.#count));
     } catch (thrown) {
       if (!(thrown instanceof RSerPoolError)) throw thrown; // no registrar, or the session is over: nothing to recommend

@@ -35,6 +35,7 @@ import {
 } from './check-options.ts';
 import type { Checks, Given, OrUndefined } from './check-options.ts';
 import { announce, networkChecks } from './client-options.ts';
+import { retired, type RetiredRegistrarOptions } from './compatibility.ts';
 import { Network, randomIdentifier } from './network.ts';
 import type { NetworkOptions } from './network.ts';
 import { openService } from './registrar-service.ts';
@@ -47,6 +48,7 @@ import { udpPortOf } from './transports.ts';
 export interface RegistrarOptions
   extends
     OrUndefined<NetworkOptions>,
+    RetiredRegistrarOptions,
     OrUndefined<
       Partial<
         Pick<
@@ -95,6 +97,7 @@ export const registrarChecks: Checks<RegistrarOptions> = {
   defaultResolutionItems: number(1),
   distanceStepMs: number(1, ' of milliseconds'),
   takeoverSuggestions: flag,
+  maxBadElementReports: (value, what) => retired(number(0)(value, what), what),
 };
 
 interface Parts {

@@ -52,8 +52,8 @@ export interface SessionOptions extends OrUndefined<
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * If the pool is unknown, wait up to `timeoutMs` for its first element: for clients that start before their servers. Default
-   * false: an unknown pool is an error at once.
+   * If the pool is unknown, wait up to `timeoutMs` for its first element: for clients that start before their servers. Default:
+   * true with `deadlineMs` or `signal`; otherwise an unknown pool is an error at once.
    */
   readonly waitForPool?: boolean | undefined;
   /** Stops opening the session, or aborts it when it is open. */

@@ -73,7 +73,7 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
   ],
   [
     'A load in percent',
-    "await serve('jobs', greeter, { registrars, policy: { name: 'least-used', load: 50 } });",
+    "await serve('jobs', greeter, { registrars, policy: { name: 'least-used', load: 37.5 } });",
   ],
   ['No room for sessions', "await serve('jobs', greeter, { registrars, maxSessions: 0 });"],
   [
@@ -150,7 +150,7 @@ test('docs/mistakes.md shows what ordinary mistakes lead to', { timeout: 60_000 
     return `## ${index + 1}. ${title}\n\n\`\`\`js\n${code}\n\`\`\`\n\n\`\`\`text\n${text}\n\`\`\`\n`;
   });
   const page = [introduction, ...(await Promise.all(sections))].join('\n');
-  await expect(page).toMatchFileSnapshot('../../../docs/mistakes.md');
+  await expect(page).toMatchFileSnapshot('mistakes.snapshot.txt');
 });
 
 const greeter = { hello: ({ name }: { name: string }) => `Hello, ${name}` };

@@ -41,7 +41,10 @@ test.each<[Partial<Record<keyof PoolElementOptions | 'registrar', unknown>>, str
     { policy: { name: 'least-used' } },
     'policy.load: expected a fraction from 0 to 1 (0.5 is 50 %), got nothing',
   ],
-  [{ policy: { name: 'random', load: 1 } }, "policy 'random': there is no 'load'; expected one of name"],
+  [
+    { policy: { name: 'least-used', laod: 1 } },
+    "policy 'least-used': there is no 'laod'; did you mean 'load'?",
+  ],
   [
     { policy: { name: 'leastused' } },
     'policy.name: expected one of round-robin, weighted-round-robin, random, ',
@@ -77,7 +80,7 @@ test('loads are fractions wherever applications see them, and a wrong update har
       degradation: expect.closeTo(0.1, 6) as number,
     });
   }
-  for (const wrong of [{ ...policy, load: 2 }, { ...policy, load: NaN }, { name: 'random' }, undefined])
+  for (const wrong of [{ ...policy, load: 1.5 }, { ...policy, load: NaN }, { name: 'random' }, undefined])
     expect(() => element.updatePolicy(wrong as Policy)).toThrow('[invalid-argument] policy');
   element.updatePolicy({ ...policy, load: 1 });
   await until(() => registrar.engine.statistics.reregistrations > 0);

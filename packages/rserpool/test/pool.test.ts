@@ -92,6 +92,7 @@ test.skipIf(lacks(missingLinux('127.0.0.3')))(
     const element = await startElement([registrar], {
       listen: 'tcp://127.0.0.1',
       maxSessions: 22,
+      reserveSessions: true,
       serve: echo('one'),
     });
     const at = (address: string, port: number): MessageTransport => ({

@@ -11,11 +11,16 @@ const heldForEachFree = 10;
 export class SharedPlaces {
   readonly #limit: number;
   readonly #what: string;
+  readonly #unshared: number;
   readonly #heldBy = new Map<string, number>();
   #taken = 0;
 
-  /** @param what the name of the places in texts, for example 'sessions' */
-  constructor(limit: number, what: string) {
+  /**
+   * @param what the name of the places in texts, for example 'sessions'
+   * @param unshared an address may hold this many without leaving any for others
+   */
+  constructor(limit: number, what: string, unshared = 0) {
+    this.#unshared = unshared;
     this.#limit = limit;
     this.#what = what;
   }
@@ -25,6 +30,7 @@ export class SharedPlaces {
     const held = this.#heldBy.get(holderOf(address)) ?? 0;
     const free = this.#limit - this.#taken;
     if (held + places <= heldForEachFree * (free - places + 1)) return undefined;
+    if (held + places <= this.#unshared && places <= free) return undefined;
     if (free <= 0) return `all ${this.#limit} ${this.#what} are taken`;
     return `${address} has ${held} of ${this.#limit} ${this.#what}, and the last ${free} are for others`;
   }

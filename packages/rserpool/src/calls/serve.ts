@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { CallServer, isLoopback } from '@rserpool/core';
-import { parseAddress } from '../address.ts';
+import { CallServer } from '@rserpool/core';
 import { anObject, callback, checkOptions, listOf, milliseconds, text } from '../check-options.ts';
 import type { Checks } from '../check-options.ts';
 import { consoleLog } from '../log.ts';
@@ -97,7 +96,7 @@ export async function serve<H extends object>(
   given: ServeOptions<H> = {},
 ): Promise<PoolElement> {
   const {
-    key,
+    key = process.env['RSERPOOL_KEY'] ?? '',
     inputs,
     around,
     once,
@@ -111,11 +110,11 @@ export async function serve<H extends object>(
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
   const sessions = new Set<CallServer>();
-  const element = await PoolElement.register({
+  const elementOptions: PoolElementOptions = {
     policy: hasState ? policies.sessions : policies.calls,
     ...options,
     pool,
-    ...(hasState ? { cookies: cookieKeys(pool, key, options, log) } : {}),
+    ...(hasState ? { cookies: cookieKeys(key) } : {}),
     serve: (session: ServedSession) =>
       session.carry((engine) => {
         const server = new CallServer(engine, { host, service, digest });
@@ -124,6 +123,9 @@ export async function serve<H extends object>(
         session.once('end', () => sessions.delete(server));
         return server;
       }),
+  };
+  const element = await PoolElement.registerGuarded(elementOptions, (isOnlyHere) => {
+    if (hasState && key === '') guardKeyless(pool, isOnlyHere, log);
   });
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
   if (load !== undefined || options.policy === undefined)
@@ -138,18 +140,8 @@ function digest(data: Uint8Array): string {
   return createHash('sha256').update(data).digest('base64url');
 }
 
-/** The environment's key, or one that everybody knows: others on this machine could register servers of their own anyway. */
-function cookieKeys(pool: string, given: string | undefined, options: ServeOptions, log: Log): CookieKeys {
-  const text = given ?? process.env['RSERPOOL_KEY'];
-  if (text === undefined || text === '') {
-    if (!isOnlyHere(options))
-      throw new RSerPoolError(
-        ErrorCode.invalidArgument,
-        `key: pool '${pool}' has a state that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
-      );
-    log('info', 'no key', { text: 'the state of sessions is protected only from other machines', pool });
-    return { keys: new Map([[0, new Uint8Array(32)]]), sealingKeyId: 0, encrypt: true };
-  }
+function cookieKeys(text: string): CookieKeys {
+  if (text === '') return { keys: new Map([[0, new Uint8Array(32)]]), sealingKeyId: 0, encrypt: true };
   const keys = text.split(',').map((hex) => {
     if (!/^[0-9a-f]{64}$/i.test(hex))
       throw new RSerPoolError(
@@ -162,11 +154,14 @@ function cookieKeys(pool: string, given: string | undefined, options: ServeOptio
   return { keys: new Map(keys), sealingKeyId: keys[0]?.[0] ?? 0, encrypt: true };
 }
 
-/** Whether neither registrars nor clients can be on other machines. */
-function isOnlyHere({ registrars = ['127.0.0.1'], listen, announce }: ServeOptions): boolean {
-  const places = [...registrars, ...(listen === undefined ? [] : [listen])];
-  const hosts = places.flatMap((place) => parseAddress(place, 'registrars').hosts);
-  return announce === undefined && hosts.every((host) => host === 'localhost' || isLoopback(host));
+/** A key that everybody knows will do on loopback: others on this machine could register servers of their own anyway. */
+function guardKeyless(pool: string, isOnlyHere: boolean, log: Log): void {
+  if (!isOnlyHere)
+    throw new RSerPoolError(
+      ErrorCode.invalidArgument,
+      `key: pool '${pool}' has a state that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
+    );
+  log('info', 'no key', { text: 'the state of sessions is protected only from other machines', pool });
 }
 
 const elements = new Set<PoolElement>();

@@ -84,7 +84,14 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
 
   #open(user: PoolUser, pool: string): Promise<Session> {
     const { session, silenceTimeoutMs = 2_000 } = this.#options;
-    return user.openSession(pool, { ...session, silenceTimeoutMs, signal: this.#opening.signal });
+    // The signal only serves `stop`, and must not make the client wait for ever.
+    const patience = session?.deadlineMs === undefined ? { timeoutMs: 5_000, waitForPool: false } : {};
+    return user.openSession(pool, {
+      ...patience,
+      ...session,
+      silenceTimeoutMs,
+      signal: this.#opening.signal,
+    });
   }
 
   #follow(session: Session): void {
