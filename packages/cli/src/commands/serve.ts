@@ -64,16 +64,6 @@ const settings = {
     defaultMaxSessions,
   ),
   ...scriptingSettings,
-  ...inGroup('Scripting', {
-    allow: text(
-      '<file>',
-      'SSH keys whose jobs may run here, one in each line as in authorized_keys (default: only programs on this machine can send jobs)',
-    ),
-    allowUnsigned: flag(
-      "run the jobs of everybody who can reach this machine, also of RSPLIB's scriptingclient, which cannot sign",
-    ),
-    jobs: integer('<n>', 'jobs at the same time (default: the number of cores)', { min: 1 }),
-  }),
   ...calcAppSettings,
   leaveWhenIdle: duration('<seconds>', 'stop when there was no session for this time (default: never)', {
     minMs: 1,
