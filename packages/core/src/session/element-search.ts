@@ -93,7 +93,7 @@ export class ElementSearch {
 
   /** Tries these elements first, in this order: those of a business card (RFC 5352 section 3.9, BC2). */
   prefer(elements: readonly PoolElementParameter[]): void {
-    this.#preferred = elements;
+    if (this.#options.selector.ignoresRecommendations !== true) this.#preferred = elements;
   }
 
   /** Identifiers of the elements to try first, in order. */

@@ -22,6 +22,8 @@ export type SelectionFailure =
 
 /** What a session needs from a pool user. */
 export interface ElementSelector {
+  /** True if only some elements of the pool will do: a business card may name any of them. */
+  readonly ignoresRecommendations?: boolean;
   /**
    * Selects an element by the pool's policy.
    * @param onResult called once unless cancelled, perhaps inside this call
