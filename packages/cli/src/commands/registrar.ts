@@ -10,6 +10,7 @@ import { retiredRegistrarSettings } from '../compatibility.ts';
 import type { HttpServer } from '../http-server.ts';
 import { eventSentence, firstSteps } from '../registrar-view/terminal-events.ts';
 import { type HostAndPort, parseAddress } from '../settings/address.ts';
+import { policyModuleAt } from '../settings/policy-settings.ts';
 import {
   identifier,
   duration,
@@ -64,7 +65,7 @@ const settings = {
       'serve /metrics, /healthz, /readyz and /state at this address (default: off)',
       (address) => parseAddress(address, { host: '127.0.0.1', port: 9090 }),
     ),
-    httpName: texts('<name>', 'a further host name under which /state answers; repeatable'),
+    httpName: texts('<name>', 'a further host name under which /state answers'),
   }),
   ...retiredRegistrarSettings,
   ...statusReportSettings,
@@ -89,6 +90,7 @@ const settings = {
     distanceStep: duration('<ms>', 'round distances to multiples of this, for policies that consider delay', {
       minMs: 1,
     }),
+    policyModule: texts('<file>', 'JavaScript module with a custom selection policy'),
     takeoverSuggestions: flag('suggest and accept takeovers of single elements'),
   }),
 };
@@ -131,7 +133,8 @@ export const registrarCommand = defineCommand({
   notes: addressNotes,
   async run(context, values) {
     const { log, interruption } = context;
-    const registrar = await Registrar.start(registrarOptions(values, log));
+    const policies = await Promise.all(values.policyModule.map(policyModuleAt));
+    const registrar = await Registrar.start({ ...registrarOptions(values, log), policies });
     const shutdownSteps: (() => Promise<void>)[] = [() => registrar.stop()];
     try {
       const identifierTaken = new Promise<never>((_, reject) => {
