@@ -72,6 +72,11 @@ export const poolUserChecks: Checks<PoolUserOptions> = {
 };
 const resolveChecks: Checks<ResolveOptions> = { timeoutMs: milliseconds, signal: abortSignal };
 
+interface Search {
+  readonly first?: SelectedElement | undefined;
+  readonly onUnknownPool?: () => void;
+}
+
 interface Started {
   readonly network: Network;
   readonly engine: PoolUserEngine;
@@ -186,17 +191,10 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   async newSession(
     pool: string,
     { signal, ...behaviour }: Given<Omit<SessionOptions, 'timeoutMs' | 'waitForPool'>>,
-    search: { readonly first?: SelectedElement | undefined; readonly onUnknownPool?: () => void },
+    search: Search,
   ): Promise<Session> {
-    const { engine, network, attempts } = await this.#start();
-    const elements = new ElementAttempts({
-      what: `pool '${pool}'`,
-      selector: engine,
-      connect: (remote, handler) => network.transport.connect(remote, handler),
-      addressOf: (remote) => network.addressOf(remote),
-      registrars: attempts,
-      ...search,
-    });
+    const { network } = await this.#start();
+    const elements = await this.elementAttempts(pool, search);
     const session = new Session(
       {
         host: network.host,
@@ -210,6 +208,19 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     this.#sessions.add(session);
     session.once('close', () => this.#sessions.delete(session));
     return session;
+  }
+
+  /** Selects elements of a pool and connects to them. @internal */
+  async elementAttempts(pool: string, search: Search = {}): Promise<ElementAttempts> {
+    const { engine, network, attempts } = await this.#start();
+    return new ElementAttempts({
+      what: `pool '${pool}'`,
+      selector: engine,
+      connect: (remote, handler) => network.transport.connect(remote, handler),
+      addressOf: (remote) => network.addressOf(remote),
+      registrars: attempts,
+      ...search,
+    });
   }
 
   /** Why no registrar has answered yet. @internal */
