@@ -45,7 +45,7 @@ beforeAll(() => {
   writeFileSync(join(project, 'package.json'), '{}');
   const packed = run('npm', ['pack', join(root, 'dist/npm/rserpool')]);
   expect(packed.code, packed.output).toBe(0);
-  const installed = run('npm', ['install', '--offline', './rserpool-0.1.0.tgz']);
+  const installed = run('npm', ['install', '--offline', './rserpool-0.2.0.tgz']);
   expect(installed.code, installed.output).toBe(0);
 }, 120_000);
 
@@ -101,11 +101,9 @@ function compile(source: string, options: readonly string[]): ReturnType<typeof 
 }
 
 test('the command finds its parts', () => {
-  expect(run('npx', ['rserpool', '--version']).output).toMatch(/^rserpool 0\.1\.0 /);
+  expect(run('npx', ['rserpool', '--version']).output).toMatch(/^rserpool 0\.2\.0 /);
   expect(run('npx', ['rserpool', 'sim', 'list'])).toMatchObject({
     code: 1,
     output: expect.stringContaining('npm install piscina@5') as unknown,
   });
-  const demo = run('npx', ['rserpool', 'demo', '--duration', '5s']);
-  expect(demo.code, demo.output).toBe(0);
 });

@@ -2,13 +2,18 @@
 // The first two need no other package: ARCHITECTURE.md says why. `npm run pack` builds before, and packs afterwards.
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
+import { bundleLibrary, bundleSimulator } from './npm-packages/bundles.ts';
+
+interface Entry {
+  readonly '@rserpool/source': string;
+  readonly types: string;
+}
 
 interface Manifest {
   readonly peerDependencies?: Readonly<Record<string, string>>;
-  readonly exports: Readonly<Record<string, { readonly '@rserpool/source': string; readonly types: string }>>;
+  readonly exports: Readonly<Record<string, Entry>>;
 }
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -24,22 +29,28 @@ if (home === undefined) console.log('git has no remote "origin": the packages wi
 rmSync(output, { recursive: true, force: true });
 await writePackage('sctp');
 await writePackage('opentelemetry');
-const rserpool = await writePackage(
-  'rserpool',
-  {
+const optionalPeers = ['koffi', 'piscina', 'vega', 'vega-lite'];
+const rserpool = join(output, 'rserpool');
+await writePackage('rserpool', {
+  manifest: {
     bin: { rserpool: 'bin/rserpool.js' },
     imports: { '#package.json': './package.json', '#live.html': './dist/live.html' },
     // Any version, because npm would refuse to install ours beside another one. The code checks what it gets.
-    peerDependencies: { koffi: '*', piscina: '*', vega: '*', 'vega-lite': '*' },
-    peerDependenciesMeta: {
-      koffi: { optional: true },
-      piscina: { optional: true },
-      vega: { optional: true },
-      'vega-lite': { optional: true },
+    peerDependencies: Object.fromEntries(optionalPeers.map((name) => [name, '*'])),
+    peerDependenciesMeta: Object.fromEntries(optionalPeers.map((name) => [name, { optional: true }])),
+  },
+  entries: {
+    './agent': { '@rserpool/source': '../gateway/src/agent.ts', types: '../gateway/dist/agent.d.ts' },
+  },
+  exports: {
+    './simulator': {
+      types: publishTypes(join(packages, 'simulator/dist/index.d.ts'), rserpool),
+      default: './dist/simulator.js',
     },
   },
-  { 'element-agent-worker': join(packages, 'rserpool/src/element-agent-worker.ts') },
-);
+  threads: { 'element-agent-worker': join(packages, 'rserpool/src/element-agent-worker.ts') },
+});
+await bundleSimulator(join(packages, 'simulator'), join(rserpool, 'dist'), optionalPeers);
 cpSync(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });
 cpSync(join(packages, 'web/dist/live.html'), join(rserpool, 'dist/live.html'));
 cpSync(join(packages, 'cli/dist/bundle'), join(rserpool, 'dist/bundle'), {
@@ -47,48 +58,64 @@ cpSync(join(packages, 'cli/dist/bundle'), join(rserpool, 'dist/bundle'), {
   filter: (path) => !path.endsWith('.map'),
 });
 
-/**
- * Writes a package of the workspace with all that it imports from others.
- * @param additions to its package.json
- * @param threads further files to bundle, by name
- * @returns its folder
- */
-async function writePackage(
-  name: string,
-  additions: object = {},
-  threads: Readonly<Record<string, string>> = {},
-): Promise<string> {
+interface Additions {
+  readonly manifest?: object;
+  /** Parts of the library that live in other packages. */
+  readonly entries?: Manifest['exports'];
+  /** What is bundled apart from the library. */
+  readonly exports?: object;
+  /** Further files to bundle, by name. */
+  readonly threads?: Readonly<Record<string, string>>;
+}
+
+/** Writes a package of the workspace with all that it imports from others. */
+async function writePackage(name: string, additions: Additions = {}): Promise<void> {
   const [from, to] = [join(packages, name), join(output, name)];
   const { exports, ...others } = readManifest(name);
-  const entryPoints: Record<string, string> = { ...threads };
-  const published: Record<string, { types: string; default: string }> = {};
-  for (const [path, { '@rserpool/source': source, types }] of Object.entries(exports)) {
-    const entry = basename(source, '.ts');
-    entryPoints[entry] = join(from, source);
-    const declarations = relative(to, copyTypes(join(from, types), join(to, 'types')));
-    published[path] = { types: `./${declarations}`, default: `./dist/${entry}.js` };
+  const entries: Record<string, string> = {};
+  const published: Record<string, Record<string, string>> = {};
+  for (const [path, files] of Object.entries({ ...exports, ...additions.entries })) {
+    const entry = basename(files['@rserpool/source'], '.ts');
+    entries[entry] = join(from, files['@rserpool/source']);
+    // Bundlers and Node take the ES module for `require` too, so that a process has each class once.
+    published[path] = {
+      types: publishTypes(join(from, files.types), to),
+      module: `./dist/${entry}.js`,
+      'module-sync': `./dist/${entry}.js`,
+      require: `./dist/${entry}.cjs`,
+      default: `./dist/${entry}.js`,
+    };
   }
-  await build({
-    entryPoints,
-    outdir: join(to, 'dist'),
-    conditions: ['@rserpool/source'],
-    external: Object.keys(others.peerDependencies ?? {}),
-    ...{ bundle: true, splitting: true, platform: 'node', format: 'esm', target: 'node20.19' },
-    logLevel: 'warning',
-  });
+  const external = Object.keys(others.peerDependencies ?? {});
+  await bundleLibrary(entries, additions.threads ?? {}, join(to, 'dist'), external);
   const about = home && { homepage: home, repository: { type: 'git', url: `git+${home}.git` } };
   // TypeScript reads `types` of the whole package if `moduleResolution` is node10, the default for CommonJS.
   const { types, default: main } = published['.'] ?? {};
   const publishConfig = { access: 'public' };
   const bundled = { private: undefined, dependencies: undefined }; // JSON leaves them out
   const manifest = {
-    ...{ ...others, ...bundled, ...about, publishConfig, main, types, exports: published },
-    ...additions,
+    ...others,
+    ...bundled,
+    ...about,
+    publishConfig,
+    main,
+    types,
+    exports: { ...published, ...additions.exports },
+    ...additions.manifest,
   };
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   writeFileSync(join(to, 'README.md'), withWholeLinks(readFileSync(join(from, 'README.md'), 'utf8')));
   cpSync(join(root, 'LICENSE'), join(to, 'LICENSE'));
-  return to;
+}
+
+/** @returns the path for package.json */
+function publishTypes(file: string, folder: string): string {
+  return `./${slashed(folder, copyTypes(file, join(folder, 'types')))}`;
+}
+
+/** A relative path as imports have it, also on Windows. */
+function slashed(from: string, to: string): string {
+  return relative(from, to).replaceAll(sep, '/');
 }
 
 function readManifest(name: string): Manifest {
@@ -97,7 +124,7 @@ function readManifest(name: string): Manifest {
 
 /** Copies declarations, and those that they import from the workspace. @returns the path of the copy */
 function copyTypes(file: string, to: string): string {
-  const copy = join(to, relative(packages, file).replace('/dist/', '/'));
+  const copy = join(to, slashed(packages, file).replace('/dist/', '/'));
   if (existsSync(copy)) return copy;
   mkdirSync(dirname(copy), { recursive: true });
   writeFileSync(copy, ''); // some import each other
@@ -106,7 +133,7 @@ function copyTypes(file: string, to: string): string {
     (whole, target: string) => {
       const imported = declarationsOf(target, file);
       if (imported === undefined) return whole;
-      const path = relative(dirname(copy), copyTypes(imported, to)).replace(/\.d\.ts$/, '.js');
+      const path = slashed(dirname(copy), copyTypes(imported, to)).replace(/\.d\.ts$/, '.js');
       return `'${path.startsWith('.') ? path : `./${path}`}'`;
     },
   );
@@ -117,6 +144,8 @@ function copyTypes(file: string, to: string): string {
 /** The file behind an import, unless it belongs to Node. */
 function declarationsOf(target: string, importer: string): string | undefined {
   if (target.startsWith('.')) return join(dirname(importer), target.replace(/\.[jt]s$/, '.d.ts'));
+  if (target === 'rserpool' && !importer.startsWith(join(packages, 'opentelemetry')))
+    return join(packages, 'rserpool/dist/index.d.ts');
   const [, name, path = ''] = /^@rserpool\/([^/]+)(.*)$/.exec(target) ?? [];
   if (name === undefined) return undefined;
   return join(packages, name, readManifest(name).exports[`.${path}`]?.types ?? '');

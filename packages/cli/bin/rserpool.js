@@ -8,8 +8,11 @@ process.stdout.on('error', (error) => {
 });
 process.stderr.on('error', () => undefined); // there is nowhere left to report it
 
-const built = new URL('../dist/bundle/index.js', import.meta.url);
-if (existsSync(built)) {
+// An install from a git URL has only the second.
+const built = ['..', '../../../dist/npm/rserpool']
+  .map((folder) => new URL(`${folder}/dist/bundle/index.js`, import.meta.url))
+  .find((file) => existsSync(file));
+if (built !== undefined) {
   const { main } = await import(built.href);
   process.exitCode = await main(process.argv.slice(2));
   // Do not wait for whatever is still open, such as a registrar that does not answer a deregistration.

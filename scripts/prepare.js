@@ -1,0 +1,7 @@
+// npm's `prepare`: builds a fresh clone, and what an install from a git URL takes from it.
+import { execSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+
+// `npx rserpool` in a clone links the clone into npx's cache, and would build it each time.
+const isLinked = process.env.npm_command === 'exec' && existsSync('packages/cli/dist/bundle');
+if (!isLinked) execSync('npm run build:packages', { stdio: 'inherit' });
