@@ -1,9 +1,4 @@
 export * from './compatibility.ts';
-export { callFailures, jsonOf } from './calls/call-messages.ts';
-export type { CallFailure, CallMeta } from './calls/call-messages.ts';
-export * from './calls/call-server.ts';
-export type { CallKind, CallService, RunningCall, ServedCall } from './calls/served-call.ts';
-export * from './calls/caller.ts';
 export * from './codec-channel/codec-channel.ts';
 export * from './codec-channel/message-codec.ts';
 export * from './codec-channel/unread-budget.ts';
@@ -51,3 +46,4 @@ export type {
 } from './registrar/registrar-options.ts';
 export { RegistrarStatistics } from './registrar/registrar-statistics.ts';
 export { SharedPlaces } from './structures/shared-places.ts';
+export * from './calls/index.ts';

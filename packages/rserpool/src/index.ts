@@ -2,14 +2,7 @@ export { addressText, parseServiceAddress, portWithoutBrackets, WellKnownPort } 
 export type { ServiceAddress } from './address.ts';
 export type { AnnounceOptions } from './announcements.ts';
 export type { ApplicationMessage, SendOptions } from './application-message.ts';
-export { CallError } from './calls/call-error.ts';
 export * from './calls/call-types.ts'; // so that applications can add to Call
-export { connect } from './calls/connect.ts';
-export type { Closable, ConnectOptions, Pool, Sessions } from './calls/connect.ts';
-export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './calls/contracts.ts';
-export type { ClientCall, ClientCallEvents, ClientHook, ServerHook } from './calls/hooks.ts';
-export { serve } from './calls/serve.ts';
-export type { ServeOptions } from './calls/serve.ts';
 export type { ClientOptions } from './client-options.ts';
 export { Network } from './network.ts';
 export type { AddressUse, NetworkOptions } from './network.ts';
@@ -89,3 +82,4 @@ export type {
   Transport,
   UdpTransport,
 } from '@rserpool/wire';
+export * from './calls/index.ts';
