@@ -1,7 +1,8 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
-import { Dispatcher } from '../../packages/sara/src/dispatcher.ts';
-import { headerOf, headersOf, parseSip, writeMessage } from '../../packages/sara/src/sip/sip-message.ts';
-import type { Address } from '../../packages/sara/src/sip/sip-routing.ts';
+import type { Address } from '../../packages/sara/src/sessions/address.ts';
+import { Dispatcher } from '../../packages/sara/src/sessions/sip/dispatcher.ts';
+import { parseSip } from '../../packages/sara/src/sessions/sip/sip-message.ts';
+import { headerOf, headersOf, writeMessage } from '../../packages/sara/src/sessions/text-message.ts';
 import { cpuMs } from '../measures.ts';
 
 const own = { host: '10.0.0.100', port: 5060 };

@@ -4,10 +4,10 @@ import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeHost, silent } from 'rserpool';
-import { CallTable } from '../../packages/sara/src/calls/call-table.ts';
-import type { Call } from '../../packages/sara/src/calls/call.ts';
-import { KernelFlows } from '../../packages/sara/src/node/kernel-flows.ts';
-import { openRelay } from '../../packages/sara/src/node/relay.ts';
+import { KernelFlows } from '../../packages/sara/src/forwarding/linux/kernel-flows.ts';
+import { openRelay } from '../../packages/sara/src/forwarding/relay/relay.ts';
+import type { Call } from '../../packages/sara/src/sessions/call.ts';
+import { CallTable } from '../../packages/sara/src/sessions/call-table.ts';
 import { cpuMs } from '../measures.ts';
 
 /** Streams, all of one call. */

@@ -1,12 +1,12 @@
 export { admissionKinds } from './admission/admission-control.ts';
-export type { Call } from './calls/call.ts';
+export type { Call } from './sessions/call.ts';
 export { AnsweringServer } from './demo/answering-server.ts';
 export { Phone } from './demo/phone.ts';
 export type { PhoneCall } from './demo/phone.ts';
-export type { DispatcherOptions } from './dispatcher.ts';
+export type { DispatcherOptions } from './sessions/sip/dispatcher.ts';
 export { LoadMeter, overallLoad } from './load/machine-load.ts';
-export { SaraDispatcher } from './node/sara-dispatcher.ts';
-export type { PartnerOptions, SaraDispatcherEvents, SaraDispatcherOptions } from './node/sara-dispatcher.ts';
-export { shareAddress } from './node/server-address.ts';
-export { sipServerCheck } from './node/server-probes.ts';
+export { SaraDispatcher } from './sara-dispatcher.ts';
+export type { PartnerOptions, SaraDispatcherEvents, SaraDispatcherOptions } from './sara-dispatcher.ts';
+export { shareAddress } from './forwarding/linux/server-address.ts';
+export { sipServerCheck } from './availability/server-probes.ts';
 export type { DispatcherStatus, ServerStatus } from './status.ts';

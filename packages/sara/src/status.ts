@@ -1,7 +1,7 @@
 import type { AdmissionControl, RefusalReason, ServerUse } from './admission/admission-control.ts';
-import { isOver } from './calls/call.ts';
-import type { Call, SipServer } from './calls/call.ts';
-import type { Role } from './partnership.ts';
+import type { Role } from './recovery/partnership.ts';
+import { isOver } from './sessions/call.ts';
+import type { Call, SipServer } from './sessions/call.ts';
 
 /** What a dispatcher does, for those who operate it. */
 export interface DispatcherStatus {

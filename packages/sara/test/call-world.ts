@@ -8,11 +8,11 @@ import {
   WorldViolation,
 } from '@rserpool/world';
 import type { RandomStream, VirtualNode } from '@rserpool/world';
-import type { SipServer } from '../src/calls/call.ts';
-import { Dispatcher } from '../src/dispatcher.ts';
-import { PartnerLink } from '../src/partner-link.ts';
-import { Partnership } from '../src/partnership.ts';
-import type { Address } from '../src/sip/sip-routing.ts';
+import { PartnerLink } from '../src/recovery/partner-link.ts';
+import { Partnership } from '../src/recovery/partnership.ts';
+import type { Address } from '../src/sessions/address.ts';
+import type { SipServer } from '../src/sessions/call.ts';
+import { Dispatcher } from '../src/sessions/sip/dispatcher.ts';
 import { VirtualCaller } from './virtual-caller.ts';
 import { VirtualServer, callsPerServer, shared } from './virtual-server.ts';
 

@@ -1,7 +1,7 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
-import type { SipServer } from '../src/calls/call.ts';
-import { ConnectionDispatcher } from '../src/connection-dispatcher.ts';
+import type { SipServer } from '../src/sessions/call.ts';
+import { ConnectionDispatcher } from '../src/sessions/connection-dispatcher.ts';
 import { own, phone, servers } from './signalling.ts';
 
 const id = `${phone.host}:${phone.port}`;

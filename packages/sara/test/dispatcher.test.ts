@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { headerOf } from '../src/sip/sip-message.ts';
+import type { Address } from '../src/sessions/address.ts';
+import { headerOf } from '../src/sessions/text-message.ts';
 import { audio, own, phone, request, response, servers, TestDispatcher } from './signalling.ts';
 import type { Sent } from './signalling.ts';
-import type { Address } from '../src/sip/sip-routing.ts';
 
 const phoneMedia = { host: '10.0.1.7', port: 40_000 };
 const serverMedia = { host: '10.0.0.1', port: 50_000 };

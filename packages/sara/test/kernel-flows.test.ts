@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { flowCommands } from '../src/node/kernel-flows.ts';
+import { flowCommands } from '../src/forwarding/linux/kernel-flows.ts';
 import { phone, servers } from './signalling.ts';
 
 const [server] = servers;

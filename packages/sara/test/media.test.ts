@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { headerOf } from '../src/sip/sip-message.ts';
-import type { Address } from '../src/sip/sip-routing.ts';
+import type { Address } from '../src/sessions/address.ts';
+import { headerOf } from '../src/sessions/text-message.ts';
 import { own, phone, request, response, servers, TestDispatcher } from './signalling.ts';
 import type { Sent } from './signalling.ts';
 

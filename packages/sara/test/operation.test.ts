@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { AdmissionControl } from '../src/admission/admission-control.ts';
-import type { Call } from '../src/calls/call.ts';
 import { LoadMeter, memoryLoad, overallLoad, waiting } from '../src/load/machine-load.ts';
+import type { Call } from '../src/sessions/call.ts';
 import { serverStatus } from '../src/status.ts';
 import { phone, servers } from './signalling.ts';
 

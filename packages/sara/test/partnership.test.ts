@@ -2,9 +2,9 @@ import type { MessageTransport } from '@rserpool/wire';
 import { VirtualClock, VirtualHost, VirtualNetwork, VirtualTransport } from '@rserpool/world';
 import type { VirtualNode } from '@rserpool/world';
 import { describe, expect, test } from 'vitest';
-import type { Call } from '../src/calls/call.ts';
-import { PartnerLink } from '../src/partner-link.ts';
-import { Partnership } from '../src/partnership.ts';
+import { PartnerLink } from '../src/recovery/partner-link.ts';
+import { Partnership } from '../src/recovery/partnership.ts';
+import type { Call } from '../src/sessions/call.ts';
 import { own, phone, servers } from './signalling.ts';
 
 const addresses = ['10.0.0.3', '10.0.0.4'] as const;

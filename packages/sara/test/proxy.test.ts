@@ -8,9 +8,9 @@ import { PoolElement, Registrar, silent } from 'rserpool';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AnsweringServer } from '../src/demo/answering-server.ts';
 import { Phone } from '../src/demo/phone.ts';
+import { openSocket } from '../src/forwarding/relay/open-socket.ts';
 import { SaraDispatcher } from '../src/index.ts';
 import type { SaraDispatcherOptions } from '../src/index.ts';
-import { openSocket } from '../src/node/open-socket.ts';
 import { recordedAnswer, recording } from './rtsp-recording.ts';
 
 const host = '127.0.0.1';

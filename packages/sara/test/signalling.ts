@@ -1,11 +1,12 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
-import { Dispatcher } from '../src/dispatcher.ts';
-import type { DispatcherOptions } from '../src/dispatcher.ts';
-import type { Call, SipServer } from '../src/calls/call.ts';
-import { headerOf, parseSip } from '../src/sip/sip-message.ts';
-import type { SipMessage } from '../src/sip/sip-message.ts';
-import { transportName } from '../src/sip/sip-routing.ts';
-import type { Address, SipAddress } from '../src/sip/sip-routing.ts';
+import { transportName } from '../src/sessions/address.ts';
+import type { Address, SipAddress } from '../src/sessions/address.ts';
+import type { Call, SipServer } from '../src/sessions/call.ts';
+import { Dispatcher } from '../src/sessions/sip/dispatcher.ts';
+import type { DispatcherOptions } from '../src/sessions/sip/dispatcher.ts';
+import { parseSip } from '../src/sessions/sip/sip-message.ts';
+import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
+import { headerOf } from '../src/sessions/text-message.ts';
 
 export const own: Address = { host: '10.0.0.100', port: 5060 };
 export const phone: Address = { host: '10.0.1.7', port: 5062 };

@@ -1,8 +1,8 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
-import type { SipServer } from '../src/calls/call.ts';
-import { RtspDispatcher } from '../src/rtsp/rtsp-dispatcher.ts';
-import type { RtspSession } from '../src/rtsp/rtsp-session.ts';
-import type { Address } from '../src/sip/sip-routing.ts';
+import type { Address } from '../src/sessions/address.ts';
+import type { SipServer } from '../src/sessions/call.ts';
+import { RtspDispatcher } from '../src/sessions/rtsp/rtsp-dispatcher.ts';
+import type { RtspSession } from '../src/sessions/rtsp/rtsp-session.ts';
 import { recordedAnswer, recording } from './rtsp-recording.ts';
 
 const own = { host: '10.0.0.100', port: 554 };

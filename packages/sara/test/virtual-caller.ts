@@ -1,10 +1,13 @@
 import type { VirtualNode } from '@rserpool/world';
 import { audioDescription } from '../src/demo/answering-server.ts';
-import { headerOf, headersOf, parseSip, writeMessage } from '../src/sip/sip-message.ts';
-import type { SipMessage, TextMessage } from '../src/sip/sip-message.ts';
-import { addressText, tagOf, uriOf } from '../src/sip/sip-routing.ts';
-import type { Address } from '../src/sip/sip-routing.ts';
-import { mediaTargets } from '../src/sip/session-description.ts';
+import { addressText } from '../src/sessions/address.ts';
+import type { Address } from '../src/sessions/address.ts';
+import { mediaTargets } from '../src/sessions/sip/session-description.ts';
+import { parseSip } from '../src/sessions/sip/sip-message.ts';
+import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
+import { tagOf, uriOf } from '../src/sessions/sip/sip-routing.ts';
+import { headerOf, headersOf, writeMessage } from '../src/sessions/text-message.ts';
+import type { TextMessage } from '../src/sessions/text-message.ts';
 import type { CallWorld, Receiver } from './call-world.ts';
 import { sendUntilAnswered, shared } from './virtual-server.ts';
 

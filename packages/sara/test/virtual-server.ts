@@ -1,9 +1,11 @@
 import type { VirtualNode } from '@rserpool/world';
 import { audioDescription } from '../src/demo/answering-server.ts';
-import { headerOf, headersOf, parseSip, writeMessage } from '../src/sip/sip-message.ts';
-import type { SipMessage } from '../src/sip/sip-message.ts';
-import { addressText, tagOf, uriOf, viaAddress } from '../src/sip/sip-routing.ts';
-import type { Address } from '../src/sip/sip-routing.ts';
+import { addressText } from '../src/sessions/address.ts';
+import type { Address } from '../src/sessions/address.ts';
+import { parseSip } from '../src/sessions/sip/sip-message.ts';
+import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
+import { tagOf, uriOf, viaAddress } from '../src/sessions/sip/sip-routing.ts';
+import { headerOf, headersOf, writeMessage } from '../src/sessions/text-message.ts';
 import type { CallWorld, Receiver } from './call-world.ts';
 
 /** Where the dispatcher that serves takes signalling and media. */

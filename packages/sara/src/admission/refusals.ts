@@ -1,6 +1,6 @@
 import type { Host } from '@rserpool/core';
-import { headerOf } from '../sip/sip-message.ts';
-import type { SipMessage } from '../sip/sip-message.ts';
+import type { SipMessage } from '../sessions/sip/sip-message.ts';
+import { headerOf } from '../sessions/text-message.ts';
 import type { RefusalReason } from './admission-control.ts';
 
 /** How long a client sends a request again whose answer is lost (RFC 3261 section 17.1.1.2, timer B). */

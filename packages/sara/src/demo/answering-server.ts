@@ -1,12 +1,14 @@
 import type { Socket } from 'node:dgram';
 import { NodeHost, silent } from 'rserpool';
-import { openSocket } from '../node/open-socket.ts';
-import { SipConnections } from '../node/sip-connections.ts';
-import { TcpListener } from '../node/tcp-listener.ts';
-import { headerOf, headersOf, parseSip, writeMessage } from '../sip/sip-message.ts';
-import type { SipMessage } from '../sip/sip-message.ts';
-import { addressText, tagOf, viaAddress } from '../sip/sip-routing.ts';
-import type { Address } from '../sip/sip-routing.ts';
+import { openSocket } from '../forwarding/relay/open-socket.ts';
+import { SipConnections } from '../forwarding/relay/sip-connections.ts';
+import { TcpListener } from '../forwarding/relay/tcp-listener.ts';
+import { addressText } from '../sessions/address.ts';
+import type { Address } from '../sessions/address.ts';
+import { parseSip } from '../sessions/sip/sip-message.ts';
+import type { SipMessage } from '../sessions/sip/sip-message.ts';
+import { tagOf, viaAddress } from '../sessions/sip/sip-routing.ts';
+import { headerOf, headersOf, writeMessage } from '../sessions/text-message.ts';
 
 /** The simplest description of a call with audio. */
 export function audioDescription({ host, port }: Address): string {

@@ -1,12 +1,15 @@
 import type { Socket } from 'node:dgram';
 import { randomUUID } from 'node:crypto';
-import { openSocket } from '../node/open-socket.ts';
-import { SipConnections } from '../node/sip-connections.ts';
-import { mediaTargets } from '../sip/session-description.ts';
-import { headerOf, headersOf, parseSip, writeMessage } from '../sip/sip-message.ts';
-import type { HeaderField, SipMessage, TextMessage } from '../sip/sip-message.ts';
-import { addressText, tagOf, transportName, uriOf } from '../sip/sip-routing.ts';
-import type { Address, SipAddress } from '../sip/sip-routing.ts';
+import { openSocket } from '../forwarding/relay/open-socket.ts';
+import { SipConnections } from '../forwarding/relay/sip-connections.ts';
+import { addressText, transportName } from '../sessions/address.ts';
+import type { Address, SipAddress } from '../sessions/address.ts';
+import { mediaTargets } from '../sessions/sip/session-description.ts';
+import { parseSip } from '../sessions/sip/sip-message.ts';
+import type { SipMessage } from '../sessions/sip/sip-message.ts';
+import { tagOf, uriOf } from '../sessions/sip/sip-routing.ts';
+import { headerOf, headersOf, writeMessage } from '../sessions/text-message.ts';
+import type { HeaderField, TextMessage } from '../sessions/text-message.ts';
 import { audioDescription } from './answering-server.ts';
 
 const packetIntervalMs = 20;

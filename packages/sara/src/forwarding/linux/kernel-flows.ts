@@ -1,0 +1,189 @@
+import { isIP } from 'node:net';
+import { networkInterfaces, platform } from 'node:os';
+import type { Log } from 'rserpool';
+import type { Address } from '../../sessions/address.ts';
+import type { Call } from '../../sessions/call.ts';
+import { flowsOf } from '../../sessions/call-table.ts';
+import type { Flow } from '../../sessions/call-table.ts';
+import { readRoutes } from './kernel-routes.ts';
+import { NftTable } from './nft-table.ts';
+
+/** How often a packet of each flow comes to this process, which then knows that the call is alive. */
+const sampleSeconds = 30;
+/** How often it looks for new routes. */
+const refreshMs = 5_000;
+
+const table = NftTable.name;
+
+/**
+ * Has the kernel relay the streams of calls: nftables rewrites packets where they arrive, and sends them on. That is before the firewall, and does not need
+ * IP forwarding. What the kernel does not know comes to the sockets of this process, as if this class did not exist: packets from elsewhere than announced,
+ * fragments, and one packet of each flow now and then.
+ */
+export class KernelFlows {
+  readonly #address: string;
+  readonly #version: number;
+  readonly #log: Log;
+  readonly #table: NftTable;
+  /** By port. */
+  readonly #flows = new Map<number, FlowCommands>();
+  readonly #timer: NodeJS.Timeout;
+  #routes = '';
+  /** Indexes of the network interfaces on which we look at packets. */
+  readonly #devices = new Set<number>();
+  #localAddresses: ReadonlySet<string> = new Set();
+
+  private constructor(address: string, log: Log) {
+    this.#address = address;
+    this.#version = isIP(address);
+    this.#log = log;
+    this.#table = new NftTable({ create: tableCommands(address), onCreated: () => this.#onCreated(), log });
+    this.#timer = setInterval(() => this.#refresh(), refreshMs);
+  }
+
+  /**
+   * @param address of the dispatcher, which this machine need not have yet
+   * @throws Error that says what is missing
+   */
+  static async open(address: string, log: Log): Promise<KernelFlows> {
+    if (platform() !== 'linux') throw new Error('the kernel relays packets on Linux only');
+    const flows = new KernelFlows(address, log);
+    try {
+      await flows.#table.start();
+      await flows.#copyRoutes();
+      return flows;
+    } catch (error) {
+      flows.close();
+      throw error;
+    }
+  }
+
+  /** A call is new, or has changed. */
+  update(call: Call): void {
+    for (const flow of flowsOf(call)) {
+      const isLocal = flow.to !== undefined && this.#localAddresses.has(flow.to.host);
+      const commands = isLocal ? undefined : flowCommands(flow, this.#version);
+      if (commands?.add === this.#flows.get(flow.port)?.add) continue;
+      this.#remove(flow.port);
+      if (commands === undefined) continue;
+      this.#flows.set(flow.port, commands);
+      this.#table.tell(commands.add);
+    }
+  }
+
+  /** A stream is over. @param first of its four ports */
+  removeStream(first: number): void {
+    for (let port = first; port < first + 4; port++) this.#remove(port);
+  }
+
+  close(): void {
+    clearInterval(this.#timer);
+    this.#table.close();
+  }
+
+  #remove(port: number): void {
+    const known = this.#flows.get(port);
+    if (known === undefined) return;
+    this.#flows.delete(port);
+    this.#table.tell(known.remove);
+  }
+
+  #onCreated(): void {
+    this.#routes = '';
+    this.#devices.clear();
+    this.#table.tell(...[...this.#flows.values()].map(({ add }) => add));
+    this.#refresh();
+  }
+
+  #refresh(): void {
+    this.#copyRoutes().catch((error: unknown) => this.#log('error', 'routes', { text: String(error) }));
+  }
+
+  async #copyRoutes(): Promise<void> {
+    const { statements, devices, largestPacketBytes } = await readRoutes(this.#version);
+    const interfaces = Object.values(networkInterfaces());
+    this.#localAddresses = new Set([
+      this.#address,
+      ...interfaces.flatMap((all = []) => all.map(({ address }) => address)),
+    ]);
+    const { header, headerBytes } = formatOf(this.#version);
+    const limitBytes = largestPacketBytes - headerBytes;
+    const rules = [
+      `flush chain ${table} routes`,
+      ...statements.map((statement) => `add rule ${table} routes ${statement}`),
+      `flush chain ${table} arrivals`,
+      `add rule ${table} arrivals ${header} daddr ${this.#address} ${header} length <= ${limitBytes} goto known`,
+    ].join('; ');
+    if (rules !== this.#routes) this.#table.tell((this.#routes = rules));
+    for (const [index, name] of devices) {
+      if (this.#devices.has(index)) continue;
+      this.#devices.add(index);
+      const chain = `${table} device-${index}`;
+      this.#table.tell(
+        `add chain ${chain} { type filter hook ingress device "${name}" priority 0; }`,
+        `add rule ${chain} goto arrivals`,
+      );
+    }
+  }
+}
+
+/** What tells the kernel of a flow, and what makes it forget it. */
+interface FlowCommands {
+  readonly add: string;
+  readonly remove: string;
+}
+
+/** What nftables calls the parts of a packet. */
+interface PacketFormat {
+  readonly header: string;
+  readonly type: string;
+  /** That its header says how long the packet is without it. */
+  readonly headerBytes: number;
+  /** A packet that is no fragment. */
+  readonly whole: string;
+}
+
+function formatOf(version: number): PacketFormat {
+  return version === 6
+    ? { header: 'ip6', type: 'ipv6_addr', headerBytes: 40, whole: 'ip6 nexthdr udp' }
+    : { header: 'ip', type: 'ipv4_addr', headerBytes: 0, whole: 'ip frag-off & 0x3fff == 0' };
+}
+
+/**
+ * @param version of IP that the dispatcher uses
+ * @returns undefined for what the kernel cannot relay. Session descriptions may hold anything
+ */
+export function flowCommands({ port, from, to }: Flow, version: number): FlowCommands | undefined {
+  if (!isSocketAddress(from, version) || !isSocketAddress(to, version)) return undefined;
+  const source = `${from.host} . ${from.port} . ${port}`;
+  const sendingPort = port ^ 2; // from a port for the client to that for the server, and back
+  return {
+    add: `add element ${table} ports { ${sendingPort} : ${to.port} }; add element ${table} flows { ${source} : ${to.host} }`,
+    remove: `delete element ${table} flows { ${source} }; delete element ${table} ports { ${sendingPort} }`,
+  };
+}
+
+function isSocketAddress(end: Address | undefined, version: number): end is Address {
+  const isAddress = end !== undefined && isIP(end.host) === version && !end.host.includes('%');
+  return isAddress && end.port > 0 && end.port <= 0xffff;
+}
+
+function tableCommands(address: string): string {
+  const { header, type, whole } = formatOf(isIP(address));
+  const source = `${header} saddr . udp sport . udp dport`;
+  return `
+add table ${table} { flags owner; }
+add map ${table} flows { type ${type} . inet_service . inet_service : ${type}; }
+add map ${table} ports { type inet_service : inet_service; }
+add set ${table} sampled { type inet_service; flags dynamic, timeout; timeout ${sampleSeconds}s; }
+add chain ${table} arrivals
+add chain ${table} routes
+add chain ${table} forward
+# Each stream has two ports for the client, and two for the server, of which the first is a multiple of four.
+add rule ${table} forward udp dport != @sampled add @sampled { udp dport } accept
+add rule ${table} forward ${header} daddr set ${source} map @flows
+add rule ${table} forward ${header} saddr set ${address} udp sport set udp dport ^ 2 udp dport set udp sport map @ports goto routes
+add chain ${table} known
+# What switches flood has another receiver, who would get it twice. In packets without a checksum, nftables would write a wrong one.
+add rule ${table} known meta pkttype host ${whole} udp checksum != 0 ${source} @flows goto forward`;
+}

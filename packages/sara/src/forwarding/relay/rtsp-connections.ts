@@ -1,0 +1,61 @@
+import { connect } from 'node:net';
+import type { Socket } from 'node:net';
+import { MessageReader } from '../../sessions/message-reader.ts';
+import type { RtspDispatcher } from '../../sessions/rtsp/rtsp-dispatcher.ts';
+import { refusalOf } from '../../sessions/rtsp/rtsp-message.ts';
+import { parseMessage } from '../../sessions/text-message.ts';
+import { peerOf } from './tcp-listener.ts';
+
+/** How long a peer may take for the last bytes of a session. */
+const lingerMs = 5_000;
+
+/** Joins a client's connection with that of its server. A slow reader slows the other side down. */
+export function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: string): void {
+  let server: Socket | undefined;
+  const session = dispatcher.accept(peerOf(client), {
+    toClient: (data) => {
+      if (!client.write(data)) server?.pause();
+    },
+    toServer: (data) => {
+      if (server?.write(data) === false) client.pause();
+    },
+    connect: ({ host, port }) => {
+      server?.removeAllListeners('close').destroy();
+      client.resume();
+      // Servers send their streams to the machine that has connected.
+      const socket = connect({ host, port, localAddress, noDelay: true });
+      socket.on('data', (data) => session.onServerData(data));
+      socket.on('drain', () => client.resume());
+      socket.on('error', () => undefined); // 'close' follows
+      socket.on('close', () => session.onServerClosed());
+      server = socket;
+    },
+    close: () => {
+      for (const socket of [client, server]) {
+        socket?.setTimeout(lingerMs, () => socket.destroy());
+        socket?.destroySoon();
+      }
+    },
+  });
+  client.on('data', (data) => session.onClientData(data));
+  client.on('drain', () => server?.resume());
+  client.on('error', () => undefined);
+  client.on('close', () => session.end());
+}
+
+/** Tells a client that no server has room for it. Those that get one don't connect to this process. */
+export function refuseRtsp(client: Socket): void {
+  const reader = new MessageReader();
+  client.setTimeout(lingerMs, () => client.destroy());
+  client.on('error', () => undefined);
+  client.on('data', (data) => {
+    reader.push(data);
+    try {
+      const part = reader.next();
+      const request = part && parseMessage(part.data);
+      if (request !== undefined) client.end(refusalOf(request, '453 Not Enough Bandwidth'));
+    } catch {
+      client.destroy();
+    }
+  });
+}

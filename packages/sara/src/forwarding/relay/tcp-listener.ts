@@ -1,0 +1,67 @@
+import { createServer } from 'node:net';
+import type { Server, Socket } from 'node:net';
+import type { Host, Timer } from '@rserpool/core';
+import { addressText } from '../../sessions/address.ts';
+import type { Address } from '../../sessions/address.ts';
+
+/** Connections of clients. More are closed at once, and no others are opened for SIP. */
+export const maxConnections = 10_000;
+/** After this silence, the system asks whether a peer is still there. */
+const keepAliveMs = 30_000;
+/** Another process may have the port: one that died a moment ago, or one that hangs. */
+const listenAgainMs = 200;
+
+/** Accepts connections at an address as soon as it is free, until it is closed. */
+export class TcpListener {
+  readonly #host: Host;
+  readonly #address: Address;
+  readonly #onSocket: (socket: Socket) => void;
+  readonly #sockets = new Set<Socket>();
+  #server: Server | undefined;
+  #again: Timer | undefined;
+
+  constructor(host: Host, address: Address, onSocket: (socket: Socket) => void) {
+    this.#host = host;
+    this.#address = address;
+    this.#onSocket = onSocket;
+  }
+
+  /** Resolves after the first try. */
+  async listen(): Promise<void> {
+    const server = createServer({ keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true });
+    server.maxConnections = maxConnections;
+    server.on('connection', (socket) => {
+      this.#sockets.add(socket);
+      socket.on('close', () => this.#sockets.delete(socket));
+      this.#onSocket(socket);
+    });
+    this.#server = server;
+    const { host, port } = this.#address;
+    const error = await new Promise<unknown>((resolve) => {
+      server.on('error', resolve);
+      server.listen({ host, port, exclusive: true }, () => resolve(undefined));
+    });
+    if (this.#server !== server) server.close(); // it was closed meanwhile
+    if (error === undefined || this.#server !== server) return;
+    if (this.#again === undefined)
+      this.#host.log('warn', 'cannot accept TCP connections yet', {
+        address: addressText(this.#address),
+        error,
+      });
+    this.#again = this.#host.setTimer(listenAgainMs, () => void this.listen());
+  }
+
+  /** Ends all connections, too. */
+  close(): void {
+    this.#again?.cancel();
+    this.#again = undefined;
+    this.#server?.close();
+    this.#server = undefined;
+    for (const socket of this.#sockets) socket.destroy();
+  }
+}
+
+/** Where the other side of a connection is. */
+export function peerOf({ remoteAddress = '', remotePort = 0 }: Socket): Address {
+  return { host: remoteAddress, port: remotePort };
+}
