@@ -1,1 +1,95 @@
-export {};
+// The entry `rserpool/agent`. Nothing that it imports may need a package from npm.
+import type { Socket } from 'node:net';
+import { RSerPoolError } from 'rserpool';
+import { invalid } from './gateway-error.ts';
+import { BalancingAgent } from './pools/balancing-agent.ts';
+import { FollowedPool, type FollowOptions } from './pools/followed-pool.ts';
+
+/** Options of {@link PoolAgent} and {@link poolConnector}. */
+export interface PoolAgentOptions extends FollowOptions {
+  /** Which host name in URLs stands for which pool: `{ 'web.pool': 'Web' }`. The port is ignored. */
+  readonly pools: Readonly<Record<string, string>>;
+}
+
+/**
+ * An `http.Agent` that sends each request to a server of a pool, by the pool's policy. A failed connect
+ * goes to the next server; a request that was sent is never repeated. Other hosts are reached as usual.
+ */
+export class PoolAgent extends BalancingAgent {
+  readonly #pools: ReadonlyMap<string, FollowedPool>;
+
+  /** @throws RSerPoolError invalid-argument */
+  constructor(options: PoolAgentOptions) {
+    const pools = follow(options);
+    super((host) => pools.get(host.toLowerCase()));
+    this.#pools = pools;
+  }
+
+  /** Closes all connections, also those to registrars, which keep the process alive. */
+  override destroy(): void {
+    super.destroy();
+    for (const pool of this.#pools.values()) void pool.close();
+  }
+}
+
+/** What undici wants a connection to. */
+export interface ConnectorTarget {
+  hostname: string;
+  protocol: string;
+  port: string;
+  httpSocket?: Socket;
+}
+
+/** The option `connect` of undici's dispatchers. */
+export type Connector = (
+  target: ConnectorTarget,
+  callback: (...result: [null, Socket] | [Error, null]) => void,
+) => void;
+
+/** A connector that follows pools. */
+export interface PoolConnector extends Connector {
+  /** Closes the connections to registrars, which keep the process alive. */
+  close(): Promise<void>;
+}
+
+/**
+ * A connector for undici and `fetch` that opens each connection to a server of a pool.
+ * @param next undici's `buildConnector()`: adds TLS for https, and connects to hosts that are no pools
+ * @throws RSerPoolError invalid-argument
+ */
+export function poolConnector(options: PoolAgentOptions, next: Connector = refuse): PoolConnector {
+  const pools = follow(options);
+  const connector: Connector = (target, callback) => {
+    const pool = pools.get(target.hostname.toLowerCase());
+    if (pool === undefined) {
+      next(target, callback);
+      return;
+    }
+    pool.connect().then(
+      (httpSocket) => {
+        if (target.protocol === 'https:') next({ ...target, httpSocket }, callback);
+        else callback(null, httpSocket);
+      },
+      (thrown: unknown) => callback(RSerPoolError.from(thrown), null),
+    );
+  };
+  const close = async (): Promise<void> => {
+    await Promise.all([...pools.values()].map((pool) => pool.close()));
+  };
+  return Object.assign(connector, { close });
+}
+
+const refuse: Connector = ({ protocol, hostname, httpSocket }, callback) => {
+  httpSocket?.destroy();
+  const remedy = "for https and for hosts that are no pools, pass undici's buildConnector() to poolConnector";
+  queueMicrotask(() => callback(invalid(`${protocol}//${hostname}: ${remedy}`), null));
+};
+
+function follow(given: PoolAgentOptions): Map<string, FollowedPool> {
+  const { pools, ...options } = { ...given };
+  const entries = typeof pools === 'object' && !Array.isArray(pools) ? Object.entries({ ...pools }) : [];
+  if (entries.length === 0 || entries.some(([host]) => !/^[\w.-]+$/.test(host)))
+    throw invalid("pools: expected host names and their pools, as in { pools: { 'web.pool': 'Web' } }");
+  const byHost = new Map(entries.map(([host, name]) => [host.toLowerCase(), name]));
+  return new Map([...byHost].map(([host, name]) => [host, new FollowedPool(name, options)]));
+}

@@ -1,0 +1,45 @@
+import type { Policy, PoolElementParameter } from '@rserpool/wire';
+
+/** A host (name or IP address) and a port. */
+export interface HostAndPort {
+  readonly host: string;
+  readonly port: number;
+}
+
+/** A pool element, as programs see it that know nothing of RSerPool. */
+export interface Server extends HostAndPort {
+  /** `host:port`. It identifies the server, whose element identifier changes when `register` restarts. */
+  readonly address: string;
+  /** All its IP addresses; `host` is the first. */
+  readonly hosts: readonly string[];
+  /** 'session' if it expects ASAP's control channel, which ordinary clients do not speak. */
+  readonly protocol: string;
+  readonly elementId: number;
+  /** Loads are fractions. */
+  readonly policy: Policy;
+}
+
+/** `host:port`, with brackets around an IPv6 address. */
+export function addressOf({ host, port }: HostAndPort): string {
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+/** The elements that have an address, one for each address, in a stable order. */
+export function serversOf(elements: readonly PoolElementParameter[]): Server[] {
+  const servers = new Map<string, Server>();
+  for (const element of elements.toSorted((one, other) => one.elementId - other.elementId)) {
+    const { elementId, policy, userTransport: transport } = element;
+    if (transport.protocol === 'opaque') continue;
+    const { addresses: hosts, port } = transport;
+    const [host = ''] = hosts;
+    const address = addressOf({ host, port });
+    const protocol = 'use' in transport && transport.use === 'data-control' ? 'session' : transport.protocol;
+    servers.set(address, { address, host, port, hosts, protocol, elementId, policy });
+  }
+  return [...servers.values()];
+}
+
+/** Servers below the highest priority of their pool are standbys. */
+export function priorityOf({ policy }: Server): number {
+  return 'priority' in policy ? policy.priority : 0;
+}

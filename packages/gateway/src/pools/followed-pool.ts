@@ -1,0 +1,193 @@
+import type { Socket } from 'node:net';
+import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
+import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
+import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
+import { Balancer } from '../engines/balancer.ts';
+import { type Server, serversOf } from '../engines/server.ts';
+import { invalid, messageOf } from '../gateway-error.ts';
+import { dial, reset } from './sockets.ts';
+
+/** How to find a pool's servers and connect to them; all are optional. */
+export interface FollowOptions extends Omit<PoolUserOptions, 'subscribe' | 'items' | 'staleCacheMs'> {
+  /** The next server is tried if one has not accepted a connection after this time. Default 2,000. */
+  readonly connectTimeoutMs?: number | undefined;
+  /** Connections to a server that has left its pool are closed after this time. Default 30,000. */
+  readonly drainMs?: number | undefined;
+}
+
+export const followDefaults = { connectTimeoutMs: 2_000, drainMs: 30_000 };
+
+/** Nobody can subscribe to an empty pool, or at RSPLIB's registrars. Otherwise the cache answers. */
+const askIntervalMs = 500;
+/** After this many connect timeouts a client gets an error, however many servers are left to try. */
+const maxTimeouts = 5;
+/** Node's timers fire at once beyond this. */
+const maxTimerMs = 2 ** 31 - 1;
+
+/** A subscription to one pool, and connections to its servers. No client waits for a registrar. */
+export class FollowedPool {
+  readonly name: string;
+  readonly balancer: Balancer;
+  readonly log: Log;
+  /** Resolves when a registrar has answered, or has failed to for 5 s. */
+  readonly ready: Promise<void>;
+  connectFailures = 0;
+  readonly #user: PoolUser;
+  readonly #connectTimeoutMs: number;
+  #problem: RSerPoolError | undefined;
+  #isKnown = false;
+  #hasRegistrar = false;
+  #isClosed = false;
+  #next: NodeJS.Timeout | undefined;
+
+  /** @throws RSerPoolError invalid-argument */
+  constructor(name: string, options: FollowOptions = {}) {
+    const {
+      connectTimeoutMs = followDefaults.connectTimeoutMs,
+      drainMs = followDefaults.drainMs,
+      ...userOptions
+    } = options;
+    for (const [option, ms] of Object.entries({ connectTimeoutMs, drainMs })) {
+      if (!(ms >= 0 && ms <= maxTimerMs)) throw invalid(`${option}: expected 0 to ${maxTimerMs}, got ${ms}`);
+    }
+    this.name = name;
+    this.log = options.log ?? silent;
+    this.#connectTimeoutMs = connectTimeoutMs;
+    this.#user = new PoolUser({ maxRetryDelayMs: 5_000, ...userOptions, subscribe: true, items: Infinity });
+    const policies = new PolicyRegistry([...policyDefinitions, ...(options.policies ?? [])]);
+    this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs);
+    this.#user.on('event', (event) => this.#onEvent(event));
+    options.signal?.addEventListener('abort', () => void this.close(), { once: true });
+    this.ready = this.#refresh();
+  }
+
+  /** Whether a registrar has ever answered. Until then, no servers does not mean an empty pool. */
+  get isKnown(): boolean {
+    return this.#isKnown;
+  }
+
+  /** Whether the servers are only the last known ones. */
+  get isStale(): boolean {
+    return !this.#hasRegistrar || this.#problem !== undefined;
+  }
+
+  /** Why there is no server. */
+  get obstacle(): RSerPoolError {
+    if (this.#isClosed) return new RSerPoolError(ErrorCode.closed, `pool '${this.name}': closed`);
+    return this.#problem ?? new RSerPoolError(ErrorCode.noElement, `pool '${this.name}' has no server`);
+  }
+
+  /**
+   * Tries servers in the order of the policy until `attempt` succeeds.
+   * @param attempt may fail only while the server has acted on nothing
+   * @param avoid addresses to try last
+   * @throws RSerPoolError no-element, no-registrar, closed
+   */
+  async reach<T>(
+    protocol: 'tcp' | 'udp',
+    attempt: (server: Server) => Promise<T>,
+    avoid: Iterable<string> = [],
+  ): Promise<T> {
+    if (!this.#isKnown) await this.ready;
+    const endMs = performance.now() + maxTimeouts * this.#connectTimeoutMs;
+    const tried = new Set<string>();
+    let reason: string | undefined;
+    do {
+      const server = this.balancer.select(new Set([...avoid, ...tried])) ?? this.balancer.select(tried);
+      if (server === undefined) break;
+      if (server.protocol !== protocol) {
+        const spoken = server.protocol === 'session' ? 'RSerPool sessions' : server.protocol;
+        reason = `they expect ${spoken}, not plain ${protocol}`;
+        break;
+      }
+      try {
+        return await attempt(server);
+      } catch (thrown) {
+        reason = messageOf(thrown);
+        tried.add(server.address);
+        this.failed(server, reason);
+      }
+    } while (performance.now() < endMs);
+    if (reason === undefined) throw this.obstacle;
+    throw new RSerPoolError(ErrorCode.noElement, `pool '${this.name}': no server can be reached: ${reason}`);
+  }
+
+  /** Connects to any server, as {@link reach} does. */
+  connect(): Promise<Socket> {
+    return this.reach('tcp', (server) => this.connectTo(server));
+  }
+
+  /** Connects to the first of a server's addresses that works. */
+  async connectTo(server: Server): Promise<Socket> {
+    const { hosts, port } = server;
+    let failure: unknown;
+    for (const host of hosts) {
+      try {
+        const socket = await dial({ host, port }, this.#connectTimeoutMs);
+        const cut = (): void => abort(socket, new Error(`${server.address} has left pool '${this.name}'`));
+        this.balancer.reached(server);
+        return socket.once('close', this.balancer.attach(server, cut));
+      } catch (thrown) {
+        failure = thrown;
+      }
+    }
+    throw failure;
+  }
+
+  /** Registrars are not told: they would ask the server's `register` process, which checks it anyway. */
+  failed(server: Server, text: string): void {
+    this.connectFailures++;
+    if (this.balancer.failed(server))
+      this.log('warn', 'server not reached', { text, pool: this.name, server: server.address });
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    clearTimeout(this.#next);
+    this.balancer.close();
+    await this.#user.close();
+  }
+
+  #onEvent({ type }: PoolUserEvent): void {
+    if (type === 'pool-changed') void this.#refresh();
+    else if (type === 'home-found') {
+      this.#hasRegistrar = true;
+      this.balancer.registrarChanged();
+    } else if (type === 'home-lost') {
+      this.#hasRegistrar = false;
+      this.log('warn', 'registrar lost', { text: 'using the last known servers', pool: this.name });
+    }
+  }
+
+  async #refresh(): Promise<void> {
+    const servers = await this.#ask();
+    if (this.#isClosed) return;
+    // Without a registrar the answer comes from a cache, from which servers expire one by one.
+    if (servers !== undefined && this.#hasRegistrar) {
+      this.#isKnown = true;
+      this.#problem = undefined;
+      this.balancer.update(servers);
+    }
+    clearTimeout(this.#next);
+    this.#next = setTimeout(() => void this.#refresh(), askIntervalMs);
+  }
+
+  async #ask(): Promise<Server[] | undefined> {
+    try {
+      return serversOf(await this.#user.resolve(this.name));
+    } catch (thrown) {
+      const error = RSerPoolError.from(thrown);
+      if (error.code === ErrorCode.unknownPool || error.code === ErrorCode.noElement) return [];
+      if (error.code !== this.#problem?.code && !this.#isClosed)
+        this.log('warn', 'pool not resolved', { text: error.message });
+      this.#problem = error;
+      return undefined;
+    }
+  }
+}
+
+/** Both the server and the socket's user must see that the connection did not end by itself. */
+function abort(socket: Socket, error: Error): void {
+  reset(socket);
+  socket.emit('error', error);
+}
