@@ -1,0 +1,146 @@
+import type { RemoteInfo, Socket } from 'node:dgram';
+import { once } from 'node:events';
+import type { HostAndPort, Server } from '../engines/server.ts';
+import { messageOf } from '../gateway-error.ts';
+import { boundAddress, listenUdp, refused, udpSocketFor } from '../listener.ts';
+import type { Listener, ListenOptions } from '../listener.ts';
+import type { FollowedPool } from '../pools/followed-pool.ts';
+
+export interface UdpProxyOptions extends ListenOptions<HostAndPort> {
+  /** A flow ends when it has carried nothing for this time. */
+  readonly timeoutMs: number;
+}
+
+/** Datagrams of a flow that wait for its socket; further ones are dropped. */
+const maxWaiting = 64;
+const maxAttempts = 3;
+
+/** Leads the datagrams of each client address and port to one server, and its answers back. */
+export async function startUdpProxy(pool: FollowedPool, options: UdpProxyOptions): Promise<Listener> {
+  const { maxConnections, metrics } = options;
+  const socket = await listenUdp(options);
+  const flows = new Map<string, Flow>();
+  const open = (key: string, client: RemoteInfo): Flow => {
+    const flow = new Flow(pool, options, {
+      onAnswer: (datagram) => socket.send(datagram, client.port, client.address),
+      onClose: () => {
+        flows.delete(key);
+        metrics.open.set(flows.size);
+      },
+    });
+    metrics.connections.inc();
+    metrics.open.set(flows.set(key, flow).size);
+    return flow;
+  };
+  socket.on('message', (datagram, client) => {
+    if (client.port === 0) return; // cannot be answered
+    const key = boundAddress(client);
+    const flow = flows.get(key) ?? (flows.size < maxConnections ? open(key, client) : undefined);
+    if (flow === undefined) refused(options, 'limit', `${maxConnections} flows are open`);
+    else flow.send(datagram);
+  });
+  return {
+    address: boundAddress(socket.address()),
+    async close() {
+      for (const flow of flows.values()) flow.close();
+      await once(socket.close(), 'close');
+    },
+  };
+}
+
+interface FlowHandler {
+  onAnswer(datagram: Buffer): void;
+  onClose(): void;
+}
+
+/** One client's datagrams. Its socket is connected, so the system reports a server's closed port. */
+class Flow {
+  readonly #pool: FollowedPool;
+  readonly #options: UdpProxyOptions;
+  readonly #handler: FlowHandler;
+  readonly #idle: NodeJS.Timeout;
+  readonly #waiting: Buffer[] = [];
+  #socket: Socket | undefined;
+  #sentCount = 0;
+  /** The only datagram so far. A refusal can mean no other, so no server has seen it. */
+  #sole: Buffer | undefined;
+  #isClosed = false;
+
+  constructor(pool: FollowedPool, options: UdpProxyOptions, handler: FlowHandler) {
+    this.#pool = pool;
+    this.#options = options;
+    this.#handler = handler;
+    this.#idle = setTimeout(() => this.close(), options.timeoutMs);
+    this.#connect(1);
+  }
+
+  send(datagram: Buffer): void {
+    this.#idle.refresh();
+    const socket = this.#socket;
+    if (socket !== undefined) {
+      this.#sole = this.#sentCount++ === 0 ? datagram : undefined;
+      socket.send(datagram, (error) => error && socket.emit('error', error));
+    } else if (this.#waiting.length < maxWaiting) this.#waiting.push(datagram);
+  }
+
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    clearTimeout(this.#idle);
+    this.#disconnect();
+    this.#handler.onClose();
+  }
+
+  #connect(attempt: number): void {
+    const open = async (server: Server): Promise<void> => {
+      const socket = await connectUdp(server);
+      if (this.#isClosed) socket.close();
+      else this.#use(socket, server, attempt);
+    };
+    this.#pool.reach('udp', open).catch((thrown: unknown) => {
+      refused(this.#options, 'no-server', messageOf(thrown));
+      this.close();
+    });
+  }
+
+  #use(socket: Socket, server: Server, attempt: number): void {
+    const { balancer } = this.#pool;
+    const detach = balancer.attach(server, () => this.close());
+    socket.once('close', detach).once('message', () => balancer.reached(server));
+    socket.on('message', (datagram) => {
+      this.#sole = undefined;
+      this.#idle.refresh();
+      this.#handler.onAnswer(datagram);
+    });
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      if (socket !== this.#socket || error.code === 'EMSGSIZE') return; // not the server's fault
+      this.#pool.failed(server, error.message);
+      this.#disconnect();
+      if (this.#sole !== undefined && error.code === 'ECONNREFUSED' && attempt < maxAttempts) {
+        this.#options.metrics.retries.inc();
+        this.#waiting.push(this.#sole);
+        this.#connect(attempt + 1);
+      } else this.close(); // the client's next datagram opens a flow to another server
+    });
+    this.#socket = socket;
+    for (const datagram of this.#waiting.splice(0)) this.send(datagram);
+  }
+
+  #disconnect(): void {
+    this.#socket?.close();
+    this.#socket = undefined;
+    this.#sentCount = 0;
+  }
+}
+
+async function connectUdp({ host, port }: Server): Promise<Socket> {
+  const socket = udpSocketFor(host);
+  try {
+    socket.connect(port, host);
+    await once(socket, 'connect');
+    return socket;
+  } catch (thrown) {
+    socket.close();
+    throw thrown;
+  }
+}
