@@ -1,1 +1,13 @@
-export {};
+export { startHttpApi } from './api/http-api.ts';
+export { startDnsServer } from './dns-server.ts';
+export { Zone } from './engines/zone.ts';
+export type { ListenAddress, Listener, ListenOptions } from './listener.ts';
+export { GatewayMetrics } from './metrics.ts';
+export { followDefaults, FollowedPool } from './pools/followed-pool.ts';
+export type { FollowOptions } from './pools/followed-pool.ts';
+export { startHttpProxy } from './proxy/http-proxy.ts';
+export { startTcpProxy } from './proxy/tcp-proxy.ts';
+export { startUdpProxy } from './proxy/udp-proxy.ts';
+export { httpCheck } from './register/http-check.ts';
+export { commandLoad, machineLoad } from './register/load.ts';
+export { ServerMonitor } from './register/server-monitor.ts';

@@ -1,0 +1,93 @@
+import dns, { type DecodedPacket, type OptAnswer, type Packet } from 'dns-packet';
+import type { Zone } from './zone.ts';
+
+const responseCodes = {
+  NOERROR: 0,
+  FORMERR: 1,
+  SERVFAIL: 2,
+  NXDOMAIN: 3,
+  NOTIMP: 4,
+  REFUSED: 5,
+  BADVERS: 16,
+};
+type Content = Packet & { readonly code: keyof typeof responseCodes };
+
+const headerBytes = 12;
+const responseFlag = 0x8000;
+const opcodeMask = 0x7800;
+/** What every client takes over UDP (RFC 1035 section 4.2.1). */
+const plainUdpBytes = 512;
+/** Largest responses. 1,232 bytes cross any IPv6 path in one piece; HAProxy takes up to 8,192. */
+const maxBytes = { udp: 1_232, 'loopback-udp': 8_192, tcp: 65_535 };
+
+export type DnsCarrier = keyof typeof maxBytes;
+
+/** The response to a DNS message; undefined if it is no query, since answering responses makes loops. */
+export function dnsResponse(
+  zone: Zone,
+  message: Buffer,
+  carrier: DnsCarrier,
+): { readonly code: string; readonly bytes: Buffer } | undefined {
+  if (message.length < headerBytes) return undefined;
+  const queryFlags = message.readUInt16BE(2);
+  if ((queryFlags & responseFlag) !== 0) return undefined;
+  const query = decodeQuery(message);
+  const edns = query?.additionals?.find((record) => record.type === 'OPT');
+  const { code, answers = [], authorities = [], additionals = [] } = contentOf(zone, queryFlags, query, edns);
+  const authority = code === 'NOERROR' || code === 'NXDOMAIN' ? dns.AUTHORITATIVE_ANSWER : 0;
+  const options = edns === undefined ? [] : [ednsRecord(responseCodes[code])];
+  const packet = {
+    type: 'response' as const,
+    id: message.readUInt16BE(0),
+    flags: (queryFlags & (opcodeMask | dns.RECURSION_DESIRED)) | authority | (responseCodes[code] & 0xf),
+    questions: query?.questions ?? [],
+    answers,
+    authorities,
+    additionals: [...additionals, ...options],
+  };
+  const offeredBytes = carrier === 'tcp' ? Infinity : Math.max(plainUdpBytes, edns?.udpPayloadSize ?? 0);
+  const roomBytes = Math.min(offeredBytes, maxBytes[carrier]);
+  // Leaving out additional records is no truncation (RFC 2181 section 9).
+  if (dns.encodingLength(packet) > roomBytes) packet.additionals = options;
+  for (let excessBytes = dns.encodingLength(packet) - roomBytes; excessBytes > 0;) {
+    packet.flags |= dns.TRUNCATED_RESPONSE;
+    const dropped = (answers.length > 0 ? answers : authorities).splice(-1);
+    excessBytes -= dns.encodingLength({ answers: dropped }) - headerBytes;
+  }
+  return { code, bytes: dns.encode(packet) };
+}
+
+function contentOf(zone: Zone, flags: number, query?: DecodedPacket, edns?: OptAnswer): Content {
+  const question = query?.questions?.[0];
+  if ((flags & opcodeMask) !== 0) return { code: 'NOTIMP' };
+  if (question === undefined) return { code: 'FORMERR' };
+  return edns !== undefined && edns.ednsVersion !== 0 ? { code: 'BADVERS' } : zone.answer(question);
+}
+
+/** @returns undefined unless it has one question, which we can repeat byte for byte */
+function decodeQuery(message: Buffer): DecodedPacket | undefined {
+  try {
+    const query = dns.decode(message);
+    if (query.questions?.length !== 1) return undefined;
+    // dns-packet reads a dot within a label as two labels, and replaces bytes that are not UTF-8.
+    const repeated = dns.encode({ questions: query.questions });
+    const isSame = repeated.subarray(headerBytes).equals(message.subarray(headerBytes, repeated.length));
+    return isSame ? query : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+/** RFC 6891 section 6.1. */
+function ednsRecord(responseCode: number): OptAnswer {
+  return {
+    type: 'OPT',
+    name: '.',
+    udpPayloadSize: maxBytes.udp,
+    extendedRcode: responseCode >> 4,
+    ednsVersion: 0,
+    flags: 0,
+    flag_do: false,
+    options: [],
+  };
+}

@@ -1,0 +1,41 @@
+import { get as httpGet } from 'node:http';
+import { get as httpsGet } from 'node:https';
+import { parseServiceAddress } from 'rserpool';
+import { addressOf } from '../engines/server.ts';
+import { invalid } from '../gateway-error.ts';
+
+const timeoutMs = 2_000;
+
+/**
+ * A check like Kubernetes' HTTP probe: a status from 200 to 399 passes, and certificates are not verified,
+ * since they do not name the local address.
+ * @param target a path at the server itself, or a URL
+ * @returns the check, which rejects with the cause of a failure
+ * @throws RSerPoolError invalid-argument
+ */
+export function httpCheck(service: string, target: string): () => Promise<true> {
+  const url = checkedUrl(service, target);
+  const get = url.protocol === 'https:' ? httpsGet : httpGet;
+  const options = { agent: false, rejectUnauthorized: false, headers: { 'User-Agent': 'rserpool-check' } };
+  return () =>
+    new Promise((resolve, reject) => {
+      const signal = AbortSignal.timeout(timeoutMs);
+      const fail = (text: string): void => reject(new Error(`GET ${url.origin}${url.pathname}: ${text}`));
+      const request = get(url, { ...options, signal }, (response) => {
+        const { statusCode = 0 } = response.resume();
+        if (statusCode >= 200 && statusCode < 400) resolve(true);
+        else fail(`status ${statusCode}`);
+      });
+      request.on('error', ({ message }) =>
+        fail(signal.aborted ? `no response within ${timeoutMs} ms` : message),
+      );
+    });
+}
+
+function checkedUrl(service: string, target: string): URL {
+  const { protocol, hosts, port } = parseServiceAddress(service, '<server>');
+  const isPath = target.startsWith('/') && protocol === 'tcp';
+  const text = isPath ? `http://${addressOf({ host: hosts[0] ?? '127.0.0.1', port })}${target}` : target;
+  if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text);
+  throw invalid(`HTTP check: expected a URL, or for a TCP server a path such as /healthz, got '${target}'`);
+}

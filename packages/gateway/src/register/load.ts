@@ -1,0 +1,74 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpus, freemem, totalmem } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** Measures a load from 0 to 1. */
+export type LoadSource = () => Promise<number>;
+
+const commandTimeoutMs = 5_000;
+const maxOutputLength = 200;
+/** CPU time is counted in ticks of 10 ms, so a shorter sample would be mostly noise. */
+const minSampleMs = 200;
+
+/** The part of all CPUs that was busy since the last measurement, or the part of the memory in use. */
+export function machineLoad(kind: 'cpu' | 'memory'): LoadSource {
+  if (kind === 'memory') return () => Promise.resolve(1 - freemem() / totalmem());
+  let last = cpuTimes();
+  return async () => {
+    await sleep(minSampleMs);
+    const before = last;
+    last = cpuTimes();
+    const load = (last.busyMs - before.busyMs) / (last.allMs - before.allMs);
+    if (load >= 0 && load <= 1) return load;
+    throw new Error('the system reports no usable CPU times');
+  };
+}
+
+function cpuTimes(): { readonly busyMs: number; readonly allMs: number } {
+  let busyMs = 0;
+  let idleMs = 0;
+  for (const { times } of cpus()) {
+    busyMs += times.user + times.nice + times.sys + times.irq;
+    idleMs += times.idle;
+  }
+  return { busyMs, allMs: busyMs + idleMs };
+}
+
+/** The load that a shell command prints. */
+export function commandLoad(command: string): LoadSource {
+  return async () => {
+    // In a process group of its own, so that all of a pipeline that hangs can be ended.
+    const detached = process.platform !== 'win32';
+    const child = spawn(command, { shell: true, detached, stdio: ['ignore', 'pipe', 'pipe'] });
+    const printed = { stdout: '', stderr: '' };
+    for (const name of ['stdout', 'stderr'] as const) {
+      child[name].setEncoding('utf8').on('data', (text: string) => {
+        printed[name] = (printed[name] + text).slice(0, maxOutputLength);
+      });
+    }
+    const signal = AbortSignal.timeout(commandTimeoutMs);
+    await once(child, 'close', { signal }).catch((cause: unknown) => {
+      if (child.pid === undefined) throw cause;
+      process.kill(detached ? -child.pid : child.pid, 'SIGKILL');
+      throw new Error(`the command took more than ${commandTimeoutMs} ms`, { cause });
+    });
+    if (child.exitCode === 0) return parseLoad(printed.stdout);
+    throw new Error(
+      `the command failed (${String(child.exitCode ?? child.signalCode)}): ${printed.stderr.trim()}`,
+    );
+  };
+}
+
+/** Reads `0.25`, `25%` or `5/20`. A bare 25 is refused: if it meant percent, 1 would be ambiguous. */
+export function parseLoad(text: string): number {
+  const number = String.raw`(\d*\.?\d+(?:e[-+]?\d+)?)`;
+  const form = new RegExp(`^${number}\\s*(?:(%)|/\\s*${number})?$`, 'i');
+  // Many locales print a decimal comma. In a ratio it could as well separate thousands.
+  const plain = text.includes('/') ? text : text.replace(',', '.');
+  const [, amount, percent, capacity] = form.exec(plain.trim()) ?? [];
+  const whole = percent === undefined ? capacity : 100;
+  const load = whole === undefined ? Number(amount) : Math.min(1, Number(amount) / Number(whole));
+  if (load <= 1) return load;
+  throw new Error(`expected a load such as 0.25, 25% or 5/20, got ${JSON.stringify(text.trim())}`);
+}

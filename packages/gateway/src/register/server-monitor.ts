@@ -1,0 +1,78 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Counter, Gauge, Registry } from 'prom-client';
+import type { Log, Policy, PoolElement } from 'rserpool';
+import { invalid, messageOf } from '../gateway-error.ts';
+import type { LoadSource } from './load.ts';
+
+export interface ServerMonitorOptions {
+  /** Whether the server works; may reject to say why it does not. */
+  readonly check: () => Promise<boolean>;
+  readonly load: LoadSource | undefined;
+  readonly policy: Policy | undefined;
+  readonly log: Log;
+}
+
+/** Plain least-used would send every client to one server until the next report. */
+const defaultLoadPolicy: Policy = { name: 'randomized-least-used', load: 0 };
+
+/** The health and load of a server that `register` stands for, with their logs and metrics. */
+export class ServerMonitor {
+  readonly registry = new Registry();
+  readonly #checks = new Counter({
+    name: 'rserpool_register_checks_total',
+    help: 'Health checks',
+    labelNames: ['result'],
+    registers: [this.registry],
+  });
+  readonly #load = new Gauge({
+    name: 'rserpool_register_load',
+    help: 'The last load, from 0 to 1',
+    registers: [this.registry],
+  });
+  readonly #options: ServerMonitorOptions;
+  readonly #problems = new Map<string, string | undefined>();
+
+  constructor(options: ServerMonitorOptions) {
+    this.#options = options;
+  }
+
+  async isHealthy(): Promise<boolean> {
+    const problem = await this.#options
+      .check()
+      .then((works) => (works ? undefined : 'the server does not pass its check'), messageOf);
+    this.#checks.inc({ result: problem === undefined ? 'passed' : 'failed' });
+    this.#note('check failed', problem);
+    return problem === undefined;
+  }
+
+  /** The policy with the present load. @throws RSerPoolError invalid-argument */
+  async policy(): Promise<Policy | undefined> {
+    const { load: measure, policy = defaultLoadPolicy } = this.#options;
+    if (measure === undefined) return this.#options.policy;
+    if (!('load' in policy)) throw invalid(`policy ${policy.name} ignores the load: choose a least-used one`);
+    let problem: string | undefined;
+    const load = await measure().catch((thrown: unknown) => {
+      problem = `${messageOf(thrown)}; reporting 100%`;
+      return 1; // a server that is too busy to tell must not look idle
+    });
+    this.#note('load unknown', problem);
+    this.#load.set(load);
+    return { ...policy, load };
+  }
+
+  /** Reports the load until the element leaves for good. Each report also resets its degradation. */
+  async report(element: PoolElement, intervalMs: number): Promise<void> {
+    if (this.#options.load === undefined) return;
+    const { signal } = element;
+    while (await sleep(intervalMs, true, { signal }).catch(() => false)) {
+      const policy = await this.policy();
+      if (policy !== undefined && !signal.aborted) element.updatePolicy(policy);
+    }
+  }
+
+  /** Logs a problem when it begins or changes. */
+  #note(event: string, text: string | undefined): void {
+    if (text !== undefined && text !== this.#problems.get(event)) this.#options.log('warn', event, { text });
+    this.#problems.set(event, text);
+  }
+}

@@ -1,0 +1,44 @@
+import { createServer, get } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { Agent, buildConnector, request } from 'undici';
+import { expect, onTestFinished, test } from 'vitest';
+import { PoolAgent, poolConnector } from '../src/agent.ts';
+import { closedPort, host, listen, poolOf } from './pools.ts';
+
+const pools = { 'Web.pool': 'Web', 'empty.pool': 'Empty' };
+const named = (name: string): Promise<number> =>
+  listen(createServer(({ headers }, response) => response.end(`${name} ${headers.host ?? ''}`)));
+
+type Client = (options: { registrars: string[] }) => (url: string) => Promise<string>;
+
+const withAgent: Client = (options) => {
+  const agent = new PoolAgent({ ...options, pools });
+  onTestFinished(() => agent.destroy());
+  return (url) =>
+    new Promise((resolve, reject) =>
+      get(url, { agent }, (response) => resolve(text(response))).on('error', reject),
+    );
+};
+
+const withUndici: Client = (options) => {
+  const connect = poolConnector({ ...options, pools }, buildConnector({}));
+  onTestFinished(() => connect.close());
+  const dispatcher = new Agent({ connect, pipelining: 0 });
+  return async (url) => (await request(url, { dispatcher })).body.text();
+};
+
+test.each([
+  ['PoolAgent', withAgent],
+  ['poolConnector', withUndici],
+])('%s balances, passes a dead server, and leaves other hosts alone', async (_, make) => {
+  const { client } = await poolOf([await closedPort(), await named('a'), await named('b')]);
+  const read = make(client);
+  for (const name of 'abab') expect(await read('http://web.pool/')).toBe(`${name} web.pool`);
+  expect(await read(`http://${host}:${await named('other')}/`)).toContain('other');
+  await expect(read('http://empty.pool/')).rejects.toMatchObject({ code: 'no-element' });
+});
+
+test.each([undefined, 'Web', { pools: ['Web'] }, { pools: { 'http://web': 'Web' } }])(
+  'the options %j are refused with an example',
+  (options) => expect(() => new PoolAgent(options as never)).toThrow("{ 'web.pool': 'Web' }"),
+);

@@ -1,0 +1,110 @@
+import { buffer } from 'node:stream/consumers';
+import dns, { type Packet, type RecordType } from 'dns-packet';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { type DnsCarrier, dnsResponse } from '../src/engines/dns-response.ts';
+import type { Server } from '../src/engines/server.ts';
+import { startDnsServer, Zone } from '../src/index.ts';
+import { open, poolOf, portOf } from './pools.ts';
+import { balancerOf, server } from './servers.ts';
+
+const zoneOf = (servers: readonly Server[], isKnown = true): Zone =>
+  new Zone('Pool.', 1, [['Web', { isKnown, balancer: balancerOf(servers) }]]);
+const query = (name: string, type: RecordType): Packet => ({ id: 7, questions: [{ name, type }] });
+
+function ask(zone: Zone, name: string, type: RecordType, carrier: DnsCarrier = 'udp') {
+  const { code, bytes = Buffer.alloc(0) } = dnsResponse(zone, dns.encode(query(name, type)), carrier) ?? {};
+  const { answers = [], flag_tc: isTruncated } = dns.decode(bytes);
+  return { code, bytes, isTruncated, data: answers.map((record) => 'data' in record && record.data) };
+}
+
+test('SRV weights are the free capacities, in all 16 bits', () => {
+  const zone = zoneOf([0.2, 0.8, 1].map((load, index) => server(index + 1, { name: 'least-used', load })));
+  expect(ask(zone, '_http._tcp.wEb.pOOl', 'SRV').data).toMatchObject([
+    { weight: 65_535, port: 1, target: 'ip-192-0-2-1.web.pool' },
+    { weight: 16_384 },
+    { weight: 1 },
+  ]);
+});
+
+test('a standby has a later priority, no weight and no A record', () => {
+  const zone = zoneOf([1, 9].map((priority) => server(priority, { name: 'priority', priority })));
+  expect(ask(zone, 'web.pool', 'SRV').data).toMatchObject([
+    { port: 9, priority: 0, weight: 65_535 },
+    { port: 1, priority: 1, weight: 0 },
+  ]);
+  expect(ask(zone, 'web.pool', 'A').data).toEqual(['192.0.2.9']);
+});
+
+test('the first address rotates for clients that ask for A and AAAA', () => {
+  const zone = zoneOf([server(1), server(2)]);
+  const first = () => [...ask(zone, 'web.pool', 'AAAA').data, ...ask(zone, 'web.pool', 'A').data][0];
+  expect([first(), first()]).toEqual(['192.0.2.1', '192.0.2.2']);
+});
+
+test.each([
+  ['web.pool', 'AAAA', 'NOERROR', ['2001:db8::2']],
+  ['ip-2001-db8--2.web.pool', 'AAAA', 'NOERROR', ['2001:db8::2']],
+  ['ip-192-0-2-1.web.pool', 'AAAA', 'NOERROR', []],
+  ['ip-192-0-2-9.web.pool', 'A', 'NXDOMAIN', []],
+  ['_sip._udp.web.pool', 'SRV', 'NOERROR', []],
+  ['_tcp.web.pool', 'A', 'NOERROR', []],
+  ['pool', 'A', 'NOERROR', []],
+  ['other.pool', 'A', 'NXDOMAIN', []],
+  ['web.whirlpool', 'A', 'REFUSED', []],
+  ['pool', 'AXFR', 'REFUSED', []],
+] as const)('%s %s is %s', (name, type, code, data) => {
+  expect(ask(zoneOf([server(1), server(2, undefined, '2001:db8::2')]), name, type)).toMatchObject({
+    code,
+    data,
+  });
+});
+
+test('not knowing is not the same as an empty pool', () => {
+  expect(ask(zoneOf([], false), 'web.pool', 'A').code).toBe('SERVFAIL');
+  expect(ask(zoneOf([]), 'web.pool', 'A').code).toBe('NOERROR');
+});
+
+test('a large answer is truncated over UDP, and whole over TCP', () => {
+  const zone = zoneOf(Array.from({ length: 128 }, (_, index) => server(index + 1)));
+  const { isTruncated, bytes } = ask(zone, 'web.pool', 'SRV');
+  expect([isTruncated, bytes.length <= 512]).toEqual([true, true]);
+  expect(ask(zone, 'web.pool', 'SRV', 'tcp').data).toHaveLength(128);
+});
+
+test('a damaged query gets a well-formed response or none, and a response gets none', () => {
+  const zone = zoneOf([server(1)]);
+  const damages = fc.array(fc.tuple(fc.nat(40), fc.nat(255)), { maxLength: 3 });
+  fc.assert(
+    fc.property(damages, fc.nat(100), (changes, length) => {
+      const message = dns.encode(query('_http._tcp.web.pool', 'SRV')).subarray(0, length);
+      for (const [index, byte] of changes) message[index] = byte;
+      const response = dnsResponse(zone, message, 'udp');
+      if (response === undefined) return;
+      expect(dns.decode(response.bytes).id).toBe(message.readUInt16BE());
+      expect(dnsResponse(zone, response.bytes, 'udp')).toBeUndefined();
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test('names that DNS cannot carry or tell apart are refused', () => {
+  const pool = { isKnown: true, balancer: balancerOf([]) };
+  const named = (...names: string[]) =>
+    new Zone(
+      'pool',
+      1,
+      names.map((name) => [name, pool]),
+    );
+  expect(() => named('My pool')).toThrow("as in 'web=My pool'");
+  expect(() => named('web', 'Web')).toThrow('two pools');
+});
+
+test('TCP answers every query of a connection', async () => {
+  const { options } = await poolOf([]);
+  const zone = zoneOf([server(1)]);
+  const one = dns.streamEncode(query('web.pool', 'A'));
+  const socket = open(await portOf(startDnsServer(zone, options))).end(Buffer.concat([one, one]));
+  const { bytes } = ask(zone, 'web.pool', 'A');
+  expect([...(await buffer(socket))]).toEqual([0, bytes.length, ...bytes, 0, bytes.length, ...bytes]);
+});

@@ -1,0 +1,85 @@
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { PoolElement, Registrar, silent } from 'rserpool';
+import { onTestFinished, vi } from 'vitest';
+import { FollowedPool, GatewayMetrics } from '../src/index.ts';
+import type { FollowOptions, Listener } from '../src/index.ts';
+
+export const host = '127.0.0.1';
+
+export function eventually(check: () => unknown): Promise<unknown> {
+  return vi.waitFor(check, { timeout: 20_000, interval: 5 });
+}
+
+/** Listens until the test ends. @returns the port */
+export async function listen(server: Server): Promise<number> {
+  await once(server.listen(0, host), 'listening');
+  server.on('connection', (socket) => socket.on('error', () => undefined));
+  onTestFinished(() => void server.close());
+  return (server.address() as AddressInfo).port;
+}
+
+/** A port that refuses connections. It is the source of an open one, so no other test can get it. */
+export async function closedPort(): Promise<number> {
+  const socket = connect({ host, port: await listen(createServer()), localAddress: host });
+  await once(socket, 'connect');
+  onTestFinished(() => void socket.destroy());
+  return socket.localPort ?? 0;
+}
+
+export async function startRegistrar(asap = `${host}:0`): Promise<Registrar> {
+  const timers = { subscriptionIntervalMs: 5 };
+  const registrar = await Registrar.start({ asap, enrp: `${host}:0`, transport: 'tcp', timers, log: silent });
+  onTestFinished(() => registrar.stop());
+  return registrar;
+}
+
+interface TestPool {
+  readonly registrar: Registrar;
+  readonly client: { readonly registrars: string[]; readonly log: typeof silent };
+  readonly elements: PoolElement[];
+  readonly pool: FollowedPool;
+  readonly options: typeof fixedOptions & { readonly metrics: GatewayMetrics };
+}
+
+const fixedOptions = { listen: { host, port: 0 }, maxConnections: 100, timeoutMs: 20_000, log: silent };
+
+/** The pool 'Web', whose servers take turns in the order of their ports here. */
+export async function poolOf(
+  ports: readonly number[],
+  following: FollowOptions = {},
+  protocol = 'tcp',
+): Promise<TestPool> {
+  const registrar = await startRegistrar();
+  const client = { registrars: [registrar.asapAddress], log: silent };
+  const elements = await Promise.all(
+    ports.map((port, index) =>
+      PoolElement.register({ ...client, pool: 'Web', service: `${protocol}:${port}`, elementId: index + 1 }),
+    ),
+  );
+  const pool = new FollowedPool('Web', { ...client, ...following });
+  onTestFinished(async () => {
+    await Promise.all([pool.close(), ...elements.map((element) => element.deregister(0))]);
+  });
+  await pool.ready;
+  return {
+    registrar,
+    client,
+    elements,
+    pool,
+    options: { ...fixedOptions, metrics: new GatewayMetrics([pool]) },
+  };
+}
+
+/** Closes it when the test ends. */
+export async function portOf(starting: Listener | Promise<Listener>): Promise<number> {
+  const listener = await starting;
+  onTestFinished(() => listener.close(0));
+  return Number(listener.address.split(':').at(-1));
+}
+
+export function open(port: number): Socket {
+  const socket = connect({ host, port, allowHalfOpen: true });
+  onTestFinished(() => void socket.destroy());
+  return socket;
+}

@@ -1,0 +1,40 @@
+import { createServer } from 'node:http';
+import { expect, test, vi } from 'vitest';
+import { commandLoad, httpCheck, machineLoad, ServerMonitor } from '../src/index.ts';
+import { parseLoad } from '../src/register/load.ts';
+import { closedPort, listen } from './pools.ts';
+
+test.each(['0.25', '.25\n', '\uFEFF0,25\r\n', ' 25 %', '5/20', '2.5e-1'])('%j is a quarter', (text) => {
+  expect(parseLoad(text)).toBe(0.25);
+});
+
+test.each(['', '25', '-0.1', 'NaN', '0/0', '0.1\n0.2', '1,000/2000', 'up 75%'])('%j is no load', (text) => {
+  expect(() => parseLoad(text)).toThrow('expected a load');
+});
+
+test('loads stay within 0 and 1', async () => {
+  expect(await commandLoad('echo 30/20')()).toBe(1);
+  for (const kind of ['cpu', 'memory'] as const)
+    expect(Math.abs((await machineLoad(kind)()) - 0.5)).toBeLessThanOrEqual(0.5);
+});
+
+test('a failing load command means full load and one warning; a policy without a load is refused', async () => {
+  const options = { check: vi.fn(), load: commandLoad('exit 3'), policy: undefined, log: vi.fn() };
+  const monitor = new ServerMonitor(options);
+  await monitor.policy();
+  expect(await monitor.policy()).toEqual({ name: 'randomized-least-used', load: 1 });
+  expect(options.log).toHaveBeenCalledOnce();
+  await expect(new ServerMonitor({ ...options, policy: { name: 'random' } }).policy()).rejects.toThrow(
+    'ignores',
+  );
+});
+
+test('an HTTP check goes by the status, and names the cause of a failure', async () => {
+  const port = await listen(
+    createServer(({ url }, response) => response.writeHead(Number(url?.slice(1))).end()),
+  );
+  expect(await httpCheck(`tcp:${port}`, '/302')()).toBe(true);
+  await expect(httpCheck(`udp:${port}`, `http://127.0.0.1:${port}/503`)()).rejects.toThrow('status 503');
+  await expect(httpCheck(`tcp:${await closedPort()}`, '/')()).rejects.toThrow('ECONNREFUSED');
+  expect(() => httpCheck(`tcp:${port}`, 'healthz')).toThrow('such as /healthz');
+});

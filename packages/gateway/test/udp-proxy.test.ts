@@ -1,0 +1,52 @@
+import { createSocket, type Socket } from 'node:dgram';
+import { once } from 'node:events';
+import { expect, onTestFinished, test } from 'vitest';
+import { startUdpProxy } from '../src/index.ts';
+import { eventually, host, poolOf, portOf } from './pools.ts';
+
+async function bound(): Promise<Socket> {
+  const socket = createSocket('udp4').bind(0, host);
+  await once(socket, 'listening');
+  onTestFinished(() => void socket.close());
+  return socket;
+}
+
+async function named(name: string): Promise<number> {
+  const socket = await bound();
+  socket.on('message', (message, { port }) => socket.send(name + String(message), port, host));
+  return socket.address().port;
+}
+
+async function ask(client: Socket, port: number, message: string): Promise<string> {
+  client.send(message, port, host);
+  return String((await once(client, 'message'))[0]);
+}
+
+test('each client stays with one server, and a refused first datagram goes to the next', async () => {
+  const [dead, one, other] = [await bound(), await bound(), await bound()];
+  dead.connect(dead.address().port, host); // the system now refuses datagrams from anyone else
+  const { pool, options } = await poolOf(
+    [dead.address().port, await named('a'), await named('b')],
+    {},
+    'udp',
+  );
+  const port = await portOf(startUdpProxy(pool, options));
+  const answers = [];
+  for (const [index, client] of [one, other, other, one].entries())
+    answers.push(await ask(client, port, `${index}`));
+  expect(answers).toEqual(['a0', 'b1', 'b2', 'a3']);
+});
+
+test('flows are limited, and an idle one makes room', async () => {
+  const { pool, options } = await poolOf([await named('a')], {}, 'udp');
+  const port = await portOf(startUdpProxy(pool, { ...options, maxConnections: 1, timeoutMs: 100 }));
+  for (const client of [await bound(), await bound()]) client.send('', port, host);
+  await eventually(async () =>
+    expect(await options.metrics.registry.metrics()).toMatch(/open_connections 0.*reason="limit"} 1/s),
+  );
+});
+
+test('a pool of another protocol is named as the cause', async () => {
+  const { pool } = await poolOf([await named('a')], {}, 'udp');
+  await expect(pool.connect()).rejects.toThrow('they expect udp, not plain tcp');
+});
