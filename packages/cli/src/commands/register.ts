@@ -1,19 +1,15 @@
-import { once } from 'node:events';
+import { commandLoad, httpCheck, machineLoad, ServerMonitor } from '@rserpool/gateway';
 import { parsePolicy } from '@rserpool/wire';
-import { fromWirePolicy } from 'rserpool';
+import { fromWirePolicy, type PoolElement } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
+import { metricsSetting, serveMetrics } from '../gateway-service.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { keepRegistered } from '../keep-registered.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { serverCheck } from '../server-check.ts';
-import { duration, flag, parsed, text, withDefault } from '../settings/setting.ts';
-import {
-  addressNotes,
-  clientOptions,
-  clientSettings,
-  given,
-  serviceSettings,
-} from '../settings/shared-settings.ts';
+import { wrongOption } from '../settings/option-file.ts';
+import { choice, duration, flag, parsed, text, withDefault } from '../settings/setting.ts';
+import { addressNotes, clientOptions, clientSettings, serviceSettings } from '../settings/shared-settings.ts';
 
 /** `rserpool register`: makes a server that knows nothing of RSerPool a pool element, for as long as it works. */
 export const registerCommand = defineCommand({
@@ -28,12 +24,19 @@ export const registerCommand = defineCommand({
       '<command>',
       'shell command that succeeds while the server works (default: see whether its port is open)',
     ),
-    checkInterval: withDefault(duration('<ms>', 'time between two checks', { minMs: 10 }), 1_000),
+    checkHttp: text('<path>', 'path or URL whose status is 200 to 399 while the server works'),
+    checkInterval: duration('<ms>', 'time between two checks (default: 500ms; 1s with --check)', {
+      minMs: 10,
+    }),
+    load: choice('<kind>', "report this machine's load", ['cpu', 'memory']),
+    loadCommand: text('<command>', 'report the load that a shell command prints: 0.25, 25% or 5/20'),
+    loadInterval: withDefault(duration('<ms>', 'time between two load reports', { minMs: 100 }), 1_000),
     policy: parsed(
       '<policy>',
-      'how clients choose among the servers of the pool (default: round-robin)',
+      'how clients choose among the servers of the pool (default: round-robin; with a load, randomized-least-used)',
       (name) => fromWirePolicy(parsePolicy(name)),
     ),
+    metrics: metricsSetting,
     json: flag('print one JSON object for each change'),
     ...clientSettings,
     ...serviceSettings,
@@ -41,11 +44,9 @@ export const registerCommand = defineCommand({
   logLevel: 'info',
   isService: true,
   examples: [
-    ['register Web tcp:8080', 'clients find it with: rserpool resolve Web'],
-    [
-      "register Web tcp:8080 --check 'curl --fail --silent --max-time 2 http://127.0.0.1:8080/health'",
-      'check more than the port',
-    ],
+    ['register Web tcp:8080', 'clients reach it through: rserpool proxy Web --listen 8000'],
+    ['register Web tcp:8080 --check-http /healthz --load cpu', 'busy machines get fewer clients'],
+    ["register Database tcp:5432 --check 'pg_isready --quiet'", 'check with a command'],
     [
       'register Phones udp:5060 --policy weighted-round-robin:3',
       'this server gets three times as many clients',
@@ -56,16 +57,39 @@ export const registerCommand = defineCommand({
     ...addressNotes,
   ],
   async run({ output, log, interruption }, values, [pool = '', service = '']) {
+    const { check, checkHttp, load, loadCommand } = values;
+    if (check !== undefined && checkHttp !== undefined)
+      throw wrongOption('--check-http', 'cannot be combined with --check');
+    if (load !== undefined && loadCommand !== undefined)
+      throw wrongOption('--load-command', 'cannot be combined with --load');
     if (values.untilStdinEnds) interruption.followStandardInput();
-    const { signal } = interruption;
+    const monitor = new ServerMonitor({
+      check: checkHttp === undefined ? serverCheck(service, check) : httpCheck(service, checkHttp),
+      load: loadCommand === undefined ? load && machineLoad(load) : commandLoad(loadCommand),
+      policy: values.policy,
+      log,
+    });
     const options = {
-      ...{ pool, service, log, signal, ...clientOptions(values, 'listens') },
-      ...{ healthy: serverCheck(service, values.check), healthCheckIntervalMs: values.checkInterval },
-      ...given({ policy: values.policy }),
+      ...clientOptions(values, 'listens'),
+      pool,
+      service,
+      log,
+      signal: interruption.signal,
+      healthy: () => monitor.isHealthy(),
+      healthCheckIntervalMs: values.checkInterval ?? (check === undefined ? 500 : 1_000),
+      policy: await monitor.policy(),
     };
-    const element = await keepRegistered(options, { output, json: values.json });
-    if (!signal.aborted) await once(signal, 'abort');
-    await shutDownWithin(values.leaveLimit, log, [async () => element?.deregister(values.leaveLimit)]);
+    let element: PoolElement | undefined;
+    const isReady = (): boolean => element?.state.phase === 'registered';
+    const http = values.metrics && (await serveMetrics(values.metrics, monitor.registry, isReady));
+    try {
+      element = await keepRegistered(options, { output, json: values.json });
+      if (element !== undefined) void monitor.report(element, values.loadInterval);
+      await interruption.wait();
+      await shutDownWithin(values.leaveLimit, log, [async () => element?.deregister(values.leaveLimit)]);
+    } finally {
+      await http?.close();
+    }
     return ExitCode.ok;
   },
 });

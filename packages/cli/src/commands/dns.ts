@@ -1,0 +1,44 @@
+import { startDnsServer, Zone } from '@rserpool/gateway';
+import { gatewaySettings, parsePort, runGateway } from '../gateway-service.ts';
+import { defineCommand } from '../program/define-command.ts';
+import { hostAndPortText } from '../settings/address.ts';
+import { integer, parsed, text, withDefault } from '../settings/setting.ts';
+
+/** `rserpool dns`: for load balancers and other programs that find servers by name. */
+export const dnsCommand = defineCommand({
+  name: 'dns',
+  summary: 'answer DNS queries (SRV, A and AAAA) with the servers of pools',
+  arguments: [
+    { name: '<pools...>', description: 'pools to publish; name=pool gives one another name in DNS' },
+  ],
+  settings: {
+    listen: withDefault(
+      parsed('<address>', 'port or host:port, for UDP and TCP', parsePort, hostAndPortText),
+      {
+        host: '127.0.0.1',
+        port: 8600,
+      },
+    ),
+    zone: withDefault(text('<domain>', 'the only domain that it answers for'), 'pool'),
+    ttl: withDefault(integer('<seconds>', 'how long answers may be cached', { min: 0, max: 86_400 }), 1),
+    ...gatewaySettings,
+  },
+  logLevel: 'info',
+  isService: true,
+  examples: [
+    ['dns Web', 'then: dig @127.0.0.1 -p 8600 _http._tcp.web.pool SRV'],
+    ["dns 'db=Main database' --zone pools.internal", 'publish a pool as db.pools.internal'],
+  ],
+  notes: ["SRV weights and priorities follow the pool's policy."],
+  run: (context, values, operands) =>
+    runGateway(context, values, {
+      title: `DNS server for zone ${values.zone}`,
+      start(poolOf, common) {
+        const pools = operands.map((operand) => {
+          const [, label = operand, name = operand] = /^(.*?)=(.*)$/.exec(operand) ?? [];
+          return [label, poolOf(name)] as const;
+        });
+        return startDnsServer(new Zone(values.zone, values.ttl, pools), { ...common, listen: values.listen });
+      },
+    }),
+});

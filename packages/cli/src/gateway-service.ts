@@ -1,0 +1,98 @@
+// What the commands proxy, dns and gateway have in common.
+import { FollowedPool, GatewayMetrics } from '@rserpool/gateway';
+import type { FollowOptions, ListenAddress, Listener, ListenOptions } from '@rserpool/gateway';
+import type { Registry } from 'prom-client';
+import { ErrorCode } from 'rserpool';
+import { CommandError, ExitCode } from './exit-code.ts';
+import { type HttpAnswer, type HttpServer, metricsRoute, serveHttp, textAnswer } from './http-server.ts';
+import type { CommandContext } from './program/define-command.ts';
+import { type HostAndPort, parseAddress } from './settings/address.ts';
+import { flag, integer, parsed, type SettingValues, withDefault } from './settings/setting.ts';
+import { clientOptions, clientSettings, serviceSettings } from './settings/shared-settings.ts';
+
+/** Reads `host:port`, or a port of 127.0.0.1. */
+export function parsePort(text: string): HostAndPort {
+  const address = parseAddress(/^\d+$/.test(text) ? `:${text}` : text, { host: '127.0.0.1', port: -1 });
+  if (address.port < 0 || /^(tcp|udp)$/.test(address.host))
+    throw new Error(`expected a port or host:port, got '${text}'`);
+  return address;
+}
+
+/** As {@link parsePort}, or the path of a Unix socket. */
+export function parseListen(text: string): ListenAddress {
+  return /^(unix:.|\.{0,2}\/)/.test(text) ? { path: text.replace(/^unix:/, '') } : parsePort(text);
+}
+
+export const metricsSetting = parsed('<address>', 'serve /metrics, /healthz and /readyz there', parsePort);
+
+export const gatewaySettings = {
+  maxConnections: withDefault(integer('<n>', 'refuse further clients', { min: 1 }), 16_384),
+  metrics: metricsSetting,
+  json: flag('print the addresses as JSON when ready'),
+  ...clientSettings,
+  ...serviceSettings,
+};
+
+/** Serves {@link metricsSetting}. */
+export async function serveMetrics(
+  at: HostAndPort,
+  registry: Registry,
+  isReady: () => boolean,
+): Promise<HttpServer> {
+  const routes = new Map<string, () => HttpAnswer | Promise<HttpAnswer>>([
+    ['/metrics', metricsRoute(registry)],
+    ['/healthz', () => textAnswer(200, 'ok\n')],
+    ['/readyz', () => (isReady() ? textAnswer(200, 'ready\n') : textAnswer(503, 'not ready\n'))],
+  ]);
+  try {
+    return await serveHttp(at, routes);
+  } catch (cause) {
+    if (!(cause instanceof CommandError)) throw cause;
+    throw new CommandError(cause.exitCode, cause.message.replace(/^--http/, '--metrics'), { cause });
+  }
+}
+
+interface GatewayService {
+  /** For the line that says where it listens. */
+  readonly title: string;
+  readonly following?: FollowOptions;
+  /** @param poolOf follows a pool until the command ends */
+  start(poolOf: (name: string) => FollowedPool, options: Omit<ListenOptions, 'listen'>): Promise<Listener>;
+}
+
+/** Runs until it is interrupted. It may start before the registrars and the servers. */
+export async function runGateway(
+  { output, log, interruption }: CommandContext,
+  values: SettingValues<typeof gatewaySettings>,
+  service: GatewayService,
+): Promise<number> {
+  if (values.untilStdinEnds) interruption.followStandardInput();
+  const options = { log, ...clientOptions(values, 'connects'), ...service.following };
+  const pools: FollowedPool[] = [];
+  const poolOf = (name: string): FollowedPool => {
+    const pool = pools.find((each) => each.name === name) ?? new FollowedPool(name, options);
+    if (!pools.includes(pool)) pools.push(pool);
+    return pool;
+  };
+  const metrics = new GatewayMetrics(pools);
+  const isReady = (): boolean => !interruption.signal.aborted && pools.every(({ isKnown }) => isKnown);
+  let listener: Listener | undefined;
+  let http: HttpServer | undefined;
+  try {
+    listener = await service.start(poolOf, { maxConnections: values.maxConnections, metrics, log });
+    http = values.metrics && (await serveMetrics(values.metrics, metrics.registry, isReady));
+    await Promise.race([Promise.all(pools.map(({ ready }) => ready)), interruption.wait()]);
+    for (const { obstacle } of pools) if (mistakes.has(obstacle.code)) throw obstacle;
+    if (values.json) output.json({ event: 'ready', address: listener.address, metrics: http?.address });
+    else output.line(`${service.title} listens on ${listener.address}`);
+    await interruption.wait();
+    log('info', 'leaving');
+  } finally {
+    await listener?.close(values.leaveLimit);
+    await Promise.all([http?.close(), ...pools.map((pool) => pool.close())]);
+  }
+  return ExitCode.ok;
+}
+
+/** Waiting does not cure these. */
+const mistakes = new Set<ErrorCode>([ErrorCode.invalidArgument, ErrorCode.transportUnavailable]);
