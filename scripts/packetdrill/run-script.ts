@@ -131,6 +131,8 @@ class Run {
       action.raw === undefined
         ? action.chunks.flatMap((chunk) => encodeChunk(chunk, numbers))
         : action.raw.items.map(({ value }) => numberOf(value));
+    if (init === undefined && content[0] === 1 && content.length >= 8)
+      this.#peerTags.push(Buffer.from(content).readUInt32BE(4)); // an INIT that is written as bytes
     const packet = packetOf(
       { from: peer.port, to: local.port },
       tag,
