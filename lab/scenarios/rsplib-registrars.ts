@@ -30,9 +30,14 @@ function startRegistrar(id: number): void {
   registrars.set(
     id,
     id === 3
-      ? new Program(rserpool('registrar', ...ours, '--peer', peer))
+      ? new Program(rserpool('registrar', '--json', ...ours, '--peer', peer))
       : new RsplibProgram(ourPlace, 'rspregistrar', '-enrpannounce=off', '-loglevel=4', ...options),
   );
+}
+
+/** Under emulation ours can take longer to start than a registration or a dump waits. */
+function untilReady(id: number): Promise<void> {
+  return until(() => /The registrar is ready|"event":"ready"/.test(registrars.get(id)?.output ?? ''));
 }
 
 interface Listed {
@@ -111,9 +116,7 @@ before(async () => {
   startRegistrar(1);
   startRegistrar(2);
   startRegistrar(3);
-  await until(() =>
-    [1, 2].every((id) => registrars.get(id)?.output.includes('The registrar is ready') === true),
-  );
+  for (const id of ports.keys()) await untilReady(id);
   for (const [id, { asap }] of ports) {
     const registrar = `${host}:${asap}`;
     const options = [`-registrar=${registrar}`, `-identifier=0x10${id}`, '-rereginterval=5000'];
@@ -156,6 +159,7 @@ it('when our registrar dies, they take over', async () => {
 
 it('our registrar comes back and learns everything, and takes over when one of theirs dies', async () => {
   startRegistrar(3);
+  await untilReady(3);
   await allAgree([1, 2, 3]);
   registrars.get(1)?.stop('SIGKILL');
   await pause(20_000);

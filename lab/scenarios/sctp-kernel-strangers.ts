@@ -31,6 +31,8 @@ before(async () => {
   createTwoHosts();
   const options = ['--json', '--transport', 'sctp-kernel', '--limit', 'maxUnreadBytes=4194304'];
   const at = ['--asap', `${kernelAddress}:3863`, '--enrp', `${kernelAddress}:9901`];
+  // The elements here answer no keep-alives. By default the first would be removed after 7.5 s.
+  options.push('--timer', 'keepAliveTimeoutMs=600000');
   registrar = new Program([...kernelPlace.command, ...rserpool('registrar', ...options, ...at)]);
   await until(() => registrar.output.includes('"ready"'));
 });
