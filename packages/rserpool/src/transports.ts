@@ -44,6 +44,11 @@ export async function openTransports(
   choice: TransportChoice,
   options: TransportsOptions,
 ): Promise<TransportPort> {
+  if (choice.name === 'sctp-udp' && 'bun' in process.versions)
+    throw new RSerPoolError(
+      ErrorCode.transportUnavailable,
+      `sctp-udp does not run on Bun, whose UDP sockets do not bind at once: set transport: 'tcp' (--transport tcp)`,
+    );
   try {
     const tcp = new TcpTransport(options); // this is TLS if `tls` is set
     if (choice.sctp === undefined) return tcp;

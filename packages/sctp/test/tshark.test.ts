@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decodeData } from '../src/chunks/data.ts';
@@ -10,15 +11,14 @@ import { decodeInit } from '../src/chunks/init.ts';
 import { decodeReConfig } from '../src/chunks/re-config.ts';
 import { decodeSack } from '../src/chunks/sack.ts';
 import { ChunkType, chunkName } from '../src/chunks/chunk-type.ts';
+import { packetOfNote } from '../src/link/link-note.ts';
 import type { PacketReader } from '../src/packet/packet-reader.ts';
 import { PacketWriter } from '../src/packet/packet-writer.ts';
 import { chunkCodecs } from './support/chunk-codecs.ts';
 import { opened } from './support/packets.ts';
 import { ipv4Capture } from './support/pcap.ts';
 
-const version = spawnSync('tshark', ['--version'], { encoding: 'utf8' });
-const missing = version.error?.message;
-if (missing !== undefined) console.log(`skipped: dissection of our packets needs tshark: ${missing}`);
+const isMissing = lacks(missingProgram('tshark'));
 
 /** Ports that nobody else is known for. */
 const header = { sourcePort: 40_001, destinationPort: 40_002, verificationTag: 7 };
@@ -28,7 +28,7 @@ const arbitraryInside: readonly number[] = [ChunkType.abort, ChunkType.error, Ch
 /** What tshark finds in a packet: the values of each field, as text. */
 type Dissection = Readonly<Record<string, readonly string[]>>;
 
-describe.skipIf(missing !== undefined)('tshark finds in what we write', () => {
+describe.skipIf(isMissing)('tshark finds in what we write', () => {
   const samples = chunkCodecs.flatMap((codec) =>
     fc.sample(codec.arbitrary, { numRuns: 30, seed: 9260 }).map((chunk) => {
       const writer = new PacketWriter(header, 4_000);
@@ -36,7 +36,7 @@ describe.skipIf(missing !== undefined)('tshark finds in what we write', () => {
       return { type: codec.type, packet: writer.finish() };
     }),
   );
-  const dissections = missing === undefined ? dissect(samples.map(({ packet }) => packet)) : [];
+  const dissections = !isMissing ? dissect(samples.map(({ packet }) => packet)) : [];
   const of = (type: number): (readonly [PacketReader, Dissection])[] =>
     samples.flatMap((sample, index) => {
       const reader = opened(sample.packet);
@@ -59,6 +59,14 @@ describe.skipIf(missing !== undefined)('tshark finds in what we write', () => {
       }
     },
   );
+
+  test('a PAD chunk in the probes, answers and markers of links', () => {
+    const wellFormed = { 'checksum.status': ['1'], chunk_type: [String(ChunkType.pad)] };
+    expect(dissect([Uint8Array.of(15, 23, 0, 250), Uint8Array.of(0, 250)].map(packetOfNote))).toMatchObject([
+      wellFormed,
+      wellFormed,
+    ]);
+  });
 
   test('the fields of DATA', () => {
     for (const [reader, dissection] of of(ChunkType.data)) {

@@ -1,9 +1,11 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
-import { networkInterfaces } from 'node:os';
-import { isLinkLocal, isLoopback } from '../port/address-scope.ts';
+import { canReach, isUnicast, isLinkLocal, isLoopback } from '../port/address-scope.ts';
 import type { Routes } from '../port/packet-link.ts';
+import { SctpError } from '../sctp-error.ts';
+import { isOnNetwork, readInterfaces } from './interfaces.ts';
+import type { InterfaceAddress } from './interfaces.ts';
 import { firstDynamicPort, lastPort } from './shared-link.ts';
 import { UdpSocket } from './udp-socket.ts';
 
@@ -25,6 +27,7 @@ class Machine implements Routes {
   readonly #sources = new Map<string, string | undefined>();
   /** By address family: sockets that connect to look up routes, and never send. */
   readonly #askers = new Map<4 | 6, Socket>();
+  #interfaces: readonly InterfaceAddress[] = [];
   #addresses: readonly string[] = [];
   /** The addresses that the listeners know. */
   #toldAddresses: readonly string[] = [];
@@ -48,9 +51,15 @@ class Machine implements Routes {
     try {
       new UdpSocket(address, 0, { onPacket: () => undefined, onError: () => undefined }).close();
       return true;
-    } catch {
-      return false;
+    } catch (error) {
+      // Other failures, such as a lack of file descriptors, say nothing about the address.
+      return !(error instanceof SctpError && error.code === 'address-not-available');
     }
+  }
+
+  neighbourOf(address: string): string | undefined {
+    this.#refresh(freshMs);
+    return this.#interfaces.find((own) => isOnNetwork(own, address))?.address;
   }
 
   /** Asks the kernel: a connected UDP socket has the address that its packets would leave from. */
@@ -95,7 +104,8 @@ class Machine implements Routes {
     if (nowMs - this.#readAtMs < ageMs) return;
     this.#readAtMs = nowMs;
     this.#sources.clear();
-    const addresses = interfaceAddresses();
+    this.#interfaces = readInterfaces() ?? this.#interfaces;
+    const addresses = this.#interfaces.map(({ address }) => address);
     if (addresses.join() !== this.#addresses.join()) this.#addresses = addresses;
   }
 
@@ -107,20 +117,33 @@ class Machine implements Routes {
       asker.connect(anyPort, remoteAddress);
       const { address } = asker.address();
       asker.disconnect(); // throws where there is no route, and so no connection
+      if (!isUnicast(address)) return this.#guess(remoteAddress);
       return isLinkLocal(address) ? undefined : address;
     } catch {
+      // A socket that could not be bound stays in the state of connecting for ever.
+      if (!isBound(asker)) {
+        this.#askers.delete(family);
+        asker.close();
+      }
       return undefined;
     }
+  }
+
+  /** Deno does not connect UDP sockets in the kernel, and so cannot ask for a route. */
+  #guess(remoteAddress: string): string | undefined {
+    return this.neighbourOf(remoteAddress) ?? this.#addresses.find((own) => canReach(own, remoteAddress));
   }
 }
 
 export const machine = new Machine();
 
-function interfaceAddresses(): readonly string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((entries) => entries ?? [])
-    .map(({ address }) => address)
-    .filter((address) => !isLinkLocal(address));
+function isBound(socket: Socket): boolean {
+  try {
+    socket.address();
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function openAsker(family: 4 | 6): Socket {

@@ -1,6 +1,7 @@
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import type { PathAddress, ProcessWatch } from '../port/packet-link.ts';
+import { isBareNote, noteOf, packetOfNote } from './link-note.ts';
 import { RefusedPorts } from './refused-ports.ts';
 
 /** Time between two probes of a peer while a link has at most {@link peersAtFullPace} peers. It doubles whenever their number does. */
@@ -16,7 +17,7 @@ const firstProbeAfterMs = 10;
  */
 const maxSockets = 256;
 
-/** Size of a probe: the UDP port of the sender's link, and its interval in milliseconds. It is too short for SCTP, so other stacks drop it. */
+/** Size of a probe: the UDP port of the sender's link, and its interval in milliseconds. */
 const probeBytes = 4;
 
 /**
@@ -85,15 +86,19 @@ export class PeerWatch {
 
   /** @returns the answer to a peer's probe; undefined for anything else */
   answer(packet: Uint8Array, { address }: PathAddress): Uint8Array | undefined {
-    if (packet.length !== probeBytes) return undefined;
-    const peer = this.#peers.get(keyOf({ address, udpPort: readUint16(packet, 0) }));
+    const probe = noteOf(packet);
+    if (probe?.length !== probeBytes) return undefined;
+    const peer = this.#peers.get(keyOf({ address, udpPort: readUint16(probe, 0) }));
     if (peer !== undefined) {
-      peer.intervalMs = readUint16(packet, 2);
+      peer.intervalMs = readUint16(probe, 2);
       peer.askedAtMs = performance.now();
       // It asks, so it is alive. The time varies, because otherwise both sides would always ask at the same moment.
       if (peer.isAnswering) this.#probeIn(peer, this.#intervalOf(peer) * (1.1 + 0.3 * Math.random()));
+      if (peer.needsBareNotes !== isBareNote(packet)) this.#probeIn(peer, 0);
+      peer.needsBareNotes = isBareNote(packet);
     }
-    return uint16s(this.#intervalMs);
+    const answer = uint16s(this.#intervalMs);
+    return isBareNote(packet) ? answer : packetOfNote(answer);
   }
 
   close(): void {
@@ -170,6 +175,8 @@ class WatchedPeer {
   /** A probe was answered, and none refused since. */
   isAnswering = false;
   unanswered = 0;
+  /** Its own probes are bare. */
+  needsBareNotes = false;
   /** When it got the last probe, and when its own last one came. */
   sentAtMs = -Infinity;
   askedAtMs = -Infinity;
@@ -203,7 +210,7 @@ class WatchedPeer {
     }
     this.unanswered += 1;
     this.sentAtMs = performance.now();
-    socket.send(probe, (error) => {
+    socket.send(this.needsBareNotes ? probe : packetOfNote(probe), (error) => {
       if (error !== null) this.#failed(error);
     });
   }
@@ -222,8 +229,9 @@ class WatchedPeer {
       lookup: (host, _options, found) => found(null, host, isIpv6 ? 6 : 4),
     });
     socket.on('error', (error) => this.#failed(error));
-    socket.on('message', (answer) => {
-      if (answer.length !== 2) return;
+    socket.on('message', (datagram) => {
+      const answer = noteOf(datagram);
+      if (answer?.length !== 2) return;
       this.intervalMs = readUint16(answer, 0);
       this.#roundTripMs = performance.now() - this.sentAtMs;
       this.isAnswering = true;

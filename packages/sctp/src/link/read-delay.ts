@@ -1,4 +1,4 @@
-/** Size of a marker: the time when it was sent, in units of 10 ms. Too short for SCTP. */
+/** Size of a marker: the time when it was sent, in units of 10 ms. */
 export const markerBytes = 2;
 const markerUnitMs = 10;
 

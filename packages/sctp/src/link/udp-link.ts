@@ -4,6 +4,7 @@ import type { SctpHost } from '../port/sctp-host.ts';
 import { commonHeaderBytes } from '../packet/packet-layout.ts';
 import { SctpError } from '../sctp-error.ts';
 import { limitedErrorLog } from './limited-error-log.ts';
+import { noteOf } from './link-note.ts';
 import { isWildcard, localAddressesOf, standsFor } from './local-addresses.ts';
 import type { LocalAddress } from './local-addresses.ts';
 import { anyDynamicPort, machine } from './machine.ts';
@@ -88,7 +89,7 @@ export class UdpLink extends SharedLink {
       onPacket: (packet, localAddress, from) => {
         // Existing associations have priority. INITs and probes are repeated, and thousands of them would delay the others until they are lost.
         if (isFromStranger(packet) && this.#sockets.get(localAddress)?.isLate === true) return;
-        if (packet.length >= commonHeaderBytes) this.deliver(packet, localAddress, from);
+        if (noteOf(packet) === undefined) this.deliver(packet, localAddress, from);
         else this.#answerProbe(packet, localAddress, from);
       },
       onError: (error) => {

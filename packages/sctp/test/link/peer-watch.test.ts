@@ -57,7 +57,7 @@ test('somebody who has never answered is told of once: a firewall refuses strang
   const { socket, probes } = await silentSocket();
   const told = refusals(link, socket.address().port);
   await vi.waitFor(() => expect(probes.length).toBeGreaterThan(1), soon);
-  expect(probes[0]?.length).toBeLessThan(12); // no SCTP packet
+  expect(probes[0]?.readUint32BE(4)).toBe(0); // a tag that other stacks discard
   socket.close();
   await vi.waitFor(() => expect(told.count).toBe(1), soon);
   await new Promise((resolve) => setTimeout(resolve, 2_000));
@@ -85,4 +85,15 @@ test('nothing is sent any more when nobody watches', async () => {
   told.watch.end();
   await new Promise((resolve) => setTimeout(resolve, 700));
   expect(probes.length).toBe(1);
+});
+
+test('a peer of 0.1.0, whose probes are bare, gets bare answers and probes', async () => {
+  const link = open();
+  const { socket, probes } = await silentSocket();
+  onTestFinished(() => void socket.close());
+  const { port } = socket.address();
+  refusals(link, port);
+  socket.send(Uint8Array.of(port >> 8, port & 0xff, 0, 250), link.udpPort, address);
+  const [answer, probe] = [Buffer.of(0, 250), Buffer.of(link.udpPort >> 8, link.udpPort & 0xff, 0, 250)];
+  await vi.waitFor(() => expect(probes).toEqual(expect.arrayContaining([answer, probe])), soon);
 });

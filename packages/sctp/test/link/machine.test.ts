@@ -1,0 +1,30 @@
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { isOnNetwork } from '../../src/link/interfaces.ts';
+import { machine } from '../../src/link/machine.ts';
+
+test('without a free file descriptor, the last list of interfaces holds', async () => {
+  const before = machine.addresses;
+  const list = vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
+    throw new Error('EMFILE');
+  });
+  syncBuiltinESMExports();
+  onTestFinished(() => {
+    list.mockRestore();
+    syncBuiltinESMExports();
+  });
+  await vi.waitFor(() => {
+    expect(machine.addresses).toEqual(before);
+    expect(list.mock.results.at(-1)?.type).toBe('throw');
+  }, 10_000);
+});
+
+test.each([
+  ['10.2.0.1/23', '10.2.1.9', true],
+  ['10.2.0.1/24', '10.2.1.9', false],
+  ['fd00:1::1/64', 'fd00:1::9', true],
+  ['fd00:1::1/64', '10.2.1.9', false],
+])('%s has %s on its network: %s', (cidr, other, expected) => {
+  expect(isOnNetwork({ address: cidr.replace(/\/.*/, ''), cidr }, other)).toBe(expected);
+});
