@@ -5,14 +5,17 @@ import { measureFailover } from './failover.ts';
 import { measureLoss } from './loss.ts';
 import { measureMemory } from './memory.ts';
 import { measureMessages } from './messages.ts';
-import { reportMachine } from './report.ts';
+import { measureGrid, measureMultipath } from './multipath.ts';
+import { printFigures, reportMachine } from './report.ts';
 
-const parts: Readonly<Record<string, (isShort: boolean) => Promise<void>>> = {
+const parts: Readonly<Record<string, (isShort: boolean) => Promise<void> | void>> = {
   messages: measureMessages,
   associations: measureAssociations,
   loss: measureLoss,
   failover: measureFailover,
   memory: measureMemory,
+  multipath: measureMultipath,
+  grid: measureGrid,
 };
 
 const isShort = process.argv.includes('--short');
@@ -21,3 +24,5 @@ reportMachine();
 for (const [name, measure] of Object.entries(parts)) {
   if (chosen.length === 0 || chosen.includes(name)) await measure(isShort);
 }
+
+printFigures();

@@ -15,6 +15,7 @@ import type {
 } from '@rserpool/transport';
 import { parseAddress } from './address.ts';
 import type { UdpPort } from './address.ts';
+import type { PathOptions } from './path-options.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 import type { SctpKind, TransportChoice } from './transport-choice.ts';
 
@@ -32,7 +33,7 @@ export interface EndpointOptions {
   readonly peerUdpPorts?: ReadonlyMap<string, number>;
 }
 
-export interface TransportsOptions extends EndpointOptions {
+export interface TransportsOptions extends EndpointOptions, PathOptions {
   readonly log: TransportLog;
   readonly timing?: Partial<TransportTiming>;
   readonly tls?: TlsTransportOptions;

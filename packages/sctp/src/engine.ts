@@ -7,6 +7,7 @@ export type { ErrorCause } from './causes/error-cause.ts';
 export type { AttachedExtension, SctpExtension, UsableExtension } from './association/extension.ts';
 export { dynamicAddresses } from './extensions/dynamic-addresses.ts';
 export type { AddressChangeOutcome, DynamicAddresses, Hmac } from './extensions/dynamic-addresses.ts';
+export { mobility } from './extensions/mobility.ts';
 export { partialReliability } from './extensions/partial-reliability.ts';
 export type { GivingUp, PartialReliability } from './extensions/partial-reliability.ts';
 export { streamReset } from './extensions/stream-reset.ts';
@@ -14,7 +15,8 @@ export type { StreamReset, StreamResetOutcome } from './extensions/stream-reset.
 export * from './port/endpoint-limits.ts';
 export { canonicalAddress } from './port/address-scope.ts';
 export type { PacketLink, PathAddress, ProcessWatch, Routes } from './port/packet-link.ts';
-export * from './port/protocol-parameters.ts';
+export { defaultProtocolParameters, multipathModes } from './port/protocol-parameters.ts';
+export type { MultipathMode, ProtocolParameters } from './port/protocol-parameters.ts';
 export * from './endpoint/sctp-endpoint.ts';
 export type * from './port/sctp-host.ts';
 export { SharedLink } from './link/shared-link.ts';

@@ -11,6 +11,9 @@ export const maxReportedDuplicates = 1_024;
 /** Addresses that are read of an INIT or INIT ACK chunk; more are ignored. */
 export const maxInitAddresses = 128;
 
+/** Addresses on further networks that an INIT offers, and that are read of one. */
+export const maxOfferedAddresses = 16;
+
 /** Length of a Host Name Address: a DNS name and its null byte. A chunk with a longer one is malformed. */
 export const maxHostNameBytes = 256;
 

@@ -36,6 +36,20 @@ export function checkMessage({ data, streamId, payloadProtocolId }: Message, max
 /** What Node needs for a message that waits for its peer, beside its bytes (measured): many small ones count too. */
 export const messageOverheadBytes = 320;
 
+/** The way to one address of an SCTP peer. */
+export interface NetworkPath {
+  readonly localAddress: IpAddress;
+  readonly remoteAddress: IpAddress;
+  /** 'unconfirmed' until the peer has answered there; 'potentially-failed' after one timeout (RFC 7829), 'inactive' after several. */
+  readonly state: 'unconfirmed' | 'active' | 'potentially-failed' | 'inactive';
+  readonly isBackup: boolean;
+  /** Undefined until it is measured. */
+  readonly roundTripTimeMs: number | undefined;
+  /** User data, with retransmissions. */
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
+}
+
 /** A connection that carries messages: an SCTP association, or a TCP or TLS connection with our framing. */
 export interface Association {
   /** The peer's port and all addresses where it has answered. For an accepted association it starts with the source address. */
@@ -60,6 +74,8 @@ export interface Association {
   readonly unreadBytes: number;
   /** Smoothed round-trip time; undefined until it is measured. */
   roundTripTimeMs(): number | undefined;
+  /** Only our own SCTP reports them. */
+  paths?(): readonly NetworkPath[];
   /** Stops and resumes reading, so that a slow application slows its peer (backpressure inward). */
   pause(): void;
   resume(): void;

@@ -30,6 +30,7 @@ export function extensionParameters(
 export function announcedParameters(
   localAddresses: readonly string[],
   others: Partial<InitParameters>,
+  offeredAddresses: readonly string[],
 ): InitParameters {
   const types: number[] = [];
   if (localAddresses.some((address) => !address.includes(':'))) types.push(ipv4ParameterType);
@@ -38,6 +39,7 @@ export function announcedParameters(
     ...others,
     addresses: localAddresses.length > 1 ? localAddresses : [],
     supportedAddressTypes: types,
+    offeredAddresses,
   };
 }
 

@@ -27,6 +27,13 @@ export interface PathStatus {
   readonly localAddress: string;
   readonly state: PathState;
   readonly isPrimary: boolean;
+  /** It gets data only while no other path works. */
+  readonly isBackup: boolean;
+  /** It is active, but gets no data until it answers again (RFC 7829). */
+  readonly isPotentiallyFailed: boolean;
+  /** User data, with retransmissions. */
+  readonly sentBytes: number;
+  readonly receivedBytes: number;
   /** Undefined before the first measurement. */
   readonly smoothedRoundTripTimeMs: number | undefined;
   readonly rtoMs: number;
@@ -80,7 +87,7 @@ export function statusOf(
     unsentBytes,
     unacknowledgedBytes: bufferedBytes - unsentBytes,
     heldBytes: transfer?.receiver.heldBytes ?? 0,
-    paths: [...paths.all].map((path) => path.status(path === primary)),
+    paths: paths.all.map((path) => path.status(path === primary)),
     counters: counters.now(),
   };
 }

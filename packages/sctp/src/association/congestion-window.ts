@@ -26,12 +26,13 @@ export class CongestionWindow {
   /**
    * Sections 7.2.1 and 7.2.2.
    * @param flightBytes what was outstanding before the SACK chunk came
+   * @param share of the usual growth, for windows that are coupled
    */
-  acknowledged(ackedBytes: number, flightBytes: number, inFastRecovery: boolean): void {
+  acknowledged(ackedBytes: number, flightBytes: number, inFastRecovery: boolean, share = 1): void {
     this.#decaying = false;
     const isFull = flightBytes >= this.#windowBytes;
     if (this.#windowBytes <= this.#slowStartThresholdBytes) {
-      if (isFull && !inFastRecovery) this.#windowBytes += Math.min(ackedBytes, this.#maxDataBytes);
+      if (isFull && !inFastRecovery) this.#windowBytes += share * Math.min(ackedBytes, this.#maxDataBytes);
       return;
     }
     this.#partialBytesAcked += ackedBytes;
@@ -40,7 +41,7 @@ export class CongestionWindow {
       this.#partialBytesAcked = this.#windowBytes;
     } else if (!inFastRecovery) {
       this.#partialBytesAcked -= this.#windowBytes;
-      this.#windowBytes += this.#maxDataBytes;
+      this.#windowBytes += share * this.#maxDataBytes;
     }
   }
 
@@ -48,15 +49,15 @@ export class CongestionWindow {
     this.#partialBytesAcked = 0;
   }
 
-  /** Section 7.2.3: SACK chunks have reported a loss. */
-  lossReported(): void {
-    this.#halve();
+  /** Section 7.2.3: SACK chunks have reported a loss. @param cutBytes default: half of the window */
+  lossReported(cutBytes?: number): void {
+    this.#reduce(cutBytes);
     this.#windowBytes = this.#slowStartThresholdBytes;
   }
 
   /** Section 7.2.3, T3-rtx. */
   timedOut(): void {
-    this.#halve();
+    this.#reduce();
     this.#windowBytes = this.#maxDataBytes;
   }
 
@@ -71,8 +72,8 @@ export class CongestionWindow {
     }
   }
 
-  #halve(): void {
-    this.#slowStartThresholdBytes = Math.max(this.#windowBytes / 2, 4 * this.#maxDataBytes);
+  #reduce(cutBytes = this.#windowBytes / 2): void {
+    this.#slowStartThresholdBytes = Math.max(this.#windowBytes - cutBytes, 4 * this.#maxDataBytes);
     this.#partialBytesAcked = 0;
   }
 }

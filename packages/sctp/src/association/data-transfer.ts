@@ -85,6 +85,10 @@ export class DataTransfer {
     return [...this.#extensions.values()].some(({ changesAddresses }) => changesAddresses === true);
   }
 
+  onAddressesChanged(): void {
+    for (const attached of this.#extensions.values()) attached.onAddressesChanged?.();
+  }
+
   peerReports(causes: readonly ErrorCause[]): void {
     for (const attached of this.#extensions.values()) attached.onPeerError?.(causes);
   }

@@ -75,6 +75,8 @@ export interface AttachedExtension {
   admits?(packet: PacketReader): boolean;
   /** It can announce new addresses of ours to the peer while the association is up. Absent: it cannot. */
   readonly changesAddresses?: boolean;
+  /** The link has other addresses than before. */
+  onAddressesChanged?: () => void;
   /** An ERROR chunk. */
   onPeerError?(causes: readonly ErrorCause[]): void;
   /** The association is down: no timer is left. */

@@ -32,6 +32,11 @@ export class Fifo<T> {
     return item;
   }
 
+  clear(): void {
+    this.#items = [];
+    this.#first = 0;
+  }
+
   *[Symbol.iterator](): Generator<T> {
     for (let index = 0; index < this.size; index += 1) {
       const item = this.at(index);

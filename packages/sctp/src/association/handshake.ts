@@ -5,6 +5,7 @@ import { errorSizeBytes, writeError } from '../chunks/error.ts';
 import { writeInit } from '../chunks/init.ts';
 import type { InitChunk, InitParameters } from '../chunks/init.ts';
 import type { ErrorCause } from '../causes/error-cause.ts';
+import { offeredAddresses } from '../port/further-networks.ts';
 import type { PathAddress } from '../port/packet-link.ts';
 import {
   announcedParameters,
@@ -68,6 +69,7 @@ export class Handshake {
   /** Every address with every UDP port that may be behind it. */
   readonly #targets: Target[];
   readonly #extensionParameters: Partial<InitParameters>;
+  readonly #offeredAddresses: readonly string[];
   /** Transmissions, without those that were refused. */
   #transmissions = 0;
   #endProbe: (() => void) | undefined;
@@ -84,6 +86,7 @@ export class Handshake {
     this.#options = options;
     this.#alarm = new Alarm(block.host, () => this.#onTimeout());
     this.#extensionParameters = extensionParameters(options.extensions, block.host);
+    this.#offeredAddresses = offeredAddresses(block.link, block.localAddresses);
     this.#targets = targetsOf(block, options);
     for (const target of this.#targets) block.paths.add(target, block.parameters);
     this.#timeoutMs = block.parameters.rtoInitialMs;
@@ -116,7 +119,11 @@ export class Handshake {
       outboundStreams,
       inboundStreams,
       initialTsn,
-      parameters: announcedParameters(this.#block.localAddresses, this.#extensionParameters),
+      parameters: announcedParameters(
+        this.#block.localAddresses,
+        this.#extensionParameters,
+        this.#offeredAddresses,
+      ),
     };
   }
 
@@ -143,6 +150,8 @@ export class Handshake {
     block.inboundStreams = Math.min(this.#options.inboundStreams, init.outboundStreams);
     const localAddress = block.paths.get(source)?.localAddress ?? from.localAddress;
     const peerAddresses = [...parameters.addresses, from.address];
+    const taken = this.#offeredAddresses.filter((address) => parameters.offeredAddresses?.includes(address));
+    if (taken.length > 0) block.paths.changeLocalAddresses([...new Set([...block.localAddresses, ...taken])]);
     block.paths.learn(
       { address: source, udpPort: from.udpPort },
       localAddress,
@@ -183,6 +192,13 @@ export class Handshake {
     block.state = 'cookie-wait';
     this.#restart();
     this.#callNext();
+  }
+
+  /** The COOKIE ACK has arrived. After a retransmission nobody knows which COOKIE ECHO it answers. */
+  measureRoundTrip(): void {
+    const { host, paths } = this.#block;
+    if (this.#transmissions === 1)
+      paths.primary.timeout.leastRoundTripTimeMs = host.nowMs() - this.#cookieSentAtMs;
   }
 
   /** The handshake is over, successfully or not. */

@@ -7,12 +7,15 @@ export class LostChunks {
   #first = 0;
 
   add(chunk: OutboundChunk): void {
-    const last = this.#chunks.at(-1);
-    this.#chunks.push(chunk);
-    if (last !== undefined && isLaterTsn(last.tsn, chunk.tsn)) this.#sort();
+    // Mostly it belongs at the end, but not if it is lost again, or on another path.
+    let index = this.#chunks.length;
+    while (index > this.#first && isLaterTsn(this.#chunks[index - 1]?.tsn ?? chunk.tsn, chunk.tsn))
+      index -= 1;
+    this.#chunks.splice(index, 0, chunk);
   }
 
   get first(): OutboundChunk | undefined {
+    if (this.#chunks.length === 0) return undefined;
     for (; this.#first < this.#chunks.length; this.#first += 1) {
       const chunk = this.#chunks[this.#first];
       if (chunk?.state === 'lost') return chunk;
@@ -30,12 +33,5 @@ export class LostChunks {
   clear(): void {
     this.#chunks = [];
     this.#first = 0;
-  }
-
-  /** A retransmission that is lost again has a lower TSN than what waits. */
-  #sort(): void {
-    this.#chunks = this.#chunks.slice(this.#first);
-    this.#first = 0;
-    this.#chunks.sort((one, other) => (one.tsn - other.tsn) | 0);
   }
 }

@@ -20,6 +20,7 @@ export class Paths {
   readonly #alarms: PathAlarms;
   readonly #onChange: (path: Path, change: PathChange) => void;
   readonly #byAddress = new Map<string, Path>();
+  #all: readonly Path[] = [];
   /** Their addresses and the smallest packet size; undefined after a change. */
   #addresses: readonly string[] | undefined;
   #maxPacketBytes: number | undefined;
@@ -47,8 +48,8 @@ export class Paths {
     this.#onChange = onChange;
   }
 
-  get all(): Iterable<Path> {
-    return this.#byAddress.values();
+  get all(): readonly Path[] {
+    return this.#all;
   }
 
   /** Returns the same list until something changes, because an application may ask with every message. */
@@ -58,7 +59,7 @@ export class Paths {
 
   /** Size of a packet that fits every path. */
   get maxPacketBytes(): number {
-    return (this.#maxPacketBytes ??= Math.min(...[...this.all].map(({ maxPacketBytes }) => maxPacketBytes)));
+    return (this.#maxPacketBytes ??= Math.min(...this.all.map(({ maxPacketBytes }) => maxPacketBytes)));
   }
 
   /** Addresses where the peer has not answered yet. They may belong to somebody else (section 5.4). */
@@ -86,7 +87,7 @@ export class Paths {
   changeLocalAddresses(addresses: readonly string[]): Path[] {
     this.#localAddresses = addresses;
     const present = addresses.filter((address) => this.#link.localAddresses.includes(address));
-    return [...this.all].filter((path) => {
+    return this.all.filter((path) => {
       if (present.includes(path.localAddress)) return false;
       const next = sourceFor(this.#link, path.address, present, 0);
       if (next === undefined) return false;
@@ -145,6 +146,7 @@ export class Paths {
   }
 
   #changed(): void {
+    this.#all = [...this.#byAddress.values()];
     this.#addresses = undefined;
     this.#maxPacketBytes = undefined;
   }
@@ -164,7 +166,7 @@ export class Paths {
     addresses: readonly string[],
     parameters: ProtocolParameters,
   ): Path | undefined {
-    for (const path of [...this.all]) {
+    for (const path of this.all) {
       if (path.address === source.address || addresses.includes(path.address)) continue;
       path.end();
       this.#byAddress.delete(path.address);
@@ -199,11 +201,12 @@ export class Paths {
     this.#primary = path;
   }
 
-  /** The path for new data: the primary, or the best other one while the primary is not active (section 6.4.1). */
+  /** The path for new data: the primary, or the best other one while the primary does not work or is a backup (section 6.4.1). */
   get forData(): Path {
     const { primary } = this;
-    if (primary.state === 'active') return primary;
-    return this.bestOther(primary) ?? primary;
+    if (primary.works && !primary.isBackup) return primary;
+    const other = this.bestOther(primary);
+    return other !== undefined && rank(other) < rank(primary) ? other : primary;
   }
 
   /** The active path other than this one that has the fewest errors. If no path is active, the one with the fewest errors. */
@@ -216,8 +219,13 @@ export class Paths {
     return best !== undefined && (best.state === 'active' || rank(best) < rank(path)) ? best : undefined;
   }
 
+  failsOverQuickly({ quickFailover = false, multipath = 'off' }: ProtocolParameters): boolean {
+    return this.#all.length > 1 && (quickFailover || multipath !== 'off');
+  }
+
   /** The peer answers on this path. */
   heard(path: Path): void {
+    path.isPotentiallyFailed = false;
     path.errorCount = 0;
     if (path.state === 'active') return;
     path.state = 'active';
@@ -226,6 +234,7 @@ export class Paths {
 
   /** A transmission on it has timed out (section 8.2). */
   failed(path: Path, parameters: ProtocolParameters): void {
+    path.isPotentiallyFailed = this.failsOverQuickly(parameters);
     path.errorCount += 1;
     if (path.errorCount > 1) this.changeSource(path);
     if (path.errorCount <= parameters.pathMaxRetransmissions || path.state !== 'active') return;
@@ -254,5 +263,6 @@ export class Paths {
 /** An unconfirmed path is the last choice, because no data may be sent there (section 5.4). */
 function rank(path: Path): number {
   if (path.state === 'unconfirmed') return Number.MAX_VALUE;
-  return (path.state === 'active' ? 0 : 1_000_000) + path.errorCount;
+  if (path.works) return (path.isBackup ? 1_000_000 : 0) + path.errorCount;
+  return (path.state === 'active' ? 2_000_000 : 3_000_000) + path.errorCount;
 }

@@ -9,6 +9,7 @@ import type { ReceivedMessage } from './message.ts';
 import type { Path } from './path.ts';
 import { Reassembly } from './reassembly.ts';
 import type { ReassembledMessage } from './reassembly.ts';
+import { ReceiveWindow } from './receive-window.ts';
 import { ReceivedTsns } from './received-tsns.ts';
 import { isLaterTsn, nextTsn, tsnDistance } from './serial-number.ts';
 
@@ -33,6 +34,7 @@ export class Receiver {
   #heldBytes = 0;
   #heldChunks = 0;
   readonly #share: BudgetShare;
+  readonly #window: ReceiveWindow;
   /** Of the current packet. */
   #hadData = false;
   #isUrgent = false;
@@ -43,6 +45,7 @@ export class Receiver {
     this.received = new ReceivedTsns(initialTsn);
     this.#reassembly = new Reassembly(block.limits.maxReceivedMessageBytes);
     this.streams = new InboundStreams((message) => this.#inOrder(message));
+    this.#window = new ReceiveWindow(block);
     this.#share = new BudgetShare(block);
     this.acknowledgement = new Acknowledgement(block, this.received, () => this.windowBytes);
   }
@@ -53,7 +56,8 @@ export class Receiver {
 
   /** How much the peer may still send. */
   get windowBytes(): number {
-    const { receiveWindowBytes, maxHeldChunks } = this.#block.limits;
+    const { maxHeldChunks } = this.#block.limits;
+    const receiveWindowBytes = this.#window.sizeBytes;
     if (this.#heldChunks >= maxHeldChunks || this.#share.isUsedUp) return 0;
     const roomBytes = Math.max(0, receiveWindowBytes - this.#heldBytes);
     // A slow application must not make the peer send in small pieces (silly window syndrome, section 6.2).
@@ -95,6 +99,7 @@ export class Receiver {
 
   onData(chunk: DataChunk, path: Path): void {
     this.#hadData = true;
+    path.receivedBytes += chunk.userData.length;
     if (chunk.immediate || this.received.hasGaps) this.#isUrgent = true; // also when it fills the gap (RFC 5681 section 4.2)
     if (this.received.has(chunk.tsn)) {
       this.#block.counters.duplicatesReceived += 1;
@@ -133,6 +138,7 @@ export class Receiver {
 
   end(): void {
     this.#share.end();
+    this.#window.end();
     this.acknowledgement.end();
   }
 
@@ -141,7 +147,8 @@ export class Receiver {
    * releases the chunks that wait for it. This is bounded too, because no correct peer has more in flight than the window.
    */
   #hasRoomFor({ tsn, userData }: DataChunk): boolean {
-    const { receiveWindowBytes, maxHeldChunks } = this.#block.limits;
+    const { maxHeldChunks } = this.#block.limits;
+    const receiveWindowBytes = this.#window.sizeBytes;
     const fillsGap = isLaterTsn(this.received.highestTsn, tsn);
     const factor = fillsGap ? 2 : 1;
     if (this.received.rangeCount >= maxRanges && !fillsGap) return false;
@@ -195,6 +202,7 @@ export class Receiver {
   }
 
   #release({ data, chunkCount }: ReassembledMessage): void {
+    this.#window.read(data.length);
     this.#heldBytes -= data.length;
     this.#heldChunks -= chunkCount;
   }

@@ -6,6 +6,8 @@ const clockGranularityMs = 1;
 /** Round-trip time and retransmission timeout of a path (RFC 9260 section 6.3.1). */
 export class RetransmissionTimeout {
   #smoothedMs: number | undefined;
+  /** Without queues and delayed acknowledgements. The handshake gives the first value. */
+  leastRoundTripTimeMs: number | undefined;
   #variationMs = 0;
   #timeoutMs: number;
 
@@ -29,6 +31,7 @@ export class RetransmissionTimeout {
   /** Rules C1 to C7. A clock that does not advance between sending and receipt gives 0: still a measurement. */
   measured(roundTripTimeMs: number, parameters: ProtocolParameters): void {
     const { rtoAlpha, rtoBeta } = parameters;
+    this.leastRoundTripTimeMs = Math.min(this.leastRoundTripTimeMs ?? Infinity, roundTripTimeMs);
     if (this.#smoothedMs === undefined) {
       this.#smoothedMs = roundTripTimeMs;
       this.#variationMs = roundTripTimeMs / 2;

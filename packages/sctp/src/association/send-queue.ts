@@ -1,3 +1,4 @@
+import type { EndpointLimits } from '../port/endpoint-limits.ts';
 import { Fifo } from './fifo.ts';
 import type { OutgoingMessage } from './message.ts';
 import { OutboundChunk } from './outbound-chunk.ts';
@@ -20,6 +21,8 @@ export class SendQueue {
   #highestStreamId = 0;
   readonly #streamSequences = new Map<number, number>();
   firstStreamSequence = 0;
+  /** The application was asked to wait, so it has more to send than is here. */
+  isBacklogged = false;
 
   /** User bytes not yet in a chunk. */
   get unsentBytes(): number {
@@ -29,6 +32,14 @@ export class SendQueue {
   /** User bytes not acknowledged, sent or not. */
   get bufferedBytes(): number {
     return this.#bufferedBytes;
+  }
+
+  /** What counts for the water marks. If data in flight did, the queue would run dry on a long, fast path before the application may refill it. */
+  levelBytes(limits: EndpointLimits): number {
+    const { maxWindowBytes = 0, maxSendBufferBytes, highWaterBytes, maxSentMessageBytes } = limits;
+    // An application that waits when it is asked to must stay well below the limit that aborts.
+    const spareBytes = Math.max(0, maxSendBufferBytes - highWaterBytes - maxSentMessageBytes) / 2;
+    return Math.max(this.#unsentBytes, this.#bufferedBytes - Math.min(maxWindowBytes, spareBytes));
   }
 
   /** Messages that are not fully acknowledged. */

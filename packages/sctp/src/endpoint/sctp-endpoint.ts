@@ -13,7 +13,7 @@ import type { EndpointLimits, HeldBytes } from '../port/endpoint-limits.ts';
 import { InitReceipt } from './init-receipt.ts';
 import { answerOutOfTheBlue, kindOf } from './out-of-the-blue.ts';
 import type { PacketLink, PathAddress } from '../port/packet-link.ts';
-import { defaultProtocolParameters } from '../port/protocol-parameters.ts';
+import { changedParameters, defaultProtocolParameters } from '../port/protocol-parameters.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { StatelessReply } from './stateless-reply.ts';
@@ -74,8 +74,8 @@ export class SctpEndpoint {
     this.#host = host;
     this.#link = link;
     this.#options = options;
-    this.#parameters = { ...defaultProtocolParameters, ...options.parameters };
-    this.#limits = { ...defaultEndpointLimits, ...options.limits };
+    this.#parameters = changedParameters(defaultProtocolParameters, options.parameters);
+    this.#limits = limitsOf(options.limits);
     this.#jar = new CookieJar(host, 2 * this.#parameters.cookieLifeMs);
     this.#reply = new StatelessReply(host, link, this.#limits.maxStatelessAnswersPerSecond);
     const shared = {
@@ -217,7 +217,7 @@ export class SctpEndpoint {
       link: this.#link,
       limits: this.#limits,
       budget: this.#options.heldBytes,
-      parameters: { ...this.#parameters, ...options.parameters },
+      parameters: changedParameters(this.#parameters, options.parameters),
       localPort: this.port,
       outboundStreams: streams.outbound ?? defaultOutboundStreams,
       inboundStreams: streams.inbound ?? this.#limits.maxStreams,
@@ -229,4 +229,10 @@ export class SctpEndpoint {
 
 function isOpening({ state }: SctpAssociation): boolean {
   return state === 'cookie-wait' || state === 'cookie-echoed';
+}
+
+function limitsOf(given: Partial<EndpointLimits> | undefined): EndpointLimits {
+  if (given === undefined) return defaultEndpointLimits;
+  const isFixed = given.receiveWindowBytes !== undefined || given.highWaterBytes !== undefined;
+  return { ...defaultEndpointLimits, ...(isFixed && { maxWindowBytes: 0 }), ...given };
 }

@@ -1,3 +1,4 @@
+import { Alarm } from '../association/alarm.ts';
 import type { AttachedExtension, ExtendedAssociation, UsableExtension } from '../association/extension.ts';
 import type { Path } from '../association/path.ts';
 import { nextTsn } from '../association/serial-number.ts';
@@ -26,12 +27,17 @@ import {
 export type { Hmac } from './dynamic-addresses/hmac.ts';
 export type { AddressChangeOutcome } from './dynamic-addresses/own-changes.ts';
 
+/** A new address may get its route a moment later. */
+const routeWaitMs = 250;
+
 /** Called with the result of a change, and with the peer's reasons if it refuses. */
 type OnDone = OwnChange['onDone'];
 
 /** Changes the addresses of an association while it is up (RFC 5061), with authenticated chunks (RFC 4895). */
 export class DynamicAddresses implements AttachedExtension {
   readonly changesAddresses = true;
+  onAddressesChanged?: () => void;
+  #retry: Alarm | undefined;
   readonly #extended: ExtendedAssociation;
   readonly #authentication: ChunkAuthentication;
   readonly #peerChanges: PeerChanges;
@@ -74,6 +80,28 @@ export class DynamicAddresses implements AttachedExtension {
     this.#ask('requestPrimary', { kind: 'set-primary-address', address, onDone });
   }
 
+  /** Replaces the addresses that the machine has lost by those from which it now reaches the peer. */
+  followMachine(): void {
+    const { host, link, paths } = this.#extended.block;
+    const known = [...this.#ownChanges.expectedAddresses];
+    const gone = known.filter((address) => !link.localAddresses.includes(address));
+    const sources = new Set(
+      paths.all.flatMap((path) =>
+        paths.isUnproven(path) ? [] : (link.routes?.sourceTo(path.address) ?? []),
+      ),
+    );
+    const added = [...sources].filter((address) => !known.includes(address));
+    const isMove = gone.length === known.length;
+    if (isMove && added.length === 0) {
+      (this.#retry ??= new Alarm(host, () => this.followMachine())).set(routeWaitMs);
+      return;
+    }
+    // After a move, a NAT may stand between us. Only the peer sees which address we have for it.
+    const change = { onDone: () => undefined, isWildcard: isMove && added.length === 1 };
+    for (const address of added) this.#ownChanges.ask({ ...change, kind: 'add-address', address });
+    for (const address of gone) this.#ownChanges.ask({ ...change, kind: 'delete-address', address });
+  }
+
   onChunk(packet: PacketReader, path: Path): void {
     if (packet.type === ChunkType.auth) this.#authentication.onAuth(packet, path);
     else if (!this.#authentication.isAuthenticated(packet))
@@ -104,6 +132,7 @@ export class DynamicAddresses implements AttachedExtension {
   }
 
   end(): void {
+    this.#retry?.end();
     this.#ownChanges.end();
   }
 

@@ -19,11 +19,17 @@ export function readInterfaces(): readonly InterfaceAddress[] | undefined {
   }
 }
 
+const networks = new WeakMap<InterfaceAddress, BlockList>();
+
 /** Whether an interface reaches the address without a router. */
 export function isOnNetwork(own: InterfaceAddress, address: string): boolean {
   if (own.cidr === null || own.address.includes(':') !== address.includes(':')) return false;
   const family = address.includes(':') ? 'ipv6' : 'ipv4';
-  const network = new BlockList();
-  network.addSubnet(own.address, Number(own.cidr.split('/')[1]), family);
+  let network = networks.get(own);
+  if (network === undefined) {
+    network = new BlockList();
+    network.addSubnet(own.address, Number(own.cidr.split('/')[1]), family);
+    networks.set(own, network);
+  }
   return network.check(address, family);
 }

@@ -25,6 +25,7 @@ export type AddressListener = () => boolean;
 class Machine implements Routes {
   readonly #listeners = new Set<AddressListener>();
   readonly #sources = new Map<string, string | undefined>();
+  readonly #neighbours = new Map<string, string | undefined>();
   /** By address family: sockets that connect to look up routes, and never send. */
   readonly #askers = new Map<4 | 6, Socket>();
   #interfaces: readonly InterfaceAddress[] = [];
@@ -59,7 +60,10 @@ class Machine implements Routes {
 
   neighbourOf(address: string): string | undefined {
     this.#refresh(freshMs);
-    return this.#interfaces.find((own) => isOnNetwork(own, address))?.address;
+    if (this.#neighbours.size >= maxKnownRoutes) this.#neighbours.clear();
+    if (!this.#neighbours.has(address))
+      this.#neighbours.set(address, this.#interfaces.find((own) => isOnNetwork(own, address))?.address);
+    return this.#neighbours.get(address);
   }
 
   /** Asks the kernel: a connected UDP socket has the address that its packets would leave from. */
@@ -104,6 +108,7 @@ class Machine implements Routes {
     if (nowMs - this.#readAtMs < ageMs) return;
     this.#readAtMs = nowMs;
     this.#sources.clear();
+    this.#neighbours.clear();
     this.#interfaces = readInterfaces() ?? this.#interfaces;
     const addresses = this.#interfaces.map(({ address }) => address);
     if (addresses.join() !== this.#addresses.join()) this.#addresses = addresses;

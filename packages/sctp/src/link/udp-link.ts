@@ -54,6 +54,7 @@ export class UdpLink extends SharedLink {
   readonly isWildcard: boolean;
   readonly routes: Routes = {
     isOwn: (address) => machine.isOwn(address),
+    neighbourOf: (address) => machine.neighbourOf(address),
     sourceTo: (address) => this.#sourceTo(address),
   };
   readonly #sockets: Map<string, UdpSocket>;
@@ -203,7 +204,12 @@ export class UdpLink extends SharedLink {
       this.#wildcards.some((wildcard) => standsFor(wildcard, address)),
     );
     const isComplete = present.map((address) => this.#tryToOpen(address)).every(Boolean);
-    for (const address of this.localAddresses) if (!machine.has(address)) this.removeAddress(address);
+    for (const [address, socket] of this.#sockets) {
+      if (machine.has(address)) continue;
+      socket.close();
+      this.#sockets.delete(address);
+    }
+    this.addressesGone(); // also if there are only new ones: an association may wait for one
     return isComplete;
   }
 

@@ -11,11 +11,21 @@ const groups = new Uint16Array(8);
  * for each address.
  */
 export function readAddress(reader: ParameterReader): string {
-  const { view, value } = reader;
   if (reader.type === ParameterType.ipv4Address) return formatIpv4(reader.uint32());
   if (reader.type !== ParameterType.ipv6Address)
     reader.fail('field-value', 'expected an IPv4 or IPv6 Address');
   reader.expectValue(16);
+  return readIpv6(reader);
+}
+
+/** The address in a parameter of our own. @returns undefined for another length: somebody else may use the type too */
+export function readBareAddress(reader: ParameterReader): string | undefined {
+  const valueBytes = reader.end - reader.value;
+  if (valueBytes === 4) return formatIpv4(reader.uint32());
+  return valueBytes === 16 ? readIpv6(reader) : undefined;
+}
+
+function readIpv6({ view, value }: ParameterReader): string {
   for (let index = 0; index < 8; index++) groups[index] = view.getUint16(value + 2 * index);
   return isIpv4Mapped(groups) ? formatIpv4(view.getUint32(value + 12)) : formatIpv6(groups);
 }

@@ -4,11 +4,12 @@ import {
   maxHostNameBytes,
   maxInitAddresses,
   maxListedTypes,
+  maxOfferedAddresses,
   maxReportedParameterBytes,
   maxReportedParameters,
 } from '../limits.ts';
 import type { PacketReader } from '../packet/packet-reader.ts';
-import { addressParameter, readAddress } from './addresses.ts';
+import { addressParameter, readAddress, readBareAddress } from './addresses.ts';
 import { ParameterReader } from './parameter-reader.ts';
 import { ParameterType, isReported, stopsChunk } from './parameter-type.ts';
 import { type Parameter, encodeUint16List, encodeUint32 } from './parameter.ts';
@@ -20,6 +21,8 @@ import { type Parameter, encodeUint16List, encodeUint32 } from './parameter.ts';
 export interface InitParameters {
   /** IPv4 dotted, IPv6 in canonical text (RFC 5952); in the sender's order, with repetitions. */
   readonly addresses: readonly string[];
+  /** Our own parameter: addresses of the opener on further networks, which an INIT offers and an INIT ACK takes. */
+  readonly offeredAddresses?: readonly string[];
   /** RFC 9260 section 3.3.3.1.1. When decoded, a view into the packet. */
   readonly stateCookie?: Uint8Array;
   /** Types of address parameters, 5 and 6 (RFC 9260 section 3.3.2.1.5). Absent: all. */
@@ -62,6 +65,11 @@ export function readInitParameters(packet: PacketReader, start: number): InitPar
     if (type === ParameterType.ipv4Address || type === ParameterType.ipv6Address) {
       const address = readAddress(reader);
       if (addresses.length < maxInitAddresses) addresses.push(address);
+    } else if (type === ParameterType.offeredAddress) {
+      const address = readBareAddress(reader);
+      const { offeredAddresses = [] } = parameters;
+      if (address !== undefined && offeredAddresses.length < maxOfferedAddresses)
+        parameters.offeredAddresses = [...offeredAddresses, address];
     } else if (type === ParameterType.unrecognizedParameter) {
       reported.add(reader, reader.value);
     } else if (!readSingle(reader, parameters)) {
@@ -101,6 +109,8 @@ export function initParameters(parameters: InitParameters): Parameter[] {
     ParameterType.chunkList,
     optional(parameters.chunkList, (types) => Uint8Array.from(types)),
   );
+  for (const address of parameters.offeredAddresses ?? [])
+    add(ParameterType.offeredAddress, addressParameter(address).value);
   for (const parameter of parameters.unrecognized ?? []) add(ParameterType.unrecognizedParameter, parameter);
   return list;
 }

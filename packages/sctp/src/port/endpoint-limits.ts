@@ -18,7 +18,12 @@ export interface EndpointLimits {
    * to wait, and only data that fills gaps is accepted, up to twice this. At least 1,500.
    */
   readonly receiveWindowBytes: number;
-  /** The same for the number of chunks, so that many small ones are limited too. */
+  /**
+   * The receive window grows up to this where the path needs it, and as much sent data does not count for the water marks. Default: 8 MiB, or no
+   * growth if `receiveWindowBytes` or `highWaterBytes` is given.
+   */
+  readonly maxWindowBytes?: number;
+  /** The receive window in chunks, so that many small ones are limited too. */
   readonly maxHeldChunks: number;
   /** Unacknowledged and waiting bytes above which `send` asks to wait. */
   readonly highWaterBytes: number;
@@ -56,6 +61,7 @@ export const defaultEndpointLimits: EndpointLimits = {
   maxReceivedMessageBytes: 1_048_576,
   maxSentMessageBytes: 1_048_576,
   receiveWindowBytes: 1_048_576,
+  maxWindowBytes: 8_388_608,
   maxHeldChunks: 32_768,
   highWaterBytes: 1_048_576,
   lowWaterBytes: 262_144,

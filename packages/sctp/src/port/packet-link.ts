@@ -12,6 +12,8 @@ export interface Routes {
   sourceTo(remoteAddress: string): string | undefined;
   /** Whether this machine has the address. Others may have it too: 172.17.0.1 is on every machine with Docker. */
   isOwn(address: string): boolean;
+  /** The first address of this machine on the same network as this one, with no router between them. */
+  neighbourOf?(address: string): string | undefined;
 }
 
 /** Watches the process behind an address and UDP port. */

@@ -1,3 +1,12 @@
+import { SctpError } from '../sctp-error.ts';
+
+/**
+ * How data uses the paths. 'off': one at a time. All others use them at once: 'cmt' with independent congestion windows; 'lia' (RFC 6356), 'rp1'
+ * and 'rp2' (CMT/RP) with coupled ones, to be fair where paths share a bottleneck.
+ */
+export const multipathModes = ['off', 'lia', 'cmt', 'rp1', 'rp2'] as const;
+export type MultipathMode = (typeof multipathModes)[number];
+
 /** Protocol parameters, with the defaults of RFC 9260 section 16 where it has one. They can be changed for each association. */
 export interface ProtocolParameters {
   /** RTO.Initial, 1,000 ms. */
@@ -28,6 +37,10 @@ export interface ProtocolParameters {
   readonly autocloseMs: number;
   /** False: small messages wait for an acknowledgement when others are on their way (Nagle, section 6.1). Default: true. */
   readonly noDelay: boolean;
+  /** Concurrent multipath transfer of what this side sends; the peer needs no support for it. Default: 'off'. */
+  readonly multipath?: MultipathMode;
+  /** Data leaves a path after its first timeout, until it answers again (RFC 7829). Default: false, but always with `multipath`. */
+  readonly quickFailover?: boolean;
 }
 
 export const defaultProtocolParameters: ProtocolParameters = {
@@ -46,3 +59,17 @@ export const defaultProtocolParameters: ProtocolParameters = {
   autocloseMs: 0,
   noDelay: true,
 };
+
+/** @throws SctpError invalid-argument */
+export function changedParameters(
+  parameters: ProtocolParameters,
+  changes: Partial<ProtocolParameters> | undefined,
+): ProtocolParameters {
+  if (changes === undefined) return parameters;
+  const { multipath = 'off' } = changes;
+  if (multipathModes.includes(multipath)) return { ...parameters, ...changes };
+  throw new SctpError(
+    'invalid-argument',
+    `multipath: expected one of ${multipathModes.join(', ')}, got ${multipath}`,
+  );
+}

@@ -175,6 +175,11 @@ export class SocketAssociation
     this.#association.setPrimary(address);
   }
 
+  /** A backup path gets data only while no other path works. @param address of the peer */
+  setBackup(address: string, isBackup = true): void {
+    this.#association.setBackup(address, isBackup);
+  }
+
   setParameters(changes: Partial<ProtocolParameters>): void {
     this.#association.setParameters(changes);
   }

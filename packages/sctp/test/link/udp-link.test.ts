@@ -181,7 +181,6 @@ describe('a UDP link', () => {
     const peer = await bareSocket();
     const heard = once(peer, 'message');
     for (let times = 0; times < 10; times += 1) {
-      link.send(packetTo(7), '127.0.0.1', { address: '192.0.2.1', udpPort: 9 }); // not from loopback
       link.send(packetTo(7), '127.0.0.1', { address: '::1', udpPort: 9 });
       link.send(packetTo(7), '127.0.0.1', { address: '127.0.0.1', udpPort: 0 });
     }

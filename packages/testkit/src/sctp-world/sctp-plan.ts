@@ -1,4 +1,4 @@
-import type { EndpointLimits, ProtocolParameters } from '@rserpool/sctp';
+import type { EndpointLimits, MultipathMode, ProtocolParameters } from '@rserpool/sctp';
 import type { DelayDistribution } from '@rserpool/world';
 import { Draw } from '../mixed-world/draw.ts';
 import type { PacketQuality } from './packet-path.ts';
@@ -91,7 +91,22 @@ export function drawSctpPlan(draw: Draw): SctpPlan {
   const mayShare = translated < 0 && families !== 'ipv6';
   // Drawn last, so that worlds without them do not change.
   const sharedAddress = mayShare && draw.chance(0.3) ? '172.17.0.1' : undefined;
-  return { ...plan, sharedAddress, hasExtensions: draw.chance(0.4) };
+  const hasExtensions = draw.chance(0.4);
+  return {
+    ...plan,
+    machines: machines.map((machine) => withPathUse(draw, machine)),
+    sharedAddress,
+    hasExtensions,
+  };
+}
+
+function withPathUse(draw: Draw, machine: MachinePlan): MachinePlan {
+  const multipath = draw.chance(0.4) ? 'off' : draw.oneOf<MultipathMode>('lia', 'cmt', 'rp1', 'rp2');
+  return {
+    ...machine,
+    parameters: { ...machine.parameters, multipath, quickFailover: draw.chance(0.5) },
+    limits: { ...machine.limits, maxWindowBytes: machine.limits.receiveWindowBytes * draw.oneOf(0, 0, 8) },
+  };
 }
 
 /** Parameters of an endpoint or of one association, also for later changes. */

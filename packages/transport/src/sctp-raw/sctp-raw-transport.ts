@@ -4,13 +4,15 @@ import type { RawSocket } from '@rserpool/sctp';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import { CLibrary } from '../linux/c-library.ts';
 import { OwnSctpTransport } from '../sctp-udp/own-sctp-transport.ts';
+import { pathUseOf } from '../sctp-udp/path-options.ts';
+import type { PathOptions } from '../sctp-udp/path-options.ts';
 import { limitedLog } from '../transport-log.ts';
 import type { TransportLog } from '../transport-log.ts';
 import { RawIpSocket } from './raw-ip-socket.ts';
 import { RawLinks } from './raw-links.ts';
 import type { RawLinksOptions } from './raw-links.ts';
 
-export interface SctpRawTransportOptions extends RawLinksOptions {
+export interface SctpRawTransportOptions extends RawLinksOptions, PathOptions {
   /** Defaults: defaultTransportLimits. */
   readonly limits?: Partial<TransportLimits>;
   /** Defaults: defaultTransportTiming. */
@@ -32,7 +34,7 @@ export class SctpRawTransport extends OwnSctpTransport {
   constructor(openSocket: () => RawSocket, options: SctpRawTransportOptions) {
     const host = new NodeHost(limitedLog(options.log));
     const { limits, timing } = options;
-    super({ host, links: new RawLinks(openSocket, options), limits, timing });
+    super({ host, links: new RawLinks(openSocket, options), limits, timing, ...pathUseOf(options) });
   }
 
   /** @throws TransportError unavailable without Linux or koffi, permission-denied without CAP_NET_RAW, or invalid-argument */

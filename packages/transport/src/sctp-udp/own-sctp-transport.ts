@@ -1,7 +1,7 @@
-import { TransportError } from '@rserpool/core';
+import { TransportError, isLoopback } from '@rserpool/core';
 import type { Association, AssociationHandler, Endpoint, SharedPlaces, TransportPort } from '@rserpool/core';
-import { SctpEndpoint, SctpError, canonicalAddress } from '@rserpool/sctp/engine';
-import type { SctpHost } from '@rserpool/sctp/engine';
+import { SctpEndpoint, SctpError, canonicalAddress, mobility } from '@rserpool/sctp/engine';
+import type { Hmac, MultipathMode, SctpExtension, SctpHost } from '@rserpool/sctp/engine';
 import type { IpAddress, MessageTransport } from '@rserpool/wire';
 import { transportLimits, transportTiming, unfinishedBytes } from '../limits.ts';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
@@ -19,6 +19,12 @@ export interface OwnSctpTransportOptions {
   readonly limits: Partial<TransportLimits> | undefined;
   /** Defaults: defaultTransportTiming. */
   readonly timing: Partial<TransportTiming> | undefined;
+  /** Default: 'off'. */
+  readonly multipath?: MultipathMode;
+  /** Whether a path from or to this address is only a backup. */
+  readonly isBackup?: (address: IpAddress) => boolean;
+  /** With it, a client whose address changes keeps its associations. */
+  readonly hmac?: Hmac;
 }
 
 /** Associations over this project's own SCTP stack (RFC 9260), on any kind of link. */
@@ -28,20 +34,30 @@ export class OwnSctpTransport implements TransportPort {
   readonly #host: SctpHost;
   readonly #links: SctpLinks;
   readonly #heldBytes: SharedPlaces;
+  readonly #multipath: MultipathMode;
+  readonly #isBackup: OwnSctpTransportOptions['isBackup'];
+  readonly #clientExtensions: readonly SctpExtension[];
+  readonly #serverExtensions: readonly SctpExtension[];
 
   /** @throws TransportError invalid-argument for limits or timing out of range */
-  constructor({ host, links, limits, timing }: OwnSctpTransportOptions) {
+  constructor({ host, links, limits, timing, multipath = 'off', isBackup, hmac }: OwnSctpTransportOptions) {
     this.#limits = transportLimits(limits);
     this.#timing = transportTiming(timing);
     this.#host = host;
     this.#links = links;
+    this.#multipath = multipath;
+    this.#isBackup = isBackup;
+    this.#clientExtensions = hmac === undefined ? [] : [mobility(hmac, 'mobile')];
+    // Others know a server by its addresses. If it loses them, it must connect and register anew.
+    this.#serverExtensions = hmac === undefined ? [] : [mobility(hmac, 'fixed')];
     this.#heldBytes = unfinishedBytes(this.#limits);
   }
 
   /** Each association gets its own port. This never throws: after any failure, the association is 'unreachable'. */
   connect(remote: MessageTransport, handler: AssociationHandler): Association {
     return this.#tryToOpen(remote, handler, () => {
-      const bound = this.#bind(this.#links.forClient());
+      const extensions = remote.addresses.every(isLoopback) ? [] : this.#clientExtensions;
+      const bound = this.#bind(this.#links.forClient(), extensions);
       try {
         return this.#open(bound, remote, handler, bound.release);
       } catch (error) {
@@ -78,7 +94,7 @@ export class OwnSctpTransport implements TransportPort {
     accept: (association: Association) => AssociationHandler,
   ): BoundEndpoint {
     try {
-      return this.#bind(this.#links.forEndpoint(addresses, port), accept);
+      return this.#bind(this.#links.forEndpoint(addresses, port), this.#serverExtensions, accept);
     } catch (error) {
       throw transportErrorOfSctp(`listen on ${addresses.join(', ')} SCTP port ${port}`, error);
     }
@@ -87,12 +103,14 @@ export class OwnSctpTransport implements TransportPort {
   /** @throws SctpError */
   #bind(
     { link, port, giveBack }: TakenPort,
+    extensions: readonly SctpExtension[],
     accept?: (association: Association) => AssociationHandler,
   ): BoundEndpoint {
     try {
       const endpoint = new SctpEndpoint(this.#host, link, {
         port,
-        parameters: protocolParametersOf(this.#timing),
+        parameters: { ...protocolParametersOf(this.#timing), multipath: this.#multipath },
+        extensions,
         limits: endpointLimitsOf(this.#limits),
         heldBytes: this.#heldBytes,
         streams,
@@ -140,7 +158,12 @@ export class OwnSctpTransport implements TransportPort {
     open: ConstructorParameters<typeof SctpUdpAssociation>[1],
     connecting?: ConnectingRole,
   ): SctpUdpAssociation {
-    const options = { host: this.#host, limits: this.#limits, timing: this.#timing };
+    const options = {
+      host: this.#host,
+      limits: this.#limits,
+      timing: this.#timing,
+      isBackup: this.#isBackup,
+    };
     return new SctpUdpAssociation(options, open, connecting);
   }
 

@@ -29,6 +29,7 @@ export function protocolParametersOf(timing: TransportTiming): Partial<ProtocolP
     rtoMaxMs,
     sackDelayMs: Math.min(timing.acknowledgeDelayMs, rtoMinMs / 2),
     heartbeatIntervalMs: watches ? 2 * heartbeatIntervalMs : 0,
+    quickFailover: true,
     pathMaxRetransmissions: 2,
     associationMaxRetransmissions: watches
       ? Math.min(Math.max(Math.round(heartbeatTimeoutMs / heartbeatIntervalMs), 2), 1_000)
@@ -45,6 +46,7 @@ export function endpointLimitsOf(limits: TransportLimits): Partial<EndpointLimit
     maxReceivedMessageBytes: limits.maxMessageBytes,
     maxSentMessageBytes: limits.maxMessageBytes,
     receiveWindowBytes: Math.max(limits.maxMessageBytes, leastReceiveWindowBytes),
+    maxWindowBytes: limits.maxBufferedBytes / 2,
     highWaterBytes: limits.highWaterBytes,
     lowWaterBytes: limits.lowWaterBytes,
     maxSendBufferBytes: limits.maxBufferedBytes,

@@ -1,5 +1,13 @@
 import { TransportError, checkMessage, messageOverheadBytes } from '@rserpool/core';
-import type { Association, AssociationHandler, DownReason, Host, Message, Timer } from '@rserpool/core';
+import type {
+  Association,
+  AssociationHandler,
+  DownReason,
+  Host,
+  Message,
+  NetworkPath,
+  Timer,
+} from '@rserpool/core';
 import { SctpError } from '@rserpool/sctp/engine';
 import type {
   AssociationHandler as SctpHandler,
@@ -15,6 +23,7 @@ export interface SctpUdpAssociationOptions {
   readonly host: Host;
   readonly limits: TransportLimits;
   readonly timing: TransportTiming;
+  readonly isBackup: ((address: string) => boolean) | undefined;
 }
 
 /** Only for the side that connects. */
@@ -60,6 +69,7 @@ export class SctpUdpAssociation implements Association {
       onUp: () => this.#onUp(),
       onMessage: (message) => this.#handler?.onMessage(messageOf(message)),
       onWritable: () => this.#handler?.onWritable(),
+      onPathChange: () => this.#markBackups(),
       onPeerShutdown: () => this.#limitTime(options.timing.closeTimeoutMs),
       onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
     };
@@ -70,6 +80,8 @@ export class SctpUdpAssociation implements Association {
   /** A peer has opened it. */
   accepted(accept: (association: Association) => AssociationHandler): SctpHandler {
     this.#phase = 'up';
+    this.#remote = this.remote;
+    this.#markBackups();
     this.#handler = accept(this);
     return this.sctpHandler;
   }
@@ -79,7 +91,10 @@ export class SctpUdpAssociation implements Association {
     const { remotePort, remoteAddresses, unconfirmedAddresses } = this.#association;
     if (unconfirmedAddresses.length > 0) {
       const isProven = (address: string): boolean => !unconfirmedAddresses.includes(address);
-      return sctpTransportOf(remotePort, remoteAddresses.filter(isProven));
+      const proven = remoteAddresses.filter(isProven);
+      // A peer that moves has none for a round trip. Until then it is who it was.
+      if (proven.length > 0 || this.#remote === undefined) this.#remote = sctpTransportOf(remotePort, proven);
+      return this.#remote;
     }
     if (this.#remote?.addresses !== remoteAddresses)
       this.#remote = sctpTransportOf(remotePort, remoteAddresses);
@@ -116,6 +131,18 @@ export class SctpUdpAssociation implements Association {
     return this.#phase === 'up' ? this.#association.roundTripTimeMs() : undefined;
   }
 
+  paths(): readonly NetworkPath[] {
+    return this.#association.status().paths.map((path) => ({
+      localAddress: path.localAddress,
+      remoteAddress: path.address,
+      state: path.isPotentiallyFailed ? 'potentially-failed' : path.state,
+      isBackup: path.isBackup,
+      roundTripTimeMs: path.smoothedRoundTripTimeMs,
+      sentBytes: path.sentBytes,
+      receivedBytes: path.receivedBytes,
+    }));
+  }
+
   pause(): void {
     this.#isPaused = true;
     this.#association.pause();
@@ -137,6 +164,13 @@ export class SctpUdpAssociation implements Association {
     this.#endAs('aborted');
   }
 
+  #markBackups(): void {
+    const { isBackup } = this.#options;
+    if (isBackup === undefined) return;
+    for (const { address, localAddress } of this.#association.status().paths)
+      this.#association.setBackup(address, isBackup(address) || isBackup(localAddress));
+  }
+
   #sendNow(message: Message): boolean {
     try {
       return this.#association.send(message);
@@ -149,6 +183,8 @@ export class SctpUdpAssociation implements Association {
   #onUp(): void {
     this.#phase = 'up';
     this.#requested = undefined;
+    this.#remote = this.remote;
+    this.#markBackups();
     this.#timer?.cancel();
     if (this.#isPaused) this.#association.pause();
     this.#handler?.onUp();

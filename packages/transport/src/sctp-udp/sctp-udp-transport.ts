@@ -1,12 +1,14 @@
-import { NodeHost } from '@rserpool/sctp';
+import { NodeHost, nodeHmac } from '@rserpool/sctp';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import { limitedLog } from '../transport-log.ts';
 import type { TransportLog } from '../transport-log.ts';
 import { OwnSctpTransport } from './own-sctp-transport.ts';
+import { pathUseOf } from './path-options.ts';
+import type { PathOptions } from './path-options.ts';
 import { UdpLinks } from './udp-links.ts';
 import type { UdpLinksOptions } from './udp-links.ts';
 
-export interface SctpUdpTransportOptions extends UdpLinksOptions {
+export interface SctpUdpTransportOptions extends UdpLinksOptions, PathOptions {
   /** Defaults: defaultTransportLimits. */
   readonly limits?: Partial<TransportLimits>;
   /** Defaults: defaultTransportTiming. */
@@ -21,6 +23,13 @@ export class SctpUdpTransport extends OwnSctpTransport {
   constructor(options: SctpUdpTransportOptions = {}) {
     const host = new NodeHost(limitedLog(options.log));
     const { limits, timing } = options;
-    super({ host, links: new UdpLinks(host, options), limits, timing });
+    super({
+      host,
+      links: new UdpLinks(host, options),
+      limits,
+      timing,
+      hmac: nodeHmac,
+      ...pathUseOf(options),
+    });
   }
 }

@@ -32,7 +32,9 @@ const hmacOffset = authSizeBytes(0);
 export class ChunkAuthentication {
   readonly #block: ControlBlock;
   readonly #hmac: Hmac;
-  readonly #key: Uint8Array;
+  readonly #keyOf: () => Uint8Array;
+  /** Most associations never need it. */
+  #key: Uint8Array | undefined;
   /** The hash that the peer wants. */
   readonly #algorithm: HmacAlgorithm;
   /** Types that the peer accepts only with authentication, and the same for us. */
@@ -51,7 +53,7 @@ export class ChunkAuthentication {
       chunkList: authenticatedChunks,
       requestedHmacAlgorithms: hmacAlgorithms.map(({ id }) => id),
     };
-    this.#key = associationSharedKey(keyVector(own), keyVector(peer));
+    this.#keyOf = () => associationSharedKey(keyVector(own), keyVector(peer));
     const others = (peer.chunkList ?? []).filter((type) => !neverAuthenticated.includes(type));
     this.#demanded = new Set([...authenticatedChunks, ...others]);
     // ASCONF and ASCONF-ACK chunks are small; all others may have filled their packet.
@@ -94,11 +96,11 @@ export class ChunkAuthentication {
   /** Adds an AUTH chunk in front of the first chunk that needs authentication (section 6.2). */
   #finish(packet: PacketWriter): Uint8Array {
     const bytes = packet.finish();
-    const view = viewOf(bytes);
     let at = commonHeaderBytes;
-    while (at < bytes.length && !this.#demanded.has(view.getUint8(at)))
-      at += paddedBytes(view.getUint16(at + 2));
+    while (at < bytes.length && !this.#demanded.has(bytes[at] ?? 0))
+      at += paddedBytes(packet.view.getUint16(bytes.byteOffset + at + 2));
     if (at >= bytes.length) return bytes;
+    const view = viewOf(bytes);
     const { id: hmacId, hmacBytes } = this.#algorithm;
     const header = {
       sourcePort: view.getUint16(0),
@@ -118,7 +120,7 @@ export class ChunkAuthentication {
   #hmacOf(packet: Uint8Array, start: number, { hash, hmacBytes }: HmacAlgorithm): Uint8Array {
     const data = new Uint8Array(packet.subarray(start));
     data.fill(0, hmacOffset, hmacOffset + hmacBytes);
-    return this.#hmac(hash, this.#key, data);
+    return this.#hmac(hash, (this.#key ??= this.#keyOf()), data);
   }
 }
 

@@ -24,6 +24,8 @@ export type AddressChangeOutcome =
 export interface OwnChange {
   readonly kind: AsconfRequest['kind'];
   readonly address: string;
+  /** The request says 0.0.0.0: add the source of its packet, or delete all others (sections 4.2.1 and 4.2.2). */
+  readonly isWildcard?: boolean;
   readonly onDone: (outcome: AddressChangeOutcome, causes: readonly ErrorCause[]) => void;
 }
 
@@ -40,6 +42,8 @@ interface Outstanding {
  * Requests in one ASCONF chunk, so that it fits into the smallest packet, of 576 bytes, with its AUTH chunk (RFC 5061 section 5.1.1, C5).
  */
 const maxRequests = 16;
+
+const wildcard = '0.0.0.0';
 
 /** Sends ASCONF chunks, one at a time: our addresses change (RFC 5061 sections 5.1 and 5.3). */
 export class OwnChanges {
@@ -112,10 +116,10 @@ export class OwnChanges {
     if (this.#outstanding !== undefined) return;
     const changes = this.#nextChanges();
     if (changes.length === 0) return;
-    const requests = changes.map(({ kind, address }) => {
+    const requests = changes.map(({ kind, address, isWildcard = false }) => {
       const correlationId = this.#nextCorrelationId;
       this.#nextCorrelationId = nextTsn(correlationId);
-      return { kind, address, correlationId };
+      return { kind, address: isWildcard ? wildcard : address, correlationId };
     });
     const chunk = { sequence: this.#nextSequence, address: this.#knownAddress(changes), requests };
     this.#nextSequence = nextTsn(this.#nextSequence);
@@ -129,11 +133,12 @@ export class OwnChanges {
    * (section 5.3.2).
    */
   #knownAddress(changes: readonly OwnChange[]): string {
+    if (changes.some(({ isWildcard }) => isWildcard === true)) return wildcard;
     const { localAddresses } = this.#block;
     const kept = localAddresses.find(
       (own) => !changes.some(({ kind, address }) => kind === 'delete-address' && address === own),
     );
-    return kept ?? localAddresses[0] ?? '0.0.0.0';
+    return kept ?? localAddresses[0] ?? wildcard;
   }
 
   /** We no longer send from this address, but packets may still arrive there (section 5.3, F4). */

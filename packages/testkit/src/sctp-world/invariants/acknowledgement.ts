@@ -1,5 +1,5 @@
 import { defaultEndpointLimits } from '@rserpool/sctp';
-import type { AssociationState } from '@rserpool/sctp';
+import type { AssociationState, EndpointLimits } from '@rserpool/sctp';
 import type { AssociationEnd } from '../association-end.ts';
 import type { Passage } from '../packet-network.ts';
 import type { SctpProcess } from '../sctp-process.ts';
@@ -25,7 +25,7 @@ export class AcknowledgedWasReceived extends SctpInvariant {
 
   #checkSack(end: AssociationEnd, sack: SeenSack): void {
     this.#checkCumulative(end, sack.cumulativeTsn);
-    const limitBytes = end.process.options.endpoint.limits?.receiveWindowBytes ?? Infinity;
+    const limitBytes = largestWindowBytes(end.process.options.endpoint.limits);
     if (sack.windowBytes > limitBytes)
       this.violated(`${end.name} offers a window of ${sack.windowBytes} bytes, it has ${limitBytes}`);
     const arrived = this.view.wire.arrivedAt(end.process, end.association.localTag);
@@ -126,7 +126,8 @@ export class HeldWithinLimits extends SctpInvariant {
   readonly name = 'held-within-limits';
 
   override afterEvent({ ends, options }: SctpProcess): void {
-    const { receiveWindowBytes, maxSendBufferBytes } = {
+    const receiveWindowBytes = largestWindowBytes(options.endpoint.limits);
+    const { maxSendBufferBytes } = {
       ...defaultEndpointLimits,
       ...options.endpoint.limits,
     };
@@ -140,4 +141,9 @@ export class HeldWithinLimits extends SctpInvariant {
         this.violated(`${end.name} has ${unsentBytes} bytes to send and ${unacknowledgedBytes} on their way`);
     }
   }
+}
+
+function largestWindowBytes(limits: Partial<EndpointLimits> | undefined): number {
+  const { receiveWindowBytes, maxWindowBytes = 0 } = { ...defaultEndpointLimits, ...limits };
+  return Math.max(receiveWindowBytes, maxWindowBytes);
 }

@@ -7,6 +7,7 @@ import { chunkTypes } from '../wire/seen-packet.ts';
 import type { SeenPacket } from '../wire/seen-packet.ts';
 import type { SentData } from '../wire/sent-data.ts';
 import { isAfter } from '../wire/tsn.ts';
+import { isMultipath } from '../wire/wire-record.ts';
 import type { DataSending } from '../wire/wire-record.ts';
 import { SctpInvariant } from './sctp-invariant.ts';
 
@@ -179,7 +180,7 @@ export class PatientRetransmission extends SctpInvariant {
   /** T3-rtx expirations, as they were after the last event. */
   readonly #timeouts = new WeakMap<AssociationEnd, number>();
 
-  override onDataSent({ end, packet, sent, status }: DataSending): void {
+  override onDataSent({ end, packet, sent, status, path }: DataSending): void {
     const timeouts = status.counters.retransmissionTimeouts;
     if (timeouts > (this.#timeouts.get(end) ?? 0)) this.#checkTimeout(end, sent);
     this.#timeouts.set(end, timeouts);
@@ -192,7 +193,10 @@ export class PatientRetransmission extends SctpInvariant {
       if (chunk.isGapAcknowledged)
         this.violated(`${end.name} sends TSN ${tsn} again, which a gap block reports`);
       const hasTimedOut = timeouts > chunk.timeoutsWhenSent;
-      if (hasTimedOut || chunk.missIndications > 0 || chunk.wasTakenBack) continue;
+      // With multipath, data of other paths is no sign of loss. It is only a reason to move a chunk that it waits for.
+      const mayCountAll = !isMultipath(end) || chunk.path !== sent.pathTo(path?.address ?? '');
+      const isMissed = chunk.path.isOvertaken(chunk) || (mayCountAll && chunk.missIndications > 0);
+      if (hasTimedOut || isMissed || chunk.wasTakenBack) continue;
       const afterMs = (this.world.clock.nowMs - chunk.lastSentAtMs).toFixed(1);
       this.violated(`${end.name} sends TSN ${tsn} again after ${afterMs} ms without a sign of loss`);
     }

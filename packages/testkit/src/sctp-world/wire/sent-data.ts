@@ -1,4 +1,5 @@
 import type { SeenData, SeenSack } from './seen-packet.ts';
+import { SentOnPath } from './sent-on-path.ts';
 import { isAfter, plus } from './tsn.ts';
 
 /** A DATA chunk that is not cumulatively acknowledged, as far as its sender can know. */
@@ -10,6 +11,9 @@ export interface SentChunk {
   readonly mayBeGivenUp: boolean;
   transmissions: number;
   lastSentAtMs: number;
+  /** Where it was sent last, and in which packet of that path. */
+  path: SentOnPath;
+  packetNumber: number;
   /** T3-rtx expirations of its association when it was sent last. */
   timeoutsWhenSent: number;
   /** By SACK chunks since it was sent last (RFC 9260 section 7.2.4). */
@@ -34,6 +38,7 @@ export class SentData {
   acknowledgedBytes = 0;
   /** Set whenever something is sent again that was reported missing: a sender may have left Fast Recovery by a timeout, and entered it again. */
   #fastRecoveryExit: number | undefined;
+  readonly #paths = new Map<string, SentOnPath>();
 
   constructor(initialTsn: number, windowBytes: number) {
     this.cumulativeTsn = plus(initialTsn, -1);
@@ -58,11 +63,26 @@ export class SentData {
     return isAfter(tsn, this.highestTsn);
   }
 
-  sent({ tsn, userBytes, sizeBytes }: SeenData, nowMs: number, timeouts: number, mayBeGivenUp = false): void {
+  pathTo(address: string): SentOnPath {
+    const path = this.#paths.get(address) ?? new SentOnPath();
+    this.#paths.set(address, path);
+    return path;
+  }
+
+  sent(
+    { tsn, userBytes, sizeBytes }: SeenData,
+    path: SentOnPath,
+    nowMs: number,
+    timeouts: number,
+    mayBeGivenUp = false,
+  ): void {
     const known = this.outstanding.get(tsn);
     if (known !== undefined) {
       const mayBeFast = known.missIndications > 0 || timeouts === known.timeoutsWhenSent;
       if (mayBeFast) this.#fastRecoveryExit = this.highestTsn;
+      known.path.mayRecover();
+      known.path = path;
+      known.packetNumber = path.packets;
       known.transmissions += 1;
       known.lastSentAtMs = nowMs;
       known.timeoutsWhenSent = timeouts;
@@ -75,6 +95,8 @@ export class SentData {
         userBytes,
         sizeBytes,
         mayBeGivenUp,
+        path,
+        packetNumber: path.packets,
         transmissions: 1,
         lastSentAtMs: nowMs,
         timeoutsWhenSent: timeouts,
@@ -87,6 +109,7 @@ export class SentData {
 
   /** FORWARD TSN was sent: what was given up may have been reported missing before, and that begins Fast Recovery. */
   gaveUp(): void {
+    for (const path of this.#paths.values()) path.mayRecover();
     this.#fastRecoveryExit = this.highestTsn;
   }
 
@@ -95,12 +118,13 @@ export class SentData {
    * @param timeouts T3-rtx expirations so far: what was sent before one may be marked already, and wait for its turn
    * @returns the first TSN that must be sent again at once (Fast Retransmit); undefined where none is
    */
-  acknowledged(sack: SeenSack, timeouts: number): number | undefined {
+  acknowledged(sack: SeenSack, timeouts: number, isMultipath: boolean): number | undefined {
     if (isAfter(this.cumulativeTsn, sack.cumulativeTsn)) return undefined;
     this.windowBytes = sack.windowBytes;
     this.acknowledgedUpTo(sack.cumulativeTsn);
     const newest = this.#readGaps(sack);
     const due = newest === undefined ? undefined : this.#countMisses(newest, timeouts);
+    if (isMultipath) return this.#firstOvertaken(timeouts);
     const exit = this.#fastRecoveryExit;
     if (exit !== undefined && !isAfter(exit, sack.cumulativeTsn)) this.#fastRecoveryExit = undefined;
     return exit === undefined ? due : undefined;
@@ -110,10 +134,27 @@ export class SentData {
     if (!isAfter(tsn, this.cumulativeTsn)) return;
     for (const chunk of this.outstanding.values()) {
       if (isAfter(chunk.tsn, tsn)) break;
+      chunk.path.acknowledged(chunk);
       this.acknowledgedBytes += chunk.userBytes;
       this.outstanding.delete(chunk.tsn);
     }
     this.cumulativeTsn = tsn;
+  }
+
+  /** With multipath, each path finds its own losses and has its own Fast Recovery. */
+  #firstOvertaken(timeouts: number): number | undefined {
+    const lost = [...this.outstanding.values()].filter(
+      (chunk) => !chunk.isGapAcknowledged && chunk.path.isOvertaken(chunk),
+    );
+    const due = lost.find(
+      (chunk) =>
+        chunk.path.isNewLoss(chunk) &&
+        chunk.timeoutsWhenSent === timeouts &&
+        !chunk.mayBeGivenUp &&
+        !chunk.wasTakenBack,
+    );
+    for (const { path } of lost) path.mayRecover();
+    return due?.tsn;
   }
 
   /** @returns the highest TSN that is newly reported */
@@ -122,6 +163,7 @@ export class SentData {
     for (const chunk of this.outstanding.values()) {
       const isReported = isInGap(chunk.tsn, sack);
       if (isReported && !chunk.isGapAcknowledged) newest = chunk.tsn;
+      if (isReported) chunk.path.acknowledged(chunk);
       if (!isReported && chunk.isGapAcknowledged) chunk.wasTakenBack = true;
       chunk.isGapAcknowledged = isReported;
     }

@@ -66,7 +66,10 @@ export class WireRecord {
     const newChunks = packet.data.filter((data) => sent.isNew(data));
     onData({ end, packet, sent, status, path, newChunks });
     const timeouts = status.counters.retransmissionTimeouts;
-    for (const data of packet.data) sent.sent(data, this.#nowMs(), timeouts, this.#mayBeGivenUp(data));
+    const sentOnPath = sent.pathTo(to.address);
+    sentOnPath.packets += 1;
+    for (const data of packet.data)
+      sent.sent(data, sentOnPath, this.#nowMs(), timeouts, this.#mayBeGivenUp(data));
   }
 
   /**
@@ -91,7 +94,11 @@ export class WireRecord {
     const tsn =
       packet.sack === undefined
         ? undefined
-        : sent.acknowledged(packet.sack, end.association.status().counters.retransmissionTimeouts);
+        : sent.acknowledged(
+            packet.sack,
+            end.association.status().counters.retransmissionTimeouts,
+            isMultipath(end),
+          );
     if (packet.shutdownTsn !== undefined) sent.acknowledgedUpTo(packet.shutdownTsn);
     return tsn === undefined ? undefined : { end, tsn };
   }
@@ -106,4 +113,8 @@ export class WireRecord {
     this.#sent.set(end, sent);
     return sent;
   }
+}
+
+export function isMultipath({ parameters, association }: AssociationEnd): boolean {
+  return (parameters.multipath ?? 'off') !== 'off' && association.remoteAddresses.length > 1;
 }

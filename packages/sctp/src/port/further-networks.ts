@@ -1,0 +1,48 @@
+/*
+ * Two machines that share several networks find them in the handshake. An INIT must not simply name all addresses: nobody else reaches those of
+ * bridges and VPNs. So it offers them in a parameter that other stacks skip. The responder takes those on networks to which it is attached too,
+ * lists them in the same parameter of its INIT ACK, and names its own addresses there as usual. HEARTBEATs then confirm the paths.
+ */
+import { maxOfferedAddresses } from '../limits.ts';
+import { canReach, isLoopback } from './address-scope.ts';
+import type { PacketLink } from './packet-link.ts';
+
+/** Our addresses on other networks than those that the INIT names. */
+export function offeredAddresses(link: PacketLink, named: readonly string[]): readonly string[] {
+  const [first] = named;
+  if (link.isWildcard !== true || first === undefined || isLoopback(first)) return [];
+  return onePerNetwork(
+    link,
+    link.localAddresses.filter((address) => canReach(address, first)),
+    named,
+  ).slice(0, maxOfferedAddresses);
+}
+
+/**
+ * The offered addresses that give another path.
+ * @param used the addresses of both sides that the association has anyway
+ */
+export function takenAddresses(
+  link: PacketLink,
+  offered: readonly string[],
+  used: readonly string[],
+): readonly string[] {
+  const { routes, localAddresses } = link;
+  const isReached = (address: string): boolean =>
+    routes?.isOwn(address) === false && localAddresses.includes(routes.neighbourOf?.(address) ?? '');
+  return onePerNetwork(link, offered.filter(isReached), used);
+}
+
+function onePerNetwork(
+  { routes }: PacketLink,
+  addresses: readonly string[],
+  used: readonly string[],
+): string[] {
+  const networks = new Set(used.map((address) => routes?.neighbourOf?.(address)));
+  return addresses.filter((address) => {
+    const network = routes?.neighbourOf?.(address);
+    if (network === undefined || networks.has(network)) return false;
+    networks.add(network);
+    return true;
+  });
+}
