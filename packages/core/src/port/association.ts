@@ -61,6 +61,12 @@ export interface Association {
    * transport can tell.
    */
   readonly wasRefused?: boolean;
+  /** The name that the peer has proved by TLS: that in its certificate, or of the pre-shared key. Known once it is up. */
+  readonly identity?: string | undefined;
+  /** Why TLS failed, or why one side denied the other access. Known once it is down. */
+  readonly denial?: string | undefined;
+  /** Aborts, and tells the peer why. Only transports that know identities have it. @param text begins with 'access denied' */
+  deny?(text: string): void;
   readonly local: MessageTransport;
   /**
    * Queues a message, even before the association is up. The message is dropped if the association is down, closed or
