@@ -198,6 +198,7 @@ describe('the end', () => {
 describe('parameters of SCTP', () => {
   it('detect a dead peer about as soon as TCP does', () => {
     expect(protocolParametersOf(defaultTransportTiming)).toEqual({
+      quickFailover: true,
       rtoInitialMs: 500,
       rtoMinMs: 200,
       rtoMaxMs: 1_000,
