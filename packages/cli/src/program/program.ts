@@ -7,10 +7,13 @@ import { completionCommand } from '../commands/completion.ts';
 import { dashboardCommand } from '../commands/dashboard.ts';
 import { decodeCommand } from '../commands/decode.ts';
 import { demoCommand } from '../commands/demo.ts';
+import { dnsCommand } from '../commands/dns.ts';
 import { dumpCommand } from '../commands/dump.ts';
 import { fractalCommand } from '../commands/fractal.ts';
+import { gatewayCommand } from '../commands/gateway.ts';
 import { liveCommand } from '../commands/live.ts';
 import { pingCommand } from '../commands/ping.ts';
+import { proxyCommand } from '../commands/proxy.ts';
 import { registerCommand } from '../commands/register.ts';
 import { registrarCommand } from '../commands/registrar.ts';
 import { resolveCommand } from '../commands/resolve.ts';
@@ -28,6 +31,9 @@ const commands: readonly CommandMaker[] = [
   registrarCommand,
   serveCommand,
   registerCommand,
+  proxyCommand,
+  dnsCommand,
+  gatewayCommand,
   resolveCommand,
   callCommand,
   pingCommand,
