@@ -1,5 +1,11 @@
 import type { Socket } from 'node:net';
+import { MessageChannel } from 'node:worker_threads';
 import { reset } from '../pools/sockets.ts';
+
+/** Above the size of Node's shared buffer pool, and enough to be worth freeing. */
+const largeBytes = 16_384;
+const closedPort = new MessageChannel().port1;
+closedPort.close();
 
 /** Joins two connections, with backpressure. Each direction ends by itself, and a failure resets both. */
 export function splice(one: Socket, other: Socket): void {
@@ -16,7 +22,13 @@ function forward(from: Socket, to: Socket): void {
   from.on('close', (hadError) => {
     if (hadError || !from.readableEnded || !from.writableFinished) reset(to);
   });
-  from.pipe(to, { end: false });
+  from.on('data', (chunk: Buffer) => {
+    const hasRoom =
+      chunk.length < largeBytes ? to.write(chunk) : to.write(chunk, (error) => error ?? free(chunk));
+    if (!hasRoom && to.writableLength > 0) from.pause();
+  });
+  to.on('drain', () => from.resume());
+  from.resume();
   if (from.readableEnded) passEnd(from, to);
   else from.on('end', () => passEnd(from, to));
 }
@@ -26,4 +38,12 @@ function passEnd(from: Socket, to: Socket): void {
   const canAsk = from.writable && from.writableLength === 0 && from.localPort !== undefined;
   if (canAsk) from.write('', (error) => error ?? to.end());
   else to.end();
+}
+
+/**
+ * Node allocates a buffer for each read, and collecting them takes more CPU than forwarding them. A transfer
+ * to a closed port frees one at once, as `ArrayBuffer.transfer(0)` would, which Node 20 lacks.
+ */
+function free({ buffer, length }: Buffer): void {
+  if (buffer.byteLength === length) closedPort.postMessage(undefined, [buffer as ArrayBuffer]);
 }

@@ -1,0 +1,67 @@
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer, type Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { Registrar, silent } from 'rserpool';
+
+export const host = '127.0.0.1';
+
+export interface Program {
+  readonly child: ChildProcess;
+  readonly port: number;
+}
+
+const registrar = await Registrar.start({ asap: `${host}:0`, enrp: `${host}:0`, log: silent });
+const folder = mkdtempSync(join(tmpdir(), 'bench-gateway-'));
+const children: ChildProcess[] = [];
+process.on('exit', () => {
+  for (const child of children) child.kill('SIGKILL');
+  rmSync(folder, { recursive: true });
+});
+
+export async function listen(server: Server, port = 0): Promise<number> {
+  await once(server.listen({ host, port, backlog: 4_096 }), 'listening');
+  return (server.address() as AddressInfo).port;
+}
+
+/** Starts a script whose first line has its address. */
+export async function node(script: string, ...args: string[]): Promise<Program> {
+  const path = fileURLToPath(new URL(script, import.meta.url));
+  const child = spawn(process.execPath, [path, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
+  children.push(child);
+  const line = String(await once(child.stdout, 'data', { signal: AbortSignal.timeout(60_000) }));
+  return { child, port: Number(/:(\d+)/.exec(line)?.[1]) };
+}
+
+export function rserpool(...args: string[]): Promise<Program> {
+  const common = ['--registrar', registrar.asapAddress, '--log-level', 'error'];
+  return node('../../packages/cli/bin/rserpool.js', ...args, ...common);
+}
+
+/** HAProxy with one thread, and otherwise its defaults. */
+export async function haproxy(serverPort: number): Promise<Program> {
+  const probe = createServer();
+  const port = await listen(probe);
+  await once(probe.close(), 'close');
+  const file = join(folder, 'haproxy.cfg');
+  writeFileSync(
+    file,
+    `global
+      nbthread 1
+      maxconn 100
+    listen bench
+      bind ${host}:${port}
+      timeout connect 1m
+      timeout client 1m
+      timeout server 1m
+      server one ${host}:${serverPort}\n`,
+  );
+  const child = spawn('haproxy', ['-db', '-f', file], { stdio: 'inherit' });
+  children.push(child);
+  await sleep(500); // it does not say when it listens
+  return { child, port };
+}
