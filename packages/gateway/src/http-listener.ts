@@ -59,7 +59,11 @@ export async function listenHttp(
     address: listener.address,
     async close(graceMs) {
       server.prependListener('request', (_, response) => (response.shouldKeepAlive = false));
-      const sweep = setInterval(() => server.closeIdleConnections(), idleSweepMs);
+      const sweep = setInterval(() => {
+        // Node calls a connection idle while the end of its response still waits for a slow client.
+        if ([...listener.sockets].every(({ writableLength }) => writableLength === 0))
+          server.closeIdleConnections();
+      }, idleSweepMs);
       await listener.close(graceMs);
       clearInterval(sweep);
       server.close();

@@ -45,7 +45,7 @@ export function refused(
 export async function listenStream(
   options: ListenOptions,
   onConnection: (socket: Socket) => void,
-): Promise<Listener & { readonly bound: ListenAddress }> {
+): Promise<Listener & { readonly bound: ListenAddress; readonly sockets: ReadonlySet<Socket> }> {
   const { listen, maxConnections, metrics, log } = options;
   const sockets = new Set<Socket>();
   const server = createServer({ ...socketOptions, allowHalfOpen: true }, (socket) => {
@@ -70,6 +70,7 @@ export async function listenStream(
   const bound = 'path' in listen ? listen : { host, port };
   return {
     bound,
+    sockets,
     address: textOf(bound),
     async close(graceMs) {
       const timer = setTimeout(() => sockets.forEach(reset), graceMs);
