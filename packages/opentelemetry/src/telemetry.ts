@@ -1,4 +1,4 @@
-import { context, propagation, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
+import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { Attributes, Context, Span, SpanOptions } from '@opentelemetry/api';
 import type { Call, ClientCall } from 'rserpool';
 import { currentInstruments, measure } from './instruments.ts';
@@ -60,7 +60,8 @@ async function makeCall(call: ClientCall, next: () => Promise<unknown>): Promise
 async function serveCall(call: Call, next: () => Promise<unknown>): Promise<unknown> {
   const attributes = attributesOf(call);
   const measured = measure(currentInstruments().server, attributes);
-  const caller = propagation.extract(context.active(), call.meta);
+  // The active context is that in which the server's socket was opened.
+  const caller = propagation.extract(ROOT_CONTEXT, call.meta);
   const attempt = { 'rserpool.attempt': call.attempt };
   const span = startSpan(
     nameOf(call),
@@ -74,35 +75,11 @@ async function serveCall(call: Call, next: () => Promise<unknown>): Promise<unkn
   };
   try {
     const result = await context.with(inside, next);
-    if (isStream(result)) return follow(result, inside, ended);
     ended();
     return result;
   } catch (thrown) {
     ended(failureOf(thrown));
     throw thrown;
-  }
-}
-
-/** A stream runs while its items are taken. */
-async function* follow(
-  stream: AsyncIterable<unknown>,
-  inside: Context,
-  ended: (failure?: Failure) => void,
-): AsyncGenerator {
-  const items = stream[Symbol.asyncIterator]();
-  let failure: Failure | undefined;
-  try {
-    for (;;) {
-      const item = await context.with(inside, () => items.next());
-      if (item.done === true) return;
-      yield item.value;
-    }
-  } catch (thrown) {
-    failure = failureOf(thrown);
-    throw thrown;
-  } finally {
-    await items.return?.(); // its reader may have left
-    ended(failure);
   }
 }
 
@@ -136,8 +113,4 @@ function nameOf({ pool, method }: Call | ClientCall): string {
 
 function attributesOf(call: Call | ClientCall): Attributes {
   return { 'rpc.system.name': 'rserpool', 'rpc.method': nameOf(call), 'server.address': call.pool };
-}
-
-function isStream(value: unknown): value is AsyncIterable<unknown> {
-  return typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
 }

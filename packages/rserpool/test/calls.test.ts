@@ -273,13 +273,13 @@ test.each<[string, object, ServeOptions, RegExp]>([
   [
     'a field that is no data',
     class Visits {
-      seen = new Set<string>();
+      seen = { pages: [new URL('http://localhost')] };
       see(): void {
-        this.seen.add('');
+        this.seen.pages.pop();
       }
     },
     {},
-    /class Visits, field 'seen': expected data that JSON can express, got Set/,
+    /class Visits: this.seen.pages\[0\] is an instance of URL, .* 'context'/,
   ],
   ['no methods', { apples: 1 }, {}, /expected at least one method/],
   ['a method whose name callers need', { close: () => 1 }, {}, /method 'close': .* needs another name/],
@@ -311,12 +311,20 @@ test('other mistakes do not compile', () => {
     void order.add();
     // @ts-expect-error of the right type
     void order.add({ apples: '1' });
-    // @ts-expect-error a Date cannot travel
-    void serve('Pool', { when: () => new Date() });
-    // @ts-expect-error nor can a Map
-    void serve('Pool', { put: (items: Map<string, number>) => items.size });
+    // @ts-expect-error a URL cannot travel
+    void serve('Pool', { where: () => new URL('http://localhost') });
+    // @ts-expect-error nor can a Map of them
+    void serve('Pool', { put: (items: Map<string, URL>) => items.size });
     // @ts-expect-error nor can a session keep one
     void serve('Pool', Visits);
+    void serve('Pool', { put: (items: Map<bigint, Set<Date>>) => ({ items, data: Buffer.of(1) }) });
+    const lookup = {
+      get: (_: undefined, { context }: Call<{ base: URL }>) => context.base.href,
+      one: () => 1,
+    };
+    void serve('Pool', lookup, { context: { base: new URL('http://localhost') } });
+    // @ts-expect-error the context must be what the handlers expect
+    void serve('Pool', lookup, { context: { base: 'localhost' } });
     void serve('Pool', { none: () => undefined, optional: (input?: Item) => input?.name });
     void serve('Pool', {
       items: (item: Item): Promise<Item[]> => Promise.resolve([item]),
@@ -330,6 +338,6 @@ interface Item {
   readonly price?: number;
 }
 declare class Visits {
-  seen: Set<string>;
+  seen: Set<URL>;
   see(name: string): void;
 }

@@ -32,7 +32,7 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
     "await connect('greeter', { registrars }).helo({ name: 'Carl' });",
   ],
   ['A call without a session', "await connect('orders', { registrars }).add({ apples: 2 });"],
-  ['An input that is no data', "await connect('greeter', { registrars }).hello({ name: 5n });"],
+  ['An input that is no data', "await connect('greeter', { registrars }).hello({ name: () => 'Carl' });"],
   [
     'A handler throws',
     "const till = {\n  pay() {\n    throw new Error('no bank');\n  },\n};\nawait serve('till', till, { registrars });\nawait connect('till', { registrars }).pay();",

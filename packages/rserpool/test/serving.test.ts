@@ -1,17 +1,21 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
-import type { PoolElement, Registrar, ServeOptions } from '../src/index.ts';
+import type { Call, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
 import { fromLoad, surplus, toLoad } from '../src/calls/balance.ts';
 import { newUser, startRegistrar, until } from './world.ts';
 
 class Counter {
   count = 0;
-  next(): number {
-    return ++this.count;
+  next(_: undefined, { context }: Call): { count: number; server: unknown } {
+    return { count: ++this.count, server: context };
   }
 }
 
-async function serveAt(registrar: Registrar, options: ServeOptions = {}): Promise<PoolElement> {
+async function serveAt(
+  registrar: Registrar,
+  options: ServeOptions<object, string> = {},
+): Promise<PoolElement> {
   const registrars = [registrar.asapAddress];
   const element = await serve('Pool', Counter, { registrars, log: silent, load: () => 0, ...options });
   onTestFinished(() => element.abort());
@@ -21,15 +25,22 @@ async function serveAt(registrar: Registrar, options: ServeOptions = {}): Promis
 test('a server that joins gets its share of the sessions, and their states with them', async () => {
   const registrar = await startRegistrar();
   const options = { rebalanceIntervalMs: 300 };
-  const old = [await serveAt(registrar, options), await serveAt(registrar, options)];
+  for (const context of ['a', 'b']) await serveAt(registrar, { ...options, context });
   const pool = connect<typeof Counter>('Pool', { registrars: [registrar.asapAddress] });
   onTestFinished(() => pool.close());
   const sessions = Array.from({ length: 12 }, () => pool.session());
   await Promise.all(sessions.map((session) => session.next()));
 
-  const young = await serveAt(registrar, options);
-  await until(() => young.sessions.size === 4 && old.every(({ sessions: open }) => open.size === 4));
-  expect(await Promise.all(sessions.map((session) => session.next()))).toEqual(sessions.map(() => 2));
+  await serveAt(registrar, { ...options, context: 'c' });
+  for (let round = 2, servers = ''; servers !== 'aaaabbbbcccc'; round++) {
+    const answers = await Promise.all(sessions.map((session) => session.next()));
+    expect(answers.map(({ count }) => count)).toEqual(sessions.map(() => round));
+    servers = answers
+      .map(({ server }) => String(server))
+      .sort()
+      .join('');
+    await sleep(50);
+  }
 }, 20_000);
 
 test('a server that does not work is out of its pool until it does', async () => {

@@ -1,232 +1,269 @@
-// The messages of calls, on stream 0 of a session: a head in JSON, and behind a line feed the value that it carries, in JSON or as bytes.
+// The messages of calls, on stream 0: a head in JSON, and behind a line feed the value that it carries (docs/formats/calls.md).
 import { textBytes, textFromBytes } from '@rserpool/wire';
 import { PayloadProtocol } from '../port/association.ts';
 import type { Message } from '../port/association.ts';
-import { TransportError } from '../port/transport-error.ts';
 import { concatenate } from '../session/sealed-cookie-format.ts';
+import { isBuffer, toBuffer } from './value-notes.ts';
+import { decodeText } from './values.ts';
+import type { EncodedValue } from './values.ts';
+
+/** The newest version of the format. In version 1 a connection is one session, and its cookies are ASAP's. */
+export const callVersion = 2;
+
+/** A server of version 1 does not answer `hello`, but it refuses a call with this number. Newer servers ignore that call. */
+export const probeId = 0;
+
+/** No handler has this name. The call only gets a new cookie. */
+export const sealMethod = '';
+
+/** Items of a stream that may be on their way or wait at the caller. Then its handler has to wait until the application takes some. */
+export const streamWindow = 64;
+/** The same for the parts of an upload. */
+export const uploadWindow = 8;
 
 /** What a caller's hook has added to a call, such as a token. */
 export type CallMeta = Readonly<Record<string, string>>;
 
+/** First on each connection: what came before it was meant for another server. */
+export interface Hello {
+  readonly type: 'hello';
+  /** Drawn at random. With the number of a call it makes the call's key. */
+  readonly session: string;
+  /** Version 1: whether the connection is a session, and the number of the state that its caller holds. */
+  readonly hasState: boolean;
+  readonly state: number;
+  /** While calls run, the caller wants to hear of the server this often. */
+  readonly workingMs: number;
+  /** A cookie may have only what has changed. */
+  readonly joins?: boolean;
+  /** The newest that the caller speaks. Default 1. */
+  readonly version?: number;
+}
+
+/** Carries the input. What is optional, except for `meta`, belongs to version 2. */
+export interface CallHead {
+  readonly type: 'call';
+  readonly id: number;
+  readonly method: string;
+  /** 1 for the first server that gets the call, not counting those that sent it away. */
+  readonly attempt: number;
+  /** Items of a stream that the caller has, and those of them that its application has taken. */
+  readonly received: number;
+  readonly taken: number;
+  readonly meta?: CallMeta | undefined;
+  /** As named by `open`. */
+  readonly session?: number | undefined;
+  /** Of the items that were received. */
+  readonly checksum?: string | undefined;
+  /** For the call's key, in place of the caller's name and the call's number. */
+  readonly key?: string | undefined;
+  /** For the call's key, in place of its number: that of the call which it repeats. */
+  readonly repeats?: number | undefined;
+  /** The caller's clock, and how long it waits from then on. */
+  readonly at?: number | undefined;
+  readonly left?: number | undefined;
+  /** `left` also holds if the call turns out to be a stream. */
+  readonly firm?: boolean | undefined;
+  /** The caller wants a new cookie with the whole state, which can serve as a token. */
+  readonly whole?: boolean | undefined;
+  /** The property of the input that comes in parts; empty for the input itself. */
+  readonly upload?: string | undefined;
+}
+
+/** Brings a session to this server, under a number that is never used again. Carries its cookie, unless it is new. */
+export interface Open {
+  readonly type: 'open';
+  readonly session: number;
+  /** The cookie is from a token, and so may have expired. */
+  readonly token?: boolean | undefined;
+  readonly maxAgeMs?: number | undefined;
+}
+
 /** What a caller sends. */
 export type CallRequest =
-  /**
-   * First on each connection: what came before it was meant for another server. `session` is a name drawn at random, `state` the number
-   * of the state that the caller holds, if it wants to have one. While calls run, it wants to hear of the server every `workingMs`. If it
-   * `joins`, a cookie may have only what has changed.
-   */
-  | {
-      readonly type: 'hello';
-      readonly session: string;
-      readonly hasState: boolean;
-      readonly state: number;
-      readonly workingMs: number;
-      readonly joins?: boolean;
-    }
-  /**
-   * Carries the input. `attempt` is 1 for the first server that gets the call, not counting those that sent it away. Of a stream, the
-   * caller has `received` items already, and its application has taken `taken` of them.
-   */
-  | {
-      readonly type: 'call';
-      readonly id: number;
-      readonly method: string;
-      readonly attempt: number;
-      readonly received: number;
-      readonly taken: number;
-      readonly meta?: CallMeta | undefined;
-    }
+  | Hello
+  | CallHead
+  | Open
   /** The application has taken this many items of a stream, so more may come. */
   | { readonly type: 'take'; readonly id: number; readonly taken: number }
   /** The caller no longer wants the call. The reply to the call tells whether this came in time. */
-  | { readonly type: 'cancel'; readonly id: number };
+  | { readonly type: 'cancel'; readonly id: number }
+  /** Carries the next part of an upload, or says that there are no more. */
+  | { readonly type: 'part' | 'end'; readonly id: number }
+  /** The server may forget these sessions. */
+  | { readonly type: 'release'; readonly sessions: readonly number[] };
 
-/**
- * What a server sends. `state` is the number of the state that a reply tells of. The reply counts when the caller holds this state: its
- * cookie follows.
- */
+/** The answer to a `hello` that names a version. */
+export interface Welcome {
+  readonly type: 'welcome';
+  /** The newest that both speak. */
+  readonly version: number;
+  readonly hasState: boolean;
+  readonly methods: readonly string[];
+  /** Fingerprints of the keys that open cookies. The first one seals. */
+  readonly keys: readonly string[];
+}
+
+/** A result, the next item of a stream, or a failure. It counts when the caller holds the state with that number. */
+export interface Answer {
+  readonly type: 'result' | 'item' | 'error';
+  readonly id: number;
+  readonly state: number;
+  /** The handler goes on when the application asks for the next item. Says whether it has changed the state so far. */
+  readonly paced?: 'unchanged' | 'changed' | undefined;
+}
+
+/** Sends a session, or a call without one, to another server. Of its open calls, only `begun` have run here. */
+export interface Away {
+  readonly type: 'away';
+  readonly id: number;
+  /** 'moved', 'overloaded', 'no-state', or why the cookie was refused. */
+  readonly reason: string;
+  readonly begun: readonly number[];
+}
+
+/** What a server sends. */
 export type CallReply =
-  /** The call is done. Carries the result. */
-  | { readonly type: 'result'; readonly id: number; readonly state: number }
-  /** Carries the next item of a stream. */
-  | { readonly type: 'item'; readonly id: number; readonly state: number }
-  /** Nothing of the call is in the state. Carries a {@link CallFailure}. */
-  | { readonly type: 'error'; readonly id: number; readonly state: number }
+  | Welcome
+  | Answer
+  | Away
   /** Calls are running, or waiting for others to end. */
-  | { readonly type: 'working' };
-
-/** Why a call was not done. */
-export interface CallFailure {
-  /** One of {@link callFailures}, or whatever the handler chose. */
-  readonly code: string;
-  readonly message: string;
-  /** More about it, from the handler. */
-  readonly data?: unknown;
-}
-
-/** The codes of failures that do not come from a handler. */
-export const callFailures = {
-  /** The servers keep a state for each session, and the call belongs to none. */
-  needsSession: 'needs-session',
-  /** The server has no such method. */
-  unknownMethod: 'unknown-method',
-  /** The handler threw an error without a code. */
-  failed: 'failed',
-  /** The state would not fit into a cookie any more. */
-  stateTooLarge: 'state-too-large',
-  /** The result or the state is not data. */
-  notData: 'not-data',
-  /** The caller took the call back before it was done. */
-  withdrawn: 'withdrawn',
-  /** Another server may have done the call, and it must not run twice. */
-  perhapsDone: 'perhaps-done',
-  /** Too many servers in a row were lost with this call. */
-  gaveUp: 'gave-up',
-  /** The session was closed. */
-  closed: 'closed',
-} as const;
-
-/** Items of a stream that may be on their way or wait at the caller. Then its handler has to wait until the application takes some. */
-export const streamWindow = 64;
-
-/** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
-const maxValueBytes = 1_048_576 - 4_096;
-
-type FieldType = 'number' | 'string' | 'boolean';
-/** By the type of the message: names and types of its fields. */
-type Fields = ReadonlyMap<string, readonly (readonly [string, FieldType])[]>;
-
-const requestFields = fieldsOf<CallRequest['type']>({
-  hello: { session: 'string', hasState: 'boolean', state: 'number', workingMs: 'number' },
-  call: { id: 'number', method: 'string', attempt: 'number', received: 'number', taken: 'number' },
-  take: { id: 'number', taken: 'number' },
-  cancel: { id: 'number' },
-});
-const replyFields = fieldsOf<CallReply['type']>({
-  result: { id: 'number', state: 'number' },
-  item: { id: 'number', state: 'number' },
-  error: { id: 'number', state: 'number' },
-  working: {},
-});
-
-function fieldsOf<Type extends string>(
-  types: Readonly<Record<Type, Readonly<Record<string, FieldType>>>>,
-): Fields {
-  return new Map(
-    Object.entries<Readonly<Record<string, FieldType>>>(types).map(([type, fields]) => [
-      type,
-      Object.entries(fields),
-    ]),
-  );
-}
-
-/** A value as it travels: JSON or bytes; undefined for `undefined`. */
-export type EncodedValue = string | Uint8Array | undefined;
+  | { readonly type: 'working' }
+  /** The server takes no further sessions, and no calls without one. */
+  | { readonly type: 'leaving' }
+  /** Carries a cookie that did not come with an answer. */
+  | { readonly type: 'cookie'; readonly session: number }
+  /** The handler has taken this many parts of an upload, so more may come. */
+  | { readonly type: 'pull'; readonly id: number; readonly taken: number };
 
 /** A received message. */
 export interface Received<Head> {
   readonly head: Head;
   readonly value: unknown;
-  /** The value as it came; empty for `undefined`. */
-  readonly data: Uint8Array;
+  /** The value as it came. */
+  readonly encoded: EncodedValue;
+  readonly cookie: Uint8Array | undefined;
 }
 
-/** @throws TransportError invalid-argument for what JSON cannot express, message-size */
-export function encodeValue(value: unknown): EncodedValue {
-  const encoded = value instanceof Uint8Array ? value.slice() : jsonOf(value);
-  const sizeBytes = typeof encoded === 'string' ? sizeOf(encoded) : (encoded?.length ?? 0);
-  if (sizeBytes <= maxValueBytes) return encoded;
-  const text = `expected a value of ${maxValueBytes} bytes at most, got ${sizeBytes}`;
-  throw new TransportError('message-size', text);
-}
+type Fields = Readonly<Record<string, unknown>>;
+type Test = (value: unknown) => boolean;
 
-/** Of a text in UTF-8; for a short one an upper bound, which is found sooner. */
-function sizeOf(text: string): number {
-  const mostBytes = 3 * text.length;
-  return mostBytes < 65_536 / 2 ? mostBytes : textBytes(text).length;
-}
+const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
+const isText: Test = (value) => typeof value === 'string';
+const isFlag: Test = (value) => typeof value === 'boolean';
+const isMeta: Test = (value) => isRecord(value) && Object.values(value).every(isText);
+const isList = (value: unknown, each: Test): boolean => Array.isArray(value) && value.every(each);
+const isMaybe = (value: unknown, test: Test): boolean => value === undefined || test(value);
 
-/** JSON; undefined for undefined. @throws TransportError invalid-argument */
-export function jsonOf(value: unknown): string | undefined {
-  try {
-    return JSON.stringify(value);
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message.split('\n')[0] : 'it threw';
-    throw new TransportError('invalid-argument', `expected data that JSON can express: ${reason}`, { cause });
+function isRequest(head: Fields): head is Fields & CallRequest {
+  const { type, id, session } = head;
+  switch (type) {
+    case 'call':
+      return isCall(head);
+    case 'hello': {
+      const { hasState, state, workingMs, version = 1 } = head;
+      return isText(session) && isFlag(hasState) && [state, workingMs, version].every(isCount);
+    }
+    case 'open':
+      return isCount(session) && isMaybe(head['maxAgeMs'], isCount);
+    case 'take':
+      return isCount(id) && isCount(head['taken']);
+    case 'release':
+      return isList(head['sessions'], isCount);
+    default:
+      return (type === 'cancel' || type === 'part' || type === 'end') && isCount(id);
   }
 }
 
-export function callMessage(head: CallRequest | CallReply, value?: EncodedValue): Message {
-  return { payloadProtocolId: PayloadProtocol.unspecified, streamId: 0, data: encode(head, value) };
+function isCall(head: Fields): boolean {
+  const { id, attempt, received, taken, session = 0, repeats = 0, at = 0, left = 0 } = head;
+  const { method, checksum = '', key = '', upload = '', meta } = head;
+  return (
+    [id, attempt, received, taken, session, repeats, at, left].every(isCount) &&
+    [method, checksum, key, upload].every(isText) &&
+    isMaybe(meta, isMeta)
+  );
 }
 
-function encode(head: CallRequest | CallReply, value: EncodedValue): Uint8Array {
-  if (value === undefined) return textBytes(JSON.stringify(head));
-  if (typeof value === 'string') return textBytes(`${JSON.stringify(head)}\n${value}`);
-  return concatenate(textBytes(`${JSON.stringify({ ...head, bytes: true })}\n`), value);
+function isReply(head: Fields): head is Fields & CallReply {
+  const { type, id } = head;
+  switch (type) {
+    case 'result':
+    case 'item':
+    case 'error':
+      return isCount(id) && isCount(head['state']);
+    case 'welcome': {
+      const { version, hasState, methods, keys } = head;
+      return version === callVersion && isFlag(hasState) && isList(methods, isText) && isList(keys, isText);
+    }
+    case 'away':
+      return isCount(id) && isText(head['reason']) && isList(head['begun'], isCount);
+    case 'cookie':
+      return isCount(head['session']);
+    case 'pull':
+      return isCount(id) && isCount(head['taken']);
+    default:
+      return type === 'working' || type === 'leaving';
+  }
+}
+
+/** @param cookie goes behind the value */
+export function callMessage(
+  head: CallRequest | CallReply,
+  value?: EncodedValue,
+  cookie?: Uint8Array,
+): Message {
+  return { payloadProtocolId: PayloadProtocol.unspecified, streamId: 0, data: encode(head, value, cookie) };
+}
+
+const noBytes = new Uint8Array(0);
+
+function encode(head: CallRequest | CallReply, value: EncodedValue, cookie?: Uint8Array): Uint8Array {
+  const json = JSON.stringify(head);
+  if (cookie === undefined && typeof value !== 'object')
+    return textBytes(value === undefined ? json : `${json}\n${value}`);
+  const open = json.slice(0, -1) + (cookie === undefined ? '' : `,"cookie":${cookie.length}`);
+  if (typeof value !== 'object') return concatenate(textBytes(`${open}}\n${value ?? ''}`), cookie ?? noBytes);
+  const form = isBuffer(value) ? '"bytes":true,"buffer":true' : '"bytes":true';
+  return concatenate(textBytes(`${open},${form}}\n`), value, cookie ?? noBytes);
 }
 
 /** @returns undefined for anything but a request */
 export function readRequest(message: Message): Received<CallRequest> | undefined {
-  return read(message, (head): head is CallRequest => hasFields(head, requestFields) && hasMeta(head));
+  return read(message, isRequest);
 }
 
 /** @returns undefined for anything but a reply */
 export function readReply(message: Message): Received<CallReply> | undefined {
-  return read(message, (head): head is CallReply => hasFields(head, replyFields));
-}
-
-/** What an error reply carries. */
-export function failureOf(value: unknown): CallFailure {
-  const { code, message, data } = isRecord(value) ? value : {};
-  return {
-    code: typeof code === 'string' ? code : callFailures.failed,
-    message: typeof message === 'string' ? message : 'the server did not say why',
-    ...(data === undefined ? {} : { data }),
-  };
+  return read(message, isReply);
 }
 
 const lineFeed = 0x0a; // JSON without indentation has none
 
-function read<Head>({ data }: Message, isHead: (head: unknown) => head is Head): Received<Head> | undefined {
-  const end = data.indexOf(lineFeed);
-  const head = parse(end < 0 ? data : data.subarray(0, end));
-  if (!isHead(head)) return undefined;
-  const valueData = end < 0 ? data.subarray(data.length) : data.subarray(end + 1);
-  const isBytes = isRecord(head) && head['bytes'] === true;
-  if (isBytes || valueData.length === 0)
-    return { head, value: isBytes ? valueData : undefined, data: valueData };
-  const value = parse(valueData);
-  return value === undefined ? undefined : { head, value, data: valueData };
-}
-
-/** @returns undefined for what is not JSON */
-function parse(data: Uint8Array): unknown {
+function read<Head>(
+  { data }: Message,
+  isHead: (head: Fields) => head is Fields & Head,
+): Received<Head> | undefined {
+  const start = data.indexOf(lineFeed) + 1 || data.length;
   try {
-    return JSON.parse(textFromBytes(data) ?? '');
+    const head: unknown = JSON.parse(textFromBytes(data.subarray(0, start)) ?? '');
+    if (!isRecord(head) || !isHead(head)) return undefined;
+    const { bytes, buffer, cookie: cookieBytes = 0 } = head;
+    if (!isCount(cookieBytes) || start + cookieBytes > data.length) return undefined;
+    const end = data.length - cookieBytes;
+    const cookie = cookieBytes === 0 ? undefined : data.subarray(end);
+    if (bytes === true) {
+      const encoded = data.subarray(start, end);
+      // A copy: what the application does with it must not reach a key or a checksum.
+      return { head, value: buffer === true ? toBuffer(encoded) : new Uint8Array(encoded), encoded, cookie };
+    }
+    const encoded = start === end ? undefined : (textFromBytes(data.subarray(start, end)) ?? '');
+    return { head, value: encoded === undefined ? undefined : decodeText(encoded), encoded, cookie };
   } catch {
-    return undefined; // JSON.parse reports mistakes by throwing
+    return undefined; // JSON.parse and decodeText report mistakes by throwing
   }
 }
 
-function hasFields(head: unknown, types: Fields): boolean {
-  if (!isRecord(head)) return false;
-  const { type } = head;
-  const fields = typeof type === 'string' ? types.get(type) : undefined;
-  if (fields === undefined) return false;
-  for (const [name, expected] of fields) {
-    const field = head[name];
-    if (typeof field !== expected) return false;
-    if (typeof field === 'number' && (!Number.isSafeInteger(field) || field < 0)) return false;
-  }
-  return true;
-}
-
-function hasMeta(head: unknown): boolean {
-  if (!isRecord(head) || head['meta'] === undefined) return true;
-  return isRecord(head['meta']) && Object.values(head['meta']).every((text) => typeof text === 'string');
-}
-
-export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isRecord(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null;
 }

@@ -1,65 +1,57 @@
-import { textBytes } from '@rserpool/wire';
 import type { Message } from '../port/association.ts';
-import { TransportError } from '../port/transport-error.ts';
 import type { Host, Timer } from '../port/host.ts';
 import type { CookieOrigin } from '../session/cookie-seal.ts';
-import { concatenate } from '../session/sealed-cookie-format.ts';
 import type { ServedSession, ServedSessionHandler } from '../session/served-session.ts';
-import { callFailures, callMessage, encodeValue, readRequest, streamWindow } from './call-messages.ts';
-import type { CallFailure, CallReply, CallRequest, EncodedValue } from './call-messages.ts';
+import { callFailures } from './call-failures.ts';
+import type { CallFailure } from './call-failures.ts';
+import { callVersion, probeId, readRequest, sealMethod } from './call-messages.ts';
+import type { CallHead, CallRequest, Hello, Open, Received } from './call-messages.ts';
+import type { CallScheduler } from './call-scheduler.ts';
+import { ClientLink } from './client-link.ts';
+import { HostedSession } from './hosted-session.ts';
+import { IncomingCall } from './incoming-call.ts';
 import { KeptState } from './kept-state.ts';
-import { StartedCall } from './served-call.ts';
-import type { CallKind, CallOwner, CallService, ReceivedCall } from './served-call.ts';
+import type { CallService } from './served-call.ts';
+import { StateCookies } from './state-cookies.ts';
+import type { StateSealing } from './state-cookies.ts';
 
 export interface CallServerOptions {
   readonly host: Host;
   readonly service: CallService;
   /** A cryptographic hash as text, for keys of calls. */
   readonly digest: (data: Uint8Array) => string;
+  /** Shared by all connections of the server. Without it, the server speaks version 1 only. */
+  readonly scheduler?: CallScheduler | undefined;
+  /** The connection must then have plain cookies. Without it the connection seals them, which is enough for version 1. */
+  readonly sealing?: StateSealing | undefined;
+  /** What the transport has proven of the client. */
+  readonly identity?: string | undefined;
+  /** For tests: sends each session away after each call. */
+  readonly movesSessions?: boolean | undefined;
 }
 
-/** Calls of one session that run side by side: those without state, and streams. Others wait. */
-const maxParallelCalls = 100;
-/** Calls of one session that wait: their inputs, and 512 bytes for each. Then its server stops reading until half of that is left. */
-const maxWaitingBytes = 1_048_576;
-const waitingCallBytes = 512;
-/** A caller that wants signs of life more often gets them this often. */
-const shortestWorkingMs = 100;
+/** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
+const lingerMs = 2_000;
 
-/** The server's side of the calls on one session; {@link Caller} has the rules. */
+/** The server's side of the calls on one connection; `CallSession` has the rules. */
 export class CallServer implements ServedSessionHandler {
-  readonly #session: ServedSession;
+  readonly #connection: ServedSession;
   readonly #options: CallServerOptions;
-  #caller: Extract<CallRequest, { type: 'hello' }> | undefined;
-  readonly #kept: KeptState;
-  /** What the handlers work on. */
-  #state: object;
-  readonly #waiting: Readonly<Record<CallKind, ReceivedCall[]>> = { change: [], read: [] };
-  #waitingBytes = 0;
-  readonly #running = new Map<number, StartedCall>();
-  readonly #owner: CallOwner = {
-    keyOf: (call) => this.#keyOf(call),
-    item: (call, value) => this.#item(call, value),
-    done: (call, result) => this.#done(call, result),
-    fail: (call, failure) => this.#fail(call, failure),
-  };
-  #isCongested = false;
-  #isPaused = false;
+  #link: ClientLink | undefined;
+  /** Under `undefined`: the calls that name no session. In version 1 these are all. */
+  readonly #sessions = new Map<number | undefined, HostedSession>();
+  /** Version 1: what the caller has echoed. */
+  #echoed: Uint8Array[] = [];
   #isLeaving = false;
-  #isSaving = false;
-  #isStarting = false;
-  #workingTimer: Timer | undefined;
+  readonly #timers: Timer[] = [];
 
-  constructor(session: ServedSession, options: CallServerOptions) {
-    this.#session = session;
+  constructor(connection: ServedSession, options: CallServerOptions) {
+    this.#connection = connection;
     this.#options = options;
-    this.#kept = new KeptState(options.service.newState ?? (() => ({})));
-    this.#state = this.#kept.read();
   }
 
   onState(cookie: Uint8Array, _: CookieOrigin | undefined, change?: Uint8Array): void {
-    this.#kept.restore(cookie, ...(change === undefined ? [] : [change]));
-    this.#state = this.#kept.read();
+    this.#echoed = change === undefined ? [cookie] : [cookie, change];
   }
 
   onStateRefused(): void {
@@ -70,245 +62,158 @@ export class CallServer implements ServedSessionHandler {
     const request = readRequest(message);
     if (request === undefined) {
       this.#options.host.log('warn', 'not a call', {
-        peer: this.#session.remote,
+        peer: this.#connection.remote,
         bytes: message.data.length,
       });
-      this.#session.reject();
-      return;
-    }
-    const { head, value, data } = request;
-    if (head.type === 'hello') this.#welcome(head);
-    else if (this.#caller === undefined || this.#isLeaving)
-      return; // meant for the last server, or for the next one
-    else if (head.type === 'call') this.#accept({ head, value, data });
-    else if (head.type === 'take') this.#taken(head.id, head.taken);
-    else this.#cancel(head.id);
+      this.#connection.reject();
+    } else if (this.#link !== undefined) this.#take(this.#link, request);
+    else if (request.head.type === 'hello') this.#welcome(request.head); // all else was meant for the last server
   }
 
   onWritable(): void {
-    this.#isCongested = false;
-    this.#steer();
-    for (const [id, { taken }] of this.#running) this.#taken(id, taken);
+    this.#link?.onWritable();
   }
 
   onDown(): void {
-    const running = [...this.#running.values()];
-    this.#running.clear(); // their ends are nobody's business now
-    this.#workingTimer?.cancel();
-    this.#forgetWaiting();
-    for (const { handler } of running) handler?.onWithdrawn();
+    for (const call of this.#link?.calls.values() ?? []) if (call.phase === 'waiting') call.abandon();
+    for (const session of this.#sessions.values()) session.drop();
+    this.#link?.onDown();
+    for (const timer of this.#timers) timer.cancel();
   }
 
-  /** Ends the calls that run, and leaves everything else to the next server. */
-  leave(): void {
+  /**
+   * Ends the calls that run, and leaves everything else to the next server.
+   * @param streamsMs streams that take longer continue there
+   */
+  leave(streamsMs = 0): void {
+    const leaveAll = (cutsStreams: boolean): void => {
+      for (const session of this.#sessions.values()) session.leave(cutsStreams);
+    };
+    if (this.#link === undefined) this.#connection.reject();
+    else if (this.#link.isShared && !this.#isLeaving) this.#link.send({ type: 'leaving' });
     this.#isLeaving = true;
-    this.#forgetWaiting();
-    this.#closeWhenIdle();
+    if (streamsMs > 0 && streamsMs < Infinity)
+      this.#timers.push(this.#options.host.setTimer(streamsMs, () => leaveAll(true)));
+    leaveAll(streamsMs === 0);
   }
 
-  #welcome(caller: Extract<CallRequest, { type: 'hello' }>): void {
-    if (caller.state === this.#kept.number) this.#caller = caller;
-    else this.#session.reject(); // its state was sealed with another key, for example
+  #take(link: ClientLink, request: Received<CallRequest>): void {
+    const { head, value, cookie } = request;
+    if (head.type === 'call') this.#accept(link, request as Received<CallHead>);
+    else if (head.type === 'open') this.#open(link, head, cookie);
+    else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
+    else if (head.type === 'take') link.calls.get(head.id)?.onTaken(head.taken);
+    else if (head.type === 'cancel') link.calls.get(head.id)?.cancel();
+    else if (head.type !== 'hello') link.calls.get(head.id)?.onPart(value, head.type === 'end');
   }
 
-  #accept(call: ReceivedCall): void {
-    const { id, method, attempt } = call.head;
-    const { service } = this.#options;
-    const kind = service.kindOf(method);
-    if (service.newState !== undefined && this.#caller?.hasState === false) {
-      this.#refuse(
-        id,
-        callFailures.needsSession,
-        'these servers keep a state for each session: open one first',
-      );
-      return;
+  #welcome(hello: Hello): void {
+    const { service, sealing } = this.#options;
+    const link = new ClientLink(this.#connection, this.#options, hello);
+    const hasState = service.newState !== undefined;
+    this.#link = link;
+    if (link.isShared) {
+      const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
+      link.send({ type: 'welcome', version: callVersion, hasState, methods: service.methods ?? [], keys });
     }
-    if (kind === undefined) {
-      this.#refuse(id, callFailures.unknownMethod, `there is no method '${method}'`);
-      return;
+    const isSession = hasState && hello.hasState && !link.isShared;
+    const session = isSession
+      ? this.#restore(link, undefined, this.#echoed, Infinity)
+      : this.#host(link, undefined);
+    if (typeof session === 'string' || (session.kept?.sentNumber ?? 0) !== hello.state)
+      this.#connection.reject();
+    // An idle caller gets the newest key too. It learns the number of a state only from answers.
+    else if (session.kept?.number === hello.state) session.save();
+  }
+
+  #open(
+    link: ClientLink,
+    { session: id, token, maxAgeMs = Infinity }: Open,
+    cookie: Uint8Array | undefined,
+  ): void {
+    if (!link.isShared || this.#sessions.has(id)) return; // no honest caller does that
+    const limitMs =
+      token === true ? Math.min(maxAgeMs, this.#options.sealing?.maxTokenAgeMs ?? Infinity) : Infinity;
+    const refusal = this.#isLeaving ? 'moved' : link.scheduler.makeRoom() ? undefined : 'overloaded';
+    const opened = refusal ?? this.#restore(link, id, cookie === undefined ? [] : [cookie], limitMs);
+    if (typeof opened === 'string') link.send({ type: 'away', id, reason: opened, begun: [] });
+  }
+
+  /** @returns the session, or why its state is refused */
+  #restore(
+    link: ClientLink,
+    id: number | undefined,
+    given: Uint8Array[],
+    maxAgeMs: number,
+  ): HostedSession | string {
+    const { host, service, sealing } = this.#options;
+    const [sealed] = given;
+    if (service.newState === undefined) return sealed === undefined ? this.#host(link, id) : 'no-state';
+    const cookies = sealing && new StateCookies(sealing, host);
+    const opened = cookies && sealed ? cookies.open(sealed, maxAgeMs) : given;
+    if (typeof opened === 'string') {
+      const fields = { peer: this.#connection.remote, reason: opened };
+      if (opened !== 'expired') host.log('warn', 'state cookie refused', fields);
+      return opened;
     }
-    if (attempt > 1 && service.once.has(method)) {
-      this.#refuse(id, callFailures.perhapsDone, `${method}: lost with its server, which may have done it`);
-      return;
-    }
-    this.#waiting[kind].push(call);
-    this.#waitingBytes += bytesOf(call);
-    this.#startNext();
-    this.#steer();
-  }
-
-  /** Starts what may run now. */
-  #startNext(): void {
-    if (this.#isStarting) return; // a call has ended as soon as it was started
-    this.#isStarting = true;
-    const { change, read } = this.#waiting;
-    while (change.length > 0 && !this.#isChanging) this.#start('change');
-    while (read.length > 0 && this.#running.size < maxParallelCalls) this.#start('read');
-    this.#isStarting = false;
-  }
-
-  get #isChanging(): boolean {
-    for (const { kind } of this.#running.values()) if (kind === 'change') return true;
-    return false;
-  }
-
-  #start(kind: CallKind): void {
-    const call = this.#waiting[kind].shift();
-    if (call === undefined) return;
-    this.#waitingBytes -= bytesOf(call);
-    const { id } = call.head;
-    if (this.#running.has(id)) return; // no honest caller uses a number twice
-    const started = new StartedCall(call, kind, this.#owner);
-    this.#running.set(id, started);
-    started.handler = this.#options.service.run(started, kind === 'change' ? this.#state : this.#kept.read());
-    this.#tellWorking();
-  }
-
-  /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */
-  #keyOf({ head, data }: ReceivedCall): string {
-    const name = textBytes(JSON.stringify([this.#caller?.session, head.id, head.method]));
-    return this.#options.digest(concatenate(name, data));
-  }
-
-  #item(call: StartedCall, value: unknown): boolean {
-    if (!this.#isRunning(call)) return true; // it need not wait for anything
-    call.yielded++;
-    if (call.yielded > call.received.head.received && call.taken !== Infinity)
-      this.#reply({ type: 'item', id: call.id, state: this.#kept.number }, encodeValue(value));
-    return this.#hasRoom(call);
-  }
-
-  #hasRoom({ yielded, taken }: StartedCall): boolean {
-    return !this.#isCongested && yielded < taken + streamWindow;
-  }
-
-  #taken(id: number, taken: number): void {
-    const call = this.#running.get(id);
-    if (call === undefined) return;
-    call.taken = Math.max(call.taken, taken);
-    if (this.#hasRoom(call)) call.handler?.onRoom();
-  }
-
-  #isRunning(call: StartedCall): boolean {
-    return this.#running.get(call.id) === call;
-  }
-
-  #done(call: StartedCall, result: unknown): void {
-    if (!this.#isRunning(call)) return;
-    const outcome = this.#outcome(call, result);
-    if (typeof outcome === 'object' && 'code' in outcome) this.#fail(call, outcome);
-    else this.#end(call, 'result', outcome);
-  }
-
-  /** Takes over what the call has made of the state, if all of it can travel. */
-  #outcome({ kind }: StartedCall, result: unknown): EncodedValue | CallFailure {
     try {
-      const value = encodeValue(result);
-      return (kind === 'change' ? this.#kept.replace(this.#state) : undefined) ?? value;
+      return this.#host(link, id, new KeptState(service.newState, opened, service.outsideState), cookies);
     } catch (thrown) {
-      if (!(thrown instanceof TransportError)) throw thrown;
-      return { code: callFailures.notData, message: thrown.message };
+      host.log('error', 'no state made', { text: String(thrown) });
+      return String(thrown);
     }
   }
 
-  #fail(call: StartedCall, failure: CallFailure): void {
-    if (!this.#isRunning(call)) return;
-    if (call.kind === 'change') this.#state = this.#kept.read(); // all or nothing
-    this.#end(call, 'error', encodeFailure(failure));
+  #host(link: ClientLink, id: number | undefined, kept?: KeptState, cookies?: StateCookies): HostedSession {
+    const onGone = (): void => {
+      this.#sessions.delete(id);
+      link.scheduler.sessions.delete(session);
+      // A rejection says that nothing has begun of what may still be on its way.
+      if (this.#sessions.size === 0 && link.isShared)
+        this.#timers.push(this.#options.host.setTimer(lingerMs, () => this.#connection.reject()));
+    };
+    const session = new HostedSession({ link, id, kept, cookies, onGone });
+    this.#sessions.set(id, session);
+    if (id !== undefined || kept !== undefined) link.scheduler.sessions.add(session);
+    return session;
   }
 
-  #end({ id, kind }: StartedCall, type: 'result' | 'error', value: EncodedValue): void {
-    this.#running.delete(id);
-    this.#reply({ type, id, state: this.#kept.number }, value);
-    if (kind === 'change') this.#saveSoon();
-    if (this.#isLeaving) this.#closeWhenIdle();
-    else this.#startNext();
-    this.#steer();
-  }
-
-  /** The answer was first, now comes what makes it count. One cookie is enough for all calls that end in the same turn. */
-  #saveSoon(): void {
-    if (this.#kept.sentNumber === this.#kept.number) return;
-    if (this.#waiting.change.length === 0) this.#save();
-    else if (!this.#isSaving) {
-      this.#isSaving = true;
-      this.#options.host.setTimer(0, () => {
-        this.#isSaving = false;
-        this.#save();
-      });
+  #accept(link: ClientLink, request: Received<CallHead>): void {
+    const { head } = request;
+    const { id } = head;
+    if (link.calls.has(id) || (link.isShared && id === probeId)) return;
+    if (link.isShared && this.#isLeaving && head.session === undefined) {
+      link.send({ type: 'away', id, reason: 'moved', begun: [] });
+      return;
     }
+    const session = this.#sessions.get(head.session);
+    if (session === undefined) return; // it has been sent away, and takes its calls along
+    const refusal = this.#refusalOf(head, session, link);
+    if (refusal === undefined) session.add(new IncomingCall(request, link, session));
+    else session.answer('error', id, JSON.stringify(refusal));
   }
 
-  #save(): void {
-    this.#kept.save(this.#session, this.#caller?.joins === true);
-  }
-
-  #cancel(id: number): void {
-    this.#running.get(id)?.handler?.onWithdrawn();
-    this.#taken(id, Infinity); // nobody takes items any more, and its handler may be waiting for that
-    for (const calls of Object.values(this.#waiting)) {
-      const index = calls.findIndex(({ head }) => head.id === id);
-      if (index < 0) continue; // it runs, or its answer is on the way
-      for (const call of calls.splice(index, 1)) this.#waitingBytes -= bytesOf(call);
-      this.#refuse(id, callFailures.withdrawn, 'taken back before it began');
+  #refusalOf(
+    { method, attempt }: CallHead,
+    { kept }: HostedSession,
+    link: ClientLink,
+  ): CallFailure | undefined {
+    const { service } = this.#options;
+    if (service.newState !== undefined && kept === undefined) {
+      const message = 'these servers keep a state for each session: open one first';
+      return { code: callFailures.needsSession, message };
     }
-    this.#steer();
-  }
-
-  #refuse(id: number, code: string, message: string): void {
-    this.#reply({ type: 'error', id, state: this.#kept.number }, encodeValue({ code, message }));
-  }
-
-  #reply(reply: CallReply, value?: EncodedValue): void {
-    if (this.#session.send(callMessage(reply, value))) return;
-    this.#isCongested = true;
-    this.#steer();
-  }
-
-  /** Reads on only while there is room for answers and for further calls. */
-  #steer(): void {
-    const mostBytes = this.#isPaused ? maxWaitingBytes / 2 : maxWaitingBytes;
-    const isFull = this.#isCongested || this.#waitingBytes > mostBytes;
-    if (isFull === this.#isPaused) return;
-    this.#isPaused = isFull;
-    if (isFull) this.#session.pause();
-    else this.#session.resume();
-  }
-
-  /** A handler may take longer than the caller waits for a server that hangs. */
-  #tellWorking(): void {
-    const { workingMs = 0 } = this.#caller ?? {};
-    this.#workingTimer ??= this.#options.host.setTimer(Math.max(shortestWorkingMs, workingMs), () => {
-      this.#workingTimer = undefined;
-      if (this.#running.size === 0) return;
-      this.#reply({ type: 'working' });
-      this.#tellWorking();
-    });
-  }
-
-  #forgetWaiting(): void {
-    for (const calls of Object.values(this.#waiting)) calls.length = 0;
-    this.#waitingBytes = 0;
-  }
-
-  /** Streams need not end: they continue at the next server. */
-  #closeWhenIdle(): void {
-    for (const { yielded } of this.#running.values()) if (yielded === 0) return;
-    this.#save();
-    // Without a state, the caller has to hear that nobody has begun what is left: some of it must run once only.
-    if (this.#options.service.newState === undefined) this.#session.reject();
-    else this.#session.close();
-  }
-}
-
-function bytesOf({ data }: ReceivedCall): number {
-  return data.length + waitingCallBytes;
-}
-
-function encodeFailure(failure: CallFailure): EncodedValue {
-  try {
-    return encodeValue(failure);
-  } catch {
-    return encodeValue({ code: failure.code, message: 'the error does not fit into a message' });
+    if (method === sealMethod && link.isShared) {
+      const message = 'these servers serve an object, so there is no state to save';
+      return kept === undefined ? { code: callFailures.noState, message } : undefined;
+    }
+    if (service.kindOf(method) === undefined)
+      return { code: callFailures.unknownMethod, message: `there is no method '${method.slice(0, 200)}'` };
+    if (attempt > 1 && service.once.has(method))
+      return {
+        code: callFailures.perhapsDone,
+        message: `${method}: lost with its server, which may have done it`,
+      };
+    return undefined;
   }
 }

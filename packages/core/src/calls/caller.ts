@@ -8,22 +8,12 @@ import type {
   FailoverStarted,
   SessionHandler,
 } from '../session/session-handler.ts';
-import {
-  callFailures,
-  callMessage,
-  encodeValue,
-  failureOf,
-  readReply,
-  streamWindow,
-} from './call-messages.ts';
-import type {
-  CallFailure,
-  CallMeta,
-  CallReply,
-  CallRequest,
-  EncodedValue,
-  Received,
-} from './call-messages.ts';
+import { callFailures, failureOf } from './call-failures.ts';
+import type { CallFailure } from './call-failures.ts';
+import { callMessage, readReply, streamWindow } from './call-messages.ts';
+import type { CallMeta, CallReply, CallRequest, Received } from './call-messages.ts';
+import { encodeValue, essenceOf } from './values.ts';
+import type { EncodedValue } from './values.ts';
 
 /** What became of a call. */
 export type CallEnd =
@@ -96,7 +86,9 @@ const ownFailures = {
 const suspicious: ReadonlySet<FailoverReason> = new Set(['lost', 'aborted', 'silent']);
 
 /**
- * The client's side of the calls on one session. Each call changes the session's state once or not at all, however many servers fail
+ * A client of version 1 of the format, with an association for its one session; `connect` uses `CallClient`.
+ *
+ * Each call changes the session's state once or not at all, however many servers fail
  * meanwhile, and the caller learns which:
  *
  * - A server first sends the answer to a call, then the cookie with the state that the call has left. The answer counts when the cookie is
@@ -151,7 +143,7 @@ export class Caller implements SessionHandler {
     const call: OpenCall = {
       id,
       method,
-      input: encodeValue(input),
+      input: essenceOf(encodeValue(input)),
       meta,
       handler,
       attempts: 0,
@@ -218,7 +210,7 @@ export class Caller implements SessionHandler {
     if (reply === undefined) {
       this.#options.host.log('warn', 'the server does not answer calls', { bytes: message.data.length });
       this.#session?.failover();
-    } else if (reply.head.type === 'working' || reply.head.state === this.#state) this.#take(reply);
+    } else if (!('state' in reply.head) || reply.head.state === this.#state) this.#take(reply);
     else this.#early.push(reply);
   }
 
@@ -226,7 +218,7 @@ export class Caller implements SessionHandler {
     const replies = this.#early;
     this.#early = [];
     const last = replies.at(-1)?.head;
-    if (last !== undefined && last.type !== 'working') this.#state = last.state;
+    if (last !== undefined && 'state' in last) this.#state = last.state;
     for (const reply of replies) this.#take(reply);
   }
 
@@ -263,7 +255,7 @@ export class Caller implements SessionHandler {
   }
 
   #take({ head, value }: Received<CallReply>): void {
-    const call = head.type === 'working' ? undefined : this.#calls.get(head.id);
+    const call = 'id' in head ? this.#calls.get(head.id) : undefined;
     if (call === undefined) return;
     if (head.type === 'item') {
       call.received++;

@@ -1,5 +1,15 @@
-export { callFailures, jsonOf } from './call-messages.ts';
-export type { CallFailure, CallMeta } from './call-messages.ts';
+export * from './call-client.ts';
+export { callFailures } from './call-failures.ts';
+export type { CallFailure } from './call-failures.ts';
+export type { CallMeta } from './call-messages.ts';
+export { CallScheduler, callLimitDefaults } from './call-scheduler.ts';
+export type { HeldSession } from './call-scheduler.ts';
 export * from './call-server.ts';
-export type { CallKind, CallService, RunningCall, ServedCall } from './served-call.ts';
+export type { CallSession, SavedSession } from './call-session.ts';
 export * from './caller.ts';
+export { KeptState } from './kept-state.ts';
+export type { CallObserver, CallOrder, CallOutcome, PendingCall } from './pending-call.ts';
+export type { CallKind, CallService, RunningCall, ServedCall } from './served-call.ts';
+export type { StateKey, StateSealing } from './state-cookies.ts';
+export { encodeValue, jsonOf } from './values.ts';
+export type { EncodedValue } from './values.ts';

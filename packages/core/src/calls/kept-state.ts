@@ -1,28 +1,31 @@
 import { textBytes, textFromBytes } from '@rserpool/wire';
 import { maxCookieBytes } from '../session/cookie-seal.ts';
 import type { ServedSession } from '../session/served-session.ts';
-import { callFailures, isRecord, jsonOf } from './call-messages.ts';
-import type { CallFailure } from './call-messages.ts';
+import { callFailures } from './call-failures.ts';
+import type { CallFailure } from './call-failures.ts';
+import { assignFields, changedNames, cookieText, fieldsOf, readCookieText, shapeOf } from './state-fields.ts';
+import type { Fields, StateShape } from './state-fields.ts';
 
-/** Room for the session's state, as JSON, in a cookie with its seal. */
+/** Room for the session's state in a cookie with its seal. */
 const maxStateBytes = maxCookieBytes - 512;
 /** Changes that are sent before the whole state is sent again, as multiples of its size: a large field may have changed only once. */
 const mostChanges = 4;
 /** A smaller state travels whole, since the seal of a change is about as large. */
 const smallBytes = 256;
 
-/** By name, the JSON of each field. */
-type Fields = ReadonlyMap<string, string>;
-type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
+export type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
 
 /**
  * The state of a session after the last call that is done. Its caller keeps it, and the fields that have changed are all that travels (state
  * splitting).
  */
 export class KeptState {
+  readonly shape: StateShape;
   readonly #defaults: () => object;
   #number = 0;
-  #fields: Fields;
+  #fields: Fields = new Map();
+  /** An object that has this state, and that no call is using. */
+  #spare: object | undefined;
   #sentNumber = 0;
   /** Names of fields that are different from the last whole cookie. */
   readonly #changed = new Set<string>();
@@ -30,13 +33,29 @@ export class KeptState {
   #wholeBytes = 0;
   #changesBytes = 0;
 
-  /** @param defaults makes the state of a new session */
-  constructor(defaults: () => object) {
+  /**
+   * @param defaults makes the state of a new session
+   * @param cookies what the caller has: a whole state, and what has changed since
+   * @throws Error if `defaults` throws, or makes what cannot be kept
+   */
+  constructor(defaults: () => object, cookies: readonly Uint8Array[] = [], outside?: StateShape['outside']) {
+    const state = defaults();
+    const fields = new Map<string, string>();
     this.#defaults = defaults;
-    this.#fields = fieldsOf(defaults());
+    this.shape = shapeOf(state, outside);
+    for (const cookie of cookies) this.#number = readCookieText(textFromBytes(cookie) ?? '', fields);
+    this.#fields = fields;
+    this.#sentNumber = this.#number;
+    assignFields(state, fields);
+    this.#spare = state;
+    if (this.shape.names.every((name) => fields.has(name))) return;
+    // Defaults are saved like a change: the next server would draw another random one.
+    const failure = this.replace(state);
+    if (failure !== undefined) throw new RangeError(failure.message);
+    this.#spare = undefined; // a default may be an object that all sessions share
   }
 
-  /** Counts the calls that have changed the state. */
+  /** Counts the changes of the state. */
   get number(): number {
     return this.#number;
   }
@@ -46,36 +65,36 @@ export class KeptState {
     return this.#sentNumber;
   }
 
-  /** A new object each time. A field that the last server did not know has its default, and one that only others know stays. */
-  read(): object {
-    const state = this.#defaults();
-    Object.assign(state, JSON.parse(jsonOfFields(this.#fields)));
-    return state;
+  get fields(): Fields {
+    return this.#fields;
   }
 
-  /** Takes over the state that the caller has: what a cookie had, and what another one said has changed. */
-  restore(...cookies: readonly Uint8Array[]): void {
-    const fields = new Map<string, string>();
-    for (const cookie of cookies) {
-      const [number, changed, removed] = (textFromBytes(cookie) ?? '').split('\n');
-      this.#number = Number(number);
-      for (const [name, json] of fieldsOf(recordOf(changed))) fields.set(name, json);
-      for (const name of Object.keys(recordOf(removed))) fields.delete(name);
-    }
-    this.#fields = fields;
-    this.#sentNumber = this.#number;
+  /**
+   * An object that nobody else has, so that a call which fails leaves no trace. A field that the last server did not know has its default, and
+   * one that only others know stays.
+   */
+  read(): object {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    if (spare !== undefined) return spare;
+    const state = this.#defaults();
+    assignFields(state, this.#fields);
+    return state;
   }
 
   /**
    * Takes over what a call has made of the state.
    * @returns why it cannot be kept
-   * @throws TransportError invalid-argument for what JSON cannot express
+   * @throws TransportError invalid-argument for what cannot travel
    */
   replace(state: object): CallFailure | undefined {
-    const fields = fieldsOf(state);
-    const changed = [...fields.keys(), ...this.#fields.keys()].filter(
-      (name) => fields.get(name) !== this.#fields.get(name),
-    );
+    const failure = this.replaceFields(fieldsOf(state, this.shape));
+    if (failure === undefined) this.#spare = state;
+    return failure;
+  }
+
+  replaceFields(fields: Fields): CallFailure | undefined {
+    const changed = changedNames(this.#fields, fields);
     if (changed.length === 0) return undefined;
     const sizeBytes = sizeOf(fields);
     if (sizeBytes > maxStateBytes) {
@@ -84,16 +103,26 @@ export class KeptState {
     }
     for (const name of changed) this.#changed.add(name);
     this.#fields = fields;
+    this.#spare = undefined;
     this.#number++;
     return undefined;
   }
 
-  /** Gives it to the caller, if it has changed. @param joins whether the caller can put a change and the state before it together */
+  /** Whether something has changed the object after its call had ended, such as a timer. */
+  get hasLateChanges(): boolean {
+    if (this.#spare === undefined) return false;
+    try {
+      return changedNames(this.#fields, fieldsOf(this.#spare, this.shape)).length > 0;
+    } catch {
+      return true; // it could be encoded before
+    }
+  }
+
+  /** Gives it to the caller. @param joins whether the caller wants to put a change and the state before it together */
   save(session: CookieSender, joins: boolean): void {
-    if (this.#sentNumber === this.#number) return;
     this.#sentNumber = this.#number;
     if (joins && this.#saveChange(session)) return;
-    const whole = textBytes(`${this.#number}\n${jsonOfFields(this.#fields)}`);
+    const whole = textBytes(cookieText(this.#number, this.#fields, this.#fields.keys()));
     session.sendCookie(whole);
     this.#changed.clear();
     this.#wholeBytes = whole.length;
@@ -102,15 +131,7 @@ export class KeptState {
 
   #saveChange(session: CookieSender): boolean {
     if (this.#wholeBytes < smallBytes) return false;
-    const changed = new Map<string, string>();
-    const removed = new Map<string, string>();
-    for (const name of this.#changed) {
-      const json = this.#fields.get(name);
-      if (json === undefined) removed.set(name, '0');
-      else changed.set(name, json);
-    }
-    const parts = [this.#number, jsonOfFields(changed), ...(removed.size > 0 ? [jsonOfFields(removed)] : [])];
-    const change = textBytes(parts.join('\n')); // JSON without indentation has no line feed
+    const change = textBytes(cookieText(this.#number, this.#fields, this.#changed));
     this.#changesBytes += change.length;
     if (change.length > this.#wholeBytes / 2 || this.#changesBytes > mostChanges * this.#wholeBytes)
       return false;
@@ -118,27 +139,10 @@ export class KeptState {
   }
 }
 
-function fieldsOf(state: object): Map<string, string> {
-  const fields = new Map<string, string>();
-  for (const [name, value] of Object.entries(state)) {
-    const json = jsonOf(value);
-    if (json !== undefined) fields.set(name, json);
-  }
-  return fields;
-}
-
-function jsonOfFields(fields: Fields): string {
-  return `{${Array.from(fields, ([name, json]) => `${JSON.stringify(name)}:${json}`).join(',')}}`;
-}
-
-/** Of the JSON in UTF-8; for a small state an upper bound, which is found sooner. */
+/** In a cookie, without the line of its number; for a small state an upper bound, which is found sooner. */
 function sizeOf(fields: Fields): number {
-  let mostBytes = 2;
-  for (const [name, json] of fields) mostBytes += 6 * name.length + 3 * json.length + 4;
-  return mostBytes <= maxStateBytes ? mostBytes : textBytes(jsonOfFields(fields)).length;
-}
-
-function recordOf(json = '{}'): Readonly<Record<string, unknown>> {
-  const parsed: unknown = JSON.parse(json);
-  return isRecord(parsed) ? parsed : {};
+  let mostBytes = 8;
+  for (const [name, text] of fields) mostBytes += 12 * name.length + 3 * text.length + 12;
+  if (mostBytes <= maxStateBytes) return mostBytes;
+  return textBytes(cookieText(0, fields, fields.keys())).length - '0\n'.length;
 }

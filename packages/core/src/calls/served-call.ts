@@ -1,4 +1,5 @@
-import type { CallFailure, CallMeta, CallRequest, Received } from './call-messages.ts';
+import type { CallFailure } from './call-failures.ts';
+import type { CallMeta } from './call-messages.ts';
 
 /** A call that a handler is running. It ends by `done` or `fail`, perhaps inside {@link CallService.run}. */
 export interface ServedCall {
@@ -9,8 +10,30 @@ export interface ServedCall {
   readonly attempt: number;
   /** Stays the same when the call runs again. Another input has another key. */
   readonly key: string;
+  /** Whether the caller has made it on a session. */
+  readonly hasSession: boolean;
+  /** What the transport has proven of the caller. */
+  readonly identity: string | undefined;
+  /** Until the caller gives up; may be Infinity. */
+  readonly leftMs: number;
+  /** The property of the input that comes by {@link RunningCall.onPart}; empty for the input itself. */
+  readonly upload: string | undefined;
+  /** Items that the caller had before this run. */
+  readonly received: number;
+  /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
+  continues(): void;
+  /**
+   * The call is a stream, so others need not wait for it.
+   * @param isPaced there is room for an item only when the application asks for it
+   * @returns false if the call has ended, for example for lack of room
+   */
+  beginStream(isPaced: boolean): boolean;
   /** @returns false if the handler should wait for {@link RunningCall.onRoom} before it sends more; this item is sent anyway */
   item(value: unknown): boolean;
+  /** The handler has taken this many parts of an upload, and wants more. */
+  pull(taken: number): void;
+  /** Forgets what has been done to the state and the input. @returns the state as it was */
+  restart(runsAgain: boolean): object;
   done(result: unknown): void;
   fail(failure: CallFailure): void;
 }
@@ -21,84 +44,24 @@ export interface RunningCall {
   onWithdrawn(): void;
   /** There is room for more items. */
   onRoom(): void;
+  /** The next part of an upload, or its end. */
+  onPart?(part: IteratorResult<unknown, unknown>): void;
 }
 
-/** `change`: one after the other, on the session's state. `read`: side by side, on a copy of it. */
+/** `change`: later calls of the session wait until it ends or begins to stream. `read`: they do not wait. */
 export type CallKind = 'change' | 'read';
 
 /** What a server does. All its sessions share it. */
 export interface CallService {
   /** How calls of a method run; undefined if there is no such method. */
   kindOf(method: string): CallKind | undefined;
+  /** Their names, as clients are told. */
+  readonly methods?: readonly string[];
   /** Makes the state of a new session. Undefined for a service without state. */
   readonly newState: (() => object) | undefined;
+  /** Properties of what it makes that are no part of the state. */
+  readonly outsideState?: ReadonlySet<PropertyKey> | undefined;
   /** Methods without a state that rather fail than run again on another server. */
   readonly once: ReadonlySet<string>;
   run(call: ServedCall, state: object): RunningCall;
-}
-
-/** A call that has arrived. */
-export type ReceivedCall = Received<Extract<CallRequest, { type: 'call' }>>;
-
-/** What the server does for a running call. */
-export interface CallOwner {
-  keyOf(call: ReceivedCall): string;
-  item(call: StartedCall, value: unknown): boolean;
-  done(call: StartedCall, result: unknown): void;
-  fail(call: StartedCall, failure: CallFailure): void;
-}
-
-/** A call that runs, with what its server has to know of it. */
-export class StartedCall implements ServedCall {
-  readonly received: ReceivedCall;
-  readonly kind: CallKind;
-  readonly #owner: CallOwner;
-  handler: RunningCall | undefined;
-  /** Items that the handler has yielded, also those that the caller had before. */
-  yielded = 0;
-  /** Items that the caller's application has taken. */
-  taken: number;
-
-  constructor(received: ReceivedCall, kind: CallKind, owner: CallOwner) {
-    this.received = received;
-    this.kind = kind;
-    this.#owner = owner;
-    this.taken = received.head.taken;
-  }
-
-  get id(): number {
-    return this.received.head.id;
-  }
-
-  get method(): string {
-    return this.received.head.method;
-  }
-
-  get attempt(): number {
-    return this.received.head.attempt;
-  }
-
-  get meta(): CallMeta {
-    return this.received.head.meta ?? {};
-  }
-
-  get input(): unknown {
-    return this.received.value;
-  }
-
-  get key(): string {
-    return this.#owner.keyOf(this.received);
-  }
-
-  item(value: unknown): boolean {
-    return this.#owner.item(this, value);
-  }
-
-  done(result: unknown): void {
-    this.#owner.done(this, result);
-  }
-
-  fail(failure: CallFailure): void {
-    this.#owner.fail(this, failure);
-  }
 }

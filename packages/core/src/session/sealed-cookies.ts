@@ -71,6 +71,7 @@ export interface SealedCookiesOptions {
 const minKeyBytes = 32;
 /** Cookies that are encrypted with the same salt of the key. With random nonces, 2^32 would be safe (NIST SP 800-38D section 8.3). */
 const cookiesOfSalt = 2 ** 20;
+const maxDerivedKeys = 1_024;
 const noBytes = new Uint8Array(0);
 
 type Refused = Extract<OpenedCookie, { ok: false }>;
@@ -79,6 +80,8 @@ type OpenedPart = Refused | { readonly ok: true; readonly state: Uint8Array; rea
 interface PoolKey {
   readonly signing: Uint8Array;
   readonly encrypting: Uint8Array;
+  /** By salt. An element keeps its salt for many cookies. */
+  readonly derived: Map<string, Uint8Array>;
 }
 
 /**
@@ -219,11 +222,16 @@ export class SealedCookies implements CookieSeal {
     return {
       signing: crypto.hmacSha256(key, textBytes('rserpool state cookie signature')),
       encrypting: crypto.hmacSha256(key, textBytes('rserpool state cookie encryption')),
+      derived: new Map(),
     };
   }
 
   #derive(key: PoolKey, keySalt: Uint8Array): Uint8Array {
-    return this.#options.crypto.hmacSha256(key.encrypting, keySalt);
+    const name = keySalt.join();
+    const derived = key.derived.get(name) ?? this.#options.crypto.hmacSha256(key.encrypting, keySalt);
+    if (key.derived.size === maxDerivedKeys) key.derived.clear();
+    key.derived.set(name, derived);
+    return derived;
   }
 }
 

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { callMessage, encodeValue, readReply, readRequest } from '../../src/calls/call-messages.ts';
+import { callMessage, readReply, readRequest } from '../../src/calls/call-messages.ts';
+import { encodeValue } from '../../src/calls/values.ts';
 
 const head = { type: 'call', id: 7, method: 'add', attempt: 1, received: 0, taken: 0 } as const;
 

@@ -34,8 +34,7 @@ test('the next server has the fields as they were, whichever have changed, come 
         expect(state.replace({ ...newState(), ...change })).toBeUndefined();
         state.save(user, joins);
       }
-      const next = new KeptState(() => ({}));
-      next.restore(...user.kept);
+      const next = new KeptState(() => ({}), user.kept);
       expect(next.number).toBe(state.number);
       expect(next.read()).toEqual(state.read());
       if (!joins) expect(user.kept).toHaveLength(1);
@@ -63,8 +62,7 @@ test('a server of another version keeps fields that it does not know, and new on
   const older = new KeptState(() => ({ count: 0 }));
   older.replace({ count: 1, unknown: [true] });
   older.save(user, true);
-  const newer = new KeptState(() => ({ count: 0, added: 'default' }));
-  newer.restore(...user.kept);
+  const newer = new KeptState(() => ({ count: 0, added: 'default' }), user.kept);
   expect(newer.read()).toEqual({ count: 1, unknown: [true], added: 'default' });
-  expect(textFromBytes(user.kept[0] ?? new Uint8Array(0))).toBe('1\n{"count":1,"unknown":[true]}');
+  expect(textFromBytes(user.kept[0] ?? new Uint8Array(0))).toBe('2\n{"count":1,"unknown":[true]}');
 });

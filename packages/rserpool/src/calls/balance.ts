@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CallServer } from '@rserpool/core';
+import type { CallScheduler, HeldSession } from '@rserpool/core';
 import { eventLoopMeter, processorMeter } from '@rserpool/transport';
 import type { Log } from '../log.ts';
 import type { PoolElement } from '../pool-element.ts';
@@ -48,18 +48,21 @@ export function busyMeter(): () => number {
 
 interface Balanced {
   readonly element: PoolElement;
-  /** How busy the server is, from 0 to 1. */
-  readonly busy: () => number;
-  readonly maxSessions: number;
+  /** How busy the server is, from 0 to 1. With anything else, the last value stays. */
+  readonly busy: () => number | undefined;
+  readonly scheduler: CallScheduler;
 }
 
 /** Keeps the registrar informed about the load of a server, until it leaves. */
-export async function reportLoad({ element, busy, maxSessions }: Balanced): Promise<void> {
+export async function reportLoad({ element, busy, scheduler }: Balanced): Promise<void> {
+  const { maxSessions } = scheduler.limits;
   let average = 0;
   let told = { busy: 0, sessions: 0 };
   while (await pause(measureIntervalMs, element.signal)) {
-    average += (Math.min(1, Math.max(0, busy())) - average) / 2;
-    const { policy, sessions: count } = element.state;
+    const measured = Number(busy());
+    if (!Number.isNaN(measured)) average += (Math.min(1, Math.max(0, measured)) - average) / 2;
+    const { policy } = element.state;
+    const count = scheduler.sessions.size;
     const now = {
       busy: Math.abs(average - told.busy) > 0.075 ? tenths(average) : told.busy,
       sessions: Math.min(1, count / maxSessions),
@@ -82,7 +85,7 @@ interface Shared {
   readonly pool: string;
   /** Finds out how busy the other servers are. */
   readonly user: PoolUser;
-  readonly sessions: ReadonlySet<CallServer>;
+  readonly sessions: ReadonlySet<HeldSession>;
   readonly intervalMs: number;
   readonly log: Log;
 }
@@ -103,7 +106,9 @@ export async function shareSessions(shared: Shared): Promise<void> {
     const count = Math.ceil(tooMany / 2); // others hand over theirs too
     if (count === 0) continue;
     log('info', 'sessions handed over', { text: 'other servers have less to do', pool, count });
-    const leaving = [...sessions].slice(0, Math.min(count, mostHandedOver));
+    const leaving = [...sessions]
+      .filter(({ hasStreams }) => !hasStreams)
+      .slice(0, Math.min(count, mostHandedOver));
     await spread(leaving, intervalMs / 4, (session) => session.leave());
   }
   await user.close();

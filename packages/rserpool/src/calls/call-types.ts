@@ -1,5 +1,5 @@
 /** What a handler may want to know of its call. Declare what your {@link ServerHook} adds: `declare module 'rserpool' { interface Call { … } }`. */
-export interface Call {
+export interface Call<Context = unknown> {
   /** The pool's name. */
   readonly pool: string;
   /** The method's name. */
@@ -15,14 +15,31 @@ export interface Call {
   readonly attempt: number;
   /** What the caller's {@link ClientHook} has added, such as a token. */
   readonly meta: Readonly<Record<string, string>>;
+  /** The option `context` of {@link serve}. */
+  readonly context: Context;
+  /** When the caller gives up, as `Date.now()` counts; may be Infinity. */
+  readonly deadline: number;
+  /**
+   * Items of this stream that the caller has from an earlier run. A handler that reads this before its first item must leave them out. Other
+   * handlers must yield them again.
+   */
+  readonly received: number;
+  /** The name in the caller's TLS certificate, if it has one. */
+  readonly identity: string | undefined;
 }
 
 /** Options of a call. */
 export interface CallOptions {
-  /** The caller gets an error after this time. Default 10,000; for a stream, none. */
+  /** The caller gets an error after this time. Default 10,000; for a stream, none; for an upload, since its last part. */
   readonly timeoutMs?: number | undefined;
   /** Takes the call back. */
   readonly signal?: AbortSignal | undefined;
+  /** In a handler: its own call. This one then has the same key in each run of the handler, and its deadline and cancellation. */
+  readonly parent?: Call | undefined;
+  /** An idempotency key. Calls with the same key, pool, method and input have the same `call.key`. */
+  readonly key?: string | undefined;
+  /** Texts that the handler gets as `call.meta`. */
+  readonly meta?: Readonly<Record<string, string>> | undefined;
 }
 
 /** The methods of an object or of a class's instances, as callers see them. */
@@ -40,35 +57,55 @@ type CallerMethod<F> = F extends (...args: infer A) => infer R
   : never;
 type Answer<R> = R extends AsyncIterable<infer T> ? AsyncIterable<T> : Promise<Awaited<R>>;
 
+type Served<H> = H extends new () => infer S ? S : H;
+
+/** What the handlers expect as `call.context`, all of them together. */
+export type ContextOf<H> = {
+  [K in keyof Served<H>]-?: (
+    context: Served<H>[K] extends (input: never, call: infer C) => unknown ? ContextIn<C> : unknown,
+  ) => void;
+}[keyof Served<H>] extends (context: infer All) => void
+  ? All
+  : unknown;
+type ContextIn<C> = NonNullable<C> extends { readonly context: infer Context } ? Context : unknown;
+
 /** Replaces the type of each method or field that cannot travel by a text that says so. */
 export type Checked<H> = H extends new () => infer S ? new () => CheckedMembers<S> : CheckedMembers<H>;
 type CheckedMembers<H> = {
-  [K in keyof H]: H[K] extends (...args: infer A) => infer R
-    ? [A[0], Item<R>] extends [Value<A[0]>, Value<Item<R>>]
-      ? H[K]
-      : `'${K & string}' takes or returns what cannot travel: use JSON data, or one Uint8Array`
-    : H[K] extends Data<H[K]>
-      ? H[K]
-      : `'${K & string}' cannot be kept: use JSON data`;
+  [K in keyof H]: K extends Inherited<H>
+    ? H[K]
+    : H[K] extends (...args: infer A) => infer R
+      ? [A[0], Item<R>] extends [Input<A[0]>, Value<Item<R>>]
+        ? H[K]
+        : `'${K & string}' takes or returns what cannot be serialised`
+      : H[K] extends Data<H[K]>
+        ? H[K]
+        : `'${K & string}' cannot be kept: give dependencies to the option 'context'`;
 };
+type Inherited<H> = H extends NodeJS.EventEmitter
+  ? keyof NodeJS.EventEmitter
+  : H extends EventTarget
+    ? keyof EventTarget
+    : never;
 type Item<R> = Awaited<R extends AsyncIterable<infer T> ? T : R>;
-/** An input, a result or an item: bytes travel alone, not inside of data. */
-type Value<T> = T extends Uint8Array | Nothing ? T : Data<T>;
+/** An input may stream, or have a property that does. */
+type Input<T> =
+  Part<T> | (T extends AnyFunction ? never : T extends object ? { [K in keyof T]: Part<T[K]> } : never);
+type Part<T> = T extends AsyncIterable<infer P> ? AsyncIterable<Data<P>> : Value<T>;
+type Value<T> = T extends Nothing ? T : Data<T>;
 type Nothing = ReturnType<() => void>;
-/** T if JSON can express it. Interfaces have no index signature, so a plain `extends Json` would refuse them. */
-type Data<T> = T extends null | undefined | boolean | number | string
+/** T if it can travel. Interfaces have no index signature, so a plain `extends` would refuse them. */
+type Data<T> = T extends
+  null | undefined | boolean | number | string | bigint | Date | Uint8Array | ArrayBuffer
   ? T
-  : T extends
-        | AnyFunction
-        | Date
-        | ReadonlyMap<unknown, unknown>
-        | ReadonlySet<unknown>
-        | Uint8Array
-        | bigint
-        | symbol
-    ? never
-    : T extends object
-      ? { [K in keyof T]: Data<T[K]> }
-      : unknown extends T
-        ? T
-        : never;
+  : T extends ReadonlyMap<infer K, infer V>
+    ? ReadonlyMap<Data<K>, Data<V>>
+    : T extends ReadonlySet<infer V>
+      ? ReadonlySet<Data<V>>
+      : T extends AnyFunction | symbol
+        ? never
+        : T extends object
+          ? { [K in keyof T]: Data<T[K]> }
+          : unknown extends T
+            ? T
+            : never;

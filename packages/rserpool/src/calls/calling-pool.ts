@@ -1,55 +1,135 @@
-import type { SelectedElement } from '@rserpool/core';
-import { CallingSession } from './calling-session.ts';
-import type { CallingSessionOptions } from './calling-session.ts';
-import type { OutgoingCall } from './outgoing-call.ts';
+import { CallClient } from '@rserpool/core';
+import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import { pick } from '../check-options.ts';
+import type { Given } from '../check-options.ts';
+import type { ElementAttempts } from '../element-attempts.ts';
+import { consoleLog } from '../log.ts';
+import { NodeHost } from '../node-host.ts';
+import { PoolUser } from '../pool-user.ts';
+import type { PoolUserOptions } from '../pool-user.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { guarded, guardedLog } from './guarded.ts';
+import { noKey } from './state-keys.ts';
 
-/** Calls without a state: the pool's policy chooses a server for each. There is one connection to each server. */
-export class CallingPool {
-  readonly #options: CallingSessionOptions;
-  /** By the identifier of their server; 0 while there is none. */
-  readonly #sessions = new Map<number, CallingSession>();
-  /** Those that have another server now: they get no more calls. */
-  readonly #left = new Set<CallingSession>();
+export interface CallingPoolOptions {
+  readonly timeoutMs: number;
+  readonly silenceTimeoutMs: number;
+  readonly onFailover: ((event: FailoverCompleted) => void) | undefined;
+  readonly user: Given<PoolUserOptions>;
+}
 
-  constructor(options: CallingSessionOptions) {
-    this.#options = options;
+/** Servers that have joined get calls after this time at the latest. */
+const staleCacheMs = 1_000;
+const explainAfterMs = 1_500;
+
+/** Runs the engine of a client on a pool user, which starts at the first call. */
+export class CallingPool implements ElementSelector {
+  readonly name: string;
+  readonly timeoutMs: number;
+  readonly host: NodeHost;
+  readonly client: CallClient;
+  readonly #user: PoolUser;
+  #starting: Promise<void> | undefined;
+  #attempts: ElementAttempts | undefined;
+  #explanation: Timer | undefined;
+  #hasExplained = false;
+  #hasWarnedOfKey = false;
+  #closed: Promise<void> | undefined;
+
+  constructor(name: string, { timeoutMs, silenceTimeoutMs, onFailover, user }: CallingPoolOptions) {
+    const log = guardedLog(user.log ?? consoleLog);
+    this.name = name;
+    this.timeoutMs = timeoutMs;
+    this.host = new NodeHost(log);
+    user.signal?.addEventListener('abort', () => void this.close(), { once: true });
+    this.#user = new PoolUser({ staleCacheMs, ...user, log });
+    this.client = new CallClient({
+      host: this.host,
+      poolHandle: poolHandle(name),
+      selector: this,
+      connectElement: (remote, handler) => {
+        if (this.#attempts === undefined)
+          throw new RSerPoolError(ErrorCode.internal, 'no server was selected');
+        return this.#attempts.connect(remote, handler);
+      },
+      silenceTimeoutMs,
+      onFailover: onFailover && guarded('onFailover', onFailover, log),
+      ...pick(user, ['profile']),
+    });
   }
 
-  /** What a call waits for. */
-  get obstacle(): string {
-    const [session] = [...this.#sessions.values(), ...this.#left];
-    const { event, text } = this.#options.user.obstacle;
-    return session?.obstacle ?? `${event}: ${text}`;
+  get ignoresRecommendations(): boolean {
+    return this.#attempts?.selector.ignoresRecommendations === true;
   }
 
-  call(call: OutgoingCall): void {
-    const { user, pool } = this.#options;
-    user.select(pool).then(
-      (element) => this.#sessionWith(element).call(call),
-      (thrown: unknown) => call.fail(thrown),
+  select(...request: Parameters<ElementSelector['select']>): Timer {
+    this.#explanation ??= this.host.setTimer(explainAfterMs, () => this.#explain());
+    if (this.#attempts !== undefined) return this.#attempts.selector.select(...request);
+    let selection: Timer | undefined;
+    let isCancelled = false;
+    this.#starting ??= this.#start();
+    this.#starting.then(
+      () => (selection = isCancelled ? undefined : this.select(...request)),
+      (thrown: unknown) => {
+        const { code, message } = RSerPoolError.from(thrown);
+        for (const session of [...this.client.searching]) session.onRefused({ code, text: message });
+      },
     );
-  }
-
-  /** @param first undefined: none is registered, and the session waits for one */
-  #sessionWith(first: SelectedElement | undefined): CallingSession {
-    this.#closeIdle();
-    const id = first?.elementId ?? 0;
-    const known = this.#sessions.get(id);
-    if (known !== undefined) return known;
-    const onLeft = (): void => {
-      if (this.#sessions.get(id) === session) this.#sessions.delete(id);
-      this.#left.add(session);
+    return {
+      cancel: () => {
+        isCancelled = true;
+        selection?.cancel();
+      },
     };
-    const session = new CallingSession({ ...this.#options, first, onLeft });
-    this.#sessions.set(id, session);
-    return session;
   }
 
-  #closeIdle(): void {
-    for (const session of this.#left) {
-      if (session.openCalls > 0) continue;
-      this.#left.delete(session);
-      void session.close();
+  prepare(...request: Parameters<ElementSelector['prepare']>): void {
+    this.#attempts?.selector.prepare(...request);
+  }
+
+  reportFailure(...report: Parameters<ElementSelector['reportFailure']>): void {
+    this.#attempts?.selector.reportFailure(...report);
+  }
+
+  /** What the calls of a session wait for. */
+  obstacleOf(session: CallSession): string {
+    const { event, text } = (this.#attempts ?? this.#user).obstacle;
+    return session.obstacle ?? `${event}: ${text}`;
+  }
+
+  /** Without a key a pool is safe on loopback, but its tokens may leave the machine. */
+  onSaved({ sealedBy }: CallSession): void {
+    if (sealedBy !== noKey || this.#hasWarnedOfKey) return;
+    this.#hasWarnedOfKey = true;
+    const text = 'anybody can read and forge them until the servers have RSERPOOL_KEY';
+    this.host.log('warn', 'tokens without a key', { text, pool: this.name });
+  }
+
+  close(): Promise<void> {
+    this.#explanation?.cancel();
+    this.#closed ??= new Promise<void>((resolve) => this.client.close(resolve)).then(() =>
+      this.#user.close(),
+    );
+    return this.#closed;
+  }
+
+  async #start(): Promise<void> {
+    this.#attempts = await this.#user.elementAttempts(this.name);
+  }
+
+  /** Once for each time without a server. */
+  #explain(): void {
+    const links = [...this.client.usable.values()];
+    const waiting = [...this.client.searching, ...links.flatMap((link) => [...link.sessions.values()])];
+    this.#explanation = undefined;
+    if (links.some(({ isReady }) => isReady)) {
+      this.#hasExplained = false;
+      this.#attempts?.found();
+    } else if (!this.#hasExplained && waiting.some(({ obstacle }) => obstacle === undefined)) {
+      const { event, text } = (this.#attempts ?? this.#user).obstacle;
+      this.#hasExplained = true;
+      this.host.log('warn', event, { text: `${text}; still trying`, for: `pool '${this.name}'` });
     }
   }
 }

@@ -1,19 +1,17 @@
+import { callFailures } from '@rserpool/core';
 import type { FailoverCompleted } from '@rserpool/core';
-import { consoleLog } from '../log.ts';
-import { abortSignal, callback, checkOptions, milliseconds, poolName } from '../check-options.ts';
+import { callback, check, checkOptions, milliseconds, poolName, wrongArgument } from '../check-options.ts';
 import type { Checks } from '../check-options.ts';
-import { NodeHost } from '../node-host.ts';
-import { PoolUser, poolUserChecks } from '../pool-user.ts';
+import { poolUserChecks } from '../pool-user.ts';
 import type { PoolUserOptions } from '../pool-user.ts';
-import type { CallOptions, Methods } from './call-types.ts';
-import { deferred } from '../waiting.ts';
+import { CallError } from './call-error.ts';
+import type { Methods } from './call-types.ts';
 import { CallingPool } from './calling-pool.ts';
-import { CallingSession } from './calling-session.ts';
-import { checkMeta, ClientCall, hookOrList, nested } from './hooks.ts';
+import { hookOrList, nested } from './hooks.ts';
 import type { ClientHook } from './hooks.ts';
-import { OutgoingCall } from './outgoing-call.ts';
-import type { Answer } from './outgoing-call.ts';
+import { remoteObject } from './remote-object.ts';
 import { registrarsOfEnvironment } from './serve.ts';
+import { cookieOf } from './session-token.ts';
 
 /** Options of {@link connect}; all are optional. */
 export interface ConnectOptions extends PoolUserOptions {
@@ -35,8 +33,25 @@ export type Pool<H> = Closable & (H extends new () => infer S ? Sessions<S> : Me
 
 /** A pool whose servers keep a state for each session. */
 export interface Sessions<S> {
-  /** Begins a session, with a state of its own. Its calls can be made at once. */
-  session(): Methods<S> & Closable;
+  /** Begins a session with a state of its own, or continues one that was saved. Its calls can be made at once. */
+  session(options?: ResumeOptions): Methods<S> & Closable & Omit<Savable, keyof Methods<S>>;
+}
+
+/** Options of {@link Sessions.session}. */
+export interface ResumeOptions {
+  /** A token from {@link Savable.save}. If it is not genuine, calls fail with 'state-refused'. Default: a new session. */
+  readonly from?: string | null | undefined;
+  /** If the token is older, calls fail with 'token-expired'. Default: as the servers' `maxTokenAgeMs` says. */
+  readonly maxAgeMs?: number | undefined;
+}
+
+/** A session whose class has a `save` of its own is saved with {@link saveSession}. */
+export interface Savable {
+  /**
+   * The state after all calls made so far, as an encrypted, URL-safe token. Whoever has it can continue from there, any number of times and in
+   * any process.
+   */
+  save(): Promise<string>;
 }
 
 /** `await using` closes it. */
@@ -52,10 +67,10 @@ const connectChecks: Checks<ConnectOptions> = {
   onFailover: callback,
   around: hookOrList,
 };
-const callChecks: Checks<CallOptions> = { timeoutMs: milliseconds, signal: abortSignal };
-
-/** Servers that have joined get calls after this time at the latest. */
-const staleCacheMs = 1_000;
+const resumeChecks: Checks<ResumeOptions> = {
+  from: check("a token from 'save'", (value) => typeof value === 'string' || value === null),
+  maxAgeMs: milliseconds,
+};
 
 /**
  * Gives access to the methods that the servers of a pool {@link serve}. The type comes from there: `connect<typeof Order>('orders')`.
@@ -74,70 +89,29 @@ export function connect<H extends object>(pool: string, given: ConnectOptions = 
     around,
     ...options
   } = checkOptions('connect', given, connectChecks);
-  const user = new PoolUser({ staleCacheMs, ...registrarsOfEnvironment(), ...options });
-  const parts = { host: new NodeHost(options.log ?? consoleLog), user, pool, silenceTimeoutMs, onFailover };
-  const calls = new CallingPool({ ...parts, hasState: false });
-  const making = { pool, timeoutMs, around: around && nested(around) };
-  const session = (): object => {
-    const opened = new CallingSession({ ...parts, hasState: true });
-    return methods(opened, making, { close: () => opened.close() });
-  };
+  const user = { ...registrarsOfEnvironment(), ...options };
+  const calling = new CallingPool(pool, { timeoutMs, silenceTimeoutMs, onFailover, user });
+  const hook = around && nested(around);
+  const openSession = (resume?: ResumeOptions): object => sessionOf(calling, hook, resume);
   // Only the caller can know what is served there.
-  return methods(calls, making, { close: () => user.close(), session }) as Pool<H>;
+  return remoteObject({ pool: calling, session: undefined, around: hook, openSession }) as Pool<H>;
 }
 
-/** Makes a call as the application's hook wants it. Also streams pass through. */
-function hookedAnswer(around: ClientHook, call: ClientCall, make: () => Answer): Answer {
-  const made = deferred<{ readonly answer: Answer } | undefined>();
-  const next = (): Promise<unknown> => {
-    checkMeta(call.meta);
-    const answer = make();
-    made.resolve({ answer });
-    return answer;
-  };
-  const result = new Promise((resolve) => resolve(around(call, next)));
-  const iterate = async function* (): AsyncGenerator {
-    result.then(
-      () => made.resolve(undefined), // it may have an answer without making the call
-      () => made.resolve(undefined),
-    );
-    yield* (await made.promise)?.answer ?? [];
-    await result;
-  };
-  return Object.assign(result, { [Symbol.asyncIterator]: iterate });
-}
-
-/** How an object makes its calls. */
-interface Making {
-  readonly pool: string;
-  readonly timeoutMs: number;
-  readonly around: ClientHook | undefined;
-}
-
-/** An object that has every method, beside its own. */
-function methods(
-  calls: CallingPool | CallingSession,
-  { pool, timeoutMs, around }: Making,
-  own: { readonly close: () => Promise<void>; readonly session?: () => object },
+function sessionOf(
+  pool: CallingPool,
+  around: ClientHook | undefined,
+  given: ResumeOptions | undefined,
 ): object {
-  const defaults = { timeoutMs, obstacle: () => calls.obstacle };
-  const known = new Map<string | symbol, unknown>(Object.entries(own));
-  known.set(Symbol.asyncDispose, own.close);
-  known.set('then', undefined); // else `await` would take it for a promise
-  return new Proxy(own, {
-    get: (_, name) => {
-      if (known.has(name) || typeof name === 'symbol') return known.get(name);
-      return (input: unknown, options?: CallOptions): Answer => {
-        const given = options && checkOptions(name, options, callChecks);
-        const make = (hooked?: ClientCall): Answer => {
-          const call = new OutgoingCall({ method: name, input, hooked }, defaults, given);
-          calls.call(call);
-          return call.answer;
-        };
-        if (around === undefined) return make();
-        const hooked = new ClientCall(pool, name);
-        return hookedAnswer(around, hooked, () => make(hooked));
-      };
-    },
-  });
+  // Whoever passes a token or a visitor's name expects to get that session back.
+  if (typeof given === 'string') throw wrongArgument('session', 'nothing, or { from: token }', 'a text');
+  const { from, maxAgeMs = Infinity } =
+    typeof given === 'object' ? checkOptions('session', given, resumeChecks) : {};
+  if (typeof from !== 'string') return remoteObject({ pool, around, session: pool.client.session() });
+  const cookie = cookieOf(from);
+  const limitMs = maxAgeMs < Number.MAX_SAFE_INTEGER ? Math.floor(maxAgeMs) : undefined;
+  const session = pool.client.session(cookie && { cookie, maxAgeMs: limitMs });
+  const refusal = cookie
+    ? undefined
+    : new CallError(callFailures.stateRefused, 'from: this is not the token of a session');
+  return remoteObject({ pool, around, session, refusal });
 }

@@ -6,7 +6,7 @@ import type { Call } from './call-types.ts';
 
 /**
  * Runs around each handler: for authentication, metrics, traces or logs. `next` runs the handler, and what the hook returns is sent to the caller.
- * If it throws, the call fails.
+ * If it throws, the call fails. For a stream, `next` ends when the stream does.
  */
 export type ServerHook = (call: Call, next: () => Promise<unknown>) => unknown;
 
@@ -28,20 +28,26 @@ export class ClientCall extends EventEmitter<ClientCallEvents> {
   /** The method's name. */
   readonly method: string;
   /** Texts that travel with the call, such as a token. */
-  readonly meta: Record<string, string> = {};
+  readonly meta: Record<string, string>;
 
   /** @internal */
-  constructor(pool: string, method: string) {
+  constructor(pool: string, method: string, meta?: CallMeta) {
     super();
+    this.meta = { ...meta };
     this.pool = pool;
     this.method = method;
   }
 }
 
 /** Servers refuse anything but texts. @throws RSerPoolError invalid-argument */
-export function checkMeta(meta: CallMeta): void {
+export function checkMeta(meta: CallMeta): CallMeta {
   for (const [name, text] of Object.entries<unknown>(meta))
     if (typeof text !== 'string') throw wrongArgument(`meta.${name}`, 'a text', text);
+  return meta;
+}
+
+export function isStream(value: unknown): value is AsyncIterable<unknown> {
+  return typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
 }
 
 type Next = () => Promise<unknown>;

@@ -1,149 +1,188 @@
-import { TransportError } from '@rserpool/core';
-import type { CallAttempt, CallEnd, CallHandler, Caller, FailoverReason } from '@rserpool/core';
-import { IncomingQueue } from '@rserpool/transport';
-import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { addAbortListener } from 'node:events';
+import { TransportError, callFailures } from '@rserpool/core';
+import type { CallAttempt, CallObserver, CallOutcome, FailoverReason, PendingCall } from '@rserpool/core';
+import { ErrorCode } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
-import { CallError } from './call-error.ts';
-import type { CallOptions } from './call-types.ts';
+import { CallError, messageOf } from './call-error.ts';
+import type { CallRequest } from './call-request.ts';
+import { guarded } from './guarded.ts';
 import type { ClientCall } from './hooks.ts';
+import { tokenOf } from './session-token.ts';
 
 const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond it
 
-/** What callers get: for most methods a promise of the result, for streams something to iterate over. */
-export type Answer = Promise<unknown> & AsyncIterable<unknown>;
-
-export interface CallContent {
-  readonly method: string;
-  readonly input: unknown;
+/** One try of a call: its timeout, its signals, and the promise of its result. */
+export class OutgoingCall implements CallObserver {
+  readonly #request: CallRequest;
   /** What the application's hooks know of the call, if it has any. */
-  readonly hooked?: ClientCall | undefined;
-}
-
-export interface CallDefaults {
-  readonly timeoutMs: number;
-  /** What prevents the call from being answered, as far as it is known. */
-  readonly obstacle: () => string;
-}
-
-/** A call from the moment when the application makes it, perhaps before there is a server, until it has its answer. */
-export class OutgoingCall implements CallHandler {
-  readonly answer: Answer;
-  readonly #method: string;
-  readonly #input: unknown;
   readonly #hooked: ClientCall | undefined;
-  readonly #defaults: CallDefaults;
-  readonly #options: CallOptions;
-  readonly #result: Deferred<unknown> = deferred<unknown>();
-  readonly #timer: NodeJS.Timeout | undefined;
-  /** For an application that iterates over the answer. */
-  #items: IncomingQueue<{ readonly value: unknown }> | undefined;
-  #begun: { readonly caller: Caller; readonly id: number } | undefined;
-  /** The application has got an error already, and may ask whether the call was done all the same. */
-  #isDone: Deferred<boolean | undefined> | undefined;
+  readonly #result = deferred<unknown>();
+  readonly #deadlineMs: number;
+  /** The application has set the deadline, so it also holds for streams and uploads. */
+  readonly #isFirm: boolean;
+  #timer: NodeJS.Timeout | undefined;
+  #listeners: Disposable[] | undefined;
+  #pending: PendingCall | undefined;
+  #isSettled = false;
+  /** It may come long after the application has got an error. */
+  #outcome: CallOutcome | undefined;
+  #ended: Deferred<CallOutcome> | undefined;
 
-  constructor({ method, input, hooked }: CallContent, defaults: CallDefaults, options: CallOptions = {}) {
-    this.#method = method;
-    this.#input = input;
+  constructor(request: CallRequest, hooked?: ClientCall) {
+    const { options, parent, target, reader } = request;
+    const leftMs = parent?.leftMs ?? Infinity;
+    const timeoutMs = Math.min(
+      leftMs,
+      options.timeoutMs ?? (leftMs < Infinity ? leftMs : target.pool.timeoutMs),
+    );
+    this.#request = request;
     this.#hooked = hooked;
-    this.#defaults = defaults;
-    this.#options = options;
-    this.answer = Object.assign(this.#result.promise, { [Symbol.asyncIterator]: () => this.#iterate() });
-    const { signal, timeoutMs = defaults.timeoutMs } = options;
+    this.#isFirm = options.timeoutMs !== undefined || leftMs < Infinity;
+    this.#deadlineMs =
+      this.#isFirm || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
+    reader.call = this;
+    parent?.countInner(1);
     if (timeoutMs <= longestTimerMs)
       // While the event loop was blocked an answer may have arrived: it is read first.
       this.#timer = setTimeout(() => setImmediate(() => this.#timeOut(timeoutMs)), timeoutMs);
-    signal?.addEventListener('abort', this.#abort);
-    if (signal?.aborted === true) this.#abort();
+    if (leftMs === 0) this.#timeOut(0);
+    if (options.signal !== undefined) this.#obey(options.signal);
+    if (parent !== undefined) this.#obey(parent.signal);
+    if (reader.hasLeft) void this.leave();
   }
 
-  begin(caller: Caller): void {
-    if (this.#isDone !== undefined) return; // given up before there was a server
-    try {
-      this.#begun = { caller, id: caller.call(this.#method, this.#input, this, this.#hooked?.meta) };
-    } catch (thrown) {
-      if (!(thrown instanceof TransportError)) throw thrown;
-      this.fail(new CallError(ErrorCode.invalidArgument, `${this.#method}: input: ${thrown.message}`));
-    }
+  get result(): Promise<unknown> {
+    return this.#result.promise;
+  }
+
+  /** Resolves when it is known what has become of the call. */
+  get outcome(): Promise<CallOutcome> {
+    if (this.#outcome !== undefined) return Promise.resolve(this.#outcome);
+    return (this.#ended ??= deferred<CallOutcome>()).promise;
+  }
+
+  /** @param earlier the try before this one @returns false if it has been given up already */
+  begin(earlier?: OutgoingCall): boolean {
+    if (this.#isSettled) return false;
+    const { target, method, isSave, input, options, key, upload, reader } = this.#request;
+    const order = {
+      method,
+      isSave,
+      input,
+      meta: this.#hooked?.meta ?? options.meta,
+      key,
+      repeats: earlier && earlier.#pending,
+      deadlineMs: this.#deadlineMs,
+      isFirm: this.#isFirm,
+      upload: upload?.property,
+    };
+    this.#pending = (target.session ?? target.pool.client).call(order, this);
+    if (reader.isIterated) this.onAsked();
+    return true;
+  }
+
+  /** The application iterates over the answer. */
+  onAsked(): void {
+    const { reader } = this.#request;
+    if (this.#pending === undefined) return;
+    if (!this.#isFirm) this.#stopTimer(); // a stream may take as long as it likes
+    this.#pending.expectStream();
+    this.#pending.take(Math.max(0, reader.asked - 1));
+    reader.onStream?.();
+  }
+
+  /** The application leaves a stream. What that has changed so far counts before its next call, or this rejects. */
+  async leave(): Promise<void> {
+    const paced = this.#pending?.paced;
+    const wasSettled = this.#isSettled;
+    this.#giveUp(ErrorCode.aborted, 'nobody reads it any more');
+    // A handler that is not at a `yield` may take long to notice.
+    if (paced === undefined || (paced === 'unchanged' && (wasSettled || this.#pending?.awaitsItem === true)))
+      return;
+    const outcome = await this.outcome;
+    if ('failure' in outcome && (paced === 'changed' || outcome.failure.code === callFailures.stateConflict))
+      throw CallError.from(outcome.failure, outcome.done);
   }
 
   onAttempt(attempt: CallAttempt): void {
-    this.#hooked?.emit('attempt', attempt);
+    if (this.#hooked !== undefined) this.#tell('attempt', () => this.#hooked?.emit('attempt', attempt));
   }
 
   onLost(reason: FailoverReason): void {
-    if (this.#isDone === undefined) this.#hooked?.emit('lost', reason); // else its application has an error already
+    if (!this.#isSettled) this.#tell('lost', () => this.#hooked?.emit('lost', reason));
   }
 
   onItem(value: unknown): void {
-    this.#queue.push({ value });
+    if (this.#request.reader.call === this) this.#request.reader.push(value);
   }
 
-  onEnd(end: CallEnd): void {
-    this.#isDone?.resolve(end.done);
-    if (end.done) {
-      this.#settle();
-      this.#result.resolve(end.result);
-    } else this.fail(CallError.from(end.failure, end.done));
+  onPull(): void {
+    if (this.#pending === undefined) return;
+    const onPart = (): void => {
+      if (!this.#isFirm) this.#timer?.refresh();
+    };
+    this.#request.upload?.feed(this.#pending, onPart).catch((thrown: unknown) => {
+      const code = thrown instanceof TransportError ? ErrorCode.invalidArgument : ErrorCode.aborted;
+      this.#giveUp(code, `the upload failed: ${messageOf(thrown)}`, thrown);
+    });
   }
 
-  /** @param thrown callers get it as a {@link CallError} */
-  fail(thrown: unknown): void {
-    const error = thrown instanceof CallError ? thrown : CallError.of(RSerPoolError.from(thrown));
+  onEnd(outcome: CallOutcome): void {
+    if (this.#outcome !== undefined) return;
+    const { parent, target } = this.#request;
+    this.#outcome = outcome;
+    this.#ended?.resolve(outcome);
+    if (doneOf(outcome) === false) parent?.countInner(-1);
+    if (this.#isSettled) return;
     this.#settle();
-    this.#result.reject(error);
+    if ('result' in outcome) this.#result.resolve(outcome.result);
+    else if ('failure' in outcome) this.#result.reject(CallError.from(outcome.failure, outcome.done));
+    else {
+      if (target.session !== undefined) target.pool.onSaved(target.session);
+      this.#result.resolve(tokenOf(outcome.saved));
+    }
   }
 
-  readonly #abort = (): void => {
-    this.#giveUp(ErrorCode.aborted, 'the call was aborted', this.#options.signal?.reason);
-  };
+  #tell(event: string, emit: () => unknown): void {
+    guarded(event, emit, this.#request.target.pool.host.log)();
+  }
+
+  #obey(signal: AbortSignal): void {
+    const abort = (): void => this.#giveUp(ErrorCode.aborted, 'the call was aborted', signal.reason);
+    if (signal.aborted) abort();
+    if (!this.#isSettled) (this.#listeners ??= []).push(addAbortListener(signal, abort));
+  }
 
   #timeOut(timeoutMs: number): void {
-    this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${this.#defaults.obstacle()}`);
+    const session = this.#pending?.session;
+    const obstacle = session ? this.#request.target.pool.obstacleOf(session) : 'its turn has not come';
+    this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${obstacle}`);
   }
 
   /** The application need not wait until the server has said whether the call was done. */
   #giveUp(code: string, text: string, cause?: unknown): void {
-    if (this.#isDone !== undefined) return;
-    this.#isDone = deferred<boolean | undefined>();
-    if (this.#begun === undefined) this.#isDone.resolve(false);
-    else this.#begun.caller.withdraw(this.#begun.id);
-    this.fail(new CallError(code, `${this.#method}: ${text}`, { done: this.#isDone.promise, cause }));
+    if (this.#isSettled) return;
+    const message = `${this.#request.method}: ${text}`;
+    this.#settle();
+    this.#result.reject(new CallError(code, message, { done: this.outcome.then(doneOf), cause }));
+    if (this.#pending !== undefined) this.#pending.withdraw();
+    else this.onEnd({ failure: { code, message }, done: this.#request.wasSent ? undefined : false });
   }
 
   #settle(): void {
+    this.#isSettled = true;
+    this.#stopTimer();
+    for (const listener of this.#listeners ?? []) listener[Symbol.dispose]();
+    this.#request.upload?.close();
+  }
+
+  #stopTimer(): void {
     clearTimeout(this.#timer);
-    this.#options.signal?.removeEventListener('abort', this.#abort);
+    this.#timer = undefined;
   }
+}
 
-  get #queue(): IncomingQueue<{ readonly value: unknown }> {
-    const flow = { pause: () => undefined, resume: () => undefined }; // the caller counts the items that were taken
-    this.#items ??= new IncomingQueue({ costOf: () => 0, highWater: 1, flow });
-    return this.#items;
-  }
-
-  /** The items of a stream; for other methods the result. */
-  #iterate(): AsyncIterator<unknown, undefined> {
-    const queue = this.#queue;
-    this.#result.promise.then(
-      (result) => {
-        if (result !== undefined) queue.push({ value: result });
-        queue.end();
-      },
-      (error: unknown) => queue.end(error instanceof Error ? error : new Error(String(error))),
-    );
-    if (this.#options.timeoutMs === undefined) clearTimeout(this.#timer); // a stream may take as long as it likes
-    return {
-      next: async () => {
-        const next = await queue.next();
-        if (next.done === true) return next;
-        this.#begun?.caller.taken(this.#begun.id);
-        return { done: false, value: next.value.value };
-      },
-      return: () => {
-        this.#giveUp(ErrorCode.aborted, 'nobody reads it any more');
-        return Promise.resolve({ done: true, value: undefined });
-      },
-    };
-  }
+function doneOf(outcome: CallOutcome): boolean | undefined {
+  return 'failure' in outcome ? outcome.done : true;
 }

@@ -1,67 +1,23 @@
-import { createHash } from 'node:crypto';
-import { CallServer } from '@rserpool/core';
-import { anObject, callback, checkOptions, listOf, milliseconds, text } from '../check-options.ts';
-import type { Checks } from '../check-options.ts';
+import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
+import type { CallServerOptions } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import { checkOptions, pick, poolName } from '../check-options.ts';
+import type { Given } from '../check-options.ts';
 import { consoleLog } from '../log.ts';
-import type { Log } from '../log.ts';
 import { NodeHost } from '../node-host.ts';
 import { PoolElement } from '../pool-element.ts';
-import { defaultMaxSessions, poolElementChecks } from '../pool-element-options.ts';
-import type { CookieKeys, PoolElementOptions } from '../pool-element-options.ts';
+import { poolElementChecks } from '../pool-element-options.ts';
+import type { PoolElementOptions } from '../pool-element-options.ts';
 import { userLike } from '../recommendations.ts';
-import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { ServedSession } from '../served-session.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
-import type { Checked } from './call-types.ts';
-import type { Inputs } from './contracts.ts';
+import type { Checked, ContextOf } from './call-types.ts';
+import { guarded, guardedLog } from './guarded.ts';
 import { Handlers } from './handlers.ts';
-import { hookOrList, nested } from './hooks.ts';
-import type { ServerHook } from './hooks.ts';
-
-/** Options of {@link serve}; all are optional. */
-export interface ServeOptions<H = object> extends Omit<
-  PoolElementOptions,
-  'pool' | 'serve' | 'service' | 'cookies'
-> {
-  /**
-   * Protects the state of sessions, which their clients keep: 64 hexadecimal digits, the same at all servers of the pool. To replace it,
-   * first give all servers `old,new`, then `new,old`, then `new`. Default: the environment variable RSERPOOL_KEY. Only a pool that cannot
-   * be reached from other machines works without a key.
-   */
-  readonly key?: string | undefined;
-  /**
-   * Schemas for the inputs of methods, made with zod, valibot, arktype or any other library that follows https://standardschema.dev. Callers
-   * that send something else get the error 'invalid-input', and the handler does not run.
-   */
-  readonly inputs?: Inputs<H> | undefined;
-  /** Runs around each handler, before inputs are checked. Of several hooks the first one is the outermost. */
-  readonly around?: ServerHook | readonly ServerHook[] | undefined;
-  /**
-   * Of an object: methods that must not run twice. If a server is lost with such a call, it fails with 'perhaps-done'. Default: every call
-   * runs again.
-   */
-  readonly once?: readonly string[] | undefined;
-  /**
-   * How busy this server is, from 0 to 1; clients prefer the others. Asked each second. Default: the part of the last second in which its
-   * event loop, or the processors of this machine, were busy. With a `policy` of your own, nothing is measured without this option.
-   */
-  readonly load?: (() => number) | undefined;
-  /**
-   * After about this time, a server with more sessions than the others, or much busier than they are, hands over some. So servers that
-   * join get their share of long sessions. Default 10,000; Infinity: sessions stay.
-   */
-  readonly rebalanceIntervalMs?: number | undefined;
-}
-
-const serveChecks: Checks<ServeOptions> = {
-  ...poolElementChecks,
-  key: text,
-  inputs: anObject,
-  around: hookOrList,
-  once: listOf('names of methods', text),
-  load: callback,
-  rebalanceIntervalMs: milliseconds,
-};
+import { serveChecks } from './serve-options.ts';
+import type { ServeOptions } from './serve-options.ts';
+import { drainOn } from './signals.ts';
+import { digest, guardKeyless, stateKeys } from './state-keys.ts';
 
 /**
  * By default, a new session goes to the server with the least to do. Calls without a state are too many for that: between two reports, all
@@ -90,94 +46,85 @@ export function registrarsOfEnvironment(): { readonly registrars?: readonly stri
  * `call.attempt` grows. On SIGTERM the server leaves in order.
  * @throws RSerPoolError as {@link PoolElement.register}
  */
-export async function serve<H extends object>(
+export function serve<H extends object>(
   pool: string,
   handlers: H & Checked<H>,
-  given: ServeOptions<H> = {},
+  options: ServeOptions<H, ContextOf<H>> = {},
 ): Promise<PoolElement> {
-  const {
-    key = process.env['RSERPOOL_KEY'] ?? '',
-    inputs,
-    around,
-    once,
-    load,
-    rebalanceIntervalMs: intervalMs = 10_000,
-    ...others
-  } = checkOptions<ServeOptions>('serve', given, serveChecks);
-  const options = { ...registrarsOfEnvironment(), ...others };
-  const { log = consoleLog, maxSessions = defaultMaxSessions } = options;
-  const service = new Handlers(handlers, { pool, log, inputs, around: around && nested(around), once });
+  return startServer(pool, handlers, options, false);
+}
+
+/** @param movesSessions each session is sent to another server after each call */
+export async function startServer(
+  pool: string,
+  handlers: object,
+  given: ServeOptions<object, unknown>,
+  movesSessions: boolean,
+): Promise<PoolElement> {
+  poolName(pool, 'pool');
+  const options = {
+    ...registrarsOfEnvironment(),
+    ...checkOptions<typeof given>('serve', given, serveChecks),
+  };
+  const { key = process.env['RSERPOOL_KEY'] ?? '', maxTokenAgeMs = Infinity } = options;
+  const { load, rebalanceIntervalMs: intervalMs = 10_000, signals = true, drainTimeoutMs = 10_000 } = options;
+  const log = guardedLog(options.log ?? consoleLog);
+  const service = new Handlers(pool, handlers, options, log);
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
-  const sessions = new Set<CallServer>();
+  const scheduler = schedulerOf(host, options);
+  const sealing = hasState
+    ? { poolHandle: poolHandle(pool), keys: stateKeys(key), wallClockMs: () => Date.now(), maxTokenAgeMs }
+    : undefined;
   const elementOptions: PoolElementOptions = {
     policy: hasState ? policies.sessions : policies.calls,
-    ...options,
+    ...pick(options, Object.keys(poolElementChecks) as (keyof ServeOptions & keyof PoolElementOptions)[]),
     pool,
-    ...(hasState ? { cookies: cookieKeys(key) } : {}),
-    serve: (session: ServedSession) =>
-      session.carry((engine) => {
-        const server = new CallServer(engine, { host, service, digest });
-        sessions.add(server);
-        session.once('drain', () => server.leave());
-        session.once('end', () => sessions.delete(server));
-        return server;
-      }),
+    log,
+    cookies: 'plain', // the engine of calls seals them itself
+    serve: (connection) =>
+      serveCalls(connection, { host, service, digest, scheduler, sealing, movesSessions }, drainTimeoutMs),
   };
   const element = await PoolElement.registerGuarded(elementOptions, (isOnlyHere) => {
     if (hasState && key === '') guardKeyless(pool, isOnlyHere, log);
+    if (options.methods !== undefined) return;
+    const text = `${service.methods.join(', ')}; choose them with the option 'methods'`;
+    log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
   });
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
   if (load !== undefined || options.policy === undefined)
-    void reportLoad({ element, busy: load ?? busyMeter(), maxSessions });
+    void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler });
   if (hasState && intervalMs < Infinity && 'load' in element.state.policy)
-    void shareSessions({ element, pool, user: userLike(options), sessions, intervalMs, log });
-  leaveOnSigterm(element);
+    void shareSessions({
+      element,
+      pool,
+      user: userLike(elementOptions),
+      sessions: scheduler.sessions,
+      intervalMs,
+      log,
+    });
+  if (signals !== false)
+    for (const signal of signals === true ? (['SIGTERM'] as const) : signals)
+      drainOn(signal, element, drainTimeoutMs);
   return element;
 }
 
-function digest(data: Uint8Array): string {
-  return createHash('sha256').update(data).digest('base64url');
-}
-
-function cookieKeys(text: string): CookieKeys {
-  if (text === '') return { keys: new Map([[0, new Uint8Array(32)]]), sealingKeyId: 0, encrypt: true };
-  const keys = text.split(',').map((hex) => {
-    if (!/^[0-9a-f]{64}$/i.test(hex))
-      throw new RSerPoolError(
-        ErrorCode.invalidArgument,
-        `key: expected 64 hexadecimal digits, as 'openssl rand -hex 32' prints them, got ${hex.length} characters`,
-      );
-    const key = new Uint8Array(Buffer.from(hex, 'hex'));
-    return [createHash('sha256').update(key).digest().readUInt8(), key] as const;
+function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, unknown>>): CallScheduler {
+  const {
+    maxConcurrentCalls = callLimitDefaults.maxConcurrentCalls,
+    maxQueuedCalls = 10 * maxConcurrentCalls,
+  } = options;
+  return new CallScheduler(host, {
+    maxConcurrentCalls,
+    maxQueuedCalls,
+    ...pick(options, ['maxStreams', 'maxSessions']),
   });
-  return { keys: new Map(keys), sealingKeyId: keys[0]?.[0] ?? 0, encrypt: true };
 }
 
-/** A key that everybody knows will do on loopback: others on this machine could register servers of their own anyway. */
-function guardKeyless(pool: string, isOnlyHere: boolean, log: Log): void {
-  if (!isOnlyHere)
-    throw new RSerPoolError(
-      ErrorCode.invalidArgument,
-      `key: pool '${pool}' has a state that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
-    );
-  log('info', 'no key', { text: 'the state of sessions is protected only from other machines', pool });
-}
-
-const elements = new Set<PoolElement>();
-
-/** All servers of the process leave, then it ends, unless the application has something to say about that. */
-function leaveOnSigterm(element: PoolElement): void {
-  if (elements.size === 0) process.once('SIGTERM', leaveAll);
-  elements.add(element);
-}
-
-function leaveAll(): void {
-  const leaving = [...elements];
-  elements.clear();
-  void Promise.all(leaving.map((element) => element.drain())).then(() => {
-    if (process.listenerCount('SIGTERM') > 0) return;
-    process.kill(process.pid, 'SIGTERM');
-    process.exit(143); // the first process of a container ignores signals that it does not handle
+function serveCalls(connection: ServedSession, options: CallServerOptions, drainTimeoutMs: number): void {
+  connection.carry((engine) => {
+    const server = new CallServer(engine, options);
+    connection.once('drain', () => server.leave(drainTimeoutMs / 2));
+    return server;
   });
 }

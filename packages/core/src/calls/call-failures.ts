@@ -1,0 +1,66 @@
+import { isRecord } from './call-messages.ts';
+
+/** Why a call failed. */
+export interface CallFailure {
+  /** One of {@link callFailures}, or whatever the handler chose. */
+  readonly code: string;
+  readonly message: string;
+  /** More about it, from the handler. */
+  readonly data?: unknown;
+  /** Its handler has returned all the same, or may have had effects outside of the state. */
+  readonly done?: 'yes' | 'perhaps' | undefined;
+}
+
+/** The codes of failures that do not come from a handler. */
+export const callFailures = {
+  /** The servers keep a state for each session, and the call belongs to none. */
+  needsSession: 'needs-session',
+  /** The server has no such method. */
+  unknownMethod: 'unknown-method',
+  /** The handler threw an error without a code. */
+  failed: 'failed',
+  /** The state would not fit into a cookie any more. */
+  stateTooLarge: 'state-too-large',
+  /** The result or the state is not data. */
+  notData: 'not-data',
+  /** The caller took the call back before it was done. */
+  withdrawn: 'withdrawn',
+  /** Another server may have done the call, and it must not run twice. */
+  perhapsDone: 'perhaps-done',
+  /** Too many servers in a row were lost with this call. */
+  gaveUp: 'gave-up',
+  /** The session was closed. */
+  closed: 'closed',
+  /** No server has room for the call, or could answer it in time. */
+  overloaded: 'overloaded',
+  /** No server can open the session's state. */
+  stateRefused: 'state-refused',
+  /** The token of a saved session is too old. */
+  tokenExpired: 'token-expired',
+  /** A session was to be saved or continued, and its servers keep no state. */
+  noState: 'no-state',
+  /** A stream has changed a field that another call has changed meanwhile. */
+  stateConflict: 'state-conflict',
+  /** A stream has run again, and has yielded other items than before. */
+  streamDiverged: 'stream-diverged',
+  /** A server was lost with more of an upload than its caller keeps. */
+  uploadLost: 'upload-lost',
+  /** The call needs version 2 of the format, which no server speaks. */
+  oldServer: 'old-server',
+} as const;
+
+/** What an error reply carries. */
+export function failureOf(value: unknown): CallFailure {
+  const { code, message, data, done } = isRecord(value) ? value : {};
+  return {
+    code: typeof code === 'string' ? code : callFailures.failed,
+    message: typeof message === 'string' ? message : 'the server did not say why',
+    ...(data === undefined ? {} : { data }),
+    ...(done === 'yes' || done === 'perhaps' ? { done } : {}),
+  };
+}
+
+export function diverged(method: string, received: number): CallFailure {
+  const message = `${method}: ran again, and did not yield the same first ${received} items. A handler can continue behind 'call.received' items instead`;
+  return { code: callFailures.streamDiverged, message, done: 'perhaps' };
+}

@@ -1,0 +1,126 @@
+import type { Host } from '../port/host.ts';
+
+/** Limits of a server, over all its clients. */
+export interface CallLimits {
+  /** Calls whose handlers run at the same time. Streams count only until they begin. */
+  readonly maxConcurrentCalls: number;
+  /** Calls that wait for one of these to end. */
+  readonly maxQueuedCalls: number;
+  readonly maxStreams: number;
+  /** Sessions that the server holds. Idle ones make room. */
+  readonly maxSessions: number;
+}
+
+export const callLimitDefaults: CallLimits = {
+  maxConcurrentCalls: 1_000,
+  maxQueuedCalls: 10_000,
+  maxStreams: 10_000,
+  maxSessions: 10_000,
+};
+
+/** Work that is begun before answers get a chance to leave, and cancellations to arrive. A handler may block the event loop. */
+const sliceMs = 10;
+
+/** A call that waits for nothing but room. */
+export interface ScheduledCall {
+  readonly method: string;
+  /** Since when it could have run. */
+  readonly readyAtMs: number;
+  readonly deadlineMs: number;
+  start(): void;
+  /** It will not run here. */
+  shed(): void;
+}
+
+/** A session that takes room at a server. */
+export interface HeldSession {
+  readonly isIdle: boolean;
+  readonly hasStreams: boolean;
+  /** Sends it to another server as soon as nothing of it runs. */
+  leave(): void;
+}
+
+/** Decides which calls of a server run, in the order of their arrival. It spends no time on those whose answer would come too late. */
+export class CallScheduler {
+  readonly limits: CallLimits;
+  /** Oldest first. */
+  readonly sessions = new Set<HeldSession>();
+  streams = 0;
+  readonly #host: Host;
+  readonly #queue = new Set<ScheduledCall>();
+  /** Moving average, by method. */
+  readonly #durationsMs = new Map<string, number>();
+  #running = 0;
+  #begunMs = 0;
+  #isStarting = false;
+
+  constructor(host: Host, limits: Partial<CallLimits> = {}) {
+    this.#host = host;
+    this.limits = { ...callLimitDefaults, ...limits };
+  }
+
+  /** @returns whether there is room for one more session */
+  makeRoom(): boolean {
+    const { sessions, limits } = this;
+    for (const session of sessions) {
+      if (sessions.size < limits.maxSessions) break;
+      if (session.isIdle) session.leave();
+    }
+    return sessions.size < limits.maxSessions;
+  }
+
+  /** Starts or sheds the call, now or later. */
+  add(call: ScheduledCall): void {
+    const { maxConcurrentCalls, maxQueuedCalls } = this.limits;
+    if (this.#running + this.#queue.size >= maxConcurrentCalls + maxQueuedCalls) call.shed();
+    else {
+      this.#queue.add(call);
+      this.#startNext();
+    }
+  }
+
+  /** Forgets a call that has not started. */
+  remove(call: ScheduledCall): void {
+    this.#queue.delete(call);
+  }
+
+  /** A call that was started needs its room no longer. */
+  finish(method: string, tookMs: number): void {
+    const usualMs = this.#durationsMs.get(method) ?? tookMs;
+    this.#durationsMs.set(method, usualMs + (tookMs - usualMs) / 4);
+    this.#running--;
+    if (this.#queue.size > 0) this.#startNext();
+  }
+
+  #startNext(): void {
+    if (this.#isStarting) return; // a call has ended as soon as it was started
+    this.#isStarting = true;
+    for (const call of this.#queue) {
+      if (this.#running >= this.limits.maxConcurrentCalls || this.#begunMs >= sliceMs) break;
+      this.#queue.delete(call);
+      const usualMs = this.#durationsMs.get(call.method) ?? sliceMs;
+      if (this.#isTooLate(call, usualMs)) call.shed();
+      else this.#start(call, usualMs);
+    }
+    this.#isStarting = false;
+  }
+
+  /** A call that has hardly waited gets its chance however slow its method is. A tenth of its time is kept for the way back. */
+  #isTooLate({ readyAtMs, deadlineMs }: ScheduledCall, usualMs: number): boolean {
+    const nowMs = this.#host.nowMs();
+    const marginMs = (deadlineMs - readyAtMs) / 10;
+    const hasWaited = nowMs - readyAtMs > Math.max(marginMs, 5 * sliceMs);
+    return nowMs >= deadlineMs || (hasWaited && nowMs + usualMs + marginMs > deadlineMs);
+  }
+
+  #start(call: ScheduledCall, usualMs: number): void {
+    this.#running++;
+    this.#begunMs += usualMs;
+    if (this.#begunMs >= sliceMs)
+      this.#host.setTimer(0, () => {
+        this.#begunMs = 0;
+        this.#startNext();
+      });
+    call.start();
+  }
+}

@@ -1,0 +1,166 @@
+import type { Timer } from '../port/host.ts';
+import type { SelectedElement } from '../session/element-selector.ts';
+import type { FailoverReason } from '../session/session-handler.ts';
+import type { CallClient } from './call-client.ts';
+import { callFailures } from './call-failures.ts';
+import type { CallSession } from './call-session.ts';
+import type { ServerLink } from './server-link.ts';
+
+/** Pause when no server is left to try. It doubles, and is shortened at random by up to half. Callers wait for seconds, not for minutes. */
+const retryDelayMs = { min: 100, max: 1_000 };
+
+/** Reasons to leave a server that mean that it has failed, perhaps through a call. */
+export const suspicious: ReadonlySet<FailoverReason> = new Set(['lost', 'aborted', 'silent']);
+
+/** Why a server does not take a session. */
+export interface Refusal {
+  readonly code: string;
+  readonly text: string;
+}
+
+const { stateRefused } = callFailures;
+const refusals = new Map<string, Refusal>([
+  [
+    'overloaded',
+    { code: callFailures.overloaded, text: 'no server has room for the call, or could answer it in time' },
+  ],
+  [
+    'old',
+    {
+      code: callFailures.oldServer,
+      text: 'the servers run rserpool 0.1, which has only JSON values, and no tokens, uploads or given keys',
+    },
+  ],
+  ['expired', { code: callFailures.tokenExpired, text: 'the token of the session has expired' }],
+  ['no-state', { code: callFailures.noState, text: 'these servers serve an object, so they keep no state' }],
+  ['unknown-key', { code: stateRefused, text: 'the servers of this session have another key for its state' }],
+  ['forged', { code: stateRefused, text: 'the state was changed, or belongs to another pool or key' }],
+  ['malformed', { code: stateRefused, text: 'this is not the token of a session' }],
+  ['unknown-version', { code: stateRefused, text: 'the state was sealed by a newer release' }],
+]);
+
+/**
+ * Looks for a server for a session, until one has answered. Each round tries every server once. If some of them refuse and none accepts, the
+ * call fails. If there are none, it waits.
+ */
+export class ServerSearch {
+  readonly #client: CallClient;
+  readonly #session: CallSession;
+  #tried: number[] = [];
+  #refusal: Refusal | undefined;
+  #isFinal = false;
+  #rounds = 0;
+  /** For a selection, or for the next round. */
+  #waiting: Timer | undefined;
+  #lastReason: FailoverReason | undefined;
+  /** The server that had the session before. */
+  #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
+  #startedAtMs: number | undefined;
+
+  constructor(client: CallClient, session: CallSession) {
+    const { home: link } = session;
+    this.#client = client;
+    this.#session = session;
+    if (link?.leftFor !== undefined) this.#left = { link, reason: link.leftFor };
+  }
+
+  get isWaiting(): boolean {
+    return this.#waiting !== undefined;
+  }
+
+  get obstacle(): string | undefined {
+    if (this.#lastReason === 'requested') return "servers do not understand calls: they have to use 'serve'";
+    if (this.#lastReason !== 'rejected') return undefined;
+    return 'servers send this session away: they have no room for it, or another key for its state';
+  }
+
+  /** Goes on, unless it waits for something. */
+  start(): void {
+    if (this.isWaiting) return;
+    const client = this.#client;
+    const { host, selector, poolHandle } = client.options;
+    // Before a call fails or waits, servers that have failed get another chance.
+    const exclude = client.excluded(this.#tried, this.#rounds === 0 && this.#refusal === undefined);
+    const recommended = this.#left?.link.recommended.find(({ elementId }) => !exclude.has(elementId));
+    const preferred = recommended ?? (this.#left && client.renewal.takeSpare(exclude));
+    if (this.#left !== undefined) this.#startedAtMs ??= host.nowMs();
+    if (this.#isFinal) this.#endRound();
+    else if (preferred !== undefined) this.#try(preferred);
+    else {
+      const asked = { isOver: false };
+      const selection = selector.select(
+        poolHandle,
+        (selected) => {
+          asked.isOver = true;
+          this.#wait(undefined);
+          if (selected.ok && !exclude.has(selected.element.elementId)) this.#try(selected.element);
+          else this.#endRound();
+        },
+        { exclude },
+      );
+      if (!asked.isOver) this.#wait(selection);
+    }
+  }
+
+  stop(): void {
+    this.#waiting?.cancel();
+    this.#wait(undefined);
+  }
+
+  onLeft(link: ServerLink, reason: FailoverReason, hasWorked: boolean): void {
+    this.#tried.push(link.element.elementId);
+    this.#lastReason = reason;
+    if (hasWorked) this.#left = { link, reason };
+  }
+
+  /** @param isToken anybody can make up one, and must not keep the whole pool busy with it */
+  onRefusal(reason: string, isToken: boolean): void {
+    if (reason === 'moved') return;
+    this.#isFinal = isToken && ['expired', 'forged', 'malformed'].includes(reason);
+    // A server without room may have the key: the application must not take the state for lost.
+    if (this.#isFinal || this.#refusal?.code !== callFailures.overloaded)
+      this.#refusal = refusals.get(reason) ?? {
+        code: callFailures.failed,
+        text: `no state was made: ${reason}`,
+      };
+  }
+
+  onArrived({ element: to }: ServerLink, cookieEchoed: boolean): void {
+    if (this.#left === undefined) return;
+    const { host, onFailover } = this.#client.options;
+    const { link, reason } = this.#left;
+    const tookMs = host.nowMs() - (this.#startedAtMs ?? host.nowMs());
+    this.#left = this.#startedAtMs = undefined;
+    onFailover?.({ from: link.element, to, reason, tookMs, cookieEchoed, undelivered: [], notResent: [] });
+  }
+
+  #try({ elementId, userTransport: transport }: SelectedElement): void {
+    if (transport.protocol === 'sctp' || transport.protocol === 'tcp') {
+      this.#session.onFound(this.#client.linkTo({ elementId, transport }));
+      return;
+    }
+    this.#tried.push(elementId);
+    this.#session.pump();
+  }
+
+  #endRound(): void {
+    if (this.#refusal !== undefined) {
+      this.#session.onRefused(this.#refusal);
+      return;
+    }
+    const { host } = this.#client.options;
+    const fullMs = Math.min(retryDelayMs.max, retryDelayMs.min * 2 ** this.#rounds++);
+    const timer = host.setTimer(fullMs * (0.5 + host.randomUint32() / 2 ** 33), () => {
+      this.#tried = [];
+      this.#wait(undefined);
+      this.#session.pump();
+    });
+    this.#wait(timer);
+  }
+
+  #wait(timer: Timer | undefined): void {
+    if (timer !== undefined) this.#client.searching.add(this.#session);
+    else if (this.isWaiting) this.#client.searching.delete(this.#session);
+    this.#waiting = timer;
+  }
+}

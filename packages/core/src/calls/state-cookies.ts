@@ -1,0 +1,81 @@
+import type { PoolHandle } from '@rserpool/wire';
+import type { Host } from '../port/host.ts';
+import { maxCookieBytes } from '../session/cookie-seal.ts';
+import type { CookieOrder, CookieRefusal, CookieSeal } from '../session/cookie-seal.ts';
+import { joinedHeaderBytes, nameOf } from '../session/sealed-cookie-format.ts';
+import type { SendCookieResult } from '../session/served-session.ts';
+import type { CookieSender } from './kept-state.ts';
+
+/** A secret key of a pool. */
+export interface StateKey {
+  /** Tells it from others, and nothing about it. */
+  readonly fingerprint: string;
+  readonly seal: CookieSeal;
+}
+
+/** How a server protects states. */
+export interface StateSealing {
+  readonly poolHandle: PoolHandle;
+  /** The first one seals. Each is tried in turn: a cookie names its key by one byte, which two keys may share. */
+  readonly keys: readonly [StateKey, ...StateKey[]];
+  /** Milliseconds since 1970. */
+  readonly wallClockMs: () => number;
+  /** Tokens of saved sessions that are older are refused. */
+  readonly maxTokenAgeMs: number;
+}
+
+/** Opens and seals the cookies of one session. */
+export class StateCookies implements CookieSender {
+  readonly #sealing: StateSealing;
+  readonly #host: Host;
+  #order: CookieOrder | undefined;
+  #whole: Uint8Array | undefined;
+  /** The last one that was sealed. */
+  cookie: Uint8Array | undefined;
+
+  constructor(sealing: StateSealing, host: Host) {
+    this.#sealing = sealing;
+    this.#host = host;
+  }
+
+  /** @returns the whole state, and the change if there is one */
+  open(cookie: Uint8Array, maxAgeMs: number): Uint8Array[] | CookieRefusal {
+    const { keys, poolHandle, wallClockMs } = this.#sealing;
+    let refusal: CookieRefusal = 'unknown-key';
+    for (const { seal } of keys) {
+      const opened = seal.open(cookie, poolHandle);
+      if (opened.ok) {
+        const { origin, state, change } = opened;
+        if (origin !== undefined && wallClockMs() - origin.issuedAtMs > maxAgeMs) return 'expired';
+        this.#order = origin;
+        return change === undefined ? [state] : [state, change];
+      }
+      if (opened.reason !== 'unknown-key') refusal = opened.reason;
+    }
+    return refusal;
+  }
+
+  sendCookie(state: Uint8Array): SendCookieResult {
+    const { keys, poolHandle } = this.#sealing;
+    this.cookie = keys[0].seal.seal(state, poolHandle, this.#nextOrder());
+    this.#whole = this.cookie;
+    return 'sent';
+  }
+
+  sendChange(change: Uint8Array): SendCookieResult {
+    const { keys, poolHandle } = this.#sealing;
+    if (this.#whole === undefined) return 'too-large';
+    this.cookie = keys[0].seal.sealChange?.(change, poolHandle, this.#nextOrder(), nameOf(this.#whole));
+    const sizeBytes = joinedHeaderBytes + this.#whole.length + (this.cookie?.length ?? Infinity);
+    return sizeBytes > maxCookieBytes ? 'too-large' : 'sent';
+  }
+
+  #nextOrder(): CookieOrder {
+    const host = this.#host;
+    this.#order = {
+      sessionId: this.#order?.sessionId ?? (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32()),
+      sequence: (this.#order?.sequence ?? 0) + 1,
+    };
+    return this.#order;
+  }
+}

@@ -1,0 +1,105 @@
+// The fields of a state, each encoded by itself, and their text in a cookie (docs/formats/calls.md).
+import { applyNotes, define } from './value-notes.ts';
+import { ValueWriter, cannotTravel, hiddenKeyOf, hiddenProperty } from './value-writer.ts';
+import { encodeText, jsonPart, notesMark, notesOf, requiredMark } from './values.ts';
+
+/** By name, the encoded value of each field. */
+export type Fields = ReadonlyMap<string, string>;
+
+// Fields without JSON. A server of version 1 would give them their default, which is right only for the first.
+const undefinedAsByDefault = `${notesMark}[]`;
+const setToUndefined = `${requiredMark}[]`;
+const deleted = `${requiredMark}deleted`;
+
+/** What the constructor makes of a state. */
+export interface StateShape {
+  readonly names: readonly string[];
+  /** Those that have a value. */
+  readonly defined: readonly string[];
+  /** Properties that are no part of the state, such as the listeners of an EventEmitter. */
+  readonly outside: ReadonlySet<PropertyKey> | undefined;
+}
+
+export function shapeOf(state: object, outside?: ReadonlySet<PropertyKey>): StateShape {
+  const names = Object.keys(state).filter((name) => outside?.has(name) !== true);
+  return { names, defined: names.filter((name) => Reflect.get(state, name) !== undefined), outside };
+}
+
+/** @throws TransportError invalid-argument with the path of what cannot travel */
+export function fieldsOf(state: object, { names, defined, outside }: StateShape): Map<string, string> {
+  const hidden = hiddenKeyOf(state, outside);
+  if (hidden !== undefined) throw cannotTravel(`this.${String(hidden)}`, hiddenProperty);
+  const writer = new ValueWriter('this', true);
+  const fields = new Map<string, string>();
+  for (const name of Object.keys(state)) {
+    if (outside?.has(name) === true) continue;
+    const value: unknown = Reflect.get(state, name);
+    if (value !== undefined) fields.set(name, encodeText(writer, name, value));
+    else fields.set(name, defined.includes(name) ? setToUndefined : undefinedAsByDefault);
+  }
+  for (const name of names) if (!fields.has(name)) fields.set(name, deleted);
+  return fields;
+}
+
+/** Gives an object these fields, with new values. */
+export function assignFields(state: object, fields: Fields): void {
+  const notes = [];
+  for (const [name, text] of fields) {
+    const json = jsonPart(text);
+    if (text === deleted) Reflect.deleteProperty(state, name);
+    else define(state, name, json === '' ? undefined : JSON.parse(json));
+    if (json !== '' && json !== text) notes.push(notesOf(text));
+  }
+  if (notes.length > 0) applyNotes(state, notes.flat(), Infinity);
+}
+
+/** Names of the fields that differ. */
+export function changedNames(before: Fields, after: Fields): string[] {
+  const names = [];
+  for (const [name, text] of after) if (before.get(name) !== text) names.push(name);
+  for (const name of before.keys()) if (!after.has(name)) names.push(name);
+  return names;
+}
+
+/** Names of the fields that share an object with another field. None of them can be replaced alone. */
+export function linkedNames(fields: Fields): string[] {
+  return [...fields].flatMap(([name, text]) =>
+    (text === deleted ? [] : notesOf(text)).flatMap(([type, , [other = name] = []]) =>
+      type === 'same' && other !== name ? [name, String(other)] : [],
+    ),
+  );
+}
+
+/** Up to four lines: the number, the JSON of the named fields, those that have none, and notes. Version 1 reads the first three. */
+export function cookieText(number: number, fields: Fields, names: Iterable<string>): string {
+  let values = '';
+  let removed = '';
+  let notes = '';
+  for (const name of names) {
+    const text = fields.get(name) ?? '';
+    const json = jsonPart(text);
+    const key = `,${JSON.stringify(name)}:`;
+    if (json === '') removed += `${key}0`;
+    else values += key + json;
+    if (json !== text) notes += key + JSON.stringify(text.slice(json.length));
+  }
+  // Version 1 cannot read a number with a mark, and sends the session away rather than spoil its state.
+  let mark = '';
+  for (const text of fields.values()) if (text.includes(requiredMark)) mark = '!';
+  const plain = `${number}${mark}\n{${values.slice(1)}}`;
+  if (notes !== '') return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}`;
+  return removed === '' ? plain : `${plain}\n{${removed.slice(1)}}`;
+}
+
+/** Adds what a cookie says to the fields. @returns the number of the state */
+export function readCookieText(text: string, fields: Map<string, string>): number {
+  const [number = '', values, removed, notes] = text.split('\n');
+  for (const [name, value] of entriesOf(values)) fields.set(name, JSON.stringify(value));
+  for (const [name] of entriesOf(removed)) fields.delete(name);
+  for (const [name, note] of entriesOf(notes)) fields.set(name, (fields.get(name) ?? '') + String(note));
+  return Number.parseInt(number);
+}
+
+function entriesOf(json: string | undefined): [string, unknown][] {
+  return json === undefined ? [] : Object.entries(JSON.parse(json) as object);
+}

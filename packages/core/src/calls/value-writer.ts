@@ -1,0 +1,197 @@
+// A value travels as JSON. Notes beside it say what JSON has lost, so plain data has no notes and peers that know none can read it.
+import { TransportError } from '../port/transport-error.ts';
+import { isBuffer, toBase64 } from './value-notes.ts';
+import type { Note, NoteType, Path } from './value-notes.ts';
+
+/** Deeper values could overflow the stack of whoever reads them. */
+const maxDepth = 1_000;
+
+/** Where an object was met first. */
+interface Place {
+  readonly parent: Place | undefined;
+  readonly key: string | number;
+  readonly depth: number;
+  /** What stands for it in the JSON; undefined while its members are visited. */
+  json: unknown;
+}
+
+/** Turns values into what `JSON.stringify` keeps whole, and notes. It finds objects that occur twice, also in different values. */
+export class ValueWriter {
+  readonly #name: string;
+  readonly #isState: boolean;
+  #places: Map<object, Place> | undefined;
+  #notes: Note[] = [];
+
+  /**
+   * @param name of the whole, for errors
+   * @param isState also refuse getters and hidden properties. A copy of an argument has none, but a state must not notice that it is a copy.
+   */
+  constructor(name: string, isState: boolean) {
+    this.#name = name;
+    this.#isState = isState;
+  }
+
+  /**
+   * @param field the first step of all paths
+   * @throws TransportError invalid-argument, with the path of what cannot travel
+   */
+  write(field: string, value: unknown): { readonly json: string; readonly notes: readonly Note[] } {
+    this.#notes = [];
+    return { json: JSON.stringify(this.#visit(value, undefined, field)), notes: this.#notes };
+  }
+
+  /** @returns the value itself if it is plain */
+  #visit(value: unknown, parent: Place | undefined, key: string | number): unknown {
+    switch (typeof value) {
+      case 'string':
+      case 'boolean':
+        return value;
+      case 'number':
+        if (Object.is(value, -0)) return this.#note('-0', { parent, key }, 0);
+        return Number.isFinite(value) ? value : this.#note('number', { parent, key }, String(value));
+      case 'bigint':
+        return this.#note('bigint', { parent, key }, value.toString(16));
+      case 'undefined':
+        return this.#note('undefined', { parent, key }, null);
+      case 'object':
+        return value === null ? null : this.#visitOnce(value, parent, key);
+      default:
+        throw this.#refusal({ parent, key }, `a ${typeof value}`);
+    }
+  }
+
+  #visitOnce(value: object, parent: Place | undefined, key: string | number): unknown {
+    const place: Place = { parent, key, depth: (parent?.depth ?? 0) + 1, json: undefined };
+    if (place.depth > maxDepth) throw this.#refusal(place, `nested more than ${maxDepth} deep`);
+    this.#places ??= new Map();
+    const first = this.#places.get(value);
+    if (first === undefined) {
+      this.#places.set(value, place);
+      place.json = this.#visitObject(value, place);
+      return place.json;
+    }
+    if (first.json === undefined) throw this.#refusal(place, 'a circular reference');
+    return this.#note('same', place, first.json, pathOf(first));
+  }
+
+  #visitObject(value: object, place: Place): unknown {
+    if (Array.isArray(value)) {
+      if (this.#isState) this.#checkBuiltIn(value, place, 'Array');
+      return this.#visitArray(value, place);
+    }
+    const prototype = prototypeOf(value);
+    if (prototype === Object.prototype) return this.#visitRecord(value, place);
+    if (prototype === null) return this.#note('bare', place, this.#visitRecord(value, place));
+    if (isBuffer(value)) return this.#note('buffer', place, toBase64(value));
+    // By tag, since test runners such as Jest have classes of their own for all of these.
+    const tag = tagOf(value);
+    if (tag === 'Object' && !hasBehaviour(prototype)) return this.#visitRecord(value, place);
+    if (tag === 'Uint8Array') return this.#note('bytes', place, toBase64(value as Uint8Array));
+    if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
+    if (tag === 'ArrayBuffer')
+      return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
+    if (tag !== 'Map' && tag !== 'Set') throw this.#refusal(place, `an instance of ${classOf(value)}`);
+    this.#checkBuiltIn(value, place, tag);
+    const members = this.#visitArray([...(value as Iterable<unknown>)], place);
+    return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
+  }
+
+  /** What a subclass or an assignment has added to a collection would not arrive. */
+  #checkBuiltIn(value: object, place: Place, name: string): void {
+    if (classOf(value) !== name) throw this.#refusal(place, `an instance of ${classOf(value)}`);
+    const key = Object.keys(value).at(-1);
+    if (key !== undefined && !(name === 'Array' && /^\d+$/.test(key)))
+      throw this.#refusal({ parent: place, key }, `a property added to ${name}`);
+  }
+
+  #visitArray(items: readonly unknown[], place: Place): unknown {
+    let copy: unknown[] | undefined;
+    for (let key = 0; key < items.length; key++) {
+      const item = items[key];
+      const isHole = item === undefined && !(key in items);
+      const json = isHole ? this.#note('hole', { parent: place, key }, null) : this.#visit(item, place, key);
+      if (json !== item && item !== undefined) (copy ??= items.slice())[key] = json;
+    }
+    return copy ?? items;
+  }
+
+  #visitRecord(record: object, place: Place): unknown {
+    const keys = Object.keys(record);
+    const hidden = this.#isState ? hiddenKeyOf(record) : enumerableSymbolOf(record);
+    if (hidden !== undefined) throw this.#refusal({ parent: place, key: String(hidden) }, hiddenProperty);
+    let copy: Record<string, unknown> | undefined;
+    let hasUndefined = false;
+    for (const key of keys) {
+      const member = (record as Readonly<Record<string, unknown>>)[key];
+      hasUndefined ||= member === undefined;
+      const json = member === undefined ? undefined : this.#visit(member, place, key);
+      if (json !== member) (copy ??= { ...record })[key] = json;
+    }
+    return hasUndefined ? this.#note('keys', place, copy ?? record, keys) : (copy ?? record);
+  }
+
+  #note(type: NoteType, step: Step, json: unknown, more?: Path): unknown {
+    // An array that was indexed by a large identifier has billions of holes.
+    if (this.#notes.length === maxNotes) throw this.#refusal(step, 'beyond what fits into a message');
+    this.#notes.push(more === undefined ? [type, pathOf(step)] : [type, pathOf(step), more]);
+    return json;
+  }
+
+  #refusal(step: Step, what: string): TransportError {
+    const steps = pathOf(step).slice(this.#isState ? 0 : 1, 20);
+    const path = steps.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('');
+    return cannotTravel(this.#name + path, what);
+  }
+}
+
+type Step = Pick<Place, 'parent' | 'key'>;
+const maxNotes = 100_000;
+
+export const hiddenProperty = 'a getter, a symbol key or a property that is not enumerable';
+
+export function cannotTravel(path: string, what: string): TransportError {
+  return new TransportError('invalid-argument', `${path} is ${what}, which cannot be serialised`);
+}
+
+/** The first own property that a copy would not have as it is. */
+export function hiddenKeyOf(record: object, except?: ReadonlySet<PropertyKey>): PropertyKey | undefined {
+  for (const key of Object.getOwnPropertyNames(record)) {
+    const property = Object.getOwnPropertyDescriptor(record, key);
+    const isData = property?.enumerable === true && 'value' in property;
+    if (!isData && except?.has(key) !== true) return key;
+  }
+  return Object.getOwnPropertySymbols(record).find((key) => except?.has(key) !== true);
+}
+
+function enumerableSymbolOf(record: object): symbol | undefined {
+  return Object.getOwnPropertySymbols(record).find((key) =>
+    Object.prototype.propertyIsEnumerable.call(record, key),
+  );
+}
+
+export function tagOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
+}
+
+function pathOf(last: Step): Path {
+  const path = [];
+  for (let step: Step | undefined = last; step !== undefined; step = step.parent) path.push(step.key);
+  return path.reverse();
+}
+
+function prototypeOf(value: object): object | null {
+  return Object.getPrototypeOf(value) as object | null;
+}
+
+/** An instance of a class that has only fields, such as a row of a database, loses nothing but its class. */
+function hasBehaviour(prototype: object | null): boolean {
+  if (prototype === null || Object.hasOwn(prototype, 'isPrototypeOf')) return false;
+  return (
+    Reflect.ownKeys(prototype).some((key) => key !== 'constructor') || hasBehaviour(prototypeOf(prototype))
+  );
+}
+
+function classOf(value: object): string {
+  const { constructor }: { constructor: unknown } = value;
+  return typeof constructor === 'function' && constructor.name !== '' ? constructor.name : tagOf(value);
+}

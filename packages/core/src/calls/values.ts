@@ -1,0 +1,108 @@
+// Inputs, results, items and fields of a state as they travel: JSON, and behind a tab the notes, if there are any.
+import { textBytes } from '@rserpool/wire';
+import { TransportError } from '../port/transport-error.ts';
+import { applyNotes, isBuffer, optionalNotes, toBuffer } from './value-notes.ts';
+import type { Note } from './value-notes.ts';
+import { ValueWriter, tagOf } from './value-writer.ts';
+
+/** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
+const maxValueBytes = 1_048_576 - 4_096;
+
+/** In front of notes; JSON without indentation has no tab. */
+export const notesMark = '\t';
+/** In front of notes without which the JSON would be a wrong value. */
+export const requiredMark = '\t!';
+
+/** A value as it travels: text or bytes; undefined for `undefined`. */
+export type EncodedValue = string | Uint8Array | undefined;
+
+/**
+ * Copies a value into the form in which it travels.
+ * @param name of the value, for errors
+ * @throws TransportError invalid-argument with the path of what cannot travel, message-size
+ */
+export function encodeValue(value: unknown, name = 'value'): EncodedValue {
+  if (value === undefined) return undefined;
+  const isBytes = ArrayBuffer.isView(value) && tagOf(value) === 'Uint8Array';
+  const encoded = isBytes ? copyOf(value as Uint8Array) : encodeText(new ValueWriter(name, false), '', value);
+  // A character has three bytes at most, so few texts need to be measured.
+  if (3 * encoded.length <= maxValueBytes) return encoded;
+  const sizeBytes = bytesOf(encoded).length;
+  if (sizeBytes <= maxValueBytes) return encoded;
+  const text = `${name}: expected a value of ${maxValueBytes} bytes at most, got ${sizeBytes}`;
+  throw new TransportError('message-size', text);
+}
+
+function copyOf(bytes: Uint8Array): Uint8Array {
+  return isBuffer(bytes) ? toBuffer(bytes) : new Uint8Array(bytes);
+}
+
+/** @throws TransportError invalid-argument, also if a getter throws */
+export function encodeText(writer: ValueWriter, field: string, value: unknown): string {
+  try {
+    const { json, notes } = writer.write(field, value);
+    if (notes.length === 0) return json;
+    const mark = notes.every(([type]) => optionalNotes.has(type)) ? notesMark : requiredMark;
+    return json + mark + JSON.stringify(notes);
+  } catch (cause) {
+    throw cause instanceof TransportError ? cause : notJson(cause);
+  }
+}
+
+/** @throws Error for a text that is no value */
+export function decodeText(text: string): unknown {
+  const json = jsonPart(text);
+  if (json.length === text.length) return JSON.parse(text);
+  const root = { '': JSON.parse(json) as unknown };
+  applyNotes(root, notesOf(text), json.length);
+  return root[''];
+}
+
+export function jsonPart(text: string): string {
+  const end = text.indexOf(notesMark);
+  return end < 0 ? text : text.slice(0, end);
+}
+
+export function notesOf(text: string): readonly Note[] {
+  const start = text.indexOf(notesMark);
+  return start < 0 ? [] : (JSON.parse(text.slice(text.indexOf('[', start))) as Note[]);
+}
+
+/** Whether a peer of version 1 would get a wrong value. */
+export function needsNotes(value: EncodedValue): value is string {
+  return typeof value === 'string' && value.includes(requiredMark);
+}
+
+/** Without optional notes: the same in both versions, so that keys and checksums are too. */
+export function essenceOf(value: EncodedValue): EncodedValue {
+  return typeof value !== 'string' || value.includes(requiredMark) ? value : jsonPart(value);
+}
+
+/**
+ * A result or an item for a client of version 1, whose program expects a date as text.
+ * @throws TransportError invalid-argument if it would get a wrong value
+ */
+export function forOldClient(value: EncodedValue): EncodedValue {
+  if (typeof value !== 'string') return value;
+  const [lost] = notesOf(value).find(([type]) => type !== 'date' && !optionalNotes.has(type)) ?? [];
+  if (lost === undefined) return jsonPart(value);
+  throw new TransportError('invalid-argument', `a client of rserpool 0.1 cannot receive this ${lost}`);
+}
+
+export function bytesOf(value: EncodedValue): Uint8Array {
+  return typeof value === 'object' ? value : textBytes(value ?? '');
+}
+
+/** JSON; undefined for undefined. @throws TransportError invalid-argument */
+export function jsonOf(value: unknown): string | undefined {
+  try {
+    return JSON.stringify(value);
+  } catch (cause) {
+    throw notJson(cause);
+  }
+}
+
+function notJson(cause: unknown): TransportError {
+  const reason = cause instanceof Error ? cause.message.split('\n')[0] : 'it threw';
+  return new TransportError('invalid-argument', `expected data that JSON can express: ${reason}`, { cause });
+}

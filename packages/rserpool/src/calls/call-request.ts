@@ -1,0 +1,58 @@
+import { encodeValue } from '@rserpool/core';
+import type { CallSession, EncodedValue } from '@rserpool/core';
+import { abortSignal, anObject, check, checkOptions, milliseconds, text } from '../check-options.ts';
+import type { Checks } from '../check-options.ts';
+import type { CallOptions } from './call-types.ts';
+import type { CallingPool } from './calling-pool.ts';
+import { HandlerCall } from './handler-call.ts';
+import { checkMeta } from './hooks.ts';
+import { ItemReader } from './item-reader.ts';
+import { Upload } from './upload.ts';
+
+const callChecks: Checks<CallOptions> = {
+  timeoutMs: milliseconds,
+  signal: abortSignal,
+  key: text,
+  meta: (value, what) => checkMeta({ ...(anObject(value, what) as object) }),
+  parent: check('the second argument of a handler', (value) => value instanceof HandlerCall),
+};
+
+/** @throws RSerPoolError invalid-argument */
+export function checkCallOptions(method: string, options: CallOptions | null | undefined): CallOptions {
+  return options === undefined || options === null ? {} : checkOptions(method, options, callChecks);
+}
+
+/** Where calls go. */
+export interface CallTarget {
+  readonly pool: CallingPool;
+  readonly session: CallSession | undefined;
+}
+
+/** A call as the application has made it, copied at that moment. A hook may try it more than once. */
+export class CallRequest {
+  readonly target: CallTarget;
+  readonly method: string;
+  readonly options: CallOptions;
+  readonly input: EncodedValue;
+  readonly upload: Upload | undefined;
+  readonly parent: HandlerCall | undefined;
+  readonly key: string | undefined;
+  readonly reader = new ItemReader();
+  /** It saves the session, whatever methods the servers have. */
+  isSave = false;
+  /** A try of it has begun. */
+  wasSent = false;
+
+  /** @throws TransportError for an input that cannot travel */
+  constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {
+    this.target = target;
+    this.method = method;
+    this.options = options;
+    this.upload = Upload.of(input);
+    this.input = encodeValue(this.upload === undefined ? input : this.upload.rest, 'input');
+    this.parent = options.parent instanceof HandlerCall ? options.parent : undefined;
+    const pool = target.pool.name;
+    const key = options.key ?? this.parent?.keyOfInner(pool, method, this.input);
+    this.key = key && JSON.stringify([pool, key]);
+  }
+}

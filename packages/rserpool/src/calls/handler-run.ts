@@ -1,0 +1,140 @@
+import { inspect, types } from 'node:util';
+import { TransportError, callFailures } from '@rserpool/core';
+import type { CallFailure, ServedCall } from '@rserpool/core';
+import type { Log } from '../log.ts';
+import { CallError, messageOf } from './call-error.ts';
+import { checkedInput } from './contracts.ts';
+import type { StandardSchema } from './contracts.ts';
+import type { HandlerCall } from './handler-call.ts';
+import { isStream } from './hooks.ts';
+import type { ServerHook } from './hooks.ts';
+import type { Method } from './served-methods.ts';
+
+/** A method, and how it is run. */
+export interface Handler {
+  readonly method: Method;
+  /** Undefined for a class: the method then runs on the state. */
+  readonly target: object | undefined;
+  readonly schema: StandardSchema | undefined;
+  readonly takesCall: boolean;
+  /** As a stream, it keeps pace with its reader. */
+  readonly isPaced: boolean;
+  /** Hooks that get a stream from `next` and return one, and the hooks around them, whose `next` ends with the stream. */
+  readonly innerHook: ServerHook | undefined;
+  readonly outerHook: ServerHook | undefined;
+  readonly log: Log;
+}
+
+/** Runs a call through its hooks. Each `next` starts from the state before the call, and the last one counts if it succeeds. */
+export class HandlerRun {
+  readonly #handler: Handler;
+  readonly #served: ServedCall;
+  readonly #call: HandlerCall;
+  #state: object;
+  /** What the last run has done with the state. */
+  #last: 'none' | 'running' | 'returned' | 'threw' = 'none';
+  #hasReturned = false;
+  #running: Promise<unknown> | undefined;
+  #isOver = false;
+
+  constructor(handler: Handler, served: ServedCall, call: HandlerCall, state: object) {
+    this.#handler = handler;
+    this.#served = served;
+    this.#call = call;
+    this.#state = state;
+  }
+
+  async run(): Promise<void> {
+    const { outerHook, innerHook } = this.#handler;
+    try {
+      let result;
+      if (outerHook !== undefined) result = await outerHook(this.#call, () => this.#next());
+      else result = await (innerHook === undefined ? this.#invoke() : this.#next());
+      if (isStream(result)) result = await this.#send(result);
+      // A hook that has not waited for `next` cannot leave half a change behind.
+      if (this.#running !== undefined) await this.#running;
+      if (this.#last === 'threw') this.#served.restart(false);
+      this.#served.done(result);
+    } catch (thrown) {
+      this.#served.fail(this.#failureOf(thrown));
+      if (this.#running !== undefined) this.#call.onWithdrawn();
+    }
+    this.#isOver = true;
+  }
+
+  /** While a run is under way, a hook gets that one again. */
+  #next(): Promise<unknown> {
+    if (this.#isOver) return Promise.reject(new Error("'next' was called after its hook had ended"));
+    if (this.#running !== undefined) return this.#running;
+    const running = this.#runToEnd().finally(() => (this.#running = undefined));
+    running.catch(() => undefined); // the hook may have stopped waiting
+    this.#running = running;
+    return running;
+  }
+
+  async #runToEnd(): Promise<unknown> {
+    const { innerHook } = this.#handler;
+    const invoke = async (): Promise<unknown> => {
+      try {
+        const result = await this.#invoke();
+        if (isStream(result)) return this.#watched(result);
+        this.#onReturn();
+        return result;
+      } catch (thrown) {
+        this.#last = 'threw';
+        throw thrown;
+      }
+    };
+    const result = await (innerHook === undefined ? invoke() : innerHook(this.#call, invoke));
+    return isStream(result) ? this.#send(result) : result;
+  }
+
+  #invoke(): unknown {
+    const { method, target, schema, takesCall } = this.#handler;
+    if (this.#last !== 'none') this.#state = this.#served.restart(true);
+    this.#last = 'running';
+    const self = target ?? this.#state;
+    const call = takesCall ? this.#call : undefined;
+    const input = this.#call.beginRun();
+    if (schema === undefined) return method.call(self, input, call);
+    return checkedInput(schema, this.#call.method, input).then((checked) => method.call(self, checked, call));
+  }
+
+  async *#watched(items: AsyncIterable<unknown>): AsyncGenerator {
+    try {
+      yield* items;
+      this.#onReturn();
+    } catch (thrown) {
+      this.#last = 'threw';
+      throw thrown;
+    }
+  }
+
+  async #send(items: AsyncIterable<unknown>): Promise<unknown> {
+    try {
+      await this.#call.sendAll(items, this.#handler.isPaced);
+      return undefined;
+    } catch (thrown) {
+      this.#last = 'threw';
+      throw thrown instanceof TransportError ? new CallError(callFailures.notData, thrown.message) : thrown;
+    }
+  }
+
+  #onReturn(): void {
+    this.#last = 'returned';
+    this.#hasReturned = true;
+  }
+
+  #failureOf(thrown: unknown): CallFailure {
+    const isUnknown = this.#call.hasEffects || this.#running !== undefined || CallError.mayBeDone(thrown);
+    const perhaps = isUnknown ? 'perhaps' : undefined;
+    const done = this.#hasReturned ? 'yes' : perhaps;
+    if (thrown instanceof CallError)
+      return { code: thrown.code, message: thrown.message, data: thrown.data, done };
+    const isObeying =
+      types.isNativeError(thrown) && thrown.name === 'AbortError' && this.#call.signal.aborted;
+    if (!isObeying)
+      this.#handler.log('error', 'handler threw', { text: inspect(thrown), method: this.#call.method });
+    return { code: callFailures.failed, message: messageOf(thrown), done };
+  }
+}

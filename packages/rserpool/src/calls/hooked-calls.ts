@@ -1,0 +1,97 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { callFailures } from '@rserpool/core';
+import { deferred } from '../waiting.ts';
+import type { CallRequest } from './call-request.ts';
+import { ClientCall, checkMeta } from './hooks.ts';
+import type { ClientHook } from './hooks.ts';
+import { OutgoingCall } from './outgoing-call.ts';
+
+/** The turn of the call whose hook is running. */
+interface Turn {
+  readonly calls: HookedCalls;
+  /** For the calls that the hook itself makes on its session, such as a login. They go first, or it would wait for ever. */
+  readonly inner: Queue;
+  isOver: boolean;
+}
+interface Queue {
+  /** Resolves when the last call in it has had its turn. */
+  last: Promise<unknown> | undefined;
+}
+
+const turns = new AsyncLocalStorage<Turn>();
+
+/**
+ * The calls of one session, or those without one, inside the application's hooks. A hook may wait before it makes its call, and may make it
+ * again. So a call of a session is sent only when the hooks of those before it have ended.
+ */
+export class HookedCalls {
+  readonly #around: ClientHook;
+  readonly #queue: Queue = { last: undefined };
+
+  constructor(around: ClientHook) {
+    this.#around = around;
+  }
+
+  make(request: CallRequest): Promise<unknown> {
+    if (request.target.session === undefined) return this.#run(request, undefined);
+    const outer = turns.getStore();
+    const queue = outer?.calls === this && !outer.isOver ? outer.inner : this.#queue;
+    const before = queue.last;
+    const turn: Turn = { calls: this, inner: { last: before }, isOver: false };
+    const over = deferred();
+    const end = (): void => {
+      turn.isOver = true;
+      over.resolve();
+    };
+    const last = over.promise.then(async () => {
+      await before;
+      if (queue.last === last) queue.last = undefined;
+    });
+    queue.last = last;
+    request.reader.onStream = end;
+    return turns.run(turn, () => this.#run(request, before)).finally(end);
+  }
+
+  #run(request: CallRequest, before: Promise<unknown> | undefined): Promise<unknown> {
+    const call = new ClientCall(request.target.pool.name, request.method, request.options.meta);
+    const next = triesOf(request, call, before);
+    return new Promise((resolve) => resolve(request.isSave ? next() : this.#around(call, next)));
+  }
+}
+
+/** The `next` of a hook. All its tries have the same key, and together they change the state at most once. */
+function triesOf(
+  request: CallRequest,
+  call: ClientCall,
+  before: Promise<unknown> | undefined,
+): () => Promise<unknown> {
+  const { session } = request.target;
+  let ready = before;
+  let earlier: OutgoingCall | undefined;
+  let stateBefore: number | undefined;
+  const begin = async (outgoing: OutgoingCall, turn: typeof ready): Promise<void> => {
+    if (turn !== undefined) await turn;
+    const isOrdered = session !== undefined || request.reader.isIterated;
+    const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
+    const hasCounted = outcome !== undefined && 'result' in outcome && session?.stateNumber !== stateBefore;
+    // A stream that was withdrawn has ended early, so its result does not say that the reader has all of it.
+    if (hasCounted && request.reader.isIterated) {
+      const message = `${request.method}: a stream that has changed the state cannot be tried again`;
+      outgoing.onEnd({ failure: { code: callFailures.stateConflict, message }, done: true });
+    } else if (hasCounted) outgoing.onEnd(outcome);
+    else if (request.upload?.hasBegun === true) {
+      const message = `${request.method}: an upload that has been read cannot be tried again`;
+      outgoing.onEnd({ failure: { code: callFailures.uploadLost, message }, done: undefined });
+    } else if (outgoing.begin(earlier)) {
+      stateBefore = session?.stateNumber;
+      earlier = outgoing;
+      request.wasSent = true;
+    }
+  };
+  return () => {
+    checkMeta(call.meta);
+    const outgoing = new OutgoingCall(request, call);
+    ready = begin(outgoing, ready);
+    return outgoing.result;
+  };
+}

@@ -1,0 +1,115 @@
+import { TransportError } from '@rserpool/core';
+import { wrongArgument } from '../check-options.ts';
+import { ErrorCode } from '../rserpool-error.ts';
+import { CallError } from './call-error.ts';
+import { CallRequest, checkCallOptions } from './call-request.ts';
+import type { CallTarget } from './call-request.ts';
+import type { CallOptions } from './call-types.ts';
+import { HookedCalls } from './hooked-calls.ts';
+import type { ClientHook } from './hooks.ts';
+import { ItemReader } from './item-reader.ts';
+import type { Answer } from './item-reader.ts';
+import { OutgoingCall } from './outgoing-call.ts';
+
+/** What `await`, JSON, loggers, frameworks and test runners look for on any object. Those of `Object.prototype` are local too. */
+const probedNames: ReadonlySet<string> = new Set([
+  'then',
+  'toJSON',
+  'getter', // Fastify's decorate
+  'setter',
+  'asymmetricMatch', // Jest and Vitest
+  '_isMockFunction',
+  'nodeType',
+  'hasAttribute',
+  'onModuleInit', // NestJS calls these on each provider
+  'onModuleDestroy',
+  'onApplicationBootstrap',
+  'beforeApplicationShutdown',
+  'onApplicationShutdown',
+]);
+/** These are looked for too, but are likely names of methods: they are local once it is known that the servers have none. */
+const likelyNames: ReadonlySet<string> = new Set(['inspect', 'pipe', 'subscribe', 'dispose']);
+
+export interface RemoteParts extends CallTarget {
+  readonly around: ClientHook | undefined;
+  /** Every call fails with this. */
+  readonly refusal?: CallError | undefined;
+  /** The method `session` of a pool. */
+  readonly openSession?: (options?: object) => object;
+}
+
+const handlerOf = Symbol('handler');
+
+/** Gives an object every method. It is the handler of a proxy, and small, since a front end may hold a million sessions. */
+class RemoteMethods implements ProxyHandler<object> {
+  readonly #parts: RemoteParts;
+  readonly #hooked: HookedCalls | undefined;
+
+  constructor(parts: RemoteParts) {
+    this.#parts = parts;
+    this.#hooked = parts.around && new HookedCalls(parts.around);
+  }
+
+  get(target: object, name: string | symbol): unknown {
+    const { pool, session, openSession } = this.#parts;
+    if (name === 'close' || name === Symbol.asyncDispose) return () => this.#close();
+    if (name === 'session') return openSession;
+    if (name === handlerOf) return session && this;
+    if (typeof name === 'symbol' || this.#isLocal(name)) return Reflect.get(target, name);
+    const isSave = name === 'save' && session !== undefined && pool.client.methods?.includes(name) === false;
+    return (input: unknown, options?: CallOptions) => this.call(name, input, options, isSave);
+  }
+
+  /** @throws RSerPoolError invalid-argument for wrong options */
+  call(method: string, input: unknown, given: CallOptions | undefined, isSave: boolean): Answer {
+    const options = checkCallOptions(method, given);
+    let request;
+    try {
+      request = new CallRequest(this.#parts, method, input, options);
+    } catch (cause) {
+      if (!(cause instanceof TransportError)) throw cause;
+      return failed(new CallError(ErrorCode.invalidArgument, `${method}: ${cause.message}`));
+    }
+    if (this.#parts.refusal !== undefined) return failed(this.#parts.refusal);
+    request.isSave = isSave;
+    if (this.#hooked !== undefined) return request.reader.answerOf(this.#hooked.make(request));
+    const call = new OutgoingCall(request);
+    call.begin();
+    return request.reader.answerOf(call.result);
+  }
+
+  #isLocal(name: string): boolean {
+    const { methods } = this.#parts.pool.client;
+    if (likelyNames.has(name)) return methods?.includes(name) === false;
+    const isProbed = probedNames.has(name) || name in Object.prototype || /^(?:\$\$|@@|__|$)/.test(name);
+    return isProbed && (name === 'toJSON' || methods?.includes(name) !== true);
+  }
+
+  async #close(): Promise<void> {
+    const { pool, session } = this.#parts;
+    if (session === undefined) await pool.close();
+    else session.close();
+  }
+}
+
+function failed(error: CallError): Answer {
+  return new ItemReader().answerOf(Promise.reject(error));
+}
+
+/** An object whose methods are calls. Looking at it makes none. */
+export function remoteObject(parts: RemoteParts): object {
+  return new Proxy({}, new RemoteMethods(parts));
+}
+
+/**
+ * The same as `session.save()`, also if the session's class has a method of that name.
+ * @throws CallError no-state if the pool serves an object
+ */
+export async function saveSession(
+  session: object,
+  options?: Pick<CallOptions, 'timeoutMs' | 'signal'>,
+): Promise<string> {
+  const handler: unknown = Reflect.get(Object(session) as object, handlerOf);
+  if (!(handler instanceof RemoteMethods)) throw wrongArgument('saveSession', 'a session', session);
+  return String(await handler.call('save', undefined, options, true));
+}

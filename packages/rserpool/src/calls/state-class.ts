@@ -1,0 +1,79 @@
+// Finds what a class would lose when a session moves to another server.
+import { EventEmitter } from 'node:events';
+import { KeptState } from '@rserpool/core';
+import { messageOf } from './call-error.ts';
+import { ancestryOf, sourceOf, wrongHandler } from './served-methods.ts';
+
+export type SessionClass = new () => object;
+
+const dependencies = "give dependencies, such as a database pool, to the option 'context'";
+
+/** Built-in classes that hold no data. Listeners that a constructor adds are added again at the next server. */
+const bases = new Map<string, SessionClass>([
+  ['Object', Object],
+  ['EventEmitter', EventEmitter],
+  ['EventTarget', EventTarget],
+]);
+
+export function isClass(value: unknown): value is SessionClass {
+  return /^class\b/.test(sourceOf(value));
+}
+
+/**
+ * @returns the properties of its instances that are no part of the state
+ * @throws RSerPoolError invalid-argument
+ */
+export function checkStateClass(Session: SessionClass): ReadonlySet<PropertyKey> {
+  const wrong = (text: string): Error => wrongHandler(`class ${Session.name}: ${text}`);
+  const lost = 'would be lost when a session moves to another server';
+  const { own, base } = ancestryOf(Session.prototype as object);
+  const Base = bases.get(base);
+  if (Base === undefined) throw wrong(`what its base class ${base} holds ${lost}: keep it in a field`);
+  const [name] = own.flatMap(({ constructor }) => privateFieldsOf(sourceOf(constructor)));
+  if (name !== undefined) throw wrong(`'#${name}' ${lost}: use 'private ${name}', and ${dependencies}`);
+  const { instance, isInWeakMap } = construct(Session);
+  if (isInWeakMap) throw wrong(`its #private fields, or what it keeps in a WeakMap, ${lost}: use 'private'`);
+  const [arrow] = Object.entries(instance).find(([, value]) => typeof value === 'function') ?? [];
+  if (arrow !== undefined)
+    throw wrong(`field '${arrow}' holds a function, and fields are state: make it a method`);
+  const outside = new Set(Reflect.ownKeys(new Base()));
+  try {
+    new KeptState(() => instance, [], outside);
+  } catch (thrown) {
+    throw wrong(`${messageOf(thrown)}: ${dependencies}`);
+  }
+  return outside;
+}
+
+/** No reflection shows them, so the source is searched. Methods, accessors and static fields hold nothing of a session. */
+function privateFieldsOf(source: string): string[] {
+  const code = source.replaceAll(/^\s*(?:\/\/.*|\/\*[^]*?\*\/)/gm, '');
+  const namesOf = (before: string, after = ''): string[] =>
+    Array.from(
+      code.matchAll(new RegExp(String.raw`${before}#([\p{ID_Continue}$]+)${after}`, 'gu')),
+      ([, name = '']) => name,
+    );
+  const declared = namesOf(String.raw`[\s;{}/]`);
+  const harmless = [...namesOf(String.raw`(?<!\.)`, String.raw`\s*\(`), ...namesOf(String.raw`\bstatic\s*`)];
+  return namesOf(String.raw`\.`).filter((name) => declared.includes(name) && !harmless.includes(name));
+}
+
+/** For targets before ES2022, TypeScript, Babel, esbuild and SWC all keep a #private field in a WeakMap. Only watching it shows that. */
+function construct(Session: SessionClass): { readonly instance: object; readonly isInWeakMap: boolean } {
+  const keys = new Set<object>();
+  const set = Reflect.get(WeakMap.prototype, 'set');
+  Reflect.set(
+    WeakMap.prototype,
+    'set',
+    function (this: WeakMap<object, unknown>, key: object, value: unknown) {
+      keys.add(key);
+      return set.call(this, key, value);
+    },
+  );
+  try {
+    const instance = new Session();
+    return { instance, isInWeakMap: keys.has(instance) };
+  } finally {
+    Reflect.set(WeakMap.prototype, 'set', set);
+  }
+}

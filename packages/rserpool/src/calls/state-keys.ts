@@ -1,0 +1,49 @@
+import { createHash } from 'node:crypto';
+import type { StateKey, StateSealing } from '@rserpool/core';
+import type { Log } from '../log.ts';
+import { cookieSeal } from '../pool-element-options.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+
+/** The fingerprint of a pool without a key. */
+export const noKey = 'none';
+
+/**
+ * Reads keys as people paste them: in quotes, with spaces, or one a line.
+ * @param text empty for a key that everybody knows
+ * @throws RSerPoolError invalid-argument, without any of the text
+ */
+export function stateKeys(text: string): StateSealing['keys'] {
+  if (text === '') return [stateKey(new Uint8Array(32), 0, noKey)];
+  const [first = '', ...others] = text.split(/[\s,;'"]+/).filter((part) => part !== '');
+  return [parsedKey(first), ...others.map(parsedKey)];
+}
+
+function parsedKey(text: string): StateKey {
+  const hex = text.replace(/^0x/i, '');
+  if (!/^[0-9a-f]{64}$/i.test(hex)) {
+    const got = hex.length === 64 ? 'other characters among them' : `${hex.length} characters`;
+    const message = `key: expected 64 hexadecimal digits, as 'openssl rand -hex 32' prints them, got ${got}`;
+    throw new RSerPoolError(ErrorCode.invalidArgument, message);
+  }
+  const key = new Uint8Array(Buffer.from(hex, 'hex'));
+  const hash = createHash('sha256').update(key).digest();
+  return stateKey(key, hash.readUInt8(), hash.toString('hex', 0, 8));
+}
+
+function stateKey(key: Uint8Array, id: number, fingerprint: string): StateKey {
+  return { fingerprint, seal: cookieSeal({ keys: new Map([[id, key]]), sealingKeyId: id, encrypt: true }) };
+}
+
+export function digest(data: Uint8Array | string): string {
+  return createHash('sha256').update(data).digest('base64url');
+}
+
+/** A key that everybody knows will do on loopback: others on this machine could register servers of their own anyway. */
+export function guardKeyless(pool: string, isOnlyHere: boolean, log: Log): void {
+  if (!isOnlyHere)
+    throw new RSerPoolError(
+      ErrorCode.invalidArgument,
+      `key: pool '${pool}' has a state that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
+    );
+  log('info', 'no key', { text: 'the state of sessions is protected only from other machines', pool });
+}

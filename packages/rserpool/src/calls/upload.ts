@@ -1,0 +1,63 @@
+import { encodeValue } from '@rserpool/core';
+import type { PendingCall } from '@rserpool/core';
+import { isStream } from './hooks.ts';
+
+/** An input that streams, or has a property that does. It is read only as fast as the handler reads. */
+export class Upload {
+  /** Empty if the input itself streams. */
+  readonly property: string;
+  /** The input without the stream. */
+  readonly rest: object | undefined;
+  readonly #source: AsyncIterable<unknown>;
+  #parts: AsyncIterator<unknown> | undefined;
+  #isReading = false;
+  /** A Node stream reports a missing file before anybody reads it, and would end the process with that. */
+  #error: { readonly thrown: unknown } | undefined;
+
+  private constructor(source: AsyncIterable<unknown>, property: string, rest?: object) {
+    this.#source = source;
+    this.property = property;
+    this.rest = rest;
+    (source as Partial<NodeJS.EventEmitter>).on?.('error', (thrown: unknown) => (this.#error = { thrown }));
+  }
+
+  static of(input: unknown): Upload | undefined {
+    if (isSource(input)) return new Upload(input, '');
+    if (typeof input !== 'object' || input === null || Symbol.iterator in input) return undefined;
+    for (const name in input) {
+      const member: unknown = Reflect.get(input, name);
+      if (name !== '' && isSource(member)) return new Upload(member, name, { ...input, [name]: null });
+    }
+    return undefined;
+  }
+
+  get hasBegun(): boolean {
+    return this.#parts !== undefined;
+  }
+
+  /** Sends parts while there is room. Rejects if the source does, or if a part cannot travel. */
+  async feed(call: PendingCall, onPart: () => void): Promise<void> {
+    if (this.#isReading) return;
+    if (this.#error !== undefined) throw this.#error.thrown;
+    this.#isReading = true;
+    this.#parts ??= this.#source[Symbol.asyncIterator]();
+    while (call.wantsPart) {
+      const part = await this.#parts.next();
+      call.addPart(part.done === true ? part : { value: encodeValue(part.value, 'part') });
+      onPart();
+    }
+    this.#isReading = false;
+  }
+
+  /** Lets the source free what it holds, as leaving a loop does. */
+  close(): void {
+    Promise.resolve()
+      .then(() => this.#parts?.return?.())
+      .catch(() => undefined); // the call has its outcome already
+  }
+}
+
+/** The answer of another call is iterable too. As an input, it is more likely a missing `await`. */
+function isSource(value: unknown): value is AsyncIterable<unknown> {
+  return isStream(value) && !('then' in value);
+}

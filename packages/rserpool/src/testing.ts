@@ -1,0 +1,69 @@
+// `rserpool/testing`: a pool for an application's own tests.
+import { randomBytes } from 'node:crypto';
+import type { Checked, ContextOf } from './calls/call-types.ts';
+import { connect } from './calls/connect.ts';
+import type { ConnectOptions, Pool } from './calls/connect.ts';
+import type { ServeOptions } from './calls/serve-options.ts';
+import { startServer } from './calls/serve.ts';
+import { flag } from './check-options.ts';
+import type { PoolElement } from './pool-element.ts';
+import { Registrar } from './registrar.ts';
+
+/** Options of {@link testPool}: those of `serve`, and these. */
+export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {
+  /** Each call of a session runs at another server than the one before, so whatever a move would lose is lost at once. Default false. */
+  readonly moveAfterEachCall?: boolean | undefined;
+  /** Options of the client. */
+  readonly client?: ConnectOptions | undefined;
+}
+
+/** What a test can do to its pool. */
+export interface TestControls {
+  /** The pool's name and registrar, for further clients. */
+  readonly testAddress: { readonly pool: string; readonly registrars: readonly string[] };
+  /** Replaces all servers as if they had crashed, also in the middle of a call. */
+  crashServers(): Promise<void>;
+}
+
+const name = 'test';
+
+/**
+ * Starts a registrar and two servers in this process, on free ports of loopback, and connects to them. `close` or `await using` ends all of it.
+ * @throws RSerPoolError as `serve`
+ */
+export async function testPool<H extends object>(
+  handlers: H & Checked<H>,
+  { moveAfterEachCall = false, client, ...given }: TestPoolOptions<H, ContextOf<H>> = {},
+): Promise<Pool<H> & TestControls> {
+  flag(moveAfterEachCall, 'moveAfterEachCall');
+  const shared = { transport: given.transport, log: given.log };
+  const registrar = await Registrar.start({ ...shared, asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+  const registrars = [registrar.asapAddress];
+  const key = randomBytes(32).toString('hex');
+  const options = { ...shared, key, signals: false, rebalanceIntervalMs: Infinity, ...given, registrars };
+  const servers: PoolElement[] = [];
+  const abort = (count: number): Promise<unknown> =>
+    Promise.all(servers.splice(0, count).map((server) => server.abort()));
+  const crashServers = async (): Promise<void> => {
+    for (let count = 0; count < 2; count++)
+      servers.push(await startServer(name, handlers, options, moveAfterEachCall));
+    await abort(servers.length - 2);
+  };
+  let pool: Pool<H> | undefined;
+  const close = async (): Promise<void> => {
+    await pool?.close();
+    await abort(servers.length);
+    await registrar.stop();
+  };
+  try {
+    await crashServers();
+    pool = connect<H>(name, { ...shared, ...client, registrars });
+  } catch (thrown) {
+    await close();
+    throw thrown;
+  }
+  const own = { testAddress: { pool: name, registrars }, crashServers, close, [Symbol.asyncDispose]: close };
+  return new Proxy(pool, {
+    get: (target, property): unknown => Reflect.get(Object.hasOwn(own, property) ? own : target, property),
+  }) as Pool<H> & TestControls;
+}
