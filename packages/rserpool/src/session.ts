@@ -1,6 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { SessionEngine } from '@rserpool/core';
 import type {
+  NetworkPath,
   FailoverCompleted,
   FailoverStarted,
   Host,
@@ -176,6 +177,11 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   /** Why the session has no element yet. @internal */
   get obstacle(): Obstacle {
     return this.#attempts.obstacle;
+  }
+
+  /** The network paths to the element, with state, round trip and bytes. Empty with TCP and the kernel's SCTP. */
+  get paths(): readonly NetworkPath[] {
+    return this.#engine.paths;
   }
 
   /** A snapshot, with the connected element and counters. */

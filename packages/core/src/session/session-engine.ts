@@ -1,7 +1,7 @@
 import type { AsapMessage, BusinessCard, ErrorCause } from '@rserpool/wire';
 import { asapMessages, CauseCode } from '@rserpool/wire';
 import { PayloadProtocol, checkMessage } from '../port/association.ts';
-import type { Association, Message } from '../port/association.ts';
+import type { Association, Message, NetworkPath } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
 import { ControlChannel, checkIsNotControl } from './control-channel.ts';
@@ -77,6 +77,10 @@ export class SessionEngine {
     this.#cookies = new CookieStore(host, this.#options.maxCookieBytes);
     this.#attempts = new DeliveryAttempts(this.#options.maxDeliveryAttempts);
     this.#requests = new RequestQueue(this.#attempts);
+  }
+
+  get paths(): readonly NetworkPath[] {
+    return this.#link?.connection.association.paths?.() ?? [];
   }
 
   get state(): SessionState {
