@@ -6,9 +6,7 @@ import type { Conversation, ConversationResult } from '@rserpool/world';
 import { readOptions } from './command-line.ts';
 
 const folder = fileURLToPath(new URL('../packages/world/conversations/', import.meta.url));
-const page = fileURLToPath(new URL('../docs/worlds.md', import.meta.url));
-const help = `Runs every conversation in packages/world/conversations and keeps its trace in the same folder. Also runs
-those in docs/worlds.md, and keeps their traces in that page.
+const help = `Runs every conversation in packages/world/conversations and keeps its trace in the same folder.
 
   npx tsx scripts/conversations.ts           writes the traces
   npx tsx scripts/conversations.ts --check   writes nothing; fails where a trace differs
@@ -31,7 +29,6 @@ for (const world of worlds) {
   const [conversation, result] = run(readFileSync(join(folder, world), 'utf8'), world);
   keep(join(folder, `${basename(world, '.world')}.trace`), keptTrace(conversation, result));
 }
-keep(page, pageWithTraces());
 for (const trace of stray) {
   if (check) complain(`${trace} belongs to no conversation`);
   else rmSync(join(folder, trace));
@@ -52,19 +49,6 @@ function keep(path: string, text: string): void {
   const kept = existsSync(path) ? readFileSync(path, 'utf8') : undefined;
   if (!check) writeFileSync(path, text);
   else if (kept !== text) complain(`${basename(path)} differs: look at it, then run "npm run conversations"`);
-}
-
-/** Each block of a world, and the block of a trace that may follow it. */
-function pageWithTraces(): string {
-  let trace: readonly string[] = [];
-  return readFileSync(page, 'utf8').replaceAll(
-    /```(world|trace)\n([^`]*)```/g,
-    (block, kind, text: string) => {
-      if (kind === 'trace') return ['```trace', ...trace, '```'].join('\n');
-      trace = run(text, basename(page))[1].trace;
-      return block;
-    },
-  );
 }
 
 function worldOf(trace: string): string {

@@ -4,7 +4,7 @@
  */
 export const notes: Readonly<Record<string, string>> = {
   '5352 2.1':
-    'SCTP is the default. Pool elements may also register over TCP or TLS, with [a framing of our own](../tcp-framing.md), where the RFC wants SCTP. Registrars also accept ASAP over TCP without framing',
+    'SCTP is the default. Pool elements may also register over TCP or TLS, with a framing of our own, where the RFC wants SCTP. Registrars also accept ASAP over TCP without framing',
   '5352 2.2.1':
     'Addresses that are not those of the association are dropped; invalid values when none is left (`checkAddresses`)',
   '5352 2.2.5':
@@ -45,7 +45,7 @@ export const notes: Readonly<Record<string, string>> = {
     'The sender is the element of the session (`state.element`), or the address of the user (`peer`)',
   '5352 6.9.2': 'Failures of sessions are reported by themselves',
   '5352 7.1':
-    'T1-ENRPrequest is 5 s in `rserpool`, the RFC has 15 s. T4-reregistration: half of the life where 20 s less would leave less than that',
+    'T1-ENRPrequest is 2 s in `rserpool`, the RFC has 15 s. T4-reregistration: half of the life where 20 s less would leave less than that',
   '5352 7.2': '0 by default: the registrar is asked each time',
   '5352 7.3': 'After MAX-REG-ATTEMPT failures the application gets an event, and the element keeps trying',
   '5352 8.2': 'ASAP over UDP is used for announces only',

@@ -13,9 +13,16 @@ const folder = mkdtempSync(join(tmpdir(), 'rserpool-world-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 afterAll(endAll);
 
-const page = readFileSync(fileURLToPath(new URL('../../../docs/worlds.md', import.meta.url)), 'utf8');
+const page = readFileSync(fileURLToPath(new URL('../../../docs/testing.md', import.meta.url)), 'utf8');
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
-const [first = '', changed = '', takeover = ''] = worlds;
+const [takeover = ''] = worlds;
+const first = `title An element registers
+registrar r1
+registrar r2
+element e1: pool EchoPool, registrars r1
+within 1 s: e1 is registered at r1
+within 100 ms: r2 has EchoPool/e1 home r1
+`;
 
 function file(name: string, text: string): string {
   const path = join(folder, name);
@@ -23,7 +30,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-describe('rserpool world, as docs/worlds.md shows it', () => {
+describe('rserpool world, as docs/testing.md shows it', () => {
   test('exit code 0 if all expectations hold', async () => {
     const { code, stdout, stderr } = await runHere(['world', file('first.world', first)]);
     expect(stdout).toMatch(/^An element registers: all 2 conditions hold \(seed 1, typed, .* events\)$/);
@@ -32,25 +39,25 @@ describe('rserpool world, as docs/worlds.md shows it', () => {
   });
 
   test('--trace prints the conversation', async () => {
-    const { code, stdout } = await runHere(['world', file('changed.world', changed), '--trace']);
-    const [, trace = ''] = /```trace\n([^`]*)```/.exec(page) ?? [];
-    expect(trace).toContain('asap registration');
-    expect(stdout.startsWith(trace)).toBe(true);
+    const { code, stdout } = await runHere(['world', file('traced.world', takeover), '--trace']);
+    expect(stdout).toMatch(/e1 > r1 asap registration poolHandle=EchoPool[^]*5\.000 -- at 5 s: kill r1/);
+    expect(stdout).not.toContain('enrp presence');
     expect(code).toBe(ExitCode.ok);
   });
 
   test('exit code 1 if an expectation fails, with its line and what was found instead', async () => {
     const path = file('late.world', takeover.replace('within 3 s', 'within 1 s'));
     const { code, stdout } = await runHere(['world', path]);
-    const shown = /```\nfirst.world:(\d+: does not hold: .*\n {4}at .*)\n```/.exec(page)?.[1];
-    expect(stdout.replaceAll(`${path}:`, '')).toContain(shown);
+    expect(stdout).toContain(`${path}:12: does not hold: within 1 s: r2 told takeover`);
+    expect(stdout).toContain('at 6 s: r2 told it 0 times');
     expect(code).toBe(ExitCode.failure);
   });
 
   test('exit code 2 if the file is wrong, with the place, what was expected and what was given', async () => {
     const path = file('wrong.world', takeover.replace('kill r1', 'kil r1'));
     const { code, stdout, stderr } = await runHere(['world', path]);
-    const shown = /```\nfirst.world:(\d+:\d+: expected .*)\n```/.exec(page)?.[1];
+    const shown =
+      "10:9: expected a verb, 'views', 'not' or the name of a component, got 'kil'; did you mean 'kill'?";
     expect(stderr).toBe(`rserpool: ${path}:${shown}`);
     expect(stdout).toBe('');
     expect(code).toBe(ExitCode.usage);

@@ -32,7 +32,7 @@ export function userProblems(result: DemoUserResult): readonly string[] {
   return checks.filter(([isWrong]) => isWrong).map(([, text]) => `${user}: ${text}`);
 }
 
-/** How much a process may grow until the end of the run. docs/evidence/endurance.md explains the values. */
+/** How much a process may grow until the end of the run. docs/testing.md explains the values. */
 const tolerances = {
   heapBytes: { part: 0.1, more: 1.5 * 1024 * 1024 },
   residentBytes: { part: 0.35, more: 32 * 1024 * 1024 },

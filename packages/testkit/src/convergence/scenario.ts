@@ -11,7 +11,7 @@ export interface Scenario {
 const restartDelayMs = 1_000;
 const partitionMs = 30_000;
 
-/** The faults that docs/evidence/convergence.md describes. They always hit the first registrar, whose identifier is as random as the others'. */
+/** The faults after which registrars must agree again. They always hit the first registrar, whose identifier is as random as the others'. */
 export const scenarios: readonly Scenario[] = [
   {
     name: 'Crash of a process',

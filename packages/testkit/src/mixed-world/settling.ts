@@ -1,7 +1,13 @@
 import type { MixedPlan } from './mixed-plan.ts';
 import { correctionMs } from './mixed-world.ts';
 
-/** After healing everything must be right within this, in milliseconds; by invariant. See docs/evidence/invariants.md for each sum. */
+/**
+ * After healing everything must be right within this, in milliseconds; by invariant.
+ *
+ * Registrars have 60 s, a sum of default timers: 10 s to reconnect, 12.5 s to notice a half-open association, 7.5 s for
+ * arbitration, 12.5 s if its winner dies, 5 s for adopted elements to answer, and 12.5 s for an audit. Elements add a pause
+ * in their search for a registrar, and a registration that is repeated.
+ */
 export function settlingBounds(plan: MixedPlan): ReadonlyMap<string, number> {
   const registrarsMs = 60_000;
   const { registrationTimeoutMs = 0, maxRetryDelayMs = 0 } = plan.element;

@@ -8,14 +8,14 @@ import { registrarVerbs } from '../../src/conversation/registrar-conditions.ts';
 import { userVerbs } from '../../src/conversation/user-conditions.ts';
 import { parseConversation, runConversation } from '../../src/index.ts';
 
-const page = readFileSync(fileURLToPath(new URL('../../../../docs/worlds.md', import.meta.url)), 'utf8');
+const page = readFileSync(fileURLToPath(new URL('../../../../docs/testing.md', import.meta.url)), 'utf8');
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
 
-test.each(worlds)('world %# of docs/worlds.md holds', (text) => {
-  expect(runConversation(parseConversation(text, 'worlds.md')).failures).toEqual([]);
+test.each(worlds)('world %# of docs/testing.md holds', (text) => {
+  expect(runConversation(parseConversation(text, 'testing.md')).failures).toEqual([]);
 });
 
-test('docs/worlds.md names every word of the language', () => {
+test('docs/testing.md names every word of the language', () => {
   const words = [...headWords, ...stepWords, ...verbNames, ...registrarVerbs, ...userVerbs];
   const code = Array.from(page.matchAll(/`([^`\n]+)`/g), ([, text = '']) => text).join(' ');
   expect(words.filter((word) => !new RegExp(`(^|[^\\w-])${word}([^\\w-]|$)`).test(code))).toEqual([]);

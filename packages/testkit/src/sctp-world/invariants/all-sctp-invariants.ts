@@ -43,7 +43,7 @@ import {
   PatientRetransmission,
 } from './sending.ts';
 
-/** All invariants of an SCTP world, which get its events: docs/evidence/sctp-worlds.md. */
+/** All invariants of an SCTP world, which get its events: docs/testing.md. */
 export class AllSctpInvariants extends Dispatcher<SctpInvariant> implements SctpWorldObserver {
   readonly #wire: WireRecord;
   readonly #disturbances: Disturbances;
