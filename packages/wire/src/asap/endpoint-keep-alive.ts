@@ -1,3 +1,4 @@
+import { scopeParameter, TextParameter } from '../parameters/text-parameter.ts';
 import {
   readElementId,
   readElementReference,
@@ -33,7 +34,30 @@ export interface EndpointKeepAlive {
   readonly poolHandle: PoolHandle;
   /** RSPLIB names the element; the RFC does not. Our registrars always set it, but it is sent only in RSPLIB's format. */
   readonly elementId?: number;
+  /** Extension: the name of the sender's operation scope. */
+  readonly scope?: string;
+  /** Extension: what an operator wants of the element. */
+  readonly order?: DrainOrder;
 }
+
+interface DrainOrder {
+  readonly action: 'drain' | 'resume';
+  /** Another element may have got the port of the one that was meant. */
+  readonly elementId: number;
+  /** The identity whose role the registrar has checked; absent if it has no access rules. */
+  readonly operator?: string;
+}
+
+const orderParameter = new TextParameter<DrainOrder>(
+  ParameterType.drainOrder,
+  (text) => {
+    const [, action, id, operator] = /^(\w+) (\d{1,10})(?: (.+))?$/.exec(text) ?? [];
+    if (action !== 'drain' && action !== 'resume') return undefined;
+    return { action, elementId: Number(id), ...(operator !== undefined && { operator }) };
+  },
+  ({ action, elementId, operator }) =>
+    `${action} ${elementId}${operator === undefined ? '' : ` ${operator}`}`,
+);
 
 const homeFlag = 0x01;
 
@@ -41,24 +65,35 @@ export function readEndpointKeepAlive(reader: ParameterReader): EndpointKeepAliv
   const registrarId = reader.u32();
   let poolHandle: PoolHandle | null = null;
   let elementId: number | null = null;
+  let scope: string | null = null;
+  let order: DrainOrder | null = null;
   while (reader.enter()) {
     if (reader.type === ParameterType.poolHandle) poolHandle = reader.once(poolHandle, readPoolHandle);
     else if (reader.type === ParameterType.elementId) elementId = reader.once(elementId, readElementId);
+    else if (reader.type === ParameterType.scope) scope = reader.once(scope, scopeParameter.read);
+    else if (reader.type === ParameterType.drainOrder) order = reader.once(order, orderParameter.read);
     else reader.unexpected();
     reader.leave();
   }
   if (poolHandle === null) return reader.missing('a Pool Handle');
   reader.saw('keepAliveNamesElement', elementId !== null);
   const home = (reader.flags & homeFlag) !== 0;
-  const type = 'endpoint-keep-alive';
-  return elementId === null
-    ? { type, home, registrarId, poolHandle }
-    : { type, home, registrarId, poolHandle, elementId };
+  return {
+    type: 'endpoint-keep-alive',
+    home,
+    registrarId,
+    poolHandle,
+    ...(elementId !== null && { elementId }),
+    ...(scope !== null && { scope }),
+    ...(order !== null && { order }),
+  };
 }
 
 export function writeEndpointKeepAlive(writer: ParameterWriter, message: EndpointKeepAlive): void {
   if (message.home) writer.flags = homeFlag;
   writer.u32(message.registrarId);
+  scopeParameter.write(writer, message.scope);
+  orderParameter.write(writer, message.order);
   writePoolHandle(writer, message.poolHandle);
   const { keepAliveNamesElement } = writer.profile;
   if (keepAliveNamesElement && message.elementId !== undefined) writeElementId(writer, message.elementId);

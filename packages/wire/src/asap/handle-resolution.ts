@@ -1,3 +1,5 @@
+import { selectorParameter } from '../parameters/labels.ts';
+import type { LabelSelector } from '../parameters/labels.ts';
 import { readOperationError, writeOperationError } from '../parameters/operation-error.ts';
 import type { ErrorCause } from '../parameters/operation-error.ts';
 import type { ParameterReader } from '../parameters/parameter-reader.ts';
@@ -9,13 +11,14 @@ import { readPoolElement, writePoolElement } from '../parameters/pool-element.ts
 import type { PoolElementParameter } from '../parameters/pool-element.ts';
 import { readPoolHandle, writePoolHandle } from '../parameters/pool-handle.ts';
 import type { PoolHandle } from '../parameters/pool-handle.ts';
+import { scopeParameter } from '../parameters/text-parameter.ts';
 import { registrarsFlag } from './server-announce.ts';
 
 /*
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
  *   +---------------+---------------+-------------------------------+
- *   |  Type = 0x05  |N|0|0|0|0|0|0|S|        Message Length         |
+ *   |  Type = 0x05  |N|L|0|0|0|0|0|S|        Message Length         |
  *   +---------------+---------------+-------------------------------+
  *   :                     Pool Handle parameter                     :
  *   +---------------------------------------------------------------+
@@ -36,35 +39,53 @@ export interface HandleResolution {
    * (0xffffffff on the wire) asks for as many as possible. Default: the registrar decides.
    */
   readonly items?: number;
+  /** Extension: the name of the sender's operation scope. */
+  readonly scope?: string;
+  /** Extension: the labels that elements must or should have. */
+  readonly selector?: LabelSelector;
+  /** L bit, an extension: list elements with their descriptions. */
+  readonly wantsLabels?: boolean;
 }
 
 const subscribeFlag = 0x01;
+const labelsFlag = 0x40;
+
+type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
 export function readHandleResolution(reader: ParameterReader): HandleResolution | null {
   let poolHandle: PoolHandle | null = null;
   let items: number | null = null;
+  let scope: string | null = null;
+  let selector: LabelSelector | null = null;
   while (reader.enter()) {
     if (reader.type === ParameterType.poolHandle) poolHandle = reader.once(poolHandle, readPoolHandle);
     else if (reader.type === ParameterType.handleResolutionOption) items = reader.once(items, readItems);
+    else if (reader.type === ParameterType.scope) scope = reader.once(scope, scopeParameter.read);
+    else if (reader.type === ParameterType.selector) selector = reader.once(selector, selectorParameter.read);
     else reader.unexpected();
     reader.leave();
   }
   if (poolHandle === null) return reader.missing('a Pool Handle');
   const subscribe = (reader.flags & subscribeFlag) !== 0;
-  const type = 'handle-resolution';
-  const resolution =
-    items === null
-      ? ({ type, subscribe, poolHandle } as const)
-      : ({ type, subscribe, poolHandle, items } as const);
   // Registrars read this message most often, and a spread costs as much as everything else here.
-  return (reader.flags & registrarsFlag) === 0 ? resolution : { ...resolution, wantsRegistrars: true };
+  const resolution: Writable<HandleResolution> = { type: 'handle-resolution', subscribe, poolHandle };
+  if (items !== null) resolution.items = items;
+  if ((reader.flags & registrarsFlag) !== 0) resolution.wantsRegistrars = true;
+  if ((reader.flags & labelsFlag) !== 0) resolution.wantsLabels = true;
+  if (scope !== null) resolution.scope = scope;
+  if (selector !== null) resolution.selector = selector;
+  return resolution;
 }
 
 export function writeHandleResolution(writer: ParameterWriter, message: HandleResolution): void {
   writer.flags =
     (message.subscribe ? subscribeFlag : 0) | (message.wantsRegistrars === true ? registrarsFlag : 0);
+  if (message.wantsLabels === true) writer.flags |= labelsFlag;
+  // RSPLIB skips unknown parameters only in front of one that it expects.
+  scopeParameter.write(writer, message.scope);
+  selectorParameter.write(writer, message.selector);
   writePoolHandle(writer, message.poolHandle);
-  if (message.items !== undefined) writeItems(writer, message.items);
+  if (message.items !== undefined) writeItems(writer, ParameterType.handleResolutionOption, message.items);
 }
 
 /*
@@ -99,6 +120,8 @@ export interface HandleResolutionResponse {
   readonly policy?: Policy;
   /** In the order of selection. */
   readonly elements: readonly PoolElementParameter[];
+  /** Extension: the registrar has applied the request's selector, and this many of the first elements have the preferred labels. */
+  readonly preferredCount?: number;
   /** Not empty in a negative response. */
   readonly causes: readonly ErrorCause[];
 }
@@ -109,6 +132,7 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
   let poolHandle: PoolHandle | null = null;
   let policy: Policy | null = null;
   let causes: readonly ErrorCause[] | null = null;
+  let preferredCount: number | null = null;
   const elements: PoolElementParameter[] = [];
   while (reader.enter()) {
     if (reader.type === ParameterType.poolElement) {
@@ -117,6 +141,8 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
     } else if (reader.type === ParameterType.poolHandle) poolHandle = reader.once(poolHandle, readPoolHandle);
     else if (reader.type === ParameterType.policy) policy = reader.once(policy, readPolicy);
     else if (reader.type === ParameterType.operationError) causes = reader.once(causes, readOperationError);
+    else if (reader.type === ParameterType.preferredCount)
+      preferredCount = reader.once(preferredCount, readItems);
     else reader.unexpected();
     reader.leave();
   }
@@ -124,9 +150,12 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
   if (elements.length === 0 && causes === null) return reader.missing('a Pool Element or an Operation Error');
   const subscribed = (reader.flags & acceptFlag) !== 0;
   const type = 'handle-resolution-response';
-  return policy === null
-    ? { type, subscribed, poolHandle, elements, causes: causes ?? [] }
-    : { type, subscribed, poolHandle, policy, elements, causes: causes ?? [] };
+  const response: Writable<HandleResolutionResponse> =
+    policy === null
+      ? { type, subscribed, poolHandle, elements, causes: causes ?? [] }
+      : { type, subscribed, poolHandle, policy, elements, causes: causes ?? [] };
+  if (preferredCount !== null) response.preferredCount = preferredCount;
+  return response;
 }
 
 export function writeHandleResolutionResponse(
@@ -134,6 +163,8 @@ export function writeHandleResolutionResponse(
   message: HandleResolutionResponse,
 ): void {
   if (message.subscribed) writer.flags = acceptFlag;
+  if (message.preferredCount !== undefined)
+    writeItems(writer, ParameterType.preferredCount, message.preferredCount);
   writePoolHandle(writer, message.poolHandle);
   if (message.policy !== undefined) writePolicy(writer, message.policy);
   for (const element of message.elements) writePoolElement(writer, element);
@@ -159,8 +190,8 @@ function readItems(reader: ParameterReader): number {
   return items === asManyAsPossible ? Infinity : items;
 }
 
-function writeItems(writer: ParameterWriter, items: number): void {
-  const start = writer.begin(ParameterType.handleResolutionOption);
+function writeItems(writer: ParameterWriter, type: number, items: number): void {
+  const start = writer.begin(type);
   writer.u32(items === Infinity ? asManyAsPossible : items);
   writer.end(start);
 }

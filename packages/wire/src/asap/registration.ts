@@ -7,6 +7,7 @@ import { readPoolElement, writePoolElement } from '../parameters/pool-element.ts
 import type { PoolElementParameter } from '../parameters/pool-element.ts';
 import { readPoolHandle, writePoolHandle } from '../parameters/pool-handle.ts';
 import type { PoolHandle } from '../parameters/pool-handle.ts';
+import { scopeParameter } from '../parameters/text-parameter.ts';
 import { readElementReference, writeElementReference } from './element-reference.ts';
 import { registrarsFlag } from './server-announce.ts';
 
@@ -29,25 +30,31 @@ export interface Registration {
   readonly element: PoolElementParameter;
   /** N bit: see {@link registrarsFlag}. */
   readonly wantsRegistrars?: boolean;
+  /** Extension: the name of the sender's operation scope. */
+  readonly scope?: string;
 }
 
 export function readRegistration(reader: ParameterReader): Registration | null {
   let poolHandle: PoolHandle | null = null;
   let element: PoolElementParameter | null = null;
+  let scope: string | null = null;
   while (reader.enter()) {
     if (reader.type === ParameterType.poolHandle) poolHandle = reader.once(poolHandle, readPoolHandle);
     else if (reader.type === ParameterType.poolElement) element = reader.once(element, readPoolElement);
+    else if (reader.type === ParameterType.scope) scope = reader.once(scope, scopeParameter.read);
     else reader.unexpected();
     reader.leave();
   }
   if (poolHandle === null) return reader.missing('a Pool Handle');
   if (element === null) return reader.missing('a Pool Element');
   const registration = { type: 'registration', poolHandle, element } as const;
+  if (scope !== null) Object.assign(registration, { scope });
   return (reader.flags & registrarsFlag) === 0 ? registration : { ...registration, wantsRegistrars: true };
 }
 
 export function writeRegistration(writer: ParameterWriter, message: Registration): void {
   if (message.wantsRegistrars === true) writer.flags = registrarsFlag;
+  scopeParameter.write(writer, message.scope);
   writePoolHandle(writer, message.poolHandle);
   writePoolElement(writer, message.element);
 }

@@ -1,5 +1,7 @@
 import type { ParameterReader } from '../parameters/parameter-reader.ts';
+import { ParameterType } from '../parameters/parameter-type.ts';
 import type { ParameterWriter } from '../parameters/parameter-writer.ts';
+import { scopeParameter } from '../parameters/text-parameter.ts';
 import { readMessageTransport, writeTransport } from '../parameters/transport.ts';
 import type { MessageTransport } from '../parameters/transport.ts';
 
@@ -40,18 +42,30 @@ export interface ServerAnnounce {
   readonly transports: readonly MessageTransport[];
   /** N bit: the transports are those of all registrars, for a client that asked for them. */
   readonly listsRegistrars?: boolean;
+  /** Extension: the name of the sender's operation scope. */
+  readonly scope?: string;
 }
 
 export function readServerAnnounce(reader: ParameterReader): ServerAnnounce {
   const registrarId = reader.u32();
   const transports: MessageTransport[] = [];
+  let scope: string | null = null;
   while (reader.enter()) {
-    const transport = readMessageTransport(reader);
-    if (transport !== null) transports.push(transport);
+    if (reader.type === ParameterType.scope) scope = reader.once(scope, scopeParameter.read);
+    else {
+      const transport = readMessageTransport(reader);
+      if (transport !== null) transports.push(transport);
+    }
     reader.leave();
   }
   const listsRegistrars = (reader.flags & registrarsFlag) !== 0;
-  return { type: 'server-announce', registrarId, transports, ...(listsRegistrars && { listsRegistrars }) };
+  return {
+    type: 'server-announce',
+    registrarId,
+    transports,
+    ...(listsRegistrars && { listsRegistrars }),
+    ...(scope !== null && { scope }),
+  };
 }
 
 export function writeServerAnnounce(writer: ParameterWriter, message: ServerAnnounce): void {
@@ -59,4 +73,5 @@ export function writeServerAnnounce(writer: ParameterWriter, message: ServerAnno
   if (listsRegistrars) writer.flags = registrarsFlag;
   writer.u32(registrarId);
   for (const transport of transports) writeTransport(writer, transport);
+  scopeParameter.write(writer, message.scope); // RSPLIB would take it for a transport if it came first
 }

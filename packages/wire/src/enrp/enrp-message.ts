@@ -2,6 +2,7 @@ import type { Profile } from '../deviations.ts';
 import { type DecodeOptions, MessageCodec } from '../message-header.ts';
 import type { MessageOf } from '../message-header.ts';
 import type { DecodeResult } from '../wire-error.ts';
+import { readDrainRequest, writeDrainRequest } from './drain-request.ts';
 import { readEnrpError, writeEnrpError } from './enrp-error.ts';
 import {
   readHandleTableRequest,
@@ -26,6 +27,7 @@ export const enrpMessages = {
   'init-takeover-ack': { code: 0x08, read: takeoverReader('init-takeover-ack'), write: writeTakeover },
   'takeover-server': { code: 0x09, read: takeoverReader('takeover-server'), write: writeTakeover },
   error: { code: 0x0a, read: readEnrpError, write: writeEnrpError },
+  'drain-request': { code: 0x70, read: readDrainRequest, write: writeDrainRequest },
 };
 
 /** Any ENRP message. */

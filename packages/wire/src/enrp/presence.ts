@@ -3,6 +3,7 @@ import { ParameterType } from '../parameters/parameter-type.ts';
 import type { ParameterWriter } from '../parameters/parameter-writer.ts';
 import { readServerInformation, writeServerInformation } from '../parameters/server-information.ts';
 import type { ServerInformation } from '../parameters/server-information.ts';
+import { scopeParameter } from '../parameters/text-parameter.ts';
 import { readMessageTransport, writeTransport } from '../parameters/transport.ts';
 import type { MessageTransport } from '../parameters/transport.ts';
 import { writeEnrpHeader } from './enrp-header.ts';
@@ -35,6 +36,8 @@ export interface Presence extends EnrpHeader {
   readonly checksum?: number;
   /** Extension: where pool elements and users can reach the sender. Not sent if it is empty. */
   readonly asapTransports?: readonly MessageTransport[];
+  /** Extension: the name of the sender's operation scope. */
+  readonly scope?: string;
   readonly server?: ServerInformation;
 }
 
@@ -46,12 +49,14 @@ export function readPresence(reader: ParameterReader): Presence {
   let checksum: number | null = null;
   let asapTransports: readonly MessageTransport[] | null = null;
   let server: ServerInformation | null = null;
+  let scope: string | null = null;
   while (reader.enter()) {
     if (reader.type === ParameterType.checksum) checksum = reader.once(checksum, readChecksum);
     else if (reader.type === ParameterType.asapTransports)
       asapTransports = reader.once(asapTransports, readAsapTransports);
     else if (reader.type === ParameterType.serverInformation)
       server = reader.once(server, readServerInformation);
+    else if (reader.type === ParameterType.scope) scope = reader.once(scope, scopeParameter.read);
     else reader.unexpected();
     reader.leave();
   }
@@ -62,6 +67,7 @@ export function readPresence(reader: ParameterReader): Presence {
     replyRequired: (reader.flags & replyRequiredFlag) !== 0,
     ...(checksum !== null && { checksum }),
     ...(asapTransports !== null && { asapTransports }),
+    ...(scope !== null && { scope }),
     ...(server !== null && { server }),
   };
 }
@@ -73,6 +79,7 @@ export function writePresence(writer: ParameterWriter, message: Presence): void 
   // RSPLIB skips unknown parameters only in front of one that it expects.
   const { asapTransports = [] } = message;
   if (asapTransports.length > 0) writeAsapTransports(writer, asapTransports);
+  scopeParameter.write(writer, message.scope);
   if (message.server !== undefined) writeServerInformation(writer, message.server);
 }
 

@@ -31,6 +31,9 @@ const identifiers = new Set([
   'byId',
 ]);
 
+/** Users choose the names inside these, so their shapes mean nothing. */
+const labelFields = new Set(['labels', 'required', 'preferred']);
+
 /** Bytes of a field that are printed; for more, the line says how many there are. */
 const maxShownBytes = 16;
 /** Items of a list of numbers that are printed; for more, the line says how many there are. */
@@ -101,6 +104,7 @@ class MessageTextWriter {
     if (Array.isArray(value) || value instanceof Uint32Array)
       return this.#listText(Array.from<unknown>(value));
     if (typeof value !== 'object' || value === null) return String(value);
+    if (labelFields.has(name)) return printable(JSON.stringify(value));
     if (isTransport(value)) return transportText(value, this.#options.addressText);
     if (isPolicy(value)) return `(${policyText(value)})`;
     if (isCause(value)) return causeText(value);

@@ -20,6 +20,11 @@ export const ParameterType = {
   handleResolutionOption: 0x803f,
   /** Our own extension, which other receivers skip. RSPLIB compares only the lower 14 bits, so those must be unused too. */
   asapTransports: 0x8040,
+  scope: 0x8041,
+  description: 0x8042,
+  selector: 0x8043,
+  preferredCount: 0x8044,
+  drainOrder: 0x8045,
 } as const;
 
 const names = [
@@ -45,6 +50,11 @@ const names = [
 const extensionNames = new Map<number, string>([
   [ParameterType.handleResolutionOption, 'Handle Resolution Option'],
   [ParameterType.asapTransports, 'ASAP Transports'],
+  [ParameterType.scope, 'Scope Name'],
+  [ParameterType.description, 'Element Description'],
+  [ParameterType.selector, 'Label Selector'],
+  [ParameterType.preferredCount, 'Preferred Count'],
+  [ParameterType.drainOrder, 'Drain Order'],
 ]);
 
 /** Whether RFC 5354 defines the type. Action bits do not apply to such types. */

@@ -1,4 +1,6 @@
 import type { Profile } from '../deviations.ts';
+import { descriptionParameter } from './labels.ts';
+import type { ElementDescription } from './labels.ts';
 import { paddedBytes } from './parameter-reader.ts';
 import type { ParameterReader } from './parameter-reader.ts';
 import { ParameterType } from './parameter-type.ts';
@@ -45,6 +47,8 @@ export interface PoolElementParameter {
   readonly policy: Policy;
   /** Where registrars can reach the element's ASAP endpoint. The home registrar fills it in (RFC 5352 section 3.1). */
   readonly asapTransport?: MessageTransport;
+  /** Our extension: host name, version and labels. Pool users get it if they ask for it. */
+  readonly description?: ElementDescription;
 }
 
 export function readPoolElement(reader: ParameterReader): PoolElementParameter | null {
@@ -54,8 +58,11 @@ export function readPoolElement(reader: ParameterReader): PoolElementParameter |
   let userTransport: Transport | null = null;
   let policy: Policy | null = null;
   let asapTransport: MessageTransport | null = null;
+  let description: ElementDescription | null = null;
   while (reader.enter()) {
     if (reader.type === ParameterType.policy) policy = reader.once(policy, readPolicy);
+    else if (reader.type === ParameterType.description)
+      description = reader.once(description, descriptionParameter.read);
     else if (!isTransportType(reader.type)) reader.unexpected();
     else if (userTransport === null) userTransport = readTransport(reader);
     else asapTransport = reader.once(asapTransport, readMessageTransport);
@@ -63,9 +70,11 @@ export function readPoolElement(reader: ParameterReader): PoolElementParameter |
   }
   if (userTransport === null) return reader.missing('a user transport');
   if (policy === null) return reader.missing('a Pool Member Selection Policy');
-  return asapTransport === null
-    ? { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy }
-    : { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy, asapTransport };
+  const element =
+    asapTransport === null
+      ? { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy }
+      : { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy, asapTransport };
+  return description === null ? element : Object.assign(element, { description });
 }
 
 export function writePoolElement(writer: ParameterWriter, element: PoolElementParameter): void {
@@ -81,6 +90,7 @@ export function writePoolElement(writer: ParameterWriter, element: PoolElementPa
   writer.u32(element.homeRegistrarId);
   writer.u32(registrationLife(writer, element.registrationLifeMs));
   writeTransport(writer, element.userTransport);
+  descriptionParameter.write(writer, element.description); // RSPLIB skips it in front of a policy, but not of a transport
   writePolicy(writer, element.policy);
   if (element.asapTransport !== undefined) writeTransport(writer, element.asapTransport);
   writer.end(start);

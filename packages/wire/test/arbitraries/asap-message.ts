@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import type { AsapMessage, Profile } from '../../src/index.ts';
+import { description, drainOrder, plainName, selector } from './extensions.ts';
 import {
   byteString,
   errorCauses,
@@ -29,7 +30,10 @@ export function asapMessages(profile: Profile): Arbitraries {
       {
         type: fc.constant('registration'),
         poolHandle: poolHandle(),
-        element: poolElement(profile),
+        element: fc
+          .tuple(poolElement(profile), fc.record({ description }, { requiredKeys: [] }))
+          .map(([element, more]) => ({ ...element, ...more })),
+        scope: plainName,
         wantsRegistrars: fc.constant(true),
       },
       { requiredKeys: ['type', 'poolHandle', 'element'] },
@@ -52,12 +56,16 @@ export function asapMessages(profile: Profile): Arbitraries {
         subscribe: fc.boolean(),
         poolHandle: poolHandle(),
         wantsRegistrars: fc.constant(true),
+        wantsLabels: fc.constant(true),
+        scope: plainName,
+        selector,
         items: fc.oneof(fc.nat({ max: 0xffff_fffe }), fc.constant(Infinity)),
       },
       { requiredKeys: ['type', 'subscribe', 'poolHandle'] },
     ),
     'handle-resolution-response': fc.oneof(
       fc.record({ ...resolution, elements, causes: fc.constant([]) }),
+      fc.record({ ...resolution, elements, preferredCount: fc.nat(), causes: fc.constant([]) }),
       fc.record({ ...resolution, policy: policy(), elements, causes: fc.constant([]) }),
       fc.record({ ...resolution, elements: fc.constant([]), causes: errorCauses(profile) }),
     ),
@@ -75,6 +83,12 @@ export function asapMessages(profile: Profile): Arbitraries {
         registrarId: u32(),
         transports: fc.array(messageTransport(), { maxLength: 3 }),
         listsRegistrars: fc.constant(true),
+      }),
+      fc.record({
+        type: fc.constant('server-announce'),
+        registrarId: u32(),
+        transports: fc.array(messageTransport(), { maxLength: 3 }),
+        scope: plainName,
       }),
     ),
     cookie: fc.record({ type: fc.constant('cookie'), cookie: byteString(60) }),
@@ -96,5 +110,6 @@ function keepAlive(profile: Profile): Arbitraries['endpoint-keep-alive'] {
     registrarId: u32(),
     poolHandle: poolHandle(),
   } as const;
-  return profile === 'rfc' ? fc.record(common) : fc.record({ ...common, elementId: u32() });
+  const plain = profile === 'rfc' ? common : { ...common, elementId: u32() };
+  return fc.oneof(fc.record(plain), fc.record({ ...plain, scope: plainName, order: drainOrder }));
 }

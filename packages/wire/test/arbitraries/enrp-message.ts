@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import type { EnrpMessage, Profile } from '../../src/index.ts';
+import { drainAction, plainName } from './extensions.ts';
 import {
   errorCauses,
   messageTransport,
@@ -29,6 +30,7 @@ export function enrpMessages(profile: Profile): Arbitraries {
         replyRequired: fc.boolean(),
         checksum: fc.nat({ max: 0xffff }),
         asapTransports: fc.array(messageTransport(), { minLength: 1, maxLength: 3 }),
+        scope: plainName,
         server: serverInformation(),
       },
       { requiredKeys: ['type', 'senderId', 'receiverId', 'replyRequired'] },
@@ -63,6 +65,13 @@ export function enrpMessages(profile: Profile): Arbitraries {
     'init-takeover': fc.record({ type: fc.constant('init-takeover'), ...takeover }),
     'init-takeover-ack': fc.record({ type: fc.constant('init-takeover-ack'), ...takeover }),
     'takeover-server': fc.record({ type: fc.constant('takeover-server'), ...takeover }),
+    'drain-request': fc.record({
+      type: fc.constant('drain-request'),
+      ...ids,
+      action: drainAction,
+      poolHandle: poolHandle(),
+      elementId: u32(),
+    }),
     error: fc.record({ type: fc.constant('error'), ...ids, causes: errorCauses(profile) }),
   };
 }

@@ -29,6 +29,10 @@ const excused: readonly { readonly mark: RegExp; readonly reason: string }[] = [
     reason: 'our ASAP Transports, by which registrars tell each other where clients reach them',
   },
   {
+    mark: /^Parameter Type: Unknown \(0x804[1-5]\)$|^Unknown Parameter( \(type 3283[3-7] and \d+ bytes value\))?$|^Type: Unknown \(112\)$/,
+    reason: 'our scope names, labels and drain requests (docs/formats/extensions.md)',
+  },
+  {
     mark: /^Policy Type: Unknown \(0x(b000100[124]|b000200[345])\)$/,
     reason: "RSPLIB's private policies; the dissector has 0xb0001003, 0xb0002001 and 0xb0002002",
   },

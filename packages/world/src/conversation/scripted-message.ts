@@ -141,6 +141,8 @@ function readEnrp(words: Words, type: EnrpMessage['type'], names: Names): MakeEn
         element: make(context, from),
       });
     }
+    case 'drain-request':
+      return words.failLast(`'${type}' cannot be written here; use bytes`);
     case 'list-request':
       return () => ({ type });
     case 'list-response': {

@@ -1,0 +1,95 @@
+import { textBytes } from '../text.ts';
+import { ParameterType } from './parameter-type.ts';
+import { isPlainName, TextParameter } from './text-parameter.ts';
+
+/** What a server says about itself, such as `{ zone: 'a', version: '1.4' }`. */
+export type Labels = Readonly<Record<string, string>>;
+
+/** Size of one set of labels, written as lines `name=value`. */
+const maxLabelsBytes = 512;
+
+const serviceStates = ['serving', 'draining', 'drained'] as const;
+
+/** 'draining': an operator has taken the element out of service, and it still has sessions. */
+export type ServiceState = (typeof serviceStates)[number];
+
+/** What is known about a pool element beyond RFC 5354. */
+export interface ElementDescription {
+  /** They include `host` and `version`. */
+  readonly labels: Labels;
+  /** The TLS identity that registered it. Its home registrar fills it in. */
+  readonly owner?: string;
+  /** Absent if the element does not let operators drain it. */
+  readonly state?: ServiceState;
+}
+
+/** The elements that a pool user wants. */
+export interface LabelSelector {
+  /** Only those with all of these labels. */
+  readonly required: Labels;
+  /** First those with all of these too. */
+  readonly preferred: Labels;
+}
+
+/** @returns what is wrong with them; undefined if they can be sent */
+export function labelsProblem(labels: Labels): string | undefined {
+  for (const [name, value] of Object.entries(labels)) {
+    if (!isPlainName(name))
+      return `expected a name of 1 to 63 letters, digits and . _ / -, got ${JSON.stringify(name)}`;
+    if (!/^[^\p{Cc}\p{Cs}]+$/u.test(value))
+      return `expected one line of text for '${name}', got ${JSON.stringify(value)}`;
+  }
+  const { length } = textBytes(lines('', labels));
+  return length > maxLabelsBytes
+    ? `expected at most ${maxLabelsBytes} bytes in all, got ${length}`
+    : undefined;
+}
+
+/** Whether `labels` contain all that are wanted. */
+export function hasLabels(labels: Labels | undefined, wanted: Labels): boolean {
+  return Object.entries(wanted).every(([name, value]) => labels?.[name] === value);
+}
+
+export const descriptionParameter = new TextParameter<ElementDescription>(
+  ParameterType.description,
+  (text) => {
+    const labels = fields('', text);
+    if (labelsProblem(labels) !== undefined) return undefined;
+    const { owner, state: stateText } = fields('@', text);
+    const state = serviceStates.find((known) => known === stateText);
+    return Object.freeze({ labels, ...(owner !== undefined && { owner }), ...(state && { state }) });
+  },
+  ({ labels, ...others }) => lines('', labels) + lines('@', others),
+);
+
+export const selectorParameter = new TextParameter<LabelSelector>(
+  ParameterType.selector,
+  (text) => ({ required: fields('', text), preferred: fields('~', text) }),
+  selectorText,
+);
+
+/** A selector as it is sent. */
+export function selectorText({ required, preferred }: LabelSelector): string {
+  return lines('', required) + lines('~', preferred);
+}
+
+/** Maximum size of the parameter for a description. */
+export function descriptionSizeBytes(description: ElementDescription | undefined): number {
+  return description === undefined ? 0 : descriptionParameter.textSizeBytes(description) + 8;
+}
+
+function lines(mark: string, values: Labels): string {
+  return Object.entries(values)
+    .map(([name, value]) => `${mark}${name}=${value}\n`)
+    .join('');
+}
+
+/** The lines that begin with this mark. Other marks are left to later versions. */
+function fields(mark: string, text: string): Labels {
+  const found: Record<string, string> = {};
+  for (const line of text.split('\n')) {
+    const [, itsMark, name = '', value = ''] = /^([^a-z\d]?)([a-z\d][^=]*)=(.*)$/is.exec(line) ?? [];
+    if (itsMark === mark) found[name] = value;
+  }
+  return Object.freeze(found);
+}
