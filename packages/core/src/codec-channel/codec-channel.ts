@@ -63,6 +63,14 @@ class CodecChannel<M> implements Channel<M>, AssociationHandler {
     return this.#bound.wasRefused === true;
   }
 
+  get identity(): string | undefined {
+    return this.#bound.identity;
+  }
+
+  get denial(): string | undefined {
+    return this.#bound.denial;
+  }
+
   get local(): MessageTransport {
     return this.#bound.local;
   }

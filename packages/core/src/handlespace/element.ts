@@ -1,4 +1,10 @@
-import type { MessageTransport, Policy, PoolElementParameter, Transport } from '@rserpool/wire';
+import type {
+  ElementDescription,
+  MessageTransport,
+  Policy,
+  PoolElementParameter,
+  Transport,
+} from '@rserpool/wire';
 import type { PolicyMember } from '../policies/policy-definition.ts';
 import { withDistance } from '../policies/policy-values.ts';
 import type { Expiring } from '../timer/deadline-queue.ts';
@@ -20,6 +26,7 @@ export interface Element {
   readonly userTransport: Transport;
   readonly policy: Policy;
   readonly asapTransport?: MessageTransport | undefined;
+  readonly description?: ElementDescription | undefined;
   /** Distance to the element in milliseconds, for policies that consider distance. */
   readonly distanceMs: number;
   /** When the registration expires, on the host's clock; Infinity for never. */
@@ -39,6 +46,8 @@ export class ElementRecord implements Element, PolicyMember, Expiring {
   userTransport: Transport;
   policy: Policy;
   asapTransport: MessageTransport | undefined;
+  /** Its pool changes it, since it decides on the orders that the element is in. */
+  description: ElementDescription | undefined;
   distanceMs = 0;
   expiresAtMs = 0;
   degradationCounter = 0;
@@ -52,6 +61,7 @@ export class ElementRecord implements Element, PolicyMember, Expiring {
     this.pool = pool;
     this.slot = slot;
     this.elementId = parameter.elementId;
+    this.description = parameter.description;
     this.userTransport = parameter.userTransport;
     this.policy = parameter.policy;
   }
@@ -73,12 +83,15 @@ export class ElementRecord implements Element, PolicyMember, Expiring {
 
 /** The element as a message parameter. Policies that carry a distance get the distance known here. */
 export function elementParameter(element: ElementRecord): PoolElementParameter {
-  const { elementId, homeRegistrarId, registrationLifeMs, userTransport, asapTransport } = element;
+  const { elementId, homeRegistrarId, registrationLifeMs, userTransport, asapTransport, description } =
+    element;
   const policy = withDistance(element.policy, element.distanceMs);
   // Object spread takes thirty times as long in V8, and this runs for every element of every answer.
-  return asapTransport === undefined
-    ? { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy }
-    : { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy, asapTransport };
+  const parameter =
+    asapTransport === undefined
+      ? { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy }
+      : { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy, asapTransport };
+  return description === undefined ? parameter : Object.assign(parameter, { description });
 }
 
 /**

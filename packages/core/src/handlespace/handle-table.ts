@@ -26,8 +26,11 @@ export class HandleTable {
     this.#upcoming = this.#advance();
   }
 
-  /** The next page with at most `maxElements` elements (at least 1) and their current attributes. */
-  next(maxElements: number): HandleTablePage {
+  /**
+   * The next page with at most `maxElements` elements (at least 1) and their current attributes.
+   * @param hasRoomAfter told of each element; false ends the page
+   */
+  next(maxElements: number, hasRoomAfter?: (element: PoolElementParameter) => boolean): HandleTablePage {
     const parameters = new Map<PoolRecord, PoolElementParameter[]>();
     for (let count = 0; count < maxElements && this.#upcoming !== undefined;) {
       const element = this.#upcoming;
@@ -35,7 +38,9 @@ export class HandleTable {
       if (!this.#isListed(element)) continue; // was removed after it had been read ahead
       const ofPool = parameters.get(element.pool) ?? [];
       if (ofPool.length === 0) parameters.set(element.pool, ofPool);
-      ofPool.push(elementParameter(element));
+      const parameter = elementParameter(element);
+      ofPool.push(parameter);
+      if (hasRoomAfter?.(parameter) === false) break;
       count++;
     }
     const pools = Array.from(parameters, ([pool, elements]) => ({ poolHandle: pool.handle, elements }));

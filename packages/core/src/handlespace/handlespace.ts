@@ -1,4 +1,4 @@
-import type { Policy, PoolElementParameter, PoolHandle, Profile } from '@rserpool/wire';
+import type { LabelSelector, Policy, PoolElementParameter, PoolHandle, Profile } from '@rserpool/wire';
 import { reportedDistanceMs } from '../policies/policy-values.ts';
 import type { PolicyDefinition } from '../policies/policy-definition.ts';
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
@@ -10,6 +10,7 @@ import { internetChecksum } from './checksum.ts';
 import { ElementRecord, elementParameter, userView } from './element.ts';
 import type { Element } from './element.ts';
 import { HandleTable } from './handle-table.ts';
+import type { LabelledSelection } from './labelled-order.ts';
 import { OwnerRecord, Sweep } from './owner.ts';
 import { PoolRecord } from './pool.ts';
 import type { Pool } from './pool.ts';
@@ -128,7 +129,16 @@ export class Handlespace {
    * element.
    */
   select(poolHandle: PoolHandle, items: number): readonly Element[] {
-    return this.#poolsByHandle.get(poolHandle)?.order.select(items, this.#increments) ?? [];
+    return this.#selectedFrom(poolHandle)?.order.select(items, this.#increments) ?? [];
+  }
+
+  /** Like {@link select}, among the elements that a selector wants. Undefined if the pool is unknown. */
+  selectLabelled(
+    poolHandle: PoolHandle,
+    items: number,
+    selector: LabelSelector,
+  ): LabelledSelection | undefined {
+    return this.#selectedFrom(poolHandle)?.orderFor(selector, this.#host).select(items, this.#increments);
   }
 
   /** Makes a registrar the owner of an element, as a takeover does. The element becomes the last one of that registrar. */
@@ -145,7 +155,7 @@ export class Handlespace {
     if (record === undefined) return;
     record.distanceMs = distanceMs;
     record.userView = undefined;
-    record.pool.order.update(record);
+    record.pool.update(record, record.description);
   }
 
   /** The elements of a registrar, in the order in which it got them. The handlespace may change during the iteration. */
@@ -216,6 +226,12 @@ export class Handlespace {
     this.#deadlines.close();
   }
 
+  #selectedFrom(poolHandle: PoolHandle): PoolRecord | undefined {
+    const pool = this.#poolsByHandle.get(poolHandle);
+    if (pool !== undefined) pool.selectionCount++;
+    return pool;
+  }
+
   #reregister(element: ElementRecord, parameter: PoolElementParameter, distanceMs: number): RegisterResult {
     const pool = element.pool;
     const rejection =
@@ -228,7 +244,7 @@ export class Handlespace {
       this.#disown(element);
       this.#own(element, parameter.homeRegistrarId);
     } else if (element.owner !== undefined) element.generation = element.owner.generation;
-    pool.order.update(element);
+    pool.update(element, parameter.description);
     this.#deadlines.schedule(element);
     return { ok: true, element, created: false };
   }

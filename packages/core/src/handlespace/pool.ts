@@ -1,8 +1,18 @@
-import { deviations } from '@rserpool/wire';
-import type { Policy, PoolElementParameter, PoolHandle, Transport, TransportUse } from '@rserpool/wire';
+import { deviations, selectorText } from '@rserpool/wire';
+import type {
+  ElementDescription,
+  LabelSelector,
+  Policy,
+  PoolElementParameter,
+  PoolHandle,
+  Transport,
+  TransportUse,
+} from '@rserpool/wire';
 import type { PolicyDefinition, PolicyOrder } from '../policies/policy-definition.ts';
+import type { Host } from '../port/host.ts';
 import { wordSum } from './checksum.ts';
 import type { Element, ElementRecord } from './element.ts';
+import { LabelledOrder } from './labelled-order.ts';
 
 /** A pool: the elements under one handle. They share policy type, transport protocol and transport use. */
 export interface Pool {
@@ -10,6 +20,10 @@ export interface Pool {
   /** Name of its policy in the registry. */
   readonly policyName: string;
   readonly size: number;
+  /** Elements that an operator has taken out of service. They count in `size`, but are never selected. */
+  readonly drainedCount: number;
+  /** How often elements were selected since the pool came into being. */
+  readonly selectionCount: number;
   /** Whether RSPLIB's registrars can store the pool. */
   readonly isForRsplib: boolean;
   /** The elements, the oldest first. The pool may change during the iteration. */
@@ -30,6 +44,16 @@ function isForRsplib(handle: PoolHandle, { policy, userTransport }: PoolElementP
   );
 }
 
+/** Label selectors for which a pool keeps an order. For one more the oldest is dropped, and rebuilt when it is needed. */
+const maxSelectors = 256;
+
+const selectorKeys = new WeakMap<LabelSelector, string>();
+
+/** Whether no operator has drained the element. */
+export function isInService({ description }: Element): boolean {
+  return (description?.state ?? 'serving') === 'serving';
+}
+
 /** The handlespace's own view of a pool. The first element decides on policy type and transport (RFC 5352 section 3.1). */
 export class PoolRecord implements Pool {
   readonly handle: PoolHandle;
@@ -45,6 +69,9 @@ export class PoolRecord implements Pool {
   readonly founder: { readonly policy: Policy; readonly userTransport: Transport };
   readonly #elementsById = new Map<number, ElementRecord>(); // key: identifier | 0, which V8 stores as a small integer
   readonly #freeSlots: number[] = [];
+  #labelled: Map<string, LabelledOrder> | undefined;
+  drainedCount = 0;
+  selectionCount = 0;
 
   constructor(
     handle: PoolHandle,
@@ -87,12 +114,53 @@ export class PoolRecord implements Pool {
 
   add(element: ElementRecord): void {
     this.#elementsById.set(element.elementId | 0, element);
-    this.order.add(element);
+    this.#enter(element);
+  }
+
+  /** The element's values have changed, and perhaps its description. */
+  update(element: ElementRecord, description: ElementDescription | undefined): void {
+    const before = element.description;
+    if (before !== description && JSON.stringify(before) !== JSON.stringify(description)) {
+      this.#leave(element);
+      element.description = description;
+      this.#enter(element);
+    } else if (isInService(element)) {
+      this.order.update(element);
+      if (this.#labelled !== undefined) for (const order of this.#labelled.values()) order.update(element);
+    }
   }
 
   remove(element: ElementRecord): void {
     this.#elementsById.delete(element.elementId | 0);
-    this.order.remove(element);
+    this.#leave(element);
     this.#freeSlots.push(element.slot);
+  }
+
+  orderFor(selector: LabelSelector, host: Host): LabelledOrder {
+    let key = selectorKeys.get(selector);
+    if (key === undefined) selectorKeys.set(selector, (key = selectorText(selector)));
+    const orders = (this.#labelled ??= new Map<string, LabelledOrder>());
+    const known = orders.get(key);
+    if (known !== undefined) return known;
+    const [oldest = ''] = orders.keys();
+    if (orders.size >= maxSelectors) orders.delete(oldest);
+    const order = new LabelledOrder(selector, () => this.policy.createOrder(host));
+    for (const element of this.elements()) if (isInService(element)) order.add(element);
+    orders.set(key, order);
+    return order;
+  }
+
+  #enter(element: ElementRecord): void {
+    if (isInService(element)) {
+      this.order.add(element);
+      if (this.#labelled !== undefined) for (const order of this.#labelled.values()) order.add(element);
+    } else this.drainedCount++;
+  }
+
+  #leave(element: ElementRecord): void {
+    if (isInService(element)) {
+      this.order.remove(element);
+      if (this.#labelled !== undefined) for (const order of this.#labelled.values()) order.remove(element);
+    } else this.drainedCount--;
   }
 }

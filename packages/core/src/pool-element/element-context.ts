@@ -26,6 +26,8 @@ export type PoolElementEvent =
   | { readonly type: 'expired'; readonly causes: readonly ErrorCause[] }
   /** The home registrar sent an ASAP_ERROR (RFC 5352 section 2.2.14). */
   | { readonly type: 'error-message'; readonly causes: readonly ErrorCause[] }
+  /** Somebody wants the element out of service, or back. `operator` is their identity if the registrar has checked their role. */
+  | { readonly type: 'ordered'; readonly action: 'drain' | 'resume'; readonly operator: string | undefined }
   /** The element has left the pool. */
   | { readonly type: 'deregistered' }
   /** The deregistration was rejected (see `causes`) or not answered. The registration will expire. */

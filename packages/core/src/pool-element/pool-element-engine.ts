@@ -1,5 +1,6 @@
 import type {
   AsapMessage,
+  ElementDescription,
   EndpointKeepAlive,
   MessageTransport,
   Policy,
@@ -119,6 +120,11 @@ export class PoolElementEngine {
   /** Changes the policy's values, usually the load. Another policy is possible only after a rejection. */
   updatePolicy(policy: Policy): void {
     this.#registration.updatePolicy(policy);
+  }
+
+  /** Registers another description. */
+  describe(description: ElementDescription): void {
+    this.#registration.describe(description);
   }
 
   /** Ends the service for new users: deregisters, but keeps answering registrars. */
@@ -266,6 +272,9 @@ export class PoolElementEngine {
     } else if (message.home) {
       this.#calls.called({ channel, registrarId: message.registrarId });
     }
+    const { order } = message;
+    if (order?.elementId === elementId)
+      this.#context.emit({ type: 'ordered', action: order.action, operator: order.operator });
   }
 
   /**

@@ -1,4 +1,4 @@
-import type { MessageTransport, Policy, PoolHandle, Transport } from '@rserpool/wire';
+import type { ElementDescription, MessageTransport, Policy, PoolHandle, Transport } from '@rserpool/wire';
 import { registrarHuntDefaults } from '../registrar-hunt/registrar-hunt-options.ts';
 import type { RegistrarHuntOptions } from '../registrar-hunt/registrar-hunt-options.ts';
 
@@ -18,6 +18,7 @@ export interface PoolElementEngineOptions extends RegistrarHuntOptions {
    */
   readonly asapTransport?: MessageTransport;
   readonly policy: Policy;
+  readonly description?: ElementDescription;
   /** A registration expires after this time unless the element renews it: at most 9,999 seconds, or Infinity. */
   readonly registrationLifeMs?: number;
   /**
@@ -69,8 +70,8 @@ export const poolElementDefaults = {
 } as const;
 
 /** Options with all defaults filled in. */
-export type PoolElementSettings = Required<Omit<PoolElementEngineOptions, 'elementId' | 'asapTransport'>> &
-  Pick<PoolElementEngineOptions, 'elementId' | 'asapTransport'>;
+export type PoolElementSettings = PoolElementEngineOptions &
+  Required<Omit<PoolElementEngineOptions, 'elementId' | 'asapTransport' | 'description' | 'scope'>>;
 
 /**
  * @throws RangeError for an element identifier that is not an unsigned 32-bit number above 0, or a life that is not

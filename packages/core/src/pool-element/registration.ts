@@ -1,10 +1,12 @@
 import type {
+  ElementDescription,
   ErrorCause,
   Policy,
   PoolElementParameter,
   RegistrationResponse,
   Transport,
 } from '@rserpool/wire';
+import { denialIn } from '../access/denial.ts';
 import type { Timer } from '../port/host.ts';
 import { addressesOf, reachableTransport, transportKey } from '../port/addresses.ts';
 import { randomElementId } from './element-context.ts';
@@ -20,6 +22,7 @@ import { CauseCode } from '@rserpool/wire';
 export class Registration {
   readonly #context: ElementContext;
   #policy: Policy;
+  #description: ElementDescription | undefined;
   #userTransport: Transport;
   /** The transport that a registrar has last accepted. */
   #grantedTransport: Transport | undefined;
@@ -41,6 +44,7 @@ export class Registration {
   constructor(context: ElementContext) {
     this.#context = context;
     this.#policy = context.settings.policy;
+    this.#description = context.settings.description;
     this.#userTransport = context.settings.userTransport;
   }
 
@@ -117,6 +121,11 @@ export class Registration {
     if (this.#phase === 'resting') this.#sendSoon();
   }
 
+  describe(description: ElementDescription): void {
+    this.#description = description;
+    this.updatePolicy(this.#policy);
+  }
+
   /** Handles the home registrar's answer for this element. */
   onResponse({ rejected, causes }: RegistrationResponse): void {
     if (this.#phase !== 'requested') return;
@@ -163,12 +172,14 @@ export class Registration {
       userTransport: this.#userTransport,
       policy: this.#policy,
       ...this.#asapTransport(),
+      ...(this.#description && { description: this.#description }),
     };
     hunt.home.send({
       type: 'registration',
       poolHandle: settings.poolHandle,
       element,
       wantsRegistrars: true,
+      ...hunt.named,
     });
   }
 
@@ -217,7 +228,9 @@ export class Registration {
   }
 
   #onRejected(causes: readonly ErrorCause[]): void {
-    const remedy = rejectionRemedy(causes);
+    // Access rules change while servers run: one that was accepted comes back when a mistake in them is corrected.
+    const hasLostAccess = this.#grantedTransport !== undefined && denialIn(causes) !== undefined;
+    const remedy = hasLostAccess ? 'other-registrar' : rejectionRemedy(causes);
     const ownChoice = this.#context.settings.elementId === undefined;
     // An element that was registered under this identifier conflicts with itself: a registrar still has an association
     // with its previous process.

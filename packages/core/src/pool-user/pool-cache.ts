@@ -124,9 +124,9 @@ export class PoolCache {
 
   /** All elements of a pool in the order of its policy, even if they are stale. */
   select(poolHandle: PoolHandle): readonly PoolElementParameter[] {
-    return this.#handlespace
-      .select(poolHandle, this.#size(poolHandle))
-      .map((element) => this.#handlespace.toParameter(element));
+    return this.#inOrder(poolHandle, this.#size(poolHandle)).map((element) =>
+      this.#handlespace.toParameter(element),
+    );
   }
 
   /**
@@ -136,9 +136,10 @@ export class PoolCache {
    */
   pick(poolHandle: PoolHandle, exclude: ReadonlySet<number>, failures: Failures): Pick | undefined {
     const { elements, addresses } = failures;
-    const possible = this.#handlespace
-      .select(poolHandle, addresses.size > 0 ? this.#size(poolHandle) : exclude.size + elements.size + 1)
-      .filter(({ elementId }) => !exclude.has(elementId));
+    const possible = this.#inOrder(
+      poolHandle,
+      addresses.size > 0 ? this.#size(poolHandle) : exclude.size + elements.size + 1,
+    ).filter(({ elementId }) => !exclude.has(elementId));
     const isDoubtful = ({ userTransport }: Element): boolean =>
       addressesOf(userTransport).some((address) => addresses.has(address));
     const untried = possible.filter(({ elementId }) => !elements.has(elementId));
@@ -177,6 +178,12 @@ export class PoolCache {
       this.#setAside(element, true);
       this.#handlespace.remove(element);
     } else if (leftover !== undefined) leftovers?.set(elementId, { ...leftover, isUnreachable: true });
+  }
+
+  #inOrder(poolHandle: PoolHandle, items: number): readonly Element[] {
+    const { selector } = this.#settings;
+    if (selector === undefined) return this.#handlespace.select(poolHandle, items);
+    return this.#handlespace.selectLabelled(poolHandle, items, selector)?.elements ?? [];
   }
 
   #size(poolHandle: PoolHandle): number {

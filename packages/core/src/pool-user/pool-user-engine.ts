@@ -6,6 +6,7 @@ import type {
   PoolHandle,
   ServerAnnounce,
 } from '@rserpool/wire';
+import { denialIn } from '../access/denial.ts';
 import { standardPolicies } from '../policies/standard-policies.ts';
 import type { Channel } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
@@ -19,6 +20,7 @@ import type { PoolUserEvent, PoolUserEngineOptions, PoolUserSettings } from './p
 import { poolUserDefaults } from './pool-user-options.ts';
 import { ResolutionRequests, failedResolution } from './resolution-requests.ts';
 import type { Resolution } from './resolution-requests.ts';
+import { withSelectedLabels } from './selected-labels.ts';
 
 /** A snapshot of a pool user. */
 export interface PoolUserState {
@@ -269,7 +271,15 @@ export class PoolUserEngine implements ElementSelector {
     return subscribed && this.#settings.subscribe && this.#cache.has(poolHandle);
   }
 
-  #onResponse(response: HandleResolutionResponse): void {
+  #onResponse(received: HandleResolutionResponse): void {
+    const { selector } = this.#settings;
+    const response = selector === undefined ? received : withSelectedLabels(received, selector);
+    if (response === undefined) {
+      const text = 'labels are required, so another registrar is needed';
+      this.#host.log('warn', 'the registrar knows no labels', { text, registrar: this.#hunt.home?.remote });
+      this.#hunt.seekAnother();
+      return;
+    }
     const { poolHandle } = response;
     const waiters = this.#requests.take(poolHandle);
     if (waiters === undefined && !this.#isExpectedUpdate(response)) {
@@ -278,7 +288,10 @@ export class PoolUserEngine implements ElementSelector {
     }
     const resolution = resolutionOf(response);
     if (!resolution.ok && resolution.reason === 'rejected') {
+      const denial = denialIn(resolution.causes);
+      if (denial !== undefined) this.#cache.forget(poolHandle);
       this.#host.log('warn', 'handle resolution rejected', {
+        ...(denial !== undefined && { text: denial }),
         codes: resolution.causes.map(({ code }) => code),
       });
       this.#hunt.seekAnother();
@@ -294,9 +307,10 @@ export class PoolUserEngine implements ElementSelector {
   }
 }
 
-function resolutionOf({ elements, causes }: HandleResolutionResponse): Resolution {
+function resolutionOf({ elements, causes, preferredCount }: HandleResolutionResponse): Resolution {
   if (causes.some(({ code }) => code === CauseCode.unknownPoolHandle)) {
-    return { ok: false, reason: 'unknown-pool', causes };
+    // With a count the pool exists, but no element has the required labels.
+    return { ok: false, reason: preferredCount === undefined ? 'unknown-pool' : 'no-element', causes };
   }
   if (causes.length > 0) return { ok: false, reason: 'rejected', causes };
   // RFC 5352 section 2.2.6 requires at least one element, so an empty pool counts as none.

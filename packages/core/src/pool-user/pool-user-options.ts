@@ -1,7 +1,7 @@
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
 import { registrarHuntDefaults } from '../registrar-hunt/registrar-hunt-options.ts';
 import type { RegistrarHuntOptions } from '../registrar-hunt/registrar-hunt-options.ts';
-import type { ErrorCause, MessageTransport, PoolHandle } from '@rserpool/wire';
+import type { ErrorCause, LabelSelector, MessageTransport, PoolHandle } from '@rserpool/wire';
 
 /** All times in milliseconds. */
 export interface PoolUserEngineOptions extends RegistrarHuntOptions {
@@ -23,6 +23,10 @@ export interface PoolUserEngineOptions extends RegistrarHuntOptions {
   readonly items?: number;
   /** Have registrars report every change of a resolved pool (S bit, RFC 5352 section 2.2.5). Default false. */
   readonly subscribe?: boolean;
+  /** The labels that elements must or should have. Default: any element. */
+  readonly selector?: LabelSelector;
+  /** Have registrars list elements with their descriptions. Default false. */
+  readonly withLabels?: boolean;
   /** For selection among what was resolved. Default {@link standardPolicies}. */
   readonly policies?: PolicyRegistry;
   /** Pools in the cache. For one more, the pool that was resolved longest ago is forgotten. */
@@ -49,8 +53,8 @@ export const poolUserDefaults = {
 } as const;
 
 /** Options with all defaults filled in. */
-export type PoolUserSettings = Required<Omit<PoolUserEngineOptions, 'items' | 'policies'>> &
-  Pick<PoolUserEngineOptions, 'items'> & { readonly policies: PolicyRegistry };
+export type PoolUserSettings = PoolUserEngineOptions &
+  Required<Omit<PoolUserEngineOptions, 'items' | 'scope' | 'selector' | 'withLabels'>>;
 
 /** What happens between a pool user and its registrar. */
 export type PoolUserEvent =

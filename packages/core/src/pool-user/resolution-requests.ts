@@ -108,13 +108,16 @@ export class ResolutionRequests {
 
   /** Without a home registrar nothing is sent, but T1 runs, so every request ends. */
   #send({ poolHandle, items }: Request): void {
-    const { subscribe } = this.#settings;
+    const { subscribe, selector, withLabels } = this.#settings;
     this.#hunt.home?.send({
       type: 'handle-resolution',
       poolHandle,
       subscribe,
       wantsRegistrars: true,
       ...(items === undefined ? {} : { items }),
+      ...this.#hunt.named,
+      ...(selector && { selector }),
+      ...(withLabels === true && { wantsLabels: true }),
     });
   }
 

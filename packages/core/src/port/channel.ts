@@ -22,6 +22,10 @@ export interface Channel<Outgoing> {
   readonly unconfirmedAddresses?: readonly IpAddress[];
   /** See {@link Association.wasRefused}. */
   readonly wasRefused?: boolean;
+  /** See {@link Association.identity}. */
+  readonly identity?: string | undefined;
+  /** See {@link Association.denial}. */
+  readonly denial?: string | undefined;
   /** This side's port, and the addresses from which it reaches the peer. Known once the channel is up. */
   readonly local: MessageTransport;
   /**

@@ -30,6 +30,8 @@ export interface RegistrarHuntOptions {
   readonly maxAnnounced?: number;
   /** Associations that registrars opened to this client. For one more, the oldest that is not the home registrar's is aborted. */
   readonly maxAccepted?: number;
+  /** Name of the operation scope. Registrars that name another one are not used. Default: none. */
+  readonly scope?: string | undefined;
 }
 
 export const registrarHuntDefaults = {

@@ -1,4 +1,5 @@
 import type { AsapMessage, MessageTransport, ServerAnnounce } from '@rserpool/wire';
+import { denialIn, scopeConflict } from '../access/denial.ts';
 import type { Channel, ChannelHandler, DownReason } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
 import { shareAddress } from '../port/addresses.ts';
@@ -52,7 +53,7 @@ export class RegistrarHunt {
 
   constructor(host: RegistrarUserHost, options: RegistrarHuntOptions, events: RegistrarHuntEvents) {
     this.#host = host;
-    this.#options = Object.assign({}, registrarHuntDefaults, options); // V8 takes ten times as long for two spreads
+    this.#options = Object.assign({ scope: undefined }, registrarHuntDefaults, options); // V8 takes ten times as long for two spreads
     this.#events = events;
     this.#roundTimeoutMs = this.#options.huntTimeoutMs;
     this.#known = new KnownRegistrars(host, this.#options);
@@ -60,6 +61,12 @@ export class RegistrarHunt {
 
   get home(): RegistrarChannel | undefined {
     return this.#home;
+  }
+
+  /** The field for messages that name the operation scope. */
+  get named(): { readonly scope?: string } {
+    const { scope } = this.#options;
+    return scope === undefined ? {} : { scope };
   }
 
   start(): void {
@@ -80,6 +87,7 @@ export class RegistrarHunt {
 
   /** Handles a multicast announcement (RFC 5352 section 2.2.10). */
   serverAnnounced(message: ServerAnnounce, source: MessageTransport): void {
+    if (scopeConflict(this.#options.scope, message.scope) !== undefined) return;
     const news = this.#known.announced(message, source);
     if (!news) return;
     if (this.#phase === 'waiting') this.#beginRound();
@@ -243,6 +251,21 @@ export class RegistrarHunt {
   }
 
   #onMessage(message: AsapMessage, channel: RegistrarChannel): void {
+    const conflict = 'scope' in message ? scopeConflict(this.#options.scope, message.scope) : undefined;
+    if (conflict !== undefined) {
+      this.#host.log('warn', 'registrar refused', { text: conflict, registrar: channel.remote });
+      channel.abort();
+      return;
+    }
+    if (message.type === 'error' && denialIn(message.causes) !== undefined) {
+      this.#host.log('warn', 'refused by a registrar', {
+        text: denialIn(message.causes),
+        registrar: channel.remote,
+      });
+      // It closes the association. If it is the nearest one, it would win every round.
+      if (channel === this.#home && this.#homeKey !== undefined) this.#didNotServe.add(this.#homeKey);
+      return;
+    }
     if (message.type === 'server-announce') {
       if (channel !== this.#home || this.#incomingHome !== undefined) return;
       this.#host.log('debug', 'registrars listed', { registrars: message.transports });

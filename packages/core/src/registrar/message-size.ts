@@ -1,4 +1,5 @@
 import type { PoolElementParameter, Transport } from '@rserpool/wire';
+import { descriptionSizeBytes } from '@rserpool/wire';
 import type { RegistrarLimits } from './registrar-limits.ts';
 
 /** Room for elements in one message: 65,535 bytes (RFC 5354 section 4) minus its other parts. */
@@ -11,7 +12,7 @@ const transportHeaderBytes = 12;
 const policyBytes = 28;
 const handleHeaderBytes = 8;
 
-/** Maximum size of a Pool Element parameter for this element. */
+/** Maximum size of a Pool Element parameter for this element, without its description. */
 export function elementBytes(element: PoolElementParameter): number {
   const ownPolicyBytes = element.policy.name === 'other' ? element.policy.data.length : 0;
   return (
@@ -40,4 +41,14 @@ export function elementsPerTablePage(limits: RegistrarLimits): number {
     1,
     Math.min(limits.elementsPerTablePage, Math.floor(elementBytesPerMessage / largestBytes)),
   );
+}
+
+/** Ends a page of a handle table early if descriptions fill it. What a message has beyond its room takes the last description. */
+export function tablePageRoom(limits: RegistrarLimits): (element: PoolElementParameter) => boolean {
+  const handleBytes = handleHeaderBytes + limits.maxPoolHandleBytes;
+  let roomBytes = elementBytesPerMessage;
+  return (element) => {
+    roomBytes -= handleBytes + elementBytes(element) + descriptionSizeBytes(element.description);
+    return roomBytes >= handleBytes + limits.maxElementBytes;
+  };
 }

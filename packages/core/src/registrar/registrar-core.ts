@@ -1,3 +1,4 @@
+import type { AccessRules } from '../access/access-rules.ts';
 import { Handlespace } from '../handlespace/handlespace.ts';
 import type { Channel } from '../port/channel.ts';
 import { AsapSide } from './asap/asap-side.ts';
@@ -20,6 +21,10 @@ export class RegistrarCore {
   readonly changes: ElementChanges;
   readonly asap: AsapSide;
   readonly enrp: EnrpSide;
+  /** The field for messages that name the operation scope. */
+  readonly named: { readonly scope?: string };
+  /** Undefined: everybody may do everything. */
+  access: AccessRules | undefined;
   #phase: 'initializing' | 'serving' | 'stopped' = 'initializing';
 
   constructor(host: RegistrarHost, settings: RegistrarSettings) {
@@ -27,6 +32,7 @@ export class RegistrarCore {
     this.host = host;
     this.settings = settings;
     this.id = registrarId;
+    this.named = settings.scope === undefined ? {} : { scope: settings.scope };
     this.handlespace = new Handlespace({
       host,
       limits,
@@ -61,6 +67,12 @@ export class RegistrarCore {
     this.asap.stop();
     this.enrp.stop();
     this.handlespace.close();
+  }
+
+  /** Logs and counts something that the access rules or the name of the operation scope forbid. */
+  denied(kind: 'access' | 'scope', text: string, { remote }: Pick<Channel<never>, 'remote'>): void {
+    this.statistics[kind === 'access' ? 'accessDenials' : 'scopeConflicts']++;
+    this.host.log('warn', 'request denied', { text, peer: remote });
   }
 
   /** Whether a client or peer has too much unread data. It then gets no further elements until it has read some. */

@@ -1,4 +1,5 @@
 import type { AsapMessage, EnrpMessage, MessageTransport, ServerAnnounce } from '@rserpool/wire';
+import type { AccessRules } from '../access/access-rules.ts';
 import type { Handlespace } from '../handlespace/handlespace.ts';
 import type { ChannelAcceptor } from '../port/channel.ts';
 import type { PeerState } from './enrp/peer.ts';
@@ -83,6 +84,14 @@ export class RegistrarEngine {
       roundTripTimeMs: peer.link?.channel.roundTripTimeMs(),
       ownedElements: this.#core.handlespace.ownedCount(peer.id),
     }));
+  }
+
+  /** From now on only what these rules allow is served. Associations and own elements that they do not allow end. */
+  enforce(access: AccessRules): void {
+    if (this.#core.phase === 'stopped') return;
+    this.#core.access = access;
+    this.#core.asap.gate.rulesChanged(access);
+    this.#core.enrp.gate.rulesChanged(access);
   }
 
   /** Starts the initialization (RFC 5353 section 3.2). To be called once. */

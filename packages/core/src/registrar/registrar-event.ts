@@ -14,6 +14,8 @@ export type RemovalReason =
   | 'adoption-failed'
   /** Users have reported it as unreachable, and the registrar does not ask (`reportsUntilRemoval`). */
   | 'reported'
+  /** The access rules no longer let its identity serve the pool. */
+  | 'denied'
   /** Its home registrar removed it. */
   | 'removed-by-home'
   /** Its home registrar no longer lists it. */

@@ -145,6 +145,8 @@ export interface RegistrarEngineOptions {
   readonly hasSteadyKeepAlives?: boolean;
   /** Suggest and accept takeovers of single elements (draft-dreibholz-rserpool-enrp-takeover). Default false. */
   readonly takeoverSuggestions?: boolean;
+  /** Name of the operation scope. Components that name another one are refused. Default: none. */
+  readonly scope?: string | undefined;
   /** Told of everything that happens; must not call the engine. */
   readonly onEvent?: (event: RegistrarEvent) => void;
 }
@@ -163,6 +165,7 @@ export function registrarSettings(options: RegistrarEngineOptions): RegistrarSet
   }
   return {
     isIdentifierDrawn: false,
+    scope: undefined,
     policies: standardPolicies(),
     multicast: false,
     checkAddresses: true,

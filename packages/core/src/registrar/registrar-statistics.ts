@@ -33,6 +33,10 @@ export class RegistrarStatistics {
   errorsReceived = 0;
   /** Associations refused because of a limit. */
   channelsRefused = 0;
+  /** Requests and associations that the access rules denied. */
+  accessDenials = 0;
+  /** Associations refused because they came from another operation scope. */
+  scopeConflicts = 0;
   /** Refused requests by the code of their first error cause. */
   readonly rejections = new Map<number, number>();
 

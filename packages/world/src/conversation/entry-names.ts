@@ -35,6 +35,7 @@ export const eventTypes: readonly ConversationEvent['type'][] = keysOf({
   'element-id-changed': true,
   expired: true,
   'error-message': true,
+  ordered: true,
   deregistered: true,
   'deregistration-failed': true,
   stopped: true,

@@ -14,6 +14,8 @@ export class AsapLink {
   /** The address that the association counts for in {@link SharedPlaces}: the peer's first one when it was new. */
   readonly address: IpAddress;
   up = true;
+  /** It is being closed because of its identity or operation scope, and what still arrives is ignored. */
+  isExpelled = false;
   /** Elements that last registered, or acknowledged a keep-alive, on this association. */
   readonly elements = new Set<Element>();
   /** Pending keep-alives by element. */

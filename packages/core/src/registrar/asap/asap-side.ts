@@ -4,6 +4,7 @@ import type { RegistrarCore } from '../registrar-core.ts';
 import type { RemovalReason } from '../registrar-event.ts';
 import { workInSlices } from '../sliced-work.ts';
 import { Adoptions } from './adoptions.ts';
+import { AsapGate } from './asap-gate.ts';
 import type { AsapLink } from './asap-link.ts';
 import { AsapLinks } from './asap-links.ts';
 import { Deregistrations } from './deregistration.ts';
@@ -23,6 +24,7 @@ import { Subscriptions } from './subscriptions.ts';
  */
 export class AsapSide {
   readonly links: AsapLinks;
+  readonly gate: AsapGate;
   readonly inquiries: Inquiries;
   readonly monitor: ElementMonitor;
   readonly adoptions: Adoptions;
@@ -40,6 +42,7 @@ export class AsapSide {
   constructor(core: RegistrarCore) {
     this.#core = core;
     this.links = new AsapLinks(core);
+    this.gate = new AsapGate(core);
     this.inquiries = new Inquiries(core);
     this.monitor = new ElementMonitor(core);
     this.adoptions = new Adoptions(core);
@@ -109,6 +112,7 @@ export class AsapSide {
   }
 
   #dispatch(link: AsapLink, message: AsapMessage): void {
+    if (!this.gate.admits(link, message)) return;
     switch (message.type) {
       case 'registration':
         this.#registrations.register(link, message);

@@ -1,4 +1,4 @@
-import type { EndpointKeepAliveAck, PoolHandle } from '@rserpool/wire';
+import type { EndpointKeepAlive, EndpointKeepAliveAck, PoolHandle } from '@rserpool/wire';
 import type { Timer } from '../../port/host.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
@@ -9,7 +9,7 @@ interface ElementName {
   readonly elementId: number;
 }
 
-interface Question extends ElementName {
+interface Question extends ElementName, Pick<EndpointKeepAlive, 'order'> {
   /** H bit: this registrar wants to be the element's home. */
   readonly home: boolean;
   readonly timeoutMs: number;
@@ -91,10 +91,18 @@ export class Inquiries {
     link.inquiries.clear();
   }
 
-  #send(link: AsapLink, { poolHandle, elementId, home }: Question): void {
+  #send(link: AsapLink, { poolHandle, elementId, home, order }: Question): void {
     const registrarId = this.#core.id;
     this.#core.statistics.keepAlivesSent++;
-    link.send({ type: 'endpoint-keep-alive', home, registrarId, poolHandle, elementId });
+    link.send({
+      type: 'endpoint-keep-alive',
+      home,
+      registrarId,
+      poolHandle,
+      elementId,
+      ...this.#core.named,
+      ...(order && { order }),
+    });
   }
 
   #settle(link: AsapLink, key: string): boolean {

@@ -1,5 +1,5 @@
 import { CauseCode } from '@rserpool/wire';
-import type { ErrorCause, PoolElementParameter, Registration } from '@rserpool/wire';
+import type { ElementDescription, ErrorCause, PoolElementParameter, Registration } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
 import type { Acceptance } from '../../handlespace/handlespace.ts';
 import { withDistance } from '../../policies/policy-values.ts';
@@ -143,11 +143,25 @@ export class Registrations {
       // Only registrars connect there, so its use is 0 (RFC 5354 section 3.4). RSPLIB refuses the element otherwise.
       asapTransport: calledAt.use === 'data' ? calledAt : { ...calledAt, use: 'data' },
     };
+    const description = this.#description(link, message);
+    if (description !== undefined) Object.assign(parameter, { description });
     return this.#core.changes.store(
       message.poolHandle,
       parameter,
       distanceMs(delayMs, settings.distanceStepMs),
     );
+  }
+
+  /** What the element says about itself, with the owner that TLS has proved instead of any that it claims. */
+  #description(link: AsapLink, { poolHandle, element }: Registration): ElementDescription | undefined {
+    const given = element.description;
+    if (link.channel.identity === undefined && given?.owner === undefined) return given;
+    const known = this.#core.handlespace.find(poolHandle, element.elementId);
+    const owner = this.#core.asap.gate.ownerOn(link, known);
+    const { labels = {}, state } = given ?? {};
+    const before = known?.description;
+    if (before?.labels === labels && before.owner === owner && before.state === state) return before;
+    return { labels, ...(owner !== undefined && { owner }), ...(state && { state }) };
   }
 
   /**

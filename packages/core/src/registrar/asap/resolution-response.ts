@@ -1,32 +1,47 @@
-import type { HandleResolutionResponse, PoolElementParameter, PoolHandle } from '@rserpool/wire';
+import type {
+  HandleResolution,
+  HandleResolutionResponse,
+  PoolElementParameter,
+  PoolHandle,
+} from '@rserpool/wire';
+import { CauseCode, descriptionSizeBytes } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
 import { elementBytes, elementBytesPerMessage } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 
 /**
- * A selection of at most `items` elements; undefined if the pool is unknown or has no usable element. The response
+ * A selection of elements, or a negative response if the pool is unknown or has no usable one. A positive response
  * always has a policy parameter, of which only the type matters; its values are those of the first element.
  * @param others elements to list as well, instead of those that the policy selects last
  */
 export function resolutionResponse(
   core: RegistrarCore,
-  poolHandle: PoolHandle,
-  items: number,
+  request: HandleResolution,
   others: readonly Element[] = [],
-): HandleResolutionResponse | undefined {
+): HandleResolutionResponse {
   const { handlespace, settings } = core;
   const elements: PoolElementParameter[] = [];
   let roomBytes = elementBytesPerMessage;
-  const selected = handlespace.select(poolHandle, Math.min(items, settings.limits.resolutionItems));
+  const { poolHandle, selector, wantsLabels = false } = request;
+  const items = Math.min(request.items ?? settings.defaultResolutionItems, settings.limits.resolutionItems);
+  const labelled = selector && handlespace.selectLabelled(poolHandle, items, selector);
+  const selected = labelled?.elements ?? handlespace.select(poolHandle, items);
   for (const element of others.length === 0 ? selected : joined(selected, others)) {
-    const parameter = handlespace.toUserView(element);
-    roomBytes -= elementBytes(parameter);
+    const description = wantsLabels ? element.description : undefined;
+    const view = handlespace.toUserView(element);
+    const parameter = description === undefined ? view : { ...view, description };
+    roomBytes -= elementBytes(parameter) + descriptionSizeBytes(description);
     if (roomBytes < 0) break;
     elements.push(parameter);
   }
   const policy = elements[0]?.policy;
-  if (policy === undefined) return undefined;
-  return { type: 'handle-resolution-response', subscribed: false, poolHandle, policy, elements, causes: [] };
+  const response: HandleResolutionResponse =
+    policy === undefined
+      ? negativeResponse(poolHandle, CauseCode.unknownPoolHandle)
+      : { type: 'handle-resolution-response', subscribed: false, poolHandle, policy, elements, causes: [] };
+  return labelled === undefined
+    ? response
+    : Object.assign(response, { preferredCount: labelled.preferredCount });
 }
 
 /** The selection with the others in it, without making it longer. */

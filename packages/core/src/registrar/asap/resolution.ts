@@ -1,7 +1,8 @@
 import { CauseCode } from '@rserpool/wire';
-import type { HandleResolution, PoolHandle } from '@rserpool/wire';
+import type { HandleResolution, HandleResolutionResponse, PoolHandle } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
 import type { Pool } from '../../handlespace/pool.ts';
+import { isInService } from '../../handlespace/pool.ts';
 import { spreadOverAddresses } from '../../handlespace/spread.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
@@ -23,21 +24,19 @@ export class Resolutions {
   }
 
   resolve(link: AsapLink, message: HandleResolution): void {
-    const { settings, statistics } = this.#core;
-    const { poolHandle, subscribe } = message;
-    statistics.resolutions++;
+    const { poolHandle, subscribe, items, selector } = message;
+    this.#core.statistics.resolutions++;
     if (!link.resolutions.take() || this.#core.isBehind(link.channel)) {
-      this.#reject(link, poolHandle, CauseCode.lackOfResources);
+      this.#reject(link, negativeResponse(poolHandle, CauseCode.lackOfResources));
       return;
     }
-    const items = message.items ?? settings.defaultResolutionItems;
-    const others = message.items === Infinity ? this.#spread(poolHandle) : [];
-    const response = resolutionResponse(this.#core, poolHandle, items, others);
-    if (response === undefined) {
-      this.#reject(link, poolHandle, CauseCode.unknownPoolHandle);
+    const others = items === Infinity && selector === undefined ? this.#spread(poolHandle) : [];
+    const response = resolutionResponse(this.#core, message, others);
+    if (response.causes.length > 0) {
+      this.#reject(link, response);
       return;
     }
-    const subscribed = subscribe && this.#core.asap.subscriptions.add(link, poolHandle, items);
+    const subscribed = subscribe && this.#core.asap.subscriptions.add(link, message);
     link.send(subscribed ? { ...response, subscribed } : response);
   }
 
@@ -57,13 +56,17 @@ export class Resolutions {
       spread = { atMs: host.nowMs(), elements };
       this.#spreads.set(pool, spread);
     }
-    return spread.elements.filter((element) => handlespace.find(poolHandle, element.elementId) === element);
+    return spread.elements.filter(
+      (element) => handlespace.find(poolHandle, element.elementId) === element && isInService(element),
+    );
   }
 
-  #reject(link: AsapLink, poolHandle: PoolHandle, causeCode: number): void {
+  #reject(link: AsapLink, response: HandleResolutionResponse): void {
+    const { poolHandle, causes } = response;
+    const causeCode = causes[0]?.code ?? CauseCode.unspecified;
     const { settings, statistics } = this.#core;
     statistics.countRejection(causeCode);
-    link.send(negativeResponse(poolHandle, causeCode));
+    link.send(response);
     settings.onEvent({
       type: 'rejected',
       request: 'resolution',

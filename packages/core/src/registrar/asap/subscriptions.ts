@@ -1,17 +1,16 @@
-import { CauseCode } from '@rserpool/wire';
-import type { PoolHandle } from '@rserpool/wire';
+import type { HandleResolution, PoolHandle } from '@rserpool/wire';
 import { Alarm } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { firstOf } from '../sliced-work.ts';
 import type { AsapLink } from './asap-link.ts';
-import { negativeResponse, resolutionResponse } from './resolution-response.ts';
+import { resolutionResponse } from './resolution-response.ts';
 
 /** One request for dynamic updates. */
 export interface Subscription {
   readonly link: AsapLink;
   readonly poolHandle: PoolHandle;
-  /** Number of elements in each update. */
-  items: number;
+  /** Each update answers it anew. */
+  request: HandleResolution;
 }
 
 /** Number of updates to send before other work gets a turn. */
@@ -37,14 +36,15 @@ export class Subscriptions {
   }
 
   /** @returns false if the association has reached its limit */
-  add(link: AsapLink, poolHandle: PoolHandle, items: number): boolean {
+  add(link: AsapLink, request: HandleResolution): boolean {
+    const { poolHandle } = request;
     const known = link.subscriptions.get(poolHandle);
     if (known !== undefined) {
-      known.items = items;
+      known.request = request;
       return true;
     }
     if (link.subscriptions.size >= this.#core.settings.limits.subscriptionsPerChannel) return false;
-    const subscription = { link, poolHandle, items };
+    const subscription = { link, poolHandle, request };
     link.subscriptions.set(poolHandle, subscription);
     const ofPool = this.#byPool.get(poolHandle) ?? new Set();
     this.#byPool.set(poolHandle, ofPool.add(subscription));
@@ -90,14 +90,14 @@ export class Subscriptions {
   }
 
   #send(subscription: Subscription): void {
-    const { link, poolHandle, items } = subscription;
-    const response = resolutionResponse(this.#core, poolHandle, items);
+    const { link, request } = subscription;
+    const response = resolutionResponse(this.#core, request);
     this.#core.statistics.dynamicUpdates++;
-    if (response !== undefined) {
+    if (response.causes.length === 0) {
       link.send({ ...response, subscribed: true });
     } else {
       this.#remove(subscription);
-      link.send(negativeResponse(poolHandle, CauseCode.unknownPoolHandle));
+      link.send(response);
     }
   }
 

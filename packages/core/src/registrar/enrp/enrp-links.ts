@@ -28,8 +28,10 @@ export class EnrpLink {
   peerTransport: MessageTransport | undefined;
   /** This registrar opened it to a configured peer. */
   isConfigured = false;
-  /** The association was up, and the other side ended it without sending anything. */
+  /** The other side is there, but there was a denial, or it ended the association without sending anything. */
   isRefused = false;
+  /** Why one side does not accept the other: TLS, access rules or the operation scope. */
+  denial: string | undefined;
   /** A message has arrived. From then on, messages with another sender's identifier are refused. */
   isBound = false;
   /** A peer with wrong identifiers gets only one error message. */
@@ -88,6 +90,10 @@ export class EnrpLinks {
     return link;
   }
 
+  all(): Iterable<EnrpLink> {
+    return this.#links;
+  }
+
   closeAll(): void {
     for (const link of this.#links) link.channel.close();
   }
@@ -100,6 +106,7 @@ export class EnrpLinks {
   #handler(link: () => EnrpLink): ChannelHandler<EnrpMessage> {
     return {
       onUp: () => {
+        if (!this.#core.enrp.gate.admitsCalled(link())) return;
         link().isUp = true;
         link().heardAtMs = this.#core.host.nowMs();
         this.#core.enrp.mentorHunt.linkFound(link());
@@ -109,7 +116,8 @@ export class EnrpLinks {
           this.#core.enrp.service.receive(link(), message);
       },
       onDown: () => {
-        link().isRefused = link().isUp && !link().isBound;
+        link().denial ??= link().channel.denial;
+        link().isRefused = link().denial !== undefined || (link().isUp && !link().isBound);
         link().isUp = false;
         if (!this.#links.delete(link())) return;
         this.#places.giveBack(link().address);

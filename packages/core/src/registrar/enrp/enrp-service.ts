@@ -1,5 +1,6 @@
 import { CauseCode } from '@rserpool/wire';
 import type { EnrpMessage, HandleUpdate, MessageTransport, Presence } from '@rserpool/wire';
+import { scopeConflict } from '../../access/denial.ts';
 import { credibleTransport, transportKey, withoutWildcard } from '../../port/addresses.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
@@ -15,6 +16,7 @@ export class EnrpService {
   }
 
   receive(link: EnrpLink, message: EnrpMessage): void {
+    if (!this.#core.enrp.gate.admits(link, message)) return;
     if (message.senderId === this.#core.id && message.type === 'presence' && !link.isBound) {
       this.#core.enrp.namesakes.presenceReceived(link, message);
       return;
@@ -51,18 +53,20 @@ export class EnrpService {
       this.#core.statistics.unexpectedMessages++;
       return;
     }
+    if (scopeConflict(this.#core.settings.scope, message.scope) !== undefined) return;
     const described = message.server?.transport ?? source;
     if (message.senderId === this.#core.id) {
       namesakes.announced(described, source);
       return;
     }
     const peer = peers.get(message.senderId);
-    if (peer?.state === 'active') {
-      peers.heardFrom(peer);
+    const wasActive = peer?.state === 'active';
+    // Multicast has no identities, so with access rules it cannot keep a dead peer alive.
+    if (peer !== undefined && this.#core.access === undefined) peers.heardFrom(peer);
+    if (wasActive) {
       if (message.replyRequired) presences.sendTo(peer, false);
       return;
     }
-    if (peer !== undefined) peers.heardFrom(peer);
     introductions.introduce(credibleTransport(described, source.addresses));
   }
 
@@ -118,6 +122,8 @@ export class EnrpService {
       case 'takeover-server':
         takeovers.announced(peer, message.targetId);
         return true;
+      case 'drain-request': // the gate has taken it
+        return false;
       case 'error':
         this.#core.statistics.errorsReceived++;
         this.#core.host.log('info', 'ENRP error received', { codes: message.causes.map(({ code }) => code) });

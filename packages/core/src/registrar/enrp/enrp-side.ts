@@ -1,6 +1,7 @@
 import { Alarm } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { Audit } from './audit.ts';
+import { EnrpGate } from './enrp-gate.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import { EnrpLinks } from './enrp-links.ts';
 import { EnrpService } from './enrp-service.ts';
@@ -21,6 +22,7 @@ import { TakeoverSuggestions } from './takeover-suggestion.ts';
 /** The parts that speak ENRP, and what they do together when peers and associations come and go. */
 export class EnrpSide {
   readonly links: EnrpLinks;
+  readonly gate: EnrpGate;
   readonly service: EnrpService;
   readonly peers: PeerList;
   readonly monitor: PeerMonitor;
@@ -42,6 +44,7 @@ export class EnrpSide {
   constructor(core: RegistrarCore) {
     this.#core = core;
     this.links = new EnrpLinks(core);
+    this.gate = new EnrpGate(core);
     this.service = new EnrpService(core);
     this.peers = new PeerList(core);
     this.monitor = new PeerMonitor(core);
@@ -62,7 +65,9 @@ export class EnrpSide {
 
   /** Whether configured peers refuse this registrar and no other peer has answered. */
   get isRefusedByPeers(): boolean {
-    const hasPeer = [...this.peers.all()].some(({ state }) => state === 'active');
+    const hasPeer = [...this.peers.all()].some(
+      (peer) => peer.state === 'active' && !this.peers.isVisitor(peer),
+    );
     return !hasPeer && this.introductions.isRefused;
   }
 

@@ -1,7 +1,7 @@
 import type { HandleTableRequest, PoolElementParameter, PoolEntry, PoolHandle } from '@rserpool/wire';
 import type { HandleTable } from '../../handlespace/handle-table.ts';
 import { Alarm } from '../alarm.ts';
-import { elementsPerTablePage } from '../message-size.ts';
+import { elementsPerTablePage, tablePageRoom } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import type { Peer } from './peer.ts';
@@ -27,7 +27,7 @@ export class HandleTables {
     this.#pageSize = elementsPerTablePage(core.settings.limits);
   }
 
-  requested(peer: Peer, link: EnrpLink, message: HandleTableRequest): void {
+  requested(peer: Pick<Peer, 'isRsplib'>, link: EnrpLink, message: HandleTableRequest): void {
     const isReady = this.#core.phase === 'serving' && !this.#core.isBehind(link.channel);
     const session = isReady ? this.#session(link, message.ownChildrenOnly) : undefined;
     if (session === undefined) {
@@ -37,7 +37,7 @@ export class HandleTables {
     const { handlespace } = this.#core;
     const isFor = ({ poolHandle }: PoolEntry): boolean =>
       !peer.isRsplib || handlespace.pool(poolHandle)?.isForRsplib !== false;
-    const { pools, more } = session.table.next(this.#pageSize);
+    const { pools, more } = session.table.next(this.#pageSize, tablePageRoom(this.#core.settings.limits));
     this.#respond(link, message.senderId, {
       rejected: false,
       more,

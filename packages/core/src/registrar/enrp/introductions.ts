@@ -32,6 +32,11 @@ export class Introductions {
   readonly #lookupAlarm: Alarm;
   /** Contacts without an answer so far, by transport. */
   readonly #pending = new Map<string, EnrpLink>();
+  /**
+   * When each announced registrar last denied this one, by transport. Only those that were there first are entered, so that a stranger
+   * who comes later cannot make this one unready.
+   */
+  readonly #deniedAtMs = new Map<string, number>();
 
   constructor(core: RegistrarCore) {
     this.#core = core;
@@ -49,8 +54,10 @@ export class Introductions {
     );
   }
 
-  /** Whether a configured peer is there but refuses this registrar, for example because its list of peers is full. */
+  /** Whether a peer is there but refuses this registrar, for example because of its key. */
   get isRefused(): boolean {
+    const sinceMs = this.#core.host.nowMs() - this.#core.settings.timers.maxTimeLastHeardMs;
+    if ([...this.#deniedAtMs.values()].some((atMs) => atMs > sinceMs)) return true;
     return this.#static.some(({ isRefused, isSelf }) => isRefused && !isSelf);
   }
 
@@ -85,7 +92,9 @@ export class Introductions {
     if (link.openedTo === undefined) return;
     this.#forget(link);
     const contact = this.#static.find((peer) => peer.link === link);
-    if (contact !== undefined) contact.pauseMs = this.#core.settings.timers.reconnectMinMs;
+    if (contact === undefined) return;
+    contact.pauseMs = this.#core.settings.timers.reconnectMinMs;
+    contact.isRefused = false;
   }
 
   /** This registrar has reached itself. */
@@ -99,14 +108,19 @@ export class Introductions {
     if (link.openedTo === undefined) return;
     this.#forget(link);
     const contact = this.#static.find((peer) => peer.link === link);
-    if (contact === undefined) return;
+    if (link.denial !== undefined || (link.isRefused && contact !== undefined))
+      this.#core.host.log('warn', 'refused by a peer', {
+        text: link.denial ?? 'is this its port for other registrars (ENRP)?',
+        peer: link.openedTo,
+      });
+    if (contact === undefined) {
+      const key = transportKey(link.openedTo);
+      const wasFirst = this.#core.phase === 'initializing' || this.#deniedAtMs.has(key);
+      if (link.denial !== undefined && wasFirst) this.#deniedAtMs.set(key, this.#core.host.nowMs());
+      return;
+    }
     contact.link = undefined;
     contact.isRefused = link.isRefused;
-    if (link.isRefused)
-      this.#core.host.log('warn', 'refused by a peer', {
-        text: 'is this its port for other registrars (ENRP)?',
-        peer: contact.transport,
-      });
     if (!contact.isSelf) this.#connectLater(contact);
   }
 
@@ -169,6 +183,7 @@ export class Introductions {
     const { timers } = this.#core.settings;
     if (this.#isKnown(contact.transport)) {
       contact.pauseMs = timers.reconnectMinMs;
+      contact.isRefused = false;
       contact.alarm.set(timers.reconnectMaxMs, () => this.#connect(contact));
       return;
     }

@@ -132,6 +132,8 @@ export class PeerList {
     if (link === undefined) return undefined;
     link.peerId = peer.id; // the expected one, until its first message arrives
     peer.links.push(link);
+    // A registrar of another operation scope may have the address by now, and must learn that before any update.
+    if (this.#core.settings.scope !== undefined) this.#core.enrp.presences.answer(link);
     return link;
   }
 }

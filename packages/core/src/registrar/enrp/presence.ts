@@ -92,6 +92,7 @@ export class Presences {
         this.#core.enrp.peers.get(receiverId)?.isRsplib === true ? 'rsplib' : 'rfc',
       ),
       ...(protocol !== undefined && { asapTransports: settings.asapTransports }),
+      ...this.#core.named,
       server: {
         registrarId: id,
         transport: reachableTransport(endpoint, local, host),

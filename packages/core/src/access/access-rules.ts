@@ -1,0 +1,99 @@
+import { poolHandle, poolHandleText, printable } from '@rserpool/wire';
+import type { PoolHandle } from '@rserpool/wire';
+
+const roles = ['registrar', 'serve', 'use', 'operate'] as const;
+
+export type Role = (typeof roles)[number];
+
+/** The pools of one role of an identity. */
+interface Pools {
+  readonly names: Set<string>;
+  /** Of patterns that end with `*`. */
+  readonly prefixes: string[];
+}
+
+const form = 'IDENTITY registrar, IDENTITY operate, IDENTITY serve POOL... or IDENTITY use POOL...';
+
+/** Who may do what: the content of an access file (docs/security.md). What it does not allow is denied. */
+export class AccessRules {
+  readonly #grants = new Map<string, Partial<Record<Role, Pools>>>();
+
+  /** @throws SyntaxError that names the line */
+  constructor(text: string) {
+    for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
+      const problem = this.#add(wordsOf(line));
+      // The line is not shown: it may be a secret, from a file that was named by mistake.
+      if (problem !== undefined) throw new SyntaxError(`line ${index + 1}: expected ${problem}`);
+    }
+    if (this.#grants.size === 0) throw new SyntaxError(`expected at least one rule: ${form}`);
+  }
+
+  get identities(): readonly string[] {
+    return [...this.#grants.keys()];
+  }
+
+  knows(identity: string | undefined): boolean {
+    return identity !== undefined && this.#grants.has(identity);
+  }
+
+  /** @param pool without it: whether the identity has the role at all */
+  allows(identity: string | undefined, role: Role, pool?: PoolHandle): boolean {
+    const pools = identity === undefined ? undefined : this.#grants.get(identity)?.[role];
+    return pools !== undefined && (pool === undefined || contains(pools, pool));
+  }
+
+  /** @returns why the identity may not do this; undefined if it may */
+  denial(identity: string | undefined, role: Role, pool?: PoolHandle): string | undefined {
+    if (this.allows(identity, role, pool)) return undefined;
+    if (identity === undefined) return 'access denied: the peer has shown no certificate or key with a name';
+    const who = `access denied: '${printable(identity)}'`;
+    if (!this.knows(identity)) return `${who} is not in the access file`;
+    if (pool === undefined) return `${who} lacks the role '${role}'`;
+    return `${who} may not ${role} pool '${poolHandleText(pool).slice(0, 100)}'`;
+  }
+
+  /** Whether there is a pool that both may serve. */
+  serveTogether(one: string, other: string): boolean {
+    const [first, second] = [one, other].map((identity) => this.#grants.get(identity)?.serve);
+    return (
+      first !== undefined && second !== undefined && (overlaps(first, second) || overlaps(second, first))
+    );
+  }
+
+  /** @returns what was expected instead */
+  #add(words: readonly string[]): string | undefined {
+    const [identity, roleText = '', ...patterns] = words;
+    if (identity === undefined) return undefined;
+    if (identity === 'version' && /^\d+$/.test(roleText)) return roleText === '1' ? undefined : 'version 1';
+    if (words.some((word) => /["“”]|^['‘]/.test(word))) return 'plain double quotes, in pairs';
+    const role = roles.find((known) => known === roleText);
+    const needsPools = role === 'serve' || role === 'use';
+    if (role === undefined || needsPools === (patterns.length === 0) || identity.endsWith(':')) return form;
+    if (identity === '*') return 'the name of one identity, not *';
+    if (patterns.some((pattern) => pattern.slice(0, -1).includes('*')))
+      return "* only at the end of a pool's name";
+    const grants = this.#grants.get(identity) ?? {};
+    this.#grants.set(identity, grants);
+    const pools = (grants[role] ??= { names: new Set<string>(), prefixes: [] });
+    for (const pattern of patterns) {
+      if (pattern.endsWith('*')) pools.prefixes.push(poolHandle(pattern.slice(0, -1)));
+      else pools.names.add(poolHandle(pattern));
+    }
+    return undefined;
+  }
+}
+
+/** Spaces and commas separate words, except inside double quotes. # begins a comment. */
+function wordsOf(line: string): string[] {
+  return [...line.matchAll(/"([^"]+)"|#.*|([^\s,#]+)/g)].flatMap(
+    ([, quoted, plain]) => quoted ?? plain ?? [],
+  );
+}
+
+function contains({ names, prefixes }: Pools, pool: string): boolean {
+  return names.has(pool) || prefixes.some((prefix) => pool.startsWith(prefix));
+}
+
+function overlaps(one: Pools, other: Pools): boolean {
+  return [...one.names, ...one.prefixes].some((pool) => contains(other, pool));
+}

@@ -1,0 +1,136 @@
+import type { AsapMessage, PoolHandle } from '@rserpool/wire';
+import type { AccessRules } from '../../access/access-rules.ts';
+import { denialCause, scopeConflict } from '../../access/denial.ts';
+import type { Element } from '../../handlespace/element.ts';
+import type { RegistrarCore } from '../registrar-core.ts';
+import type { AsapLink } from './asap-link.ts';
+
+/** Keeps out ASAP messages from other operation scopes, and those that the access rules deny (RFC 5355 sections 2.2 to 2.4). */
+export class AsapGate {
+  readonly #core: RegistrarCore;
+
+  constructor(core: RegistrarCore) {
+    this.#core = core;
+  }
+
+  /** Whether the message may be handled. If not, its sender has been told why. */
+  admits(link: AsapLink, message: AsapMessage): boolean {
+    if (link.isExpelled) return false;
+    const { access, settings } = this.#core;
+    const conflict = 'scope' in message ? scopeConflict(settings.scope, message.scope) : undefined;
+    if (conflict !== undefined) {
+      this.#core.denied('scope', conflict, link.channel);
+      this.#expel(link, conflict);
+      return false;
+    }
+    const denial = access && this.#denial(access, link, message);
+    if (denial === undefined) return true;
+    this.#core.denied('access', denial, link.channel);
+    const answer = negativeAnswer(message, denial);
+    if (answer !== undefined) link.send(answer);
+    if (access?.knows(link.channel.identity) === false) this.#expel(link, denial);
+    return false;
+  }
+
+  /** The identity that an element belongs to when it registers on this association. */
+  ownerOn({ channel, openedTo }: AsapLink, element: Element | undefined): string | undefined {
+    // With pre-shared keys, an association that this registrar opened has the name of its own key.
+    const isCalled =
+      openedTo !== undefined && this.#core.access?.allows(channel.identity, 'registrar') !== false;
+    return (isCalled ? element?.description?.owner : undefined) ?? channel.identity;
+  }
+
+  /** Ends what earlier rules have allowed and these do not. */
+  rulesChanged(access: AccessRules): void {
+    const { asap, changes, handlespace, id } = this.#core;
+    for (const element of [...handlespace.ownedBy(id)]) {
+      const owner = element.description?.owner;
+      if (owner !== undefined && !access.allows(owner, 'serve', element.pool.handle))
+        changes.remove(element, 'denied');
+    }
+    for (const link of asap.links.all()) {
+      const { identity } = link.channel;
+      if (identity === undefined || link.isExpelled) continue;
+      const denial = access.knows(identity)
+        ? [...link.subscriptions.keys()].map((pool) => lookUpDenial(access, identity, pool)).find(Boolean)
+        : access.denial(identity, 'use');
+      if (denial === undefined) continue;
+      this.#core.denied('access', denial, link.channel);
+      this.#expel(link, denial);
+    }
+  }
+
+  #denial(access: AccessRules, link: AsapLink, message: AsapMessage): string | undefined {
+    switch (message.type) {
+      case 'handle-resolution':
+      case 'endpoint-unreachable':
+        return lookUpDenial(access, link.channel.identity, message.poolHandle);
+      case 'registration':
+        return this.#elementDenial(access, link, message.poolHandle, message.element.elementId);
+      case 'deregistration':
+      case 'endpoint-keep-alive-ack':
+        return this.#elementDenial(access, link, message.poolHandle, message.elementId);
+      default: // the registrar only counts the others
+        return undefined;
+    }
+  }
+
+  #elementDenial(
+    access: AccessRules,
+    link: AsapLink,
+    pool: PoolHandle,
+    elementId: number,
+  ): string | undefined {
+    const element = this.#core.handlespace.find(pool, elementId);
+    const identity = this.ownerOn(link, element);
+    const isForeign = (element?.description?.owner ?? identity) !== identity;
+    return (
+      access.denial(identity, 'serve', pool) ??
+      (isForeign ? `access denied: element ${elementId} belongs to another identity` : undefined)
+    );
+  }
+
+  #expel(link: AsapLink, text: string): void {
+    link.isExpelled = true;
+    link.send({ type: 'error', causes: [denialCause(text)] });
+    link.channel.close();
+  }
+}
+
+/** Servers look up their own pool, to recommend each other and to share sessions. Operators and registrars see everything anyway. */
+function lookUpDenial(
+  access: AccessRules,
+  identity: string | undefined,
+  pool: PoolHandle,
+): string | undefined {
+  const isAllowed =
+    access.allows(identity, 'use', pool) ||
+    access.allows(identity, 'serve', pool) ||
+    access.allows(identity, 'operate') ||
+    access.allows(identity, 'registrar');
+  return isAllowed ? undefined : access.denial(identity, 'use', pool);
+}
+
+function negativeAnswer(request: AsapMessage, text: string): AsapMessage | undefined {
+  const causes = [denialCause(text)];
+  switch (request.type) {
+    case 'handle-resolution': {
+      const { poolHandle } = request;
+      return { type: 'handle-resolution-response', subscribed: false, poolHandle, elements: [], causes };
+    }
+    case 'registration': {
+      const { poolHandle, element } = request;
+      return {
+        type: 'registration-response',
+        rejected: true,
+        poolHandle,
+        elementId: element.elementId,
+        causes,
+      };
+    }
+    case 'deregistration':
+      return { ...request, type: 'deregistration-response', causes };
+    default:
+      return undefined;
+  }
+}
