@@ -162,7 +162,7 @@ describe('openAnnounceGroup', () => {
     ['an address that is not multicast', 'invalid-argument', { group: '10.0.0.1' }],
     ['no address', 'invalid-argument', { group: 'ffoo' }],
     ['port 0', 'invalid-argument', { port: 0 }],
-    ['TTL 0', 'invalid-argument', { ttl: 0 }],
+    ['TTL -1', 'invalid-argument', { ttl: -1 }],
     ['an interface that does not exist', 'address-not-available', { interfaces: ['nowhere0'] }],
   ];
   it.each(wrong)('refuses %s: %s', async (_what, code, changes) => {

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { checkMessage } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message, SharedPlaces } from '@rserpool/core';
-import { FrameDecoder, encodeControlFrame } from '@rserpool/wire';
+import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';
@@ -49,6 +49,8 @@ const httpRefusal =
  * The file is long because every frame and socket event has to be read together with these phases.
  */
 export class TcpAssociation implements Association {
+  identity: string | undefined;
+  denial: string | undefined;
   readonly #options: TcpAssociationOptions;
   readonly #socket: Socket;
   readonly #decoder: FrameDecoder;
@@ -119,6 +121,10 @@ export class TcpAssociation implements Association {
     return errored !== null && 'code' in errored && errored.code === 'ECONNREFUSED';
   }
 
+  get isOpening(): boolean {
+    return this.#phase === 'opening';
+  }
+
   get unreadBytes(): number {
     return this.#sender.outbox.bytes;
   }
@@ -164,8 +170,14 @@ export class TcpAssociation implements Association {
   abort(): void {
     if (this.#phase === 'down') return;
     this.#acceptsMessages = false;
-    this.#sayAbort('aborted by the application');
+    this.#sayAbort(this.denial ?? 'aborted by the application');
     this.#finish('aborted');
+  }
+
+  deny(text: string): void {
+    this.#logPeer('warn', 'connection denied', { text });
+    this.denial = text;
+    this.abort();
   }
 
   /** The connection of the connecting side is established, including TLS. */
@@ -265,6 +277,7 @@ export class TcpAssociation implements Association {
         this.#acknowledged(frame.count);
         break;
       case 'abort':
+        if (frame.text.startsWith('access denied')) this.denial = printable(frame.text);
         this.#logPeer('info', 'association aborted by the peer', { text: frame.text });
         this.#finish('aborted');
         break;

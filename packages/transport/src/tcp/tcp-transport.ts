@@ -1,6 +1,5 @@
 import { Socket, connect as connectTcp, createServer } from 'node:net';
 import type { Server } from 'node:net';
-import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
 import { SharedPlaces, TransportError } from '@rserpool/core';
 import type { Association, AssociationHandler, Endpoint, TransportPort } from '@rserpool/core';
 import type { MessageTransport } from '@rserpool/wire';
@@ -12,11 +11,14 @@ import type { TransportLog } from '../transport-log.ts';
 import { tcpTarget, tcpTransportOf } from './tcp-address.ts';
 import { TcpAssociation } from './tcp-association.ts';
 import type { AcceptingRole, ConnectingRole } from './tcp-association.ts';
+import { TlsLayer } from './tls-layer.ts';
 import type { TlsTransportOptions } from './tls-options.ts';
 
 export interface TcpTransportOptions {
   /** Use TLS for connections in both directions. */
   readonly tls?: TlsTransportOptions;
+  /** The configured host names that have led to an address. A certificate may have one of them instead of the address. */
+  readonly namesOf?: (address: string) => readonly string[];
   /** Defaults: defaultTransportLimits. */
   readonly limits?: Partial<TransportLimits>;
   /** Defaults: defaultTransportTiming. */
@@ -33,8 +35,7 @@ export class TcpTransport implements TransportPort {
   readonly #limits: TransportLimits;
   readonly #timing: TransportTiming;
   readonly #log: TransportLog;
-  /** The last logged TLS error, which repeated attempts do not log again. */
-  #tlsFailure: string | undefined;
+  readonly #tls: TlsLayer | undefined;
   readonly #parts: SharedPlaces;
 
   /** @throws TransportError invalid-argument for limits or timing out of range */
@@ -44,6 +45,14 @@ export class TcpTransport implements TransportPort {
     this.#timing = transportTiming(options.timing);
     this.#log = limitedLog(options.log);
     this.#parts = unfinishedBytes(this.#limits);
+    const { tls, namesOf } = options;
+    const { handshakeTimeoutMs } = this.#timing;
+    this.#tls = tls && new TlsLayer(tls, { log: this.#log, handshakeTimeoutMs, namesOf });
+  }
+
+  /** Uses other certificates or keys from now on. Connections end whose key, or whose peer's authority, is gone. */
+  renewTls(tls: TlsTransportOptions): void {
+    this.#tls?.renew(tls);
   }
 
   connect(remote: MessageTransport, handler: AssociationHandler): Association {
@@ -87,10 +96,9 @@ export class TcpTransport implements TransportPort {
   }
 
   /** Limits connections before they become associations, because silent ones count too. */
-  #createServer(onConnection: (socket: Socket) => void): Server {
-    const { tls } = this.#options;
+  #createServer(associate: (socket: Socket) => TcpAssociation): Server {
     const places = new SharedPlaces(this.#limits.maxAssociationsPerEndpoint, 'connections');
-    const tlsServer = tls === undefined ? undefined : this.#createTlsServer(tls, onConnection);
+    const onConnection = this.#tls?.acceptor(associate) ?? associate;
     return createServer((connection) => {
       const { addresses, port } = tcpTransportOf(connection.remoteAddress, connection.remotePort);
       const [address = ''] = addresses;
@@ -102,26 +110,8 @@ export class TcpTransport implements TransportPort {
       }
       places.take(address);
       connection.once('close', () => places.giveBack(address));
-      if (tlsServer === undefined) onConnection(connection);
-      else tlsServer.emit('connection', connection);
+      onConnection(connection);
     });
-  }
-
-  #createTlsServer(tls: TlsTransportOptions, onConnection: (socket: Socket) => void): Server {
-    if (tls.server === undefined)
-      throw new TransportError('unsupported', 'listen: TLS without server options');
-    const options = { handshakeTimeout: this.#timing.handshakeTimeoutMs, ...tls.server };
-    const server = createTlsServer(options, onConnection);
-    server.on('tlsClientError', (error, socket) => {
-      const { remoteAddress, remotePort } = socket;
-      this.#log('warn', 'connection refused', {
-        text: `TLS: ${error.message}`,
-        address: remoteAddress,
-        port: remotePort,
-      });
-      socket.destroy();
-    });
-    return server;
   }
 
   #open(
@@ -138,22 +128,11 @@ export class TcpTransport implements TransportPort {
       return association;
     }
     const to = localAddress === undefined ? target : { ...target, localAddress };
-    const { tls } = this.#options;
-    const socket = tls === undefined ? connectTcp(to) : connectTls({ ...tls.client, ...to });
+    if (this.#tls !== undefined)
+      return this.#tls.connect(to, (socket) => this.#associate(associations, socket, role));
+    const socket = connectTcp(to);
     const association = this.#associate(associations, socket, role);
-    socket.once(tls === undefined ? 'connect' : 'secureConnect', () => association.connected());
-    if (tls !== undefined) {
-      const failed = ({ message }: Error): void => {
-        if (message !== this.#tlsFailure)
-          this.#log('warn', 'TLS failed', { text: message, address: target.host, port: target.port });
-        this.#tlsFailure = message;
-      };
-      socket.once('connect', () => socket.once('error', failed));
-      socket.once('secureConnect', () => {
-        socket.off('error', failed);
-        this.#tlsFailure = undefined;
-      });
-    }
+    socket.once('connect', () => association.connected());
     return association;
   }
 
@@ -179,7 +158,8 @@ async function listening(server: Server, target: { host: string; port: number })
   try {
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject);
-      server.listen(target, () => {
+      // Otherwise the workers of node:cluster share one port, and get each other's clients.
+      server.listen({ ...target, exclusive: true }, () => {
         server.off('error', reject);
         resolve();
       });

@@ -32,7 +32,11 @@ export function preSharedKeyTls(options: PreSharedKeyOptions): TlsTransportOptio
     client: {
       ciphers: pskCiphers,
       pskCallback: () => ({ identity, psk: key }),
-      checkServerIdentity: () => undefined, // there is no certificate, but the server has proven that it knows the key
+      // Without a certificate the server has proven that it knows the key. With one, it has ignored the key.
+      checkServerIdentity: (_host, certificate) =>
+        Object.keys(certificate).length === 0
+          ? undefined
+          : new Error('the peer shows a certificate instead of using the pre-shared key'),
     },
     server: {
       ciphers: pskCiphers,

@@ -19,7 +19,7 @@ export interface AnnounceGroupOptions {
   readonly port: number;
   /** Names or addresses of interfaces. Default: all active ones except loopback, or loopback if there are no others. */
   readonly interfaces?: readonly string[];
-  /** Maximum number of hops of an announcement, 1 to 255. Default 30. */
+  /** Maximum number of hops of an announcement, up to 255; 0 keeps it on this machine. Default 30. */
   readonly ttl?: number;
   /** Whether sockets on this machine also receive the announcements. Default true. */
   readonly loopback?: boolean;
@@ -154,7 +154,7 @@ function checkOptions({ group, port, ttl = defaultTtl }: AnnounceGroupOptions): 
   if (!Number.isInteger(port) || port < 1 || port > 0xffff) {
     throw new TransportError('invalid-argument', `multicast: expected a port from 1 to 65535, got ${port}`);
   }
-  if (!Number.isInteger(ttl) || ttl < 1 || ttl > 255) {
-    throw new TransportError('invalid-argument', `multicast: expected a TTL from 1 to 255, got ${ttl}`);
+  if (!Number.isInteger(ttl) || ttl < 0 || ttl > 255) {
+    throw new TransportError('invalid-argument', `multicast: expected a TTL from 0 to 255, got ${ttl}`);
   }
 }
