@@ -1,3 +1,4 @@
+import { isLoopback, withoutWildcard } from '@rserpool/core';
 import type { EnrpMessage, MessageTransport, ServerAnnounce } from '@rserpool/wire';
 import { decodeAsap, decodeEnrp } from '@rserpool/wire';
 import { openAnnounceGroup } from '@rserpool/transport';
@@ -33,9 +34,20 @@ export function openAsapGroup(
   return openGroup(options, options.asapGroup ?? defaultGroups.asap, network, (data, source) => {
     const result = decodeAsap(data);
     if (!result.ok) network.host.log('debug', 'undecodable announce', { source, error: result.error.text });
-    else if (result.message.type === 'server-announce')
-      onAnnounce(result.message, network.transportAt([source.address], source.port));
+    else if (result.message.type === 'server-announce') {
+      const { message } = result;
+      const transports = message.transports
+        .filter(({ addresses }) => !addresses.every(isLoopback) || isFromHere(source, network))
+        .map((transport) => withoutWildcard(transport, [source.address]));
+      if (transports.length > 0 || message.transports.length === 0)
+        onAnnounce({ ...message, transports }, network.transportAt([source.address], source.port));
+    }
   });
+}
+
+/** Only then does a loopback address in an announcement mean this machine. */
+function isFromHere({ address }: DatagramSource, { host }: Network): boolean {
+  return isLoopback(address) || host.ownAddresses().includes(address);
 }
 
 /** Joins the ENRP server channel. @throws TransportError, RSerPoolError invalid-argument */
@@ -46,8 +58,12 @@ export function openEnrpGroup(
 ): Promise<AnnounceGroup> {
   return openGroup(options, options.enrpGroup ?? defaultGroups.enrp, network, (data, source) => {
     const result = decodeEnrp(data);
-    if (result.ok) onMessage(result.message, network.transportAt([source.address], source.port));
-    else network.host.log('debug', 'undecodable announce', { source, error: result.error.text });
+    if (result.ok) {
+      const { message } = result;
+      const described = message.type === 'presence' ? message.server?.transport.addresses : undefined;
+      const isLocal = described?.every(isLoopback) === true && isFromHere(source, network);
+      onMessage(message, network.transportAt(isLocal ? described : [source.address], source.port));
+    } else network.host.log('debug', 'undecodable announce', { source, error: result.error.text });
   });
 }
 

@@ -1,20 +1,25 @@
 import { defaultTransportTiming } from '@rserpool/transport';
+import { isPlainName } from '@rserpool/wire';
 import type { AnnounceOptions } from './announcements.ts';
 import {
   abortSignal,
   addressList,
   anObject,
   callback,
+  check,
+  flag,
   integer,
   listOf,
   milliseconds,
   numbersLike,
   oneOf,
   optionSet,
+  pick,
   text,
 } from './check-options.ts';
-import type { Check, Checks } from './check-options.ts';
+import type { Check, Checks, OrUndefined } from './check-options.ts';
 import type { Network, NetworkOptions } from './network.ts';
+import type { TlsFiles } from './security/tls-files.ts';
 import { transportNames } from './transport-choice.ts';
 import type { Place, RegistrarHuntOptions } from '@rserpool/core';
 
@@ -26,7 +31,7 @@ export interface ClientOptions
   /**
    * ASAP addresses of registrars; any one of them is enough. `host:port` uses the chosen transport; `tcp://host:port` and
    * `sctp://10.0.0.1,10.1.0.1:3863` name one. Host names are resolved again whenever a registrar is needed, and each address is
-   * tried. Default: 127.0.0.1 at the registered port, or none with `announce`.
+   * tried. Default: the environment variable RSERPOOL_REGISTRAR, or 127.0.0.1 at the registered port.
    */
   readonly registrars?: readonly string[];
   /** Also find registrars that announce themselves by multicast. Default: no. */
@@ -47,8 +52,31 @@ export const networkChecks: Checks<NetworkOptions> = {
   timing: numbersLike(defaultTransportTiming),
   transport: oneOf(transportNames),
   tls: anObject,
+  tlsFiles: optionSet<TlsFiles>({
+    certificate: text,
+    key: text,
+    ca: text,
+    clientCertificates: flag,
+    serverName: text,
+    pskFile: text,
+    pskIdentity: text,
+  }),
+  credential: text,
+  access: text,
+  scope: check(
+    'a name of 1 to 63 letters, digits and . _ / -',
+    (value) => typeof value === 'string' && isPlainName(value),
+  ),
+  environment: flag,
   mtuBytes: integer(1_280, 65_535),
 };
+
+/** Those of a component's options with which another one reaches the same peers. */
+export function networkOptionsOf<Options extends OrUndefined<NetworkOptions>>(
+  options: Options,
+): Partial<Pick<Options, keyof NetworkOptions>> {
+  return pick(options, Object.keys(networkChecks) as (keyof NetworkOptions)[]);
+}
 
 const announceOptions = optionSet<AnnounceOptions>({
   asapGroup: text,

@@ -1,10 +1,11 @@
-import { addressesOf, defaultRegistrarLimits, isLoopback, isWildcard } from '@rserpool/core';
+import { addressesOf, defaultRegistrarLimits, denialIn, isLoopback, isWildcard } from '@rserpool/core';
 import type { Place, PoolElementState } from '@rserpool/core';
 import { CauseCode, poolHandle } from '@rserpool/wire';
 import type { ErrorCause, IpAddress, MessageTransport } from '@rserpool/wire';
 import { addressText, lookUpHost, parseAddress } from './address.ts';
 import { ErrorCode } from './rserpool-error.ts';
 import type { Obstacle } from './waiting.ts';
+import { denied } from './waiting.ts';
 
 /**
  * Where to listen so that these registrars can connect: on loopback if all of them run on this machine, else on all
@@ -49,6 +50,8 @@ const explanations: Readonly<Partial<Record<number, string>>> = {
 
 /** Says why a registrar refuses a registration. */
 export function refusal(causes: readonly ErrorCause[], state: PoolElementState, pool: string): Obstacle {
+  const denial = denialIn(causes);
+  if (denial !== undefined) return denied(denial);
   const texts = causes.map(({ code }) => {
     const name = Object.entries(CauseCode).find(([, value]) => value === code)?.[0];
     const text = name ?? `cause 0x${code.toString(16)}`;

@@ -15,6 +15,8 @@ function obey(agent: ElementAgent, command: WorkerCommand): void {
   switch (command.type) {
     case 'update-policy':
       return agent.updatePolicy(command.policy);
+    case 'describe':
+      return agent.describe(command.description);
     case 'drain':
       return agent.drain();
     case 'stop':

@@ -1,7 +1,7 @@
 import { PoolElementEngine, asapCodec } from '@rserpool/core';
 import type { PoolElementEvent, PoolElementEngineOptions, PoolElementState, Timer } from '@rserpool/core';
 import type { AnnounceGroup } from '@rserpool/transport';
-import type { AsapMessage, MessageTransport, Policy } from '@rserpool/wire';
+import type { AsapMessage, ElementDescription, MessageTransport, Policy } from '@rserpool/wire';
 import { openAsapGroup } from './announcements.ts';
 import type { AnnounceOptions } from './announcements.ts';
 import { LateAcceptor, OpenChannels } from './open-channels.ts';
@@ -29,6 +29,7 @@ export interface ElementAgent {
   /** The registrars that were tried since the last answer, and what happened to each. */
   readonly tried: string;
   updatePolicy(policy: Policy): void;
+  describe(description: ElementDescription): void;
   /** Deregisters, but keeps answering registrars. */
   drain(): void;
   /**
@@ -52,12 +53,16 @@ export async function startElementAgent(
   const attempts = new RegistrarAttempts(network, onTried);
   const acceptor = new LateAcceptor<AsapMessage>();
   const channels = new OpenChannels<AsapMessage>();
-  const endpoint = await network.listenChannels(options.asap, asapCodec, acceptor.accept);
+  const endpoint = await network.listenChannels(options.asap, asapCodec, acceptor.accept, {
+    role: 'registrar',
+  });
   let group: AnnounceGroup | undefined;
   let limit: Timer | undefined;
   let isOver = false;
   const host = Object.assign(network.host, {
-    connectRegistrar: attempts.connector(channels.connector(network.connector(asapCodec, [endpoint]))),
+    connectRegistrar: attempts.connector(
+      channels.connector(network.connector(asapCodec, [endpoint], { role: 'registrar' })),
+    ),
     lookUp: attempts.lookUp,
   });
   const engine = new PoolElementEngine(
@@ -92,6 +97,7 @@ export async function startElementAgent(
       return attempts.text;
     },
     updatePolicy: (policy) => engine.updatePolicy(policy),
+    describe: (description) => engine.describe(description),
     drain: () => engine.drain(),
     stop: (limitMs) => {
       if (isOver) return;

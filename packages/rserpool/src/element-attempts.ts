@@ -1,8 +1,15 @@
-import type { ElementConnector, ElementSelector, SelectedElement, SelectionFailure } from '@rserpool/core';
-import type { MessageTransport } from '@rserpool/wire';
+import type {
+  Association,
+  ElementConnector,
+  ElementSelector,
+  SelectedElement,
+  SelectionFailure,
+} from '@rserpool/core';
+import type { LabelSelector, MessageTransport } from '@rserpool/wire';
+import { noLabelsText } from './labels.ts';
 import type { RegistrarAttempts } from './registrar-attempts.ts';
 import { ErrorCode } from './rserpool-error.ts';
-import { noRegistrar, unknownPool } from './waiting.ts';
+import { denied, noRegistrar, unknownPool } from './waiting.ts';
 import type { Obstacle } from './waiting.ts';
 
 interface Parts {
@@ -12,7 +19,10 @@ interface Parts {
   readonly connect: ElementConnector;
   readonly addressOf: (transport: MessageTransport) => string;
   readonly registrars: RegistrarAttempts;
+  readonly labels: LabelSelector | undefined;
   readonly onUnknownPool?: () => void;
+  /** A registrar says that this identity may not use the pool. */
+  readonly onDenied?: (obstacle: Obstacle) => void;
   /** To be tried before the selector is asked. */
   readonly first?: SelectedElement | undefined;
 }
@@ -24,12 +34,29 @@ export class ElementAttempts {
   readonly connect: ElementConnector;
   readonly #registrars: RegistrarAttempts;
   /** Elements that this search has tried to connect to. */
-  readonly #tried = new Set<string>();
+  readonly #tried = new Map<
+    string,
+    { readonly association: Association; readonly earlierDenial: string | undefined }
+  >();
+  readonly #labels: LabelSelector | undefined;
+  #denial: string | undefined;
+  #lastFound: Association | undefined;
   #failure: SelectionFailure = 'no-registrar';
   /** What an element speaks that has no sessions, such as `udp`. */
   #otherProtocol: string | undefined;
 
-  constructor({ what, selector, connect, addressOf, registrars, onUnknownPool, first }: Parts) {
+  constructor({
+    what,
+    selector,
+    connect,
+    addressOf,
+    registrars,
+    labels,
+    onUnknownPool,
+    onDenied,
+    first,
+  }: Parts) {
+    this.#labels = labels;
     this.what = what;
     this.#registrars = registrars;
     let next = first;
@@ -41,6 +68,7 @@ export class ElementAttempts {
       return { cancel: () => undefined };
     };
     this.selector = {
+      ignoresRecommendations: labels !== undefined,
       select: (pool, onResult, options) =>
         select(
           pool,
@@ -49,6 +77,8 @@ export class ElementAttempts {
             const protocol = selection.ok ? selection.element.userTransport.protocol : 'sctp';
             if (protocol !== 'sctp' && protocol !== 'tcp') this.#otherProtocol = protocol;
             if (this.#failure === 'unknown-pool') onUnknownPool?.();
+            this.#denial = selection.ok ? undefined : registrars.denialOf(pool);
+            if (this.#denial !== undefined) onDenied?.(denied(this.#denial));
             onResult(selection);
           },
           options,
@@ -57,28 +87,38 @@ export class ElementAttempts {
       reportFailure: (pool, elementId) => selector.reportFailure(pool, elementId),
     };
     this.connect = (remote, handler) => {
-      this.#tried.add(addressOf(remote));
-      return connect(remote, handler);
+      const association = connect(remote, handler);
+      const address = addressOf(remote);
+      this.#tried.set(address, { association, earlierDenial: this.#tried.get(address)?.association.denial });
+      return association;
     };
   }
 
   /** An element was found, so the next attempt belongs to a new search. */
   found(): void {
+    // A server denies access only after its connection is up.
+    this.#lastFound = [...this.#tried.values()].at(-1)?.association ?? this.#lastFound;
     this.#tried.clear();
   }
 
   get obstacle(): Obstacle {
-    if (this.#tried.size > 0)
+    const denial = this.#denial ?? this.#lastFound?.denial;
+    if (denial !== undefined) return denied(denial);
+    const tried = Array.from(this.#tried, ([address, { association, earlierDenial }]) => {
+      const cause = association.denial ?? earlierDenial;
+      return cause === undefined ? address : `${address} (${cause})`;
+    });
+    if (tried.length > 0)
       return {
         code: ErrorCode.noElement,
         event: 'no element answers',
-        text: `the registrar lists ${[...this.#tried].join(', ')}`,
+        text: `the registrar lists ${tried.join(', ')}`,
       };
     if (this.#failure === 'unknown-pool') return unknownPool;
     if (this.#failure === 'no-registrar') return noRegistrar(this.#registrars.text);
     const text =
       this.#otherProtocol === undefined
-        ? 'the pool has none that can be used'
+        ? (noLabelsText(this.#labels) ?? 'the pool has none that can be used')
         : `its servers speak ${this.#otherProtocol}, which has no sessions: find them by 'resolve', and connect to them yourself`;
     return { code: ErrorCode.noElement, event: 'no element', text };
   }

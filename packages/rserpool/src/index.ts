@@ -22,6 +22,13 @@ export type { RegistrarEvents, RegistrarOptions } from './registrar.ts';
 export type { AddressTexts, ServiceAddresses } from './registrar-service.ts';
 export type { ElementState, PoolState, RegistrarState } from './registrar-state.ts';
 export { ErrorCode, RSerPoolError } from './rserpool-error.ts';
+export { parseLabels } from './labels.ts';
+export { credentialFiles, readAccessFile } from './security/credential.ts';
+export type { SecurityOptions } from './security/credential.ts';
+export { keyFileForm, readKeyFile, readTextFile } from './security/text-file.ts';
+export { readTlsFiles } from './security/tls-files.ts';
+export type { TlsFiles } from './security/tls-files.ts';
+export { WatchedFiles } from './security/watched-files.ts';
 export { ServedSession } from './served-session.ts';
 export type { ServedSessionEvents } from './served-session.ts';
 export { Session } from './session.ts';
@@ -70,7 +77,10 @@ export { preSharedKeyTls } from '@rserpool/transport';
 export type { PreSharedKeyOptions, TlsTransportOptions, TransportTiming } from '@rserpool/transport';
 export type {
   DccpTransport,
+  ElementDescription,
   ErrorCause,
+  Labels,
+  ServiceState,
   MessageTransport,
   OpaqueTransport,
   Policy,

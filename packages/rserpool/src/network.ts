@@ -27,6 +27,9 @@ import { consoleLog } from './log.ts';
 import type { Log } from './log.ts';
 import { NodeHost } from './node-host.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
+import { PeerGuard } from './security/peer-guard.ts';
+import type { Need } from './security/peer-guard.ts';
+import { Security } from './security/security.ts';
 import { chooseTransport, defaultScheme, schemeOf, unsupportedReason } from './transport-choice.ts';
 import type { TransportChoice, TransportOptions } from './transport-choice.ts';
 import { openTransports } from './transports.ts';
@@ -36,6 +39,13 @@ import type { EndpointOptions } from './transports.ts';
 export interface NetworkOptions extends TransportOptions {
   /** Receives log entries. Default: warnings and errors go to the console; {@link silent} discards everything. */
   readonly log?: Log;
+  /**
+   * Name of the operation scope, such as 'production'. Registrars and their clients and peers refuse each other if their names
+   * differ. Default: the environment variable RSERPOOL_SCOPE, or none, which fits every name.
+   */
+  readonly scope?: string;
+  /** Whether variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default true. */
+  readonly environment?: boolean;
   /** Message format for all peers: that of the RFCs, or RSPLIB's. Default: the format that each peer uses. */
   readonly profile?: Profile;
   /** Heartbeats and time-outs of connections, in milliseconds. Defaults: the transport's. */
@@ -56,6 +66,9 @@ type CompleteAddress = Address & { readonly scheme: Scheme; readonly port: numbe
 export type AddressUse = 'asap' | 'enrp' | 'any port';
 
 interface Parts {
+  readonly security: Security;
+  readonly scope: string | undefined;
+  readonly addressesByName: Map<string, readonly IpAddress[]>;
   readonly host: NodeHost;
   readonly transport: TransportPort;
   readonly choice: TransportChoice;
@@ -69,12 +82,22 @@ interface Parts {
 export class Network {
   readonly host: NodeHost;
   readonly transport: TransportPort;
+  readonly security: Security;
+  readonly guard: PeerGuard;
+  readonly scope: string | undefined;
+  /** Where configured host names have led last, so that certificates can be checked against the names. */
+  readonly #addressesByName: Map<string, readonly IpAddress[]>;
   readonly #choice: TransportChoice;
   readonly #udpPort: UdpPort;
   readonly #peerUdpPorts: Map<string, number>;
   readonly #channelOptions: CodecChannelOptions;
 
-  private constructor({ host, transport, choice, udpPort, peerUdpPorts, profile, unread }: Parts) {
+  private constructor(parts: Parts) {
+    const { host, transport, choice, udpPort, peerUdpPorts, profile, unread } = parts;
+    this.security = parts.security;
+    this.guard = new PeerGuard(parts.security);
+    this.scope = parts.scope;
+    this.#addressesByName = parts.addressesByName;
     this.host = host;
     this.transport = transport;
     this.#choice = choice;
@@ -88,13 +111,18 @@ export class Network {
    * transport-unavailable
    */
   static async open(options: NetworkOptions, endpoints: EndpointOptions = {}): Promise<Network> {
-    const { profile } = options;
+    const { profile, scope } = options;
     const log = limitedLog(options.log ?? consoleLog);
     const { udpPort = 'same', unread, ...others } = endpoints;
     const choice = chooseTransport(options);
     const peerUdpPorts = new Map(endpoints.peerUdpPorts);
+    const security = new Security(options, log);
+    const addressesByName = new Map<string, readonly IpAddress[]>();
     const transport = await openTransports(choice, {
-      ...pick(options, ['tls', 'timing', 'mtuBytes']),
+      security,
+      namesOf: (address) =>
+        [...addressesByName].flatMap(([name, found]) => (found.includes(address) ? name : [])),
+      ...pick(options, ['timing', 'mtuBytes']),
       ...others,
       udpPort,
       peerUdpPorts,
@@ -102,7 +130,18 @@ export class Network {
     });
     const host = new NodeHost(log);
     const budget = unread && new UnreadBudget(host, unread);
-    return new Network({ host, transport, choice, udpPort, peerUdpPorts, profile, unread: budget });
+    return new Network({
+      host,
+      transport,
+      choice,
+      udpPort,
+      peerUdpPorts,
+      profile,
+      unread: budget,
+      security,
+      scope,
+      addressesByName,
+    });
   }
 
   /**
@@ -129,7 +168,7 @@ export class Network {
    */
   async resolve(text: string, what: string, use: AddressUse, like?: Protocol): Promise<MessageTransport> {
     const address = this.#read(text, what, use, like);
-    const found = await Promise.all(address.hosts.map((host) => lookUpHost(host, what)));
+    const found = await Promise.all(address.hosts.map((host) => this.#lookUpHost(host, what)));
     return this.#transport(
       address,
       found.flatMap(([first = []]) => first),
@@ -152,7 +191,7 @@ export class Network {
   /** Looks up names that {@link place} returned. */
   readonly lookUp: NameLookup = (name, onResult) => {
     const address = this.#read(name, 'registrar', 'any port');
-    const found = address.hosts.map((host) => lookUpHost(host, 'registrar').catch(() => []));
+    const found = address.hosts.map((host) => this.#lookUpHost(host, 'registrar').catch(() => []));
     void Promise.all(found).then((addresses) => {
       const all = [...new Set(addresses.flat())];
       if (all.length === 0) onResult([]);
@@ -179,9 +218,14 @@ export class Network {
   }
 
   /** @throws RSerPoolError listen-failed */
-  async listen(local: MessageTransport, accept: Parameters<TransportPort['listen']>[1]): Promise<Endpoint> {
+  async listen(
+    local: MessageTransport,
+    accept: Parameters<TransportPort['listen']>[1],
+    need?: Need,
+  ): Promise<Endpoint> {
     try {
-      return await this.transport.listen(local, accept);
+      this.security.files?.followHangUps(); // a client still ends with its terminal
+      return await this.transport.listen(local, this.guard.acceptor(need, accept));
     } catch (cause) {
       const text = cause instanceof TransportError ? cause.message : 'cannot listen';
       throw new RSerPoolError(ErrorCode.listenFailed, text, { cause });
@@ -193,18 +237,29 @@ export class Network {
     local: MessageTransport,
     codec: MessageCodec<M>,
     accept: ChannelAcceptor<M, M>,
+    need?: Need,
   ): Promise<Endpoint> {
-    return this.listen(local, associationAcceptor(accept, codec, this.#channelOptions));
+    return this.listen(local, associationAcceptor(accept, codec, this.#channelOptions), need);
   }
 
   /** @param from SCTP associations use the port of the one endpoint in this list that reaches the peer; otherwise any port */
-  connector<M>(codec: MessageCodec<M>, from: Endpoint | readonly Endpoint[] = []): ChannelConnector<M, M> {
+  connector<M>(
+    codec: MessageCodec<M>,
+    from: Endpoint | readonly Endpoint[] = [],
+    need?: Need,
+  ): ChannelConnector<M, M> {
     const connect: TransportPort['connect'] = (remote, handler) => {
       // With several candidates nobody knows which one has the route.
       const [origin, another] = [from].flat().filter(({ local }) => canReach(local, remote));
       return (another === undefined && origin ? origin : this.transport).connect(remote, handler);
     };
-    return channelConnector(connect, codec, this.#channelOptions);
+    return channelConnector(this.guard.connector(need, connect), codec, this.#channelOptions);
+  }
+
+  async #lookUpHost(host: string, what: string): Promise<readonly IpAddress[]> {
+    const addresses = await lookUpHost(host, what);
+    if (!addresses.includes(host)) this.#addressesByName.set(host, addresses);
+    return addresses;
   }
 
   #read(text: string, what: string, use: AddressUse, like?: Protocol): CompleteAddress {

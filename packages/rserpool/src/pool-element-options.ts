@@ -1,6 +1,6 @@
 import { SealedCookies, plainCookies } from '@rserpool/core';
 import type { CookieSeal, PoolElementEngineOptions, SealedCookiesOptions } from '@rserpool/core';
-import type { Policy } from '@rserpool/wire';
+import type { Labels, Policy } from '@rserpool/wire';
 import { parseServiceAddress } from './address.ts';
 import {
   address,
@@ -20,6 +20,7 @@ import {
 import type { Checks, OrUndefined } from './check-options.ts';
 import { clientChecks } from './client-options.ts';
 import type { ClientOptions } from './client-options.ts';
+import { checkLabels } from './labels.ts';
 import { nodeCookieCrypto } from './node-cookie-crypto.ts';
 import { policy } from './policy.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
@@ -59,6 +60,16 @@ export interface PoolElementOptions
   readonly timeoutMs?: number | undefined;
   /** How the pool selects its elements. All elements of a pool must name the same policy. Default round robin. */
   readonly policy?: Policy | undefined;
+  /**
+   * What operators see of this server, and what clients can select it by: `{ zone: 'a', version: '1.4' }`, 512 bytes in all. Unless
+   * they are given, `host` is the machine's name and `version` this library's. Default: RSERPOOL_LABEL.
+   */
+  readonly labels?: Labels | undefined;
+  /**
+   * Whether `rserpool drain` can take this server out of service. Default: RSERPOOL_ALLOW_DRAIN, or true with an access file, which
+   * limits it to operators. Without one, true allows it to everybody who reaches a registrar or this server.
+   */
+  readonly allowDrain?: boolean | undefined;
   /** Identifier, 1 to 0xffffffff, unique in the pool. Default: random. */
   readonly elementId?: number | undefined;
   /**
@@ -131,6 +142,8 @@ export const poolElementChecks: Checks<PoolElementOptions> = {
   timeoutMs: milliseconds,
   policy,
   elementId: identifier,
+  labels: checkLabels,
+  allowDrain: flag,
   listen: address,
   asapListen: address,
   advertise: optionSet<AdvertisedAddresses>({ users: address, registrars: address }),

@@ -11,13 +11,15 @@ import type {
   ServedSessionOptions,
 } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
-import type { Policy } from '@rserpool/wire';
+import type { Policy, ServiceState } from '@rserpool/wire';
 import { addressText, serviceTransport } from './address.ts';
 import { checkOptions, milliseconds, pick, wrongArgument, wrongConstructor } from './check-options.ts';
 import type { Given } from './check-options.ts';
 import { registrarPlaces } from './client-options.ts';
 import { isListenerArgument } from './compatibility.ts';
 import { asapAddresses, listenAddressFor } from './element-addresses.ts';
+import { drainTimeoutMs, ElementService, sessionEnd } from './element-service.ts';
+import { elementVariables, withClientEnvironment } from './environment.ts';
 import { Network, boundAt } from './network.ts';
 import { HealthCheck } from './health-check.ts';
 import { fromWirePolicy, isSamePolicy, policy as policyCheck } from './policy.ts';
@@ -41,6 +43,10 @@ export interface PoolElementEvents {
   'serve-error': [error: unknown, session: ServedSession];
   /** The element has left its pool because `healthy` said no, or is back. */
   health: [isHealthy: boolean];
+  /** An operator has taken the element out of service with `rserpool drain`, its last session has left, or it was put back. */
+  service: [state: ServiceState];
+  /** The files of the credential have changed; this is the text of its keys for the state of sessions. @internal */
+  'state-key': [text: string];
 }
 
 type ListenGuard = (isOnlyHere: boolean) => void;
@@ -63,6 +69,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #rejected = new SharedPlaces(roomForRejections, 'rejections');
   readonly #sessionOptions: ServedSessionOptions;
   readonly #recommendations: Recommendations | undefined;
+  readonly #service: ElementService;
   readonly #over = new AbortController();
   /** The current one, or the last one while the element is out of its pool. */
   #registration: Registration;
@@ -86,6 +93,16 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       history: new CookieHistory(),
       ...pick(options, ['profile', 'idleTimeoutMs']),
     };
+    this.#service = new ElementService(options, {
+      network,
+      sessions: this.#sessions,
+      onChange: (state) => {
+        this.#registration.describe(this.#service.description);
+        this.emit('service', state);
+      },
+    });
+    const { security } = network;
+    security.on('change', () => security.stateKey !== undefined && this.emit('state-key', security.stateKey));
     this.#registration = this.#newRegistration();
     const { recommend = 0 } = options;
     if (recommend > 0) this.#recommendations = new Recommendations(options, recommend);
@@ -94,7 +111,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /**
    * Starts listening and registers; resolves when a registrar has accepted the element. When it rejects, nothing is left running.
    * @throws RSerPoolError no-registrar after `timeoutMs`, or timeout if `healthy` says no until then, listen-failed,
-   * registration-rejected, aborted, invalid-argument, transport-unavailable, worker-failed
+   * registration-rejected, access-denied, aborted, invalid-argument, transport-unavailable, worker-failed
    */
   static register(options: PoolElementOptions): Promise<PoolElement> {
     return PoolElement.registerGuarded(options, () => undefined);
@@ -102,7 +119,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /** @param guard may throw when it learns whether only this machine reaches the element, before anybody does @internal */
   static async registerGuarded(given: PoolElementOptions, guard: ListenGuard): Promise<PoolElement> {
-    const options = checkOptions('PoolElement.register', given, poolElementChecks, ['pool']);
+    const checked = checkOptions('PoolElement.register', given, poolElementChecks, ['pool']);
+    const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);
     const network = await Network.open(options, {
@@ -143,11 +161,18 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   get state(): PoolElementState & {
     /** Open sessions. */
     readonly sessions: number;
+    /** Connections that the access file has denied. */
+    readonly denied: number;
   } {
     const { state: registered } = this.#registration;
     if (registered === undefined) throw new RSerPoolError(ErrorCode.internal, 'pool element: not started');
     const { policy, ...state } = registered;
-    return { ...state, policy: fromWirePolicy(policy), sessions: this.#sessions.size };
+    return {
+      ...state,
+      policy: fromWirePolicy(policy),
+      sessions: this.#sessions.size,
+      denied: this.#network.guard.deniedCount,
+    };
   }
 
   /** Aborted when the element leaves for good. */
@@ -180,7 +205,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * @param timeoutMs limit for the whole shutdown, whether a registrar answers or not
    * @throws RSerPoolError invalid-argument
    */
-  async drain(timeoutMs = 10_000): Promise<void> {
+  async drain(timeoutMs = drainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
     this.#over.abort();
@@ -198,6 +223,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#over.abort();
     void this.#recommendations?.close();
     await this.#leavePool(timeoutMs);
+    this.#network.security.close();
     this.#endpoint?.close();
   }
 
@@ -215,7 +241,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   #newRegistration(before?: PoolElementState): Registration {
     const policy = this.#policy ?? this.#options.policy;
     const options = { ...this.#options, ...(policy && { policy }) };
-    return new Registration(options, this.#network, (event) => this.emit('event', event), before);
+    const onEvent = (event: PoolElementEvent): void => {
+      if (event.type === 'ordered') this.#service.ordered(event);
+      this.emit('event', event);
+    };
+    const registration = new Registration(options, this.#network, onEvent, before);
+    registration.describe(this.#service.description);
+    return registration;
   }
 
   /** Registers as soon as the application works. From then on, the element is in its pool only while that is so. */
@@ -312,7 +344,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
         ? network.transportAt([await listenAddressFor(registrars)], 0)
         : await network.resolve(listen, 'listen', 'any port');
     guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
-    this.#endpoint = await network.listen(asked, (association) => this.#accept(association));
+    const need = { role: 'use', pool: this.#sessionOptions.poolHandle } as const;
+    this.#endpoint = await network.listen(asked, (association) => this.#accept(association), need);
     const local = boundAt(this.#endpoint, asked);
     const reachedAt =
       advertise?.users === undefined
@@ -329,7 +362,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const session = new ServedSession(association, this.#sessionOptions);
     this.#sessions.add(session);
     const [address = ''] = association.remote.addresses;
-    const refusal = this.#acceptsSessions ? this.#served.refusalOf(address) : 'the element is leaving';
+    const isOpen = this.#acceptsSessions && this.#service.state === 'serving';
+    const refusal = isOpen ? this.#served.refusalOf(address) : 'the element is leaving';
     const places = refusal === undefined ? this.#served : this.#rejected;
     const isTooMany = places.refusalOf(address) !== undefined;
     places.take(address);
@@ -365,19 +399,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   #leave(): void {
+    this.#network.security.close();
     this.#over.abort();
     this.#acceptsSessions = false;
     this.#endpoint?.close();
     this.#registration.stop(leaveTimeoutMs);
     void this.#recommendations?.close();
   }
-}
-
-function sessionEnd(session: ServedSession): Promise<void> {
-  if (session.signal.aborted) return Promise.resolve();
-  const end = deferred();
-  session.once('end', () => end.resolve());
-  return end.promise;
 }
 
 /**

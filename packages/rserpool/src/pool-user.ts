@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { PolicyRegistry, PoolUserEngine, asapCodec, policyDefinitions } from '@rserpool/core';
+import { asapCodec, denialIn, policyDefinitions, PolicyRegistry, PoolUserEngine } from '@rserpool/core';
 import type {
   PolicyDefinition,
   PoolUserEvent,
@@ -10,7 +10,7 @@ import type {
 } from '@rserpool/core';
 import type { AnnounceGroup } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
-import type { PoolElementParameter } from '@rserpool/wire';
+import type { Labels, LabelSelector, PoolElementParameter } from '@rserpool/wire';
 import { openAsapGroup } from './announcements.ts';
 import {
   abortSignal,
@@ -27,7 +27,17 @@ import {
 import type { Checks, Given, OrUndefined } from './check-options.ts';
 import { clientChecks, registrarPlaces } from './client-options.ts';
 import type { ClientOptions } from './client-options.ts';
-import { deferred, noRegistrar, obstacleError, timeoutMsBeside, unknownPool, waitFor } from './waiting.ts';
+import { userVariables, withClientEnvironment } from './environment.ts';
+import { checkLabels, noLabelsText, selectorOf } from './labels.ts';
+import {
+  deferred,
+  denied,
+  noRegistrar,
+  obstacleError,
+  timeoutMsBeside,
+  unknownPool,
+  waitFor,
+} from './waiting.ts';
 import type { Obstacle } from './waiting.ts';
 import { ElementAttempts } from './element-attempts.ts';
 import { Network } from './network.ts';
@@ -46,9 +56,18 @@ export interface PoolUserOptions
     OrUndefined<
       Pick<
         PoolUserEngineOptions,
-        'staleCacheMs' | 'items' | 'subscribe' | 'requestTimeoutMs' | 'maxRequestRetransmissions'
+        | 'staleCacheMs'
+        | 'items'
+        | 'withLabels'
+        | 'subscribe'
+        | 'requestTimeoutMs'
+        | 'maxRequestRetransmissions'
       >
     > {
+  /** Use only servers with all of these labels, such as `{ track: 'canary' }`. Default: RSERPOOL_REQUIRE_LABEL. */
+  readonly requireLabels?: Labels | undefined;
+  /** Use servers with all of these labels while one of them works, and otherwise the others. Default: RSERPOOL_PREFER_LABEL. */
+  readonly preferLabels?: Labels | undefined;
   /** Custom policies, the same as at the registrars. */
   readonly policies?: readonly PolicyDefinition[] | undefined;
 }
@@ -66,6 +85,9 @@ export const poolUserChecks: Checks<PoolUserOptions> = {
   staleCacheMs: milliseconds,
   items: number(1),
   subscribe: flag,
+  requireLabels: checkLabels,
+  preferLabels: checkLabels,
+  withLabels: flag,
   requestTimeoutMs: milliseconds,
   maxRequestRetransmissions: integer(0),
   policies,
@@ -75,6 +97,7 @@ const resolveChecks: Checks<ResolveOptions> = { timeoutMs: milliseconds, signal:
 interface Search {
   readonly first?: SelectedElement | undefined;
   readonly onUnknownPool?: () => void;
+  readonly onDenied?: (obstacle: Obstacle) => void;
 }
 
 interface Started {
@@ -101,6 +124,7 @@ export interface PoolUserEvents {
  */
 export class PoolUser extends EventEmitter<PoolUserEvents> {
   readonly #options: Given<PoolUserOptions>;
+  readonly #selector: LabelSelector | undefined;
   readonly #sessions = new Set<Session>();
   #started: Promise<Started> | undefined;
   #attempts: RegistrarAttempts | undefined;
@@ -110,14 +134,15 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   /** Connects to a registrar only when it first needs one. @throws RSerPoolError invalid-argument */
   constructor(options: PoolUserOptions = {}) {
     super();
-    this.#options = checkOptions('PoolUser', options, poolUserChecks);
+    this.#options = withClientEnvironment(checkOptions('PoolUser', options, poolUserChecks), userVariables);
+    this.#selector = selectorOf(this.#options.requireLabels, this.#options.preferLabels);
     chooseTransport(this.#options);
     this.#options.signal?.addEventListener('abort', () => void this.close(), { once: true });
   }
 
   /**
    * Lists the elements of a pool, in the order in which its policy would use them.
-   * @throws RSerPoolError unknown-pool, no-element, no-registrar, aborted, closed, invalid-argument, transport-unavailable
+   * @throws RSerPoolError unknown-pool, no-element, no-registrar, access-denied, aborted, closed, invalid-argument, transport-unavailable
    */
   async resolve(pool: string, options: ResolveOptions = {}): Promise<readonly PoolElementParameter[]> {
     poolName(pool, 'pool');
@@ -132,7 +157,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
       obstacle: () => noRegistrar(attempts.text),
     }).finally(() => pending.cancel());
     if (resolution.ok) return resolution.elements.map((element) => withPolicy(element, fromWirePolicy));
-    throw resolutionError(pool, resolution, attempts.text);
+    throw resolutionError(pool, resolution, attempts.text, this.#selector);
   }
 
   /**
@@ -169,6 +194,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     const unknown = deferred<never>();
     unknown.promise.catch(() => undefined); // once the session is open, it waits for the pool to come back
     const session = await this.newSession(pool, behaviour, {
+      onDenied: (obstacle) => unknown.reject(obstacleError(what, obstacle)),
       onUnknownPool: () => {
         if (!waitForPool) unknown.reject(obstacleError(what, unknownPool));
       },
@@ -216,7 +242,10 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     return new ElementAttempts({
       what: `pool '${pool}'`,
       selector: engine,
-      connect: (remote, handler) => network.transport.connect(remote, handler),
+      connect: network.guard.connector({ role: 'serve', pool: poolHandle(pool) }, (remote, handler) =>
+        network.transport.connect(remote, handler),
+      ),
+      labels: this.#selector,
       addressOf: (remote) => network.addressOf(remote),
       registrars: attempts,
       ...search,
@@ -268,6 +297,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     await Promise.all([...this.#sessions].map((session) => session.close()));
     const started = await this.#started?.catch(() => undefined); // the caller that started it has already got the error
     started?.engine.stop();
+    started?.network.security.close();
     this.#group?.close();
   }
 
@@ -285,15 +315,18 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     const attempts = new RegistrarAttempts(network);
     this.#attempts = attempts;
     const host = Object.assign(network.host, {
-      connectRegistrar: attempts.connector(network.connector(asapCodec)),
+      connectRegistrar: attempts.connector(network.connector(asapCodec, [], { role: 'registrar' })),
       lookUp: attempts.lookUp,
     });
     const options = {
       registrars,
       requestTimeoutMs,
       policies: new PolicyRegistry([...policyDefinitions, ...(this.#options.policies ?? [])]),
+      ...(this.#selector && { selector: this.#selector }),
       ...pick(this.#options, [
         'staleCacheMs',
+        'scope',
+        'withLabels',
         'items',
         'subscribe',
         'requestTimeoutMs',
@@ -315,13 +348,20 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   }
 }
 
-function resolutionError(pool: string, { reason }: Resolution & { ok: false }, tried: string): RSerPoolError {
+function resolutionError(
+  pool: string,
+  { reason, causes }: Resolution & { ok: false },
+  tried: string,
+  selector: LabelSelector | undefined,
+): RSerPoolError {
   const what = `pool '${pool}'`;
+  const denial = denialIn(causes);
+  if (denial !== undefined) return obstacleError(what, denied(denial));
   switch (reason) {
     case 'unknown-pool':
       return obstacleError(what, unknownPool);
     case 'no-element':
-      return new RSerPoolError(ErrorCode.noElement, `${what}: has no element`);
+      return new RSerPoolError(ErrorCode.noElement, `${what}: ${noLabelsText(selector) ?? 'has no element'}`);
     case 'stopped':
       return new RSerPoolError(ErrorCode.closed, `${what}: the pool user was closed while it resolved`);
     case 'no-registrar':

@@ -1,6 +1,7 @@
 import { pick } from './check-options.ts';
 import type { OrUndefined } from './check-options.ts';
 import type { ClientOptions } from './client-options.ts';
+import { networkOptionsOf } from './client-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { PoolUser } from './pool-user.ts';
 import type { PoolUserOptions } from './pool-user.ts';
@@ -14,7 +15,11 @@ const staleCacheMs = 1_000;
 /** A pool user that finds registrars as the element does. */
 export function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions = {}): PoolUser {
   return new PoolUser({
-    ...pick(element, ['log', 'profile', 'transport', 'tls', 'timing', 'registrars', 'announce']),
+    ...networkOptionsOf(element),
+    ...pick(element, ['registrars', 'announce']),
+    // It looks at the whole pool, whatever labels the environment names for the clients of this process.
+    requireLabels: {},
+    preferLabels: {},
     ...pick(element, ['huntTimeoutMs', 'retryDelayMs', 'maxRetryDelayMs', 'lossJitterMs']),
     ...options,
   });

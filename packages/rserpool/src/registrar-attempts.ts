@@ -1,11 +1,15 @@
 import type { Channel, ChannelConnector, ChannelHandler, NameLookup } from '@rserpool/core';
-import type { AsapMessage, MessageTransport } from '@rserpool/wire';
+import { denialIn } from '@rserpool/core';
+import type { AsapMessage, MessageTransport, PoolHandle } from '@rserpool/wire';
 import type { Network } from './network.ts';
+import { invalidityText } from './security/validity.ts';
 
 type Connector = ChannelConnector<AsapMessage, AsapMessage>;
 
 /** If a registrar has not answered after this time, probe whether something listens there with the other protocol. */
 const otherProtocolAfterMs = 500;
+
+const maxDeniedPools = 1_024;
 
 const noAnswer = 'no answer';
 const closedAtOnce =
@@ -16,6 +20,7 @@ export class RegistrarAttempts {
   readonly #network: Network;
   readonly #onChange: (text: string) => void;
   readonly #outcomes = new Map<string, string>();
+  readonly #deniedPools = new Map<PoolHandle, string>();
 
   /** @param onChange called whenever the text changes */
   constructor(network: Network, onChange: (text: string) => void = () => undefined) {
@@ -27,13 +32,26 @@ export class RegistrarAttempts {
   get text(): string {
     const tried = Array.from(this.#outcomes, ([address, outcome]) => `${address} (${outcome})`);
     if (tried.length === 0) return "none is known: name some in 'registrars', or find them with 'announce'";
+    const invalidity = invalidityText(this.#network.security.validity);
+    if (invalidity !== undefined) return `${invalidity}; tried ${tried.join(', ')}`;
     const isSilent = [...this.#outcomes.values()].every((outcome) => outcome === noAnswer);
     return `tried ${tried.join(', ')}${isSilent ? "; 'npx rserpool registrar' starts one" : ''}`;
   }
 
+  /** Why the last resolution of a pool was denied, if it was. */
+  denialOf(pool: PoolHandle): string | undefined {
+    return this.#deniedPools.get(pool);
+  }
+
   /** Wraps `connect` to record what becomes of its associations. */
   connector(connect: Connector): Connector {
-    return (remote, handler): Channel<AsapMessage> => connect(remote, this.#watched(remote, handler));
+    return (remote, handler) => {
+      const channel: Channel<AsapMessage> = connect(
+        remote,
+        this.#watched(remote, handler, () => channel),
+      );
+      return channel;
+    };
   }
 
   /** Looks up names and records the unknown ones. */
@@ -44,7 +62,12 @@ export class RegistrarAttempts {
       onResult(found);
     });
 
-  #watched(remote: MessageTransport, handler: ChannelHandler<AsapMessage>): ChannelHandler<AsapMessage> {
+  #watched(
+    remote: MessageTransport,
+    handler: ChannelHandler<AsapMessage>,
+    channel: () => Channel<AsapMessage>,
+  ): ChannelHandler<AsapMessage> {
+    let denial: string | undefined;
     const address = this.#network.addressOf(remote);
     let phase: 'opening' | 'up' | 'answering' = 'opening';
     const isFirst = !this.#outcomes.has(address);
@@ -64,10 +87,15 @@ export class RegistrarAttempts {
       onMessage: (message) => {
         if (phase !== 'answering') this.#outcomes.clear();
         phase = 'answering';
+        if (message.type === 'error') denial = denialIn(message.causes);
+        if (message.type === 'handle-resolution-response')
+          this.#resolved(message.poolHandle, denialIn(message.causes));
         handler.onMessage(message);
       },
       onDown: (reason) => {
-        if (phase === 'up') this.#note(address, closedAtOnce);
+        denial ??= channel().denial;
+        if (denial !== undefined) this.#note(address, denial);
+        else if (phase === 'up') this.#note(address, closedAtOnce);
         else if (phase === 'answering') this.#note(address, `connection ${reason}`);
         else if (reason === 'unreachable') tryOtherProtocol();
         otherProtocolTimer.cancel();
@@ -88,6 +116,12 @@ export class RegistrarAttempts {
       onWritable: () => undefined,
       onDown: () => undefined,
     });
+  }
+
+  #resolved(pool: PoolHandle, denial: string | undefined): void {
+    if (this.#deniedPools.size >= maxDeniedPools) this.#deniedPools.clear();
+    if (denial === undefined) this.#deniedPools.delete(pool);
+    else this.#deniedPools.set(pool, denial);
   }
 
   #note(address: string, outcome: string): void {

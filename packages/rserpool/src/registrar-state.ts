@@ -1,6 +1,6 @@
 import type { PeerView, Pool, RegistrarEngine, RegistrarStatistics } from '@rserpool/core';
 import { poolHandleText } from '@rserpool/wire';
-import type { MessageTransport, Policy, Transport } from '@rserpool/wire';
+import type { ElementDescription, MessageTransport, Policy, Transport } from '@rserpool/wire';
 import { fromWirePolicy } from './policy.ts';
 
 /** A pool element as a registrar knows it. */
@@ -19,6 +19,8 @@ export interface ElementState {
   readonly policy: Policy;
   /** Distance in milliseconds, as its home registrar measured it. */
   readonly distanceMs: number;
+  /** Host name, version and labels, if the element has sent them. */
+  readonly description?: ElementDescription;
 }
 
 /** A pool as a registrar knows it. */
@@ -35,7 +37,7 @@ export interface PoolState {
 export interface RegistrarState {
   /** The registrar's identifier. */
   readonly id: number;
-  /** It has loaded the handlespace from its peers and answers clients. */
+  /** It has loaded the handlespace from its peers, they do not refuse it, and it answers clients. */
   readonly ready: boolean;
   /** Every pool of the handlespace. */
   readonly pools: readonly PoolState[];
@@ -45,10 +47,10 @@ export interface RegistrarState {
   readonly statistics: RegistrarStatistics;
 }
 
-export function registrarState(engine: RegistrarEngine): RegistrarState {
+export function registrarState(engine: RegistrarEngine, ready: boolean): RegistrarState {
   return {
     id: engine.id,
-    ready: engine.phase === 'serving',
+    ready,
     pools: Array.from(engine.handlespace.pools(), poolState),
     peers: engine.peers(),
     statistics: engine.statistics,
@@ -67,6 +69,7 @@ function poolState(pool: Pool): PoolState {
       asapTransport: element.asapTransport,
       policy: fromWirePolicy(element.policy),
       distanceMs: element.distanceMs,
+      ...(element.description && { description: element.description }),
     })),
   };
 }

@@ -1,12 +1,13 @@
 import { EventEmitter } from 'node:events';
 import {
-  PolicyRegistry,
-  RegistrarEngine,
   asapCodec,
   defaultRegistrarLimits,
   defaultTimers,
   enrpCodec,
+  isLoopback,
   policyDefinitions,
+  PolicyRegistry,
+  RegistrarEngine,
 } from '@rserpool/core';
 import type {
   Endpoint,
@@ -15,10 +16,7 @@ import type {
   RegistrarEvent,
   RegistrarEngineOptions,
 } from '@rserpool/core';
-import type { AnnounceGroup } from '@rserpool/transport';
-import { encodeAsap, encodeEnrp } from '@rserpool/wire';
-import type { AsapMessage, EnrpMessage, Presence, ServerAnnounce } from '@rserpool/wire';
-import { openAsapGroup, openEnrpGroup } from './announcements.ts';
+import type { AsapMessage, EnrpMessage } from '@rserpool/wire';
 import type { AnnounceOptions } from './announcements.ts';
 import {
   addressList,
@@ -36,12 +34,16 @@ import {
 import type { Checks, Given, OrUndefined } from './check-options.ts';
 import { announce, networkChecks } from './client-options.ts';
 import { retired, type RetiredRegistrarOptions } from './compatibility.ts';
+import { withEnvironment } from './environment.ts';
 import { Network, randomIdentifier } from './network.ts';
 import type { NetworkOptions } from './network.ts';
+import { announcedAddresses, RegistrarMulticast } from './registrar-multicast.ts';
 import { openService } from './registrar-service.ts';
 import type { AddressTexts, RegistrarService, ServiceAddresses } from './registrar-service.ts';
 import { registrarState } from './registrar-state.ts';
 import type { RegistrarState } from './registrar-state.ts';
+import type { Security } from './security/security.ts';
+import { invalidityText } from './security/validity.ts';
 import { udpPortOf } from './transports.ts';
 
 /** Options of a registrar; all are optional. */
@@ -75,7 +77,7 @@ export interface RegistrarOptions
   readonly advertise?: ServiceAddresses | undefined;
   /** ENRP addresses of other registrars. Host names are resolved again before each attempt to connect. */
   readonly peers?: readonly string[] | undefined;
-  /** Announce this registrar to clients, and find other registrars, by multicast. Default: no. */
+  /** Announce this registrar to clients, and find other registrars, by multicast. `asap` and `enrp` then default to 0.0.0.0. Default: no. */
   readonly announce?: AnnounceOptions | undefined;
   /** Custom policies, in addition to the standard ones. */
   readonly policies?: readonly PolicyDefinition[] | undefined;
@@ -132,9 +134,10 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
   readonly enrpAddress: string;
   /** The protocol engine, for metrics and tests. @internal */
   readonly engine: RegistrarEngine;
+  /** Certificates and access rules, for metrics. @internal */
+  readonly security: Security;
   readonly #endpoints: readonly Endpoint[];
-  #asapGroup: AnnounceGroup | undefined;
-  #enrpGroup: AnnounceGroup | undefined;
+  readonly #multicast: RegistrarMulticast;
 
   private constructor(parts: Parts, options: Given<RegistrarOptions>) {
     // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- JavaScript may call it
@@ -148,13 +151,15 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     this.enrpAddress = network.addressOf(enrp.endpoints[0].local);
     this.enrpAddresses = enrp.endpoints.map(({ local }) => network.addressOf(local));
     this.#endpoints = [...asap.endpoints, ...enrp.endpoints];
+    this.security = network.security;
+    this.#multicast = new RegistrarMulticast({ asap: asap.transports, enrp: enrp.transports });
     const host = Object.assign(network.host, {
       connectAsap: network.connector(asapCodec),
       // RSPLIB believes only what a peer says about the port that its association comes from.
       connectEnrp: network.connector(enrpCodec(registrarId), enrp.endpoints),
       lookUp: network.lookUp,
-      announceAsap: (message: ServerAnnounce) => this.#asapGroup?.send(encodeAsap(message, 'rfc')),
-      announceEnrp: (message: Presence) => this.#enrpGroup?.send(encodeEnrp(message, 'rfc')),
+      announceAsap: this.#multicast.announceAsap,
+      announceEnrp: this.#multicast.announceEnrp,
     });
     this.engine = new RegistrarEngine(host, {
       registrarId,
@@ -169,6 +174,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
         if (event.type === 'identifier-taken' && event.leaving) void this.stop();
       },
       ...pick(options, [
+        'scope',
         'timers',
         'limits',
         'checkAddresses',
@@ -181,7 +187,8 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
 
   /** Listens on all addresses and connects to its peers. @throws RSerPoolError listen-failed, invalid-argument, transport-unavailable */
   static async start(given: RegistrarOptions = {}): Promise<Registrar> {
-    const options = checkOptions('Registrar.start', given, registrarChecks);
+    const checked = withEnvironment(checkOptions('Registrar.start', given, registrarChecks));
+    const options = { ...checked, ...(checked.announce && announcedAddresses(checked, checked.announce)) };
     const limits = { ...defaultRegistrarLimits, ...options.limits };
     const { asapChannels, maxBufferedBytes, maxUnreadBytes } = limits;
     const unreadTimeoutMs = Math.max(limits.unreadTimeoutMs, 2 * (options.timing?.heartbeatTimeoutMs ?? 0));
@@ -193,6 +200,15 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       ...udpPortOf({ asap: options.asap, enrp: options.enrp }),
     });
     network.logChoice('registrar');
+    try {
+      return await Registrar.#startOn(network, options);
+    } catch (thrown) {
+      network.security.close();
+      throw thrown;
+    }
+  }
+
+  static async #startOn(network: Network, options: Given<RegistrarOptions>): Promise<Registrar> {
     const registrarId = options.registrarId ?? randomIdentifier(network.host);
     const peers = (options.peers ?? []).map((text) => network.place(text, 'peers', 'enrp'));
     const asap = await openService(network, 'asap', asapCodec, options);
@@ -203,16 +219,30 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       },
     );
     const registrar = new Registrar({ network, asap, enrp, peers, registrarId }, options);
+    registrar.#secure(network);
     asap.acceptor.serve(registrar.engine.acceptAsap);
     enrp.acceptor.serve(registrar.engine.acceptEnrp);
-    if (options.announce !== undefined) await registrar.#joinGroups(options.announce, network);
+    if (options.announce !== undefined)
+      await registrar.#multicast
+        .join(options.announce, network, registrar.engine)
+        .catch(async (thrown: unknown) => {
+          await registrar.stop();
+          throw thrown;
+        });
     registrar.engine.start();
     return registrar;
   }
 
   /** A snapshot of all pools, peers and counters, as plain data. Its cost grows with the number of elements. */
   get state(): RegistrarState {
-    return registrarState(this.engine);
+    return registrarState(this.engine, this.whyNotReady === undefined);
+  }
+
+  /** Why clients should not use this registrar now; undefined if they can. */
+  get whyNotReady(): string | undefined {
+    const { phase, isReady } = this.engine;
+    if (phase !== 'serving') return phase;
+    return invalidityText(this.security.validity) ?? (isReady ? undefined : 'refused by its peers');
   }
 
   /** Stops at once. Pool elements, pool users and peers notice it and use other registrars. */
@@ -220,15 +250,24 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     this.engine.stop();
     await new Promise((resolve) => setImmediate(resolve)); // lets the engine's last messages reach the socket
     for (const endpoint of this.#endpoints) endpoint.close();
-    this.#asapGroup?.close();
-    this.#enrpGroup?.close();
+    this.#multicast.close();
+    this.security.close();
   }
 
-  async #joinGroups(announce: AnnounceOptions, network: Network): Promise<void> {
-    const { engine } = this;
-    this.#asapGroup = await openAsapGroup(announce, network, (message) => engine.asapAnnounced(message));
-    this.#enrpGroup = await openEnrpGroup(announce, network, (message, source) =>
-      engine.enrpAnnounced(message, source),
-    );
+  /** Enforces the access file, or says what its absence means. */
+  #secure({ security, host }: Network): void {
+    const enforce = (): void => security.rules && this.engine.enforce(security.rules);
+    enforce();
+    security.on('change', enforce);
+    const exposed = this.#endpoints.filter(({ local }) => !local.addresses.every(isLoopback));
+    if (security.rules !== undefined || exposed.length === 0) return;
+    const { requestCert, pskCallback } = security.tls?.server ?? {};
+    const needsKey =
+      (requestCert === true || pskCallback !== undefined) &&
+      exposed.every(({ local }) => local.protocol === 'tcp');
+    const who = needsKey ? 'every holder of an accepted key or certificate' : 'everybody who reaches it';
+    host.log('warn', 'the registrar is open to the network', {
+      text: `${who} can register servers and join as a registrar; 'rserpool keys' makes credentials with roles`,
+    });
   }
 }

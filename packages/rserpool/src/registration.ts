@@ -1,8 +1,9 @@
 import type { Place, PoolElementEvent, PoolElementState } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
-import type { IpAddress, Policy, Transport } from '@rserpool/wire';
+import type { ElementDescription, IpAddress, Policy, Transport } from '@rserpool/wire';
 import { pick } from './check-options.ts';
 import type { Given } from './check-options.ts';
+import { networkOptionsOf } from './client-options.ts';
 import { startElementAgent } from './element-agent.ts';
 import type { AgentObserver, AgentOptions, ElementAgent } from './element-agent.ts';
 import { refusal } from './element-addresses.ts';
@@ -40,6 +41,7 @@ export class Registration {
   /** Why registrars keep refusing the registration. */
   #refusal: Obstacle | undefined;
   #agent: ElementAgent | undefined;
+  #description: ElementDescription | undefined;
   /** What the element wanted before there was an agent. */
   #order: ((agent: ElementAgent) => void) | undefined;
 
@@ -83,6 +85,11 @@ export class Registration {
     this.#agent?.updatePolicy(toWirePolicy(policy));
   }
 
+  describe(description: ElementDescription): void {
+    this.#description = description;
+    this.#agent?.describe(description);
+  }
+
   /** Deregisters, but keeps answering registrars. */
   drain(): void {
     this.#tell((agent) => agent.drain());
@@ -115,6 +122,8 @@ export class Registration {
         break;
       case 'registration-failing':
         if (event.causes.length > 0) this.#refusal = refusal(event.causes, state, this.#options.pool);
+        if (this.#refusal?.code === ErrorCode.accessDenied)
+          this.#network.host.log('error', 'registration refused', { text: this.#refusal.text });
         break;
       case 'rejected':
         this.#registered.reject(
@@ -153,7 +162,7 @@ export class Registration {
   #startAgent(agent: AgentOptions, observe: AgentObserver): Promise<ElementAgent> {
     const { asapIn = 'main', asapListen, maxBlockedMs = 30_000 } = this.#options;
     if (asapIn === 'main') return startElementAgent(this.#network, agent, observe);
-    const network = pick(this.#options, ['log', 'profile', 'transport', 'tls', 'timing', 'mtuBytes']);
+    const network = networkOptionsOf(this.#options);
     const { peerUdpPorts } = this.#network;
     const endpoints = { ...udpPortOf({ asapListen }), peerUdpPorts };
     return startWorkerAgent(network, endpoints, agent, maxBlockedMs, observe);
@@ -181,7 +190,9 @@ export class Registration {
         userTransport,
         ...(asapReachedAt === undefined ? {} : { asapTransport: asapReachedAt }),
         registrars,
+        ...(this.#description && { description: this.#description }),
         ...pick(options, [
+          'scope',
           'elementId',
           'registrationLifeMs',
           'reregistrationIntervalMs',

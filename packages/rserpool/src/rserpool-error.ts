@@ -16,6 +16,8 @@ export const ErrorCode = {
   noElement: 'no-element',
   /** The registrar refused the registration. The message says why. */
   registrationRejected: 'registration-rejected',
+  /** The access file does not allow it. The message names the identity, and what it may not do. */
+  accessDenied: 'access-denied',
   /** There was no reply within `timeoutMs`. */
   timeout: 'timeout',
   /** The caller's AbortSignal fired (its reason is the `cause`), or the session was aborted. */

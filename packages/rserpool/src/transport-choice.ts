@@ -2,6 +2,7 @@ import type { TlsTransportOptions } from '@rserpool/transport';
 import type { MessageTransport } from '@rserpool/wire';
 import type { Scheme } from './address.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
+import type { SecurityOptions } from './security/credential.ts';
 
 /** The values of the option `transport`. */
 export const transportNames = ['auto', 'sctp-udp', 'sctp-kernel', 'sctp-raw', 'tcp', 'tls'] as const;
@@ -23,9 +24,9 @@ export interface TransportChoice {
   readonly tcp: 'tcp' | 'tls';
 }
 
-export interface TransportOptions {
+export interface TransportOptions extends SecurityOptions {
   /**
-   * Transport for addresses that do not name one. Default 'auto': TLS when `tls` is given, else SCTP in UDP, which needs no
+   * Transport for addresses that do not name one. Default 'auto': TLS with `credential`, `tlsFiles` or `tls`, else SCTP in UDP, which needs no
    * privileges. The operating system's SCTP and raw sockets are used only when they are named here.
    */
   readonly transport?: TransportName;
@@ -38,10 +39,11 @@ export interface TransportOptions {
  * `transport` names it, because SCTP is not encrypted.
  * @throws RSerPoolError invalid-argument when transport and TLS options contradict each other
  */
-export function chooseTransport({ transport = 'auto', tls }: TransportOptions): TransportChoice {
+export function chooseTransport(options: TransportOptions): TransportChoice {
+  const { transport = 'auto' } = options;
   if (!transportNames.includes(transport))
     throw wrongTransport(`expected one of ${transportNames.join(', ')}, got '${transport}'`);
-  const hasTls = tls !== undefined;
+  const hasTls = usesTls(options);
   if (transport === 'tcp' && hasTls)
     throw wrongTransport(`expected 'tls' or 'auto' with TLS options, got 'tcp'`);
   if (transport === 'tls' && !hasTls)
@@ -54,6 +56,23 @@ export function chooseTransport({ transport = 'auto', tls }: TransportOptions): 
   if (transport === 'tls') return { name: transport, reason, sctp: undefined, tcp: 'tls' };
   const sctp = transport === 'tcp' ? 'sctp-udp' : transport;
   return { name: transport, reason, sctp, tcp: hasTls ? 'tls' : 'tcp' };
+}
+
+function usesTls(options: TransportOptions): boolean {
+  const given = (['credential', 'tlsFiles', 'tls'] as const).filter((name) => options[name] !== undefined);
+  if (given.length > 1)
+    throw new RSerPoolError(ErrorCode.invalidArgument, `${given.join(', ')}: expected only one of them`);
+  const hasRoles = (options.credential ?? options.access) !== undefined;
+  if (hasRoles && given.length === 0)
+    throw new RSerPoolError(
+      ErrorCode.invalidArgument,
+      'access: identities need TLS, so expected a credential or TLS options too',
+    );
+  if (hasRoles && options.transport?.startsWith('sctp') === true)
+    throw wrongTransport(
+      `expected 'tls' or 'auto' with a credential or an access file, since SCTP has no identities`,
+    );
+  return given.length > 0;
 }
 
 /** The scheme for addresses without one. */

@@ -7,16 +7,12 @@ import {
   TcpTransport,
   TransportSet,
 } from '@rserpool/transport';
-import type {
-  TlsTransportOptions,
-  TransportLimits,
-  TransportLog,
-  TransportTiming,
-} from '@rserpool/transport';
+import type { TransportLimits, TransportLog, TransportTiming } from '@rserpool/transport';
 import { parseAddress } from './address.ts';
 import type { UdpPort } from './address.ts';
 import type { PathOptions } from './path-options.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
+import type { Security } from './security/security.ts';
 import type { SctpKind, TransportChoice } from './transport-choice.ts';
 
 /** Settings that differ between components. */
@@ -36,7 +32,8 @@ export interface EndpointOptions {
 export interface TransportsOptions extends EndpointOptions, PathOptions {
   readonly log: TransportLog;
   readonly timing?: Partial<TransportTiming>;
-  readonly tls?: TlsTransportOptions;
+  readonly security: Security;
+  readonly namesOf: (address: string) => readonly string[];
   readonly mtuBytes?: number;
 }
 
@@ -51,13 +48,16 @@ export async function openTransports(
       `sctp-udp does not run on Bun, whose UDP sockets do not bind at once: set transport: 'tcp' (--transport tcp)`,
     );
   try {
-    const tcp = new TcpTransport(options); // this is TLS if `tls` is set
+    const { security } = options;
+    const tcp = new TcpTransport({ ...options, ...(security.tls && { tls: security.tls }) });
+    security.on('change', () => security.tls && tcp.renewTls(security.tls));
     if (choice.sctp === undefined) return tcp;
     return new TransportSet([
       ['sctp', await openSctp(choice.sctp, options)],
       ['tcp', tcp],
     ]);
   } catch (cause) {
+    options.security.close();
     if (!(cause instanceof TransportError)) throw cause;
     const isUnavailable = cause.code === 'unavailable' || cause.code === 'permission-denied';
     const code = isUnavailable ? ErrorCode.transportUnavailable : ErrorCode.invalidArgument;

@@ -41,6 +41,11 @@ export function noRegistrar(tried: string): Obstacle {
   return { code: ErrorCode.noRegistrar, event: 'no registrar answers', text: tried };
 }
 
+/** @param text why the access file does not allow it */
+export function denied(text: string): Obstacle {
+  return { code: ErrorCode.accessDenied, event: 'refused', text };
+}
+
 export const unknownPool: Obstacle = {
   code: ErrorCode.unknownPool,
   event: 'unknown pool',

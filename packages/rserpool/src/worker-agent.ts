@@ -1,6 +1,6 @@
 import { Worker } from 'node:worker_threads';
 import type { PoolElementState } from '@rserpool/core';
-import type { Policy } from '@rserpool/wire';
+import type { ElementDescription, Policy } from '@rserpool/wire';
 import { deferred } from './waiting.ts';
 import type { Deferred } from './waiting.ts';
 import type { AgentObserver, AgentOptions, ElementAgent } from './element-agent.ts';
@@ -69,6 +69,10 @@ class WorkerAgent implements ElementAgent {
 
   updatePolicy(policy: Policy): void {
     this.#command({ type: 'update-policy', policy });
+  }
+
+  describe(description: ElementDescription): void {
+    this.#command({ type: 'describe', description });
   }
 
   drain(): void {

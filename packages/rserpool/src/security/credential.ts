@@ -1,0 +1,94 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { AccessRules } from '@rserpool/core';
+import type { TlsTransportOptions } from '@rserpool/transport';
+import { readTextFile, wrongFile } from './text-file.ts';
+import type { ReadFile } from './text-file.ts';
+import { readTlsFiles } from './tls-files.ts';
+import type { TlsFiles } from './tls-files.ts';
+
+/** Who this process is, and whom it trusts. All files are read again when they change. */
+export interface SecurityOptions {
+  /**
+   * A folder that `rserpool keys` has made. All connections then use mutual TLS, and its access file is enforced. Default: the
+   * environment variable RSERPOOL_CREDENTIAL.
+   */
+  readonly credential?: string;
+  /** A file that says which identity may do what; everything else is denied. Needs TLS. Default: RSERPOOL_ACCESS, or the credential's. */
+  readonly access?: string;
+  /** Instead of `credential`. Default: the variables RSERPOOL_TLS_CERTIFICATE, RSERPOOL_TLS_PSK_FILE and so on. */
+  readonly tlsFiles?: TlsFiles;
+}
+
+/** The files of a credential. The first three are named as in a Kubernetes secret of cert-manager. @internal */
+export const credentialFiles = {
+  certificate: 'tls.crt',
+  key: 'tls.key',
+  ca: 'ca.crt',
+  access: 'access.txt',
+  stateKey: 'state.key',
+} as const;
+
+/** What the files of {@link SecurityOptions} say. */
+export interface Secrets {
+  readonly tls: TlsTransportOptions | undefined;
+  readonly rules: AccessRules | undefined;
+  readonly stateKey: string | undefined;
+}
+
+/** @throws RSerPoolError invalid-argument */
+export function readSecrets(options: SecurityOptions, read: ReadFile): Secrets {
+  const { credential, tlsFiles } = options;
+  const { access = credential && join(credential, credentialFiles.access) } = options;
+  const needsNames = access !== undefined && tlsFiles?.certificate !== undefined;
+  if (needsNames && tlsFiles.ca === undefined)
+    throw wrongFile(
+      'access',
+      'expected the authority that vouches for identities too (tlsFiles.ca, --tls-ca)',
+    );
+  const files = needsNames ? { ...tlsFiles, clientCertificates: true } : tlsFiles;
+  return {
+    tls:
+      credential === undefined
+        ? files && readTlsFiles(files, (name) => `tlsFiles.${name}`, read)
+        : credentialTls(credential, read),
+    rules: access === undefined ? undefined : readAccessFile(access, read),
+    stateKey: credentialStateKey(options, read),
+  };
+}
+
+/** The keys that protect the state of sessions, written as RSERPOOL_KEY is. Only the credentials of servers have them. */
+export function credentialStateKey(
+  { credential }: { readonly credential?: string | undefined },
+  read = readTextFile,
+): string | undefined {
+  const path = credential && join(credential, credentialFiles.stateKey);
+  return path !== undefined && existsSync(path) ? read('credential', path).trim() : undefined;
+}
+
+/** @throws RSerPoolError invalid-argument @internal */
+export function readAccessFile(path: string, read = readTextFile): AccessRules {
+  const text = read('access', path);
+  if (/^[^#\n]*\ufffd/m.test(text)) throw wrongFile('access', `${path}: expected UTF-8 or UTF-16`);
+  try {
+    return new AccessRules(text);
+  } catch (cause) {
+    throw wrongFile('access', path, cause);
+  }
+}
+
+function credentialTls(folder: string, read: ReadFile): TlsTransportOptions {
+  const files = {
+    certificate: join(folder, credentialFiles.certificate),
+    key: join(folder, credentialFiles.key),
+    ca: join(folder, credentialFiles.ca),
+    clientCertificates: true,
+  };
+  const tls = readTlsFiles(
+    files,
+    () => "credential (a folder of 'rserpool keys', such as keys/server)",
+    read,
+  );
+  // Servers get their addresses when they start. So a peer is judged by the role of its name in the access file, wherever it is.
+  return { ...tls, client: { ...tls.client, checkServerIdentity: () => undefined } };
+}

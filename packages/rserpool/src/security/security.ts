@@ -1,0 +1,78 @@
+import { EventEmitter } from 'node:events';
+import type { AccessRules } from '@rserpool/core';
+import type { TlsTransportOptions } from '@rserpool/transport';
+import type { Log } from '../log.ts';
+import type { TransportOptions } from '../transport-choice.ts';
+import { readSecrets } from './credential.ts';
+import type { Secrets } from './credential.ts';
+import type { ReadFile } from './text-file.ts';
+import { invalidityText, validityOf, warnOfExpiry } from './validity.ts';
+import type { Validity } from './validity.ts';
+import { WatchedFiles } from './watched-files.ts';
+
+const warnIntervalMs = 3_600_000;
+const leastKeyBytes = 16;
+
+/** The certificates, keys and access rules of a component as they are now. @internal */
+export class Security extends EventEmitter<{ change: [] }> {
+  /** Undefined if no option names a file. */
+  readonly files: WatchedFiles<Secrets> | undefined;
+  /** Of this component's certificate. */
+  validity: Validity | undefined;
+  readonly #givenTls: TlsTransportOptions | undefined;
+  readonly #log: Log;
+  readonly #warnings: NodeJS.Timeout | undefined;
+
+  /** @throws RSerPoolError invalid-argument */
+  constructor(options: TransportOptions, log: Log) {
+    super();
+    this.#givenTls = options.tls;
+    this.#log = log;
+    if ((options.credential ?? options.tlsFiles ?? options.access) !== undefined) {
+      this.files = new WatchedFiles<Secrets>((read, before) => usableSecrets(options, read, before), log);
+      this.files.onChange = () => {
+        this.#inspect();
+        this.emit('change');
+      };
+    }
+    this.#inspect();
+    this.#warnings = this.validity && setInterval(() => this.#inspect(), warnIntervalMs).unref();
+  }
+
+  get tls(): TlsTransportOptions | undefined {
+    return this.#givenTls ?? this.files?.value.tls;
+  }
+
+  get rules(): AccessRules | undefined {
+    return this.files?.value.rules;
+  }
+
+  get stateKey(): string | undefined {
+    return this.files?.value.stateKey;
+  }
+
+  close(): void {
+    this.files?.close();
+    clearInterval(this.#warnings);
+  }
+
+  #inspect(): void {
+    this.validity = validityOf(this.tls);
+    if (this.validity !== undefined) warnOfExpiry(this.validity, this.#log);
+    const keyBytes = this.tls?.client?.pskCallback?.(null)?.psk.byteLength ?? Infinity;
+    if (keyBytes < leastKeyBytes)
+      this.#log('warn', 'the pre-shared key can be guessed', {
+        text: "make one with 'openssl rand -hex 32'",
+        keyBytes,
+      });
+  }
+}
+
+/** A certificate that peers would refuse never replaces one that works. */
+function usableSecrets(options: TransportOptions, read: ReadFile, before: Secrets | undefined): Secrets {
+  const secrets = readSecrets(options, read);
+  if (before === undefined || invalidityText(validityOf(before.tls)) !== undefined) return secrets;
+  const problem = invalidityText(validityOf(secrets.tls));
+  if (problem !== undefined) throw new Error(`in the new files, ${problem}`);
+  return secrets;
+}

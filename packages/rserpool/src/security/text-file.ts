@@ -1,0 +1,61 @@
+import { readFileSync, statSync } from 'node:fs';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+
+/** Reads the file that an option names. @throws RSerPoolError invalid-argument */
+export type ReadFile = (option: string, path: string) => string;
+
+export function wrongFile(option: string, text: string, cause?: unknown): RSerPoolError {
+  const reason = cause instanceof Error ? `: ${cause.message}` : '';
+  return new RSerPoolError(ErrorCode.invalidArgument, `${option}: ${text}${reason}`, { cause });
+}
+
+/** A pipe can be read only once, but each component of a process reads its options. */
+const textsOfPipes = new Map<string, string>();
+
+/** Reads text as editors and shells save it: UTF-8 or UTF-16, with any line ends. @internal */
+export const readTextFile: ReadFile = (option, path) => {
+  try {
+    const text = textsOfPipes.get(path) ?? decodeText(readFileSync(path));
+    if (!statSync(path).isFile()) textsOfPipes.set(path, text);
+    return text;
+  } catch (cause) {
+    throw wrongFile(option, `expected a readable file, got '${path}'`, cause);
+  }
+};
+
+export function decodeText(bytes: Uint8Array): string {
+  const [first, second] = bytes;
+  const isLittleEndian = first === 0xff || (first !== 0 && second === 0);
+  const isBigEndian = first === 0xfe || first === 0;
+  const encoding = isLittleEndian ? 'utf-16le' : isBigEndian ? 'utf-16be' : 'utf-8';
+  return new TextDecoder(encoding).decode(bytes).replaceAll(/\r\n?/g, '\n');
+}
+
+/** Describes the format in `--help` and in error messages. @internal */
+export const keyFileForm = 'each line is name:hex, # starts a comment';
+
+/**
+ * Reads a file of secret keys. Each line has a name, a colon, and the key in hexadecimal, which is the format of pre-shared keys in
+ * GnuTLS. Error messages never contain a key.
+ * @returns at least one key, by name, in the order of the file
+ * @throws RSerPoolError invalid-argument
+ * @internal
+ */
+export function readKeyFile(
+  option: string,
+  path: string,
+  read = readTextFile,
+): ReadonlyMap<string, Uint8Array> {
+  const keys = new Map<string, Uint8Array>();
+  for (const [index, line] of read(option, path).split('\n').entries()) {
+    if (/^\s*(#|$)/.test(line)) continue;
+    const [, written = '', hex = ''] = /^([^:]+):\s*((?:[\da-f]{2})+)\s*(?:#.*)?$/i.exec(line) ?? [];
+    const name = written.trim();
+    if (name === '') throw wrongFile(option, `${path} line ${index + 1}: expected name:hex, as in 1:00ff`);
+    if (keys.has(name)) throw wrongFile(option, `${path} line ${index + 1}: a second key named '${name}'`);
+    keys.set(name, Buffer.from(hex, 'hex'));
+  }
+  if (keys.size === 0)
+    throw wrongFile(option, `${path}: expected at least one key (${keyFileForm}), got none`);
+  return keys;
+}

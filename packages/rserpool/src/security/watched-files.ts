@@ -1,0 +1,113 @@
+import { readFile, stat } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Log } from '../log.ts';
+import { decodeText, readTextFile } from './text-file.ts';
+import type { ReadFile } from './text-file.ts';
+
+const lookIntervalMs = 1_000;
+/** Files must stay the same for this long, so that one that is half written is not used. */
+const settleMs = 100;
+
+/** By path; undefined for a file that cannot be read. */
+type Texts = Map<string, string | undefined>;
+
+const toldOfHangUps = new Set<() => void>();
+
+function onHangUp(): void {
+  for (const look of toldOfHangUps) look();
+}
+
+/**
+ * A value that is made from files, and made again when they change. It compares their contents: notifications and modification times
+ * miss the swap of links by which Kubernetes updates a volume.
+ * @internal
+ */
+export class WatchedFiles<Value> {
+  /** The last good one. */
+  value: Value;
+  /** The files have changed and cannot be used. */
+  isBroken = false;
+  /** Called after the value has changed. */
+  onChange: (() => void) | undefined;
+  readonly #load: (read: ReadFile, before?: Value) => Value;
+  readonly #log: Log;
+  readonly #timer: NodeJS.Timeout;
+  #texts: Texts = new Map();
+  #phase: 'resting' | 'looking' | 'closed' = 'resting';
+
+  /** @param load must read the same paths each time. What it throws now, the constructor throws; later it is logged */
+  constructor(load: (read: ReadFile, before?: Value) => Value, log: Log) {
+    this.#load = load;
+    this.#log = log;
+    this.value = load(this.#read);
+    this.#timer = setInterval(this.#lookNow, lookIntervalMs).unref();
+  }
+
+  /** From now on SIGHUP has the files read at once, instead of ending the process. */
+  followHangUps(): void {
+    if (toldOfHangUps.size === 0) process.on('SIGHUP', onHangUp);
+    toldOfHangUps.add(this.#lookNow);
+  }
+
+  close(): void {
+    this.#phase = 'closed';
+    clearInterval(this.#timer);
+    if (toldOfHangUps.delete(this.#lookNow) && toldOfHangUps.size === 0) process.off('SIGHUP', onHangUp);
+  }
+
+  readonly #read: ReadFile = (option, path) => {
+    const text = this.#texts.get(path) ?? readTextFile(option, path);
+    this.#texts.set(path, text);
+    return text;
+  };
+
+  readonly #lookNow = (): void => {
+    if (this.#phase !== 'resting') return;
+    this.#phase = 'looking';
+    void this.#changedTexts().then((texts) => {
+      if (this.#phase === 'closed') return;
+      this.#phase = 'resting';
+      if (texts !== undefined) this.#reload(texts);
+    });
+  };
+
+  async #changedTexts(): Promise<Texts | undefined> {
+    const texts = await readAgain(this.#texts);
+    if (areEqual(texts, this.#texts)) return this.isBroken ? texts : undefined; // a certificate may have become valid
+    await sleep(settleMs, undefined, { ref: false });
+    return areEqual(texts, await readAgain(texts)) ? texts : undefined;
+  }
+
+  #reload(texts: Texts): void {
+    const files = [...texts.keys()].filter((path) => texts.get(path) !== this.#texts.get(path));
+    this.#texts = texts;
+    try {
+      this.value = this.#load(this.#read, this.value);
+    } catch (thrown) {
+      this.isBroken = true;
+      const text = `${thrown instanceof Error ? thrown.message : String(thrown)}; the last good files stay in use`;
+      if (files.length > 0) this.#log('error', 'files not reloaded', { text });
+      return;
+    }
+    this.isBroken = false;
+    this.#log('info', 'files reloaded', { files });
+    this.onChange?.();
+  }
+}
+
+async function readAgain(before: Texts): Promise<Texts> {
+  const texts: Texts = new Map();
+  for (const [path, text] of before) {
+    try {
+      // A pipe, as in `--tls-key <(decrypt key)`, can be read only once.
+      texts.set(path, (await stat(path)).isFile() ? decodeText(await readFile(path)) : text);
+    } catch {
+      texts.set(path, undefined); // loading reports why
+    }
+  }
+  return texts;
+}
+
+function areEqual(one: Texts, other: Texts): boolean {
+  return [...one].every(([path, text]) => other.get(path) === text);
+}
