@@ -1,7 +1,9 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lacks } from '@rserpool/testkit/needs';
 import { Command } from 'commander';
+import { readTlsFiles } from 'rserpool';
 import { afterAll, describe, expect, test } from 'vitest';
 import { cookieOptions, cookieSettings } from '../src/settings/cookie-settings.ts';
 import { addSettings, givenSettings, settingValues } from '../src/settings/read-settings.ts';
@@ -28,7 +30,10 @@ async function valuesOf<const Table extends Parameters<typeof settingValues>[1]>
   return settingValues(await givenSettings(command, table, {}), table);
 }
 
-const tls = async (role: TlsRole, ...argv: string[]) => tlsOptions(await valuesOf(tlsSettings, argv), role);
+async function tls(role: TlsRole, ...argv: string[]) {
+  const files = tlsOptions(await valuesOf(tlsSettings, argv), role);
+  return files && readTlsFiles(files, String);
+}
 const cookies = async (...argv: string[]) => cookieOptions(await valuesOf(cookieSettings, argv));
 
 const keyFile = fileWith('keys.txt', '# two\nanna: 00112233\n\nben:44556677\n');
@@ -37,8 +42,7 @@ afterAll(() => authority?.remove());
 const ca = authority?.certificate ?? '';
 const { certificate, key } = authority?.certify('server', 'IP:127.0.0.1') ?? { certificate: '', key: '' };
 const other = authority?.certify('other', 'IP:127.0.0.1') ?? { certificate: '', key: '' };
-if (noOpenssl !== undefined) console.log(`tests with certificates are skipped: ${noOpenssl}`);
-const withCertificates = test.skipIf(noOpenssl !== undefined);
+const withCertificates = test.skipIf(lacks(noOpenssl));
 
 describe('TLS', () => {
   test('is off without a TLS option', async () => {

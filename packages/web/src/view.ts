@@ -24,6 +24,10 @@ export interface ComponentView {
   readonly load?: number;
   /** Pool handle of an element. */
   readonly pool?: string;
+  /** Of an element in a real network; texts are empty where it says nothing. */
+  readonly server?: Readonly<Record<'host' | 'version' | 'labels' | 'owner', string>> & {
+    readonly isDrained: boolean;
+  };
   /** Name of an element's home registrar. */
   readonly home?: string;
   /** Of a user: how many sessions it has with each element, by name. */

@@ -1,7 +1,7 @@
 import { Network } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { EnrpClient } from '../registrar-view/enrp-client.ts';
+import { connectEnrp } from '../registrar-view/enrp-client.ts';
 import { readRegistrar } from '../registrar-view/read-registrar.ts';
 import { printView } from '../registrar-view/registrar-view.ts';
 import { duration, flag, withDefault } from '../settings/setting.ts';
@@ -26,10 +26,7 @@ export const dumpCommand = defineCommand({
   examples: [
     ['dump', 'ask the registrar on this machine'],
     ['dump tcp://10.1.1.1', 'ask over TCP'],
-    [
-      'dump 10.1.1.1 --tls-ca pool-ca.pem --tls-certificate admin.pem --tls-key admin.key',
-      'use TLS with a client certificate',
-    ],
+    ['dump 10.1.1.1 --credential keys/operator', 'ask a secured registrar'],
     ["dump 10.1.1.1:9901 --json | jq '.pools[].elements | length'", 'count the elements of each pool'],
   ],
   notes: [
@@ -39,14 +36,8 @@ export const dumpCommand = defineCommand({
   ],
   async run({ output, log }, settings, [address = '127.0.0.1']) {
     const network = await Network.open({ log, ...associationOptions(settings, 'connects') });
-    const client = new EnrpClient({
-      transport: network.transport,
-      host: network.host,
-      remote: await network.resolve(address, '<address>', 'enrp'),
-      remoteText: address,
-      ownId: network.host.randomUint32() || 1,
-      timeoutMs: settings.timeout,
-    });
+    const remote = await network.resolve(address, '<address>', 'enrp');
+    const client = connectEnrp(network, { remote, remoteText: address, timeoutMs: settings.timeout });
     try {
       const view = await readRegistrar(client);
       if (settings.json) output.json({ address, ...view });

@@ -40,9 +40,12 @@ const firstStepsAfterMs = 3_000;
 const settings = {
   asap: texts(
     '<address>',
-    'address for pool elements and users (default: 127.0.0.1:3863; with TLS port 3864)',
+    'address for pool elements and users (default: 127.0.0.1:3863; with --announce 0.0.0.0; with TLS port 3864)',
   ),
-  enrp: texts('<address>', 'address for other registrars (default: 127.0.0.1:9901; with TLS port 9902)'),
+  enrp: texts(
+    '<address>',
+    'address for other registrars (default: 127.0.0.1:9901; with --announce as --asap; with TLS port 9902)',
+  ),
   peer: texts('<address>', 'ENRP address of another registrar'),
   id: identifier('identifier, unique among the registrars (default: random)'),
   json: flag('print one JSON object when ready and for each event'),
@@ -72,12 +75,12 @@ const settings = {
   ...inGroup('Advanced', {
     timer: numbers(
       '<name=ms>',
-      'change a timer listed in LIMITS.md, such as heartbeatCycleMs',
+      'change a timer listed in docs/limits.md, such as heartbeatCycleMs',
       namesOf(defaultTimers),
     ),
     limit: numbers(
       '<name=n>',
-      'change a limit listed in LIMITS.md, such as maxElementsPerPool',
+      'change a limit listed in docs/limits.md, such as maxElementsPerPool',
       namesOf(defaultRegistrarLimits),
     ),
     resolutionItems: integer(
@@ -117,8 +120,8 @@ export const registrarCommand = defineCommand({
     ],
     ['registrar --http 127.0.0.1:9090', 'serve metrics for Prometheus, and health checks'],
     [
-      'registrar --tls-certificate pr1.pem --tls-key pr1.key --tls-ca pool-ca.pem --tls-client-certificates',
-      'use TLS, and require certificates of the same authority',
+      'registrar --announce --credential keys/registrar',
+      'be found on a LAN, with TLS and roles (see `rserpool keys`)',
     ],
     ['registrar --tls-psk-file keys.txt', 'use TLS with pre-shared keys'],
     [
@@ -151,6 +154,8 @@ export const registrarCommand = defineCommand({
           if (event.type === 'serving') resolve();
         });
       });
+      // Service managers reload by SIGHUP, whether there are files to read again or not.
+      if (!isWatched) process.on('SIGHUP', () => log('info', 'received SIGHUP'));
       if (values.untilStdinEnds) interruption.followStandardInput();
       const http =
         values.http === undefined ? undefined : await startHttp(values.http, registrar, values.httpName);
@@ -159,7 +164,8 @@ export const registrarCommand = defineCommand({
       if (reporter !== undefined) shutdownSteps.push(() => reporter.stop());
       await Promise.race([serving, interruption.wait(), identifierTaken]);
       if (!interruption.signal.aborted) printReady(registrar, http?.address, values.json, context);
-      if (isWatched && !values.json && values.asap.length === 0) helpLater(registrar, context);
+      if (isWatched && !values.json && values.asap.length === 0 && !registrar.security.tls)
+        helpLater(registrar, context);
       await Promise.race([interruption.wait(), identifierTaken]);
     } finally {
       await shutDownWithin(values.leaveLimit, log, shutdownSteps);

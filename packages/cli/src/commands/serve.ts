@@ -33,8 +33,8 @@ import { wrongOption } from '../settings/option-file.ts';
 import type { SettingValues } from '../settings/setting.ts';
 import {
   addressNotes,
-  clientOptions,
-  clientSettings,
+  elementOptions,
+  elementSettings,
   given,
   serviceSettings,
   statusReportSettings,
@@ -43,7 +43,7 @@ import { servedPolicyModule } from '../settings/policy-settings.ts';
 import { calcAppService, calcAppSettings } from './calcapp.ts';
 
 const settings = {
-  ...clientSettings,
+  ...elementSettings,
   pool: text(
     '<handle>',
     'pool to join (default: EchoPool, PingPongPool, FractalGeneratorPool, CalcAppPool or ScriptingPool)',
@@ -160,7 +160,7 @@ export const serveCommand = defineCommand({
     const element = await serve(
       {
         log,
-        ...clientOptions(values, 'listens'),
+        ...elementOptions(values),
         maxSessions: values.maxSessions,
         signal: interruption.signal,
         timeoutMs: Infinity, // a service may start before its registrar

@@ -3,7 +3,7 @@ import type { ComponentView, PoolView } from '@rserpool/web/view';
 import { addressText } from 'rserpool';
 import type { StatusBoard } from '../component-status/status-board.ts';
 import { sessionsText } from '../component-status/status-reporter.ts';
-import { userAddressText } from '../registrar-view/registrar-view.ts';
+import { descriptionTexts, userAddressText } from '../registrar-view/registrar-view.ts';
 import type { NetworkWatch, WatchedElement, WatchedRegistrar } from './network-watch.ts';
 
 /** What the live page shows of a network. Users are known only if they send status reports. */
@@ -64,12 +64,20 @@ function elementView(
   const home = watch.nameOfRegistrar(homeRegistrarId);
   const address = userAddressText(userTransport);
   const load = report?.workload === undefined ? loadOf(policy) : report.workload / fullWorkload;
+  const { state, ...about } = descriptionTexts(element);
+  const activity =
+    report === undefined
+      ? `${address}${sessions > 0 ? `, ${sessionsText(sessions)}` : ''}`
+      : printable(report.status);
   return {
-    ...{ name, kind: 'element', state: 'works', verbs: [], pool, title: idText(elementId) },
-    detail:
-      report === undefined
-        ? `${address}${sessions > 0 ? `, ${sessionsText(sessions)}` : ''}`
-        : printable(report.status),
+    name,
+    kind: 'element',
+    state: 'works',
+    verbs: [],
+    pool,
+    title: idText(elementId),
+    detail: state === 'serving' ? activity : `${state}, ${activity}`,
+    server: { ...about, isDrained: state !== 'serving' },
     ...(load !== undefined && { load }),
     ...(home !== undefined && { home }),
   };

@@ -4,7 +4,7 @@ import { type MessageTransport, type PoolElementParameter, poolHandleText } from
 import type { Note } from '@rserpool/web/view';
 import type { Log, Network } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
-import { EnrpClient } from '../registrar-view/enrp-client.ts';
+import { connectEnrp, type EnrpClient } from '../registrar-view/enrp-client.ts';
 import { readPeers, readRegistrar } from '../registrar-view/read-registrar.ts';
 import type { PoolView, RegistrarView } from '../registrar-view/registrar-view.ts';
 
@@ -106,10 +106,11 @@ export class NetworkWatch {
   async #read(registrar: WatchedRegistrar): Promise<void> {
     const { network, timeoutMs } = this.#options;
     registrar.remote = await network.resolve(registrar.address, '<address>', 'enrp');
-    const client = new EnrpClient({
-      ...{ transport: network.transport, host: network.host, ownId: this.#ownId, timeoutMs },
-      ...{ remote: registrar.remote, remoteText: registrar.address },
-    });
+    const client = connectEnrp(
+      network,
+      { remote: registrar.remote, remoteText: registrar.address, timeoutMs },
+      this.#ownId,
+    );
     try {
       const { registrarId, peers } = await readPeers(client);
       this.#heard(registrar, registrarId);
@@ -169,6 +170,8 @@ export class NetworkWatch {
       const known = before.get(name);
       const home = this.nameOfRegistrar(element.homeRegistrarId);
       if (known === undefined) this.#note(name, 'good', `joined ${pool}`);
+      else if (known.element.description?.state !== element.description?.state)
+        this.#note(name, 'plain', `is ${element.description?.state ?? 'serving'}`);
       else if (known.element.homeRegistrarId !== element.homeRegistrarId)
         this.#note(name, 'plain', `has its home at ${home ?? 'another registrar'}`);
     }

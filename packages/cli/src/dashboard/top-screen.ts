@@ -25,9 +25,11 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
   const foot = events.map(({ atMs, who, text }) => [agoText(view.nowMs - atMs), who, text]);
   const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', '', ''], foot)];
   const space = rows - head.length - last.length - 2; // an empty line and the head of the table
+  const about = components.some(({ server }) => Boolean(server?.host)) ? ['HOST', 'VERSION', 'LABELS'] : [];
+  const titles = ['POOL', 'SERVER', 'LOAD', 'SESSIONS', 'HOME', 'STATE', ...about];
   const pools = tableLines(
-    ['POOL', 'SERVER', 'LOAD', 'SESSIONS', 'HOME', 'STATE'],
-    poolRows(components, space),
+    titles,
+    poolRows(components, space).map((row) => titles.map((_, index) => row[index] ?? '')),
   );
   const shown = pools.slice(0, Math.max(0, space + 1));
   return [...head, '', ...shown, ...last].slice(0, rows).map((line) => line.slice(0, columns));
@@ -52,8 +54,14 @@ function poolRows(components: readonly ComponentView[], space: number): readonly
     const busiest = elements.toSorted((one, other) => (other.load ?? 0) - (one.load ?? 0)).slice(0, servers);
     return [
       [pool, count, loadText(load), sessionsText(all), '', ''],
-      ...busiest.map(({ name, title, load: own, home, detail }) => [
-        ...['', title, loadText(own), sessionsText(sessions.get(name) ?? 0), home ?? '', detail],
+      ...busiest.map(({ name, title, load: own, home, detail, server }) => [
+        '',
+        title,
+        loadText(own),
+        sessionsText(sessions.get(name) ?? 0),
+        home ?? '',
+        detail,
+        ...(server === undefined ? [] : [server.host, server.version, server.labels]),
       ]),
     ];
   }).flat();

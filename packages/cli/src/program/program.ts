@@ -1,5 +1,7 @@
 import { createRequire } from 'node:module';
 import { Command } from 'commander';
+import { drainCommand } from '../commands/drain.ts';
+import { keysCommand } from '../commands/keys.ts';
 import { exitCodeMeanings } from '../exit-code.ts';
 import { calcAppCommand } from '../commands/calcapp.ts';
 import { callCommand } from '../commands/call.ts';
@@ -42,6 +44,8 @@ const commands: readonly CommandMaker[] = [
   calcAppCommand,
   runCommand,
   saraCommand,
+  keysCommand,
+  drainCommand,
   dumpCommand,
   statusCommand,
   topCommand,

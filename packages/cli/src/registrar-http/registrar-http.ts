@@ -21,14 +21,16 @@ export function serveRegistrarHttp(
     [
       '/readyz',
       () => {
-        const { isReady, phase } = registrar.engine;
-        return textAnswer(
-          isReady ? 200 : 503,
-          isReady || phase !== 'serving' ? `${phase}\n` : 'refused by its peers\n',
-        );
+        const { whyNotReady } = registrar;
+        return textAnswer(whyNotReady === undefined ? 200 : 503, `${whyNotReady ?? 'serving'}\n`);
       },
     ],
     ['/state', async () => ({ status: 200, contentType: 'application/json', body: await state() })],
   ]);
+  // HTTP has no identities.
+  if (registrar.security.rules !== undefined)
+    routes.set('/state', () =>
+      textAnswer(403, "an access file is in force: use 'rserpool dump --json' as an operator\n"),
+    );
   return serveHttp(at, routes, allowedNames);
 }

@@ -2,6 +2,7 @@ import { Counter, Gauge, Registry } from 'prom-client';
 import type { Registrar } from 'rserpool';
 import { CauseCode, causeName, idText } from '@rserpool/wire';
 import type { RegistrarEvent, RegistrarStatistics } from '@rserpool/core';
+import { addPoolMetrics } from './pool-metrics.ts';
 
 type RemovalReason = Extract<RegistrarEvent, { type: 'removed' }>['reason'];
 
@@ -20,7 +21,12 @@ export function registrarMetrics(registrar: Registrar): Registry {
       },
     });
   };
-  gauge('ready', () => (engine.isReady ? 1 : 0));
+  gauge('ready', () => (registrar.whyNotReady === undefined ? 1 : 0));
+  gauge(
+    'certificate_expiry_timestamp_seconds',
+    () => (registrar.security.validity?.untilMs ?? Infinity) / 1_000,
+  );
+  gauge('reload_failed', () => (registrar.security.files?.isBroken === true ? 1 : 0));
   gauge('pools', () => engine.handlespace.poolCount);
   gauge('elements', () => engine.handlespace.elementCount);
   gauge('elements_owned', () => engine.handlespace.ownedCount(registrar.id));
@@ -37,12 +43,13 @@ export function registrarMetrics(registrar: Registrar): Registry {
     });
   }
   countCauses(registry, registrar);
+  addPoolMetrics(registry, registrar);
   return registry;
 }
 
 const removalReasons: readonly RemovalReason[] = [
   ...(['deregistered', 'expired', 'keep-alive-unanswered', 'association-lost', 'adoption-failed'] as const),
-  ...(['reported', 'removed-by-home', 'unlisted', 'unreachable-from-here'] as const),
+  ...(['reported', 'denied', 'removed-by-home', 'unlisted', 'unreachable-from-here'] as const),
 ];
 
 /** All begin at 0: of a counter that appears with its first event, Prometheus does not see that event. */
@@ -96,11 +103,16 @@ export const counters: Readonly<Record<CounterName, readonly [name: string, help
   identifiersRefused: ['identifiers_refused', 'ENRP messages with a wrong sender or receiver identifier'],
   errorsReceived: ['errors_received', 'Error messages received'],
   channelsRefused: ['channels_refused', 'Associations that a limit refused'],
+  accessDenials: ['access_denials', 'Requests and associations that the access file denied'],
+  scopeConflicts: ['scope_conflicts', 'Associations refused because they came from another operation scope'],
 };
 
 export const gauges = {
   ready:
-    '1 if the registrar serves its clients; 0 while it loads the handlespace from its mentor, or if its peers refuse it',
+    '1 if the registrar serves its clients; 0 while it loads the handlespace from its mentor, if its peers refuse it, or if its certificate has expired',
+  certificate_expiry_timestamp_seconds:
+    'When its certificate or that of its authority expires; +Inf without one',
+  reload_failed: '1 while changed certificates, keys or access rules cannot be used',
   pools: 'Pools in the handlespace',
   elements: 'Pool elements in the handlespace',
   elements_owned: 'Pool elements that have this registrar as their home',

@@ -4,12 +4,15 @@ import {
   channelConnector,
   type ChannelHandler,
   codecChannelDefaults,
+  denialIn,
   type DownReason,
   enrpCodec,
   type Host,
+  scopeConflict,
   type TransportPort,
 } from '@rserpool/core';
 import type { EnrpMessage, MessageTransport } from '@rserpool/wire';
+import type { Network } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 
 type EnrpAnswer<Type extends EnrpMessage['type']> = Extract<EnrpMessage, { type: Type }>;
@@ -21,7 +24,9 @@ interface Awaited {
 }
 
 export interface EnrpClientOptions {
-  readonly transport: TransportPort;
+  readonly transport: Pick<TransportPort, 'connect'>;
+  /** A registrar that names another operation scope is refused. */
+  readonly scope?: string | undefined;
   readonly host: Host;
   readonly remote: MessageTransport;
   /** For error messages. */
@@ -30,6 +35,18 @@ export interface EnrpClientOptions {
   readonly ownId: number;
   /** Timeout of the connection and of each response. */
   readonly timeoutMs: number;
+}
+
+/** Connects with the network's credential and operation scope. */
+export function connectEnrp(
+  { guard, host, scope, transport }: Network,
+  options: Pick<EnrpClientOptions, 'remote' | 'remoteText' | 'timeoutMs'>,
+  ownId = host.randomUint32() || 1,
+): EnrpClient {
+  const connect = guard.connector({ role: 'registrar' }, (remote, handler) =>
+    transport.connect(remote, handler),
+  );
+  return new EnrpClient({ ...options, transport: { connect }, host, scope, ownId });
 }
 
 /** Sends requests to a registrar over ENRP, one at a time. It ignores presences and updates, which peers send on their own. */
@@ -42,6 +59,7 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
   #resolveDown: () => void = () => undefined;
   #awaited: Awaited | undefined;
   #hasAnswered = false;
+  #denial: string | undefined;
   #downReason: DownReason | undefined;
 
   constructor(options: EnrpClientOptions) {
@@ -76,6 +94,11 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
     return answer;
   }
 
+  /** Sends a request that has no response. If it is denied, the next `ask` fails. */
+  send(request: EnrpMessage): void {
+    this.#channel.send(request);
+  }
+
   /** Closes the association gracefully, so that the registrar forgets this client at once. */
   async close(): Promise<void> {
     if (this.#downReason !== undefined) return;
@@ -91,6 +114,9 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
 
   onMessage(message: EnrpMessage): void {
     this.#hasAnswered = true;
+    if (message.type === 'presence') this.#denial ??= scopeConflict(this.#options.scope, message.scope);
+    if (message.type === 'error') this.#denial ??= denialIn(message.causes);
+    if (this.#denial !== undefined) return this.#channel.abort();
     if (this.#awaited?.type !== message.type && message.type !== 'error') return;
     const awaited = this.#takeAwaited();
     if (message.type === 'error') {
@@ -125,6 +151,8 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
   }
 
   #downError(reason: DownReason): CommandError {
+    if (this.#denial !== undefined) return this.#error(this.#denial, ExitCode.failure);
+    if (this.#channel.denial !== undefined) return this.#error(this.#channel.denial);
     if (reason === 'unreachable') return this.#error('cannot be reached');
     if (reason !== 'aborted' || this.#hasAnswered) return this.#error(`the association went down: ${reason}`);
     return this.#error(
@@ -132,8 +160,8 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
     );
   }
 
-  #error(text: string): CommandError {
-    return new CommandError(ExitCode.noRegistrar, `registrar ${this.#options.remoteText} (ENRP): ${text}`);
+  #error(text: string, exitCode: ExitCode = ExitCode.noRegistrar): CommandError {
+    return new CommandError(exitCode, `registrar ${this.#options.remoteText} (ENRP): ${text}`);
   }
 }
 

@@ -5,6 +5,7 @@ import {
   type PoolElementParameter,
   type PoolHandle,
   poolHandleText,
+  printable,
   type Transport,
   transportText,
 } from '@rserpool/wire';
@@ -44,6 +45,24 @@ export function userAddressText(transport: Transport): string {
   return transportText(transport).replace('+control', '');
 }
 
+/** What a server says about itself, safe to print; empty where it says nothing. */
+export function descriptionTexts({
+  description,
+}: PoolElementParameter): Record<'host' | 'version' | 'labels' | 'owner' | 'state', string> {
+  const { host = '', version = '', ...others } = description?.labels ?? {};
+  return {
+    host: printable(host),
+    version: printable(version),
+    labels: printable(
+      Object.entries(others)
+        .map((label) => label.join('='))
+        .join(','),
+    ),
+    owner: printable(description?.owner ?? ''),
+    state: description?.state ?? 'serving',
+  };
+}
+
 /** Prints readable tables. */
 export function printView(view: RegistrarView, output: Output): void {
   const elementCount = view.pools.reduce((count, pool) => count + pool.elements.length, 0);
@@ -60,10 +79,25 @@ export function printView(view: RegistrarView, output: Output): void {
       elementRows(view),
     );
   }
+  const servers = serverRows(view);
+  if (servers.length > 0) {
+    output.line('');
+    output.table(['element', 'host', 'version', 'state', 'identity', 'labels'], servers);
+  }
   if (view.peers.length > 0) {
     output.line('');
     output.table(['peer', 'address', 'elements'], peerRows(view));
   }
+}
+
+function serverRows({ pools }: RegistrarView): readonly (readonly string[])[] {
+  const described = pools
+    .flatMap(({ elements }) => elements)
+    .filter(({ description }) => description !== undefined);
+  return described.map((element) => {
+    const { host, version, state, owner, labels } = descriptionTexts(element);
+    return [idText(element.elementId), host, version, state, owner, labels].map((cell) => cell || '-');
+  });
 }
 
 function peerRows({ pools, peers }: RegistrarView): readonly (readonly string[])[] {

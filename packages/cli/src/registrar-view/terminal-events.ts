@@ -31,6 +31,7 @@ const removals: Readonly<Record<RemovalReason, string>> = {
   'association-lost': 'is gone: its connection was lost',
   'adoption-failed': 'is gone: its registrar died, and it does not answer',
   reported: 'is gone: clients could not reach it',
+  denied: 'is gone: the access file no longer allows it',
   'removed-by-home': 'is gone, says its registrar',
   unlisted: 'is gone, says its registrar',
   'unreachable-from-here': 'cannot be reached from here',

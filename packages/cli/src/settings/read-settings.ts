@@ -1,7 +1,7 @@
-import { readFile } from 'node:fs/promises';
 import { type Command, Option } from 'commander';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
+import { readOptionFile } from './option-file.ts';
 import { type Setting, type SettingTable, type SettingValues, unknownEntryText } from './setting.ts';
 
 /** Adds `--config` and one option for each setting. */
@@ -52,7 +52,7 @@ export function settingValues<Table extends SettingTable>(
       return [name, fromTexts(`--${writtenName(name)}`, setting, checked)];
     }
     const variable = given.environment[variableName(name)];
-    if (variable !== undefined && variable !== '') {
+    if (variable !== undefined && variable !== '' && setting.ignoresEnvironment !== true) {
       const split = setting.repeatable === true ? severalTexts(variable) : [variable];
       return [name, fromTexts(variableName(name), setting, split)];
     }
@@ -80,7 +80,7 @@ export function optionTexts(values: Readonly<Record<string, unknown>>): readonly
 }
 
 /** `maxSessions` is written `max-sessions`. */
-function writtenName(name: string): string {
+export function writtenName(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
@@ -120,7 +120,7 @@ function fromTexts(source: string, setting: Setting<unknown>, given: readonly st
 }
 
 async function readConfigFile(path: string, table: SettingTable): Promise<Readonly<Record<string, unknown>>> {
-  const content = (await parseConfig(path, await readText(path))) ?? {};
+  const content = withoutEmptyEntries((await parseConfig(path, readOptionFile('--config', path))) ?? {});
   const names = Object.keys(table).map(writtenName);
   const schema = z.strictObject(
     Object.fromEntries(
@@ -145,15 +145,15 @@ async function readConfigFile(path: string, table: SettingTable): Promise<Readon
   );
 }
 
-async function readText(path: string): Promise<string> {
-  try {
-    return await readFile(path, 'utf8');
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new CommandError(ExitCode.usage, `--config: expected a readable file, got '${path}': ${reason}`, {
-      cause,
-    });
-  }
+/** Templates write `peer:` or `peer: ""` when they have no value. */
+function withoutEmptyEntries(content: unknown): unknown {
+  if (typeof content !== 'object' || content === null || Array.isArray(content)) return content;
+  // A secret that a template has lost must not leave the process open.
+  const isGuard = (name: string): boolean =>
+    /^(credential|access|allow|scope|require-label|tls|cookie)|key/.test(name);
+  return Object.fromEntries(
+    Object.entries(content).filter(([name, value]) => (value !== null && value !== '') || isGuard(name)),
+  );
 }
 
 /** One parser reads both, because JSON is a subset of YAML. It is imported only if there is a file, to keep the start fast. */

@@ -23,6 +23,8 @@ export interface Setting<Value, Initial = Value> {
   readonly short?: string;
   /** The option can be repeated, and its environment variable can have several values, separated by commas or spaces. */
   readonly repeatable?: boolean;
+  /** The variable of this name belongs to other commands, where it means something else. */
+  readonly ignoresEnvironment?: boolean;
 }
 
 export type SettingTable = Readonly<Record<string, Setting<unknown>>>;
@@ -39,6 +41,14 @@ const last = (texts: readonly string[]): string => texts.at(-1) ?? '';
 /** Parses a number. Returns any other text unchanged, so that the error message can show it. */
 const numberFrom = (text: string): unknown =>
   text.trim() === '' || Number.isNaN(Number(text)) ? text : Number(text);
+
+/** Templates put numbers and switches of a configuration file in quotes. */
+function unquoted<Value>(schema: z.ZodType<Value>): z.ZodType<Value> {
+  return z.preprocess((value) => {
+    if (value === 'true' || value === 'false') return value === 'true';
+    return typeof value === 'string' ? numberFrom(value) : value;
+  }, schema);
+}
 
 export function text(argument: string, description: string): Setting<string, undefined> {
   return {
@@ -73,10 +83,12 @@ export function integer(
   return {
     argument,
     description,
-    schema: z
-      .int()
-      .min(range.min)
-      .max(range.max ?? Number.MAX_SAFE_INTEGER),
+    schema: unquoted(
+      z
+        .int()
+        .min(range.min)
+        .max(range.max ?? Number.MAX_SAFE_INTEGER),
+    ),
     fromText: (given) => numberFrom(last(given)),
     initial: undefined,
   };
@@ -139,7 +151,7 @@ export function flag(description: string): Setting<boolean> {
   return {
     argument: undefined,
     description,
-    schema: z.boolean(),
+    schema: unquoted(z.boolean()),
     fromText: ([given]) => given === undefined || given === 'true' || (given === 'false' ? false : given),
     initial: false,
   };
@@ -187,7 +199,7 @@ export function numbers<const Name extends string>(
   return {
     argument,
     description: `${description} (repeatable)`,
-    schema: z.partialRecord(z.enum(names), z.number().min(0), {
+    schema: z.partialRecord(z.enum(names), unquoted(z.number().min(0)), {
       error: (issue) => unknownEntryText(issue, names),
     }),
     fromText: (given) =>

@@ -1,7 +1,7 @@
 import { defaultTransportTiming } from '@rserpool/transport';
 import { componentStatusPort } from '@rserpool/wire';
-import { transportNames } from 'rserpool';
-import type { AnnounceOptions, ClientOptions, NetworkOptions } from 'rserpool';
+import { parseLabels, transportNames } from 'rserpool';
+import type { AnnounceOptions, ClientOptions, Labels, NetworkOptions, PoolElementOptions } from 'rserpool';
 import { parseAddress } from './address.ts';
 import {
   choice,
@@ -27,6 +27,7 @@ export const associationSettings = {
       'transport of addresses without sctp://, tcp:// or tls:// (default: auto: TLS if any TLS option is set, SCTP in UDP otherwise)',
       transportNames,
     ),
+    scope: text('<name>', 'name of the operation scope, such as production; other names are refused'),
     mtu: integer(
       '<bytes>',
       'largest IP packet of SCTP in UDP and sctp-raw (default: 1280, which fits through tunnels; 1500 on loopback)',
@@ -64,11 +65,29 @@ export const networkSettings = {
   ...associationSettings,
 };
 
-/** Settings of pool elements and pool users. */
-export const clientSettings = {
+const registrarUserSettings = {
   registrar: texts('<address>', 'address of a registrar (default: 127.0.0.1:3863; with TLS port 3864)'),
   ...networkSettings,
 };
+
+/** Settings of pool users. */
+export const clientSettings = {
+  ...registrarUserSettings,
+  requireLabel: texts('<name=value>', 'use only servers with this label'),
+  preferLabel: texts('<name=value>', 'use servers with this label while one of them works'),
+};
+
+/** Settings of pool elements. */
+export const elementSettings = {
+  ...registrarUserSettings,
+  label: texts('<name=value>', 'label of this server, such as zone=a or version=1.4'),
+  allowDrain: flag(
+    'without an access file: let anybody take this server out of service with `rserpool drain`',
+  ),
+};
+
+type AssociationOptions = Omit<NetworkOptions, 'log'>;
+type RegistrarUserOptions = AssociationOptions & Pick<ClientOptions, 'announce' | 'registrars'>;
 
 /**
  * Converts {@link associationSettings} to options of the library.
@@ -77,9 +96,17 @@ export const clientSettings = {
 export function associationOptions(
   values: SettingValues<typeof associationSettings>,
   role: TlsRole,
-): Pick<NetworkOptions, 'transport' | 'tls' | 'timing' | 'mtuBytes'> {
-  const { transport, timing, mtu: mtuBytes } = values;
-  return given({ transport, tls: tlsOptions(values, role), timing, mtuBytes });
+): AssociationOptions {
+  const { transport, timing, mtu: mtuBytes, credential, access, scope } = values;
+  return given({
+    transport,
+    tlsFiles: tlsOptions(values, role),
+    credential,
+    access,
+    scope,
+    timing,
+    mtuBytes,
+  });
 }
 
 /**
@@ -89,7 +116,7 @@ export function associationOptions(
 export function networkOptions(
   values: SettingValues<typeof networkSettings> & { readonly enrpGroup?: string | undefined },
   role: TlsRole,
-): Pick<NetworkOptions, 'profile' | 'transport' | 'tls' | 'timing' | 'mtuBytes'> & {
+): AssociationOptions & {
   readonly announce?: AnnounceOptions;
 } {
   const { profile, announce, asapGroup, enrpGroup, announceInterface } = values;
@@ -107,7 +134,34 @@ export function networkOptions(
 export function clientOptions(
   values: SettingValues<typeof clientSettings>,
   role: TlsRole,
-): Pick<ClientOptions, 'profile' | 'announce' | 'registrars' | 'transport' | 'tls' | 'timing' | 'mtuBytes'> {
+): RegistrarUserOptions & { readonly requireLabels?: Labels; readonly preferLabels?: Labels } {
+  const requireLabels = labelsOf(values.requireLabel, '--require-label');
+  const preferLabels = labelsOf(values.preferLabel, '--prefer-label');
+  return { ...registrarUserOptions(values, role), ...given({ requireLabels, preferLabels }) };
+}
+
+/**
+ * Converts {@link elementSettings} to options of the library.
+ * @throws CommandError usage, as {@link tlsOptions}
+ */
+export function elementOptions(
+  values: SettingValues<typeof elementSettings>,
+): RegistrarUserOptions & Pick<PoolElementOptions, 'labels' | 'allowDrain'> {
+  const labels = labelsOf(values.label, '--label');
+  return {
+    ...registrarUserOptions(values, 'listens'),
+    ...given({ labels, allowDrain: values.allowDrain || undefined }),
+  };
+}
+
+function labelsOf(written: readonly string[], option: string): Labels | undefined {
+  return written.length === 0 ? undefined : parseLabels(written, option);
+}
+
+function registrarUserOptions(
+  values: SettingValues<typeof registrarUserSettings>,
+  role: TlsRole,
+): RegistrarUserOptions {
   // With --announce, registrars are found by multicast, and the default address is not needed.
   const registrars = values.registrar.length > 0 || values.announce ? values.registrar : undefined;
   return { ...networkOptions(values, role), ...given({ registrars }) };

@@ -117,8 +117,8 @@ function Group({ members, areCells, isNamed, filter, selected, onSelect }: Group
   );
 }
 
-function textOf({ name, title, detail, pool = '' }: ComponentView): string {
-  return `${name} ${title} ${detail} ${pool}`.toLowerCase();
+function textOf({ name, title, detail, pool, server }: ComponentView): string {
+  return [name, title, detail, pool, server?.host, server?.version, server?.labels].join(' ').toLowerCase();
 }
 
 interface ComponentProperties {
@@ -131,19 +131,24 @@ interface ComponentProperties {
 }
 
 function Component({ component, isCell, isOwned, isSelected, onSelect }: ComponentProperties): JSX.Element {
-  const { name, title, kind, detail, state, load } = component;
+  const { name, title, kind, detail, state, load, server } = component;
+  // Colours tell the painters of a picture apart. In a real network they would look like states.
+  const isColoured = kind === 'element' && !isCell && server === undefined;
+  const look = server === undefined ? state : `server ${server.isDrained ? 'drained' : state}`;
   return (
     <button
       type="button"
       name={name}
-      class={`component ${state}${isOwned ? ' owned' : ''}`}
+      class={`component ${look}${isOwned ? ' owned' : ''}`}
       aria-pressed={isSelected}
       tabIndex={isSelected ? 0 : -1}
       onClick={() => onSelect(name)}
-      style={kind === 'element' && !isCell ? { '--colour': colourOf(name) } : {}}
+      style={isColoured ? { '--colour': colourOf(name) } : {}}
     >
       {isCell ? name : <strong>{title}</strong>}
+      {!isCell && server !== undefined && <span>{`${server.host} ${server.version}`}</span>}
       {!isCell && <span>{detail}</span>}
+      {!isCell && server !== undefined && <span>{server.labels}</span>}
       {load !== undefined && <i style={{ transform: `scaleX(${load.toFixed(2)})` }} />}
     </button>
   );

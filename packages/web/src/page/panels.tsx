@@ -44,8 +44,22 @@ export function SelectedControls({ selected, onDeeds }: SelectedProperties): JSX
         </button>
       ))}
       <span>{selected.detail}</span>
+      {selected.server !== undefined && <span>{aboutText(selected)}</span>}
     </div>
   );
+}
+
+function aboutText({ pool, server }: ComponentView): string {
+  const facts = {
+    pool,
+    host: server?.host,
+    version: server?.version,
+    identity: server?.owner,
+    labels: server?.labels,
+  };
+  return Object.entries(facts)
+    .flatMap(([name, value = '']) => (value === '' ? [] : `${name} ${value}`))
+    .join(' · ');
 }
 
 interface NotesProperties {

@@ -1,0 +1,70 @@
+import { join } from 'node:path';
+import { ExitCode } from '../exit-code.ts';
+import type { KeyReport } from '../keys/key-folder.ts';
+import { defineCommand } from '../program/define-command.ts';
+import { choice, flag, integer, texts, withDefault } from '../settings/setting.ts';
+
+/** `rserpool keys`: makes and renews credentials. */
+export const keysCommand = defineCommand({
+  name: 'keys',
+  summary: 'make a certificate authority, an access file, and a credential for each identity in it',
+  arguments: [{ name: '[folder]', description: 'where they are kept (default: keys)' }],
+  settings: {
+    pool: {
+      ...texts('<name>', 'limit the first access file to this pool (default: all pools)'),
+      ignoresEnvironment: true,
+    },
+    days: withDefault(integer('<n>', 'life of new certificates', { min: 1, max: 3_650 }), 365),
+    renew: flag('replace the key and certificate of every identity'),
+    rotate: choice('<secret>', 'take the next of three steps to replace this secret', [
+      'authority',
+      'state-key',
+    ]),
+    json: flag('print one JSON object'),
+  },
+  logLevel: 'warn',
+  examples: [
+    [
+      'keys',
+      'make keys/registrar, keys/server, keys/client and keys/operator, or follow a change of keys/access.txt',
+    ],
+    ['keys --renew', 'renew all certificates'],
+    ['keys --rotate authority', 'run three times, and copy the folders to their machines after each'],
+  ],
+  notes: [
+    'Processes take a folder by --credential or RSERPOOL_CREDENTIAL, and read it again when it changes.',
+  ],
+  async run({ output, log }, values, [folder = 'keys']) {
+    const { updateKeyFolder } = await import('../keys/key-folder.ts'); // no other command needs the X.509 library
+    const report = await updateKeyFolder(folder, values);
+    for (const identity of report.rekeyed)
+      log('warn', 'state key replaced', {
+        text: `'${identity}' now shares a pool with others and gets their key; its open sessions cannot continue`,
+      });
+    if (values.json) output.json(report);
+    else {
+      const rows = report.credentials.map(({ folder: its, expires, isChanged }) => [
+        its,
+        expires.toISOString().slice(0, 10),
+        isChanged ? 'written' : 'unchanged',
+      ]);
+      output.table(['credential', 'expires', 'files'], rows);
+      for (const line of advice(report, folder)) output.line(line);
+      if (values.rotate && report.steps[values.rotate] === 0)
+        output.line(`Step 3 of 3 is done: the old ${values.rotate} is no longer accepted.`);
+    }
+    return ExitCode.ok;
+  },
+});
+
+function* advice({ isNew, credentials, steps }: KeyReport, folder: string): Generator<string> {
+  if (credentials.some(({ isChanged }) => isChanged))
+    yield '\nCopy each written folder to the machines of its identity.';
+  if (isNew) {
+    yield 'Use it there with --credential FOLDER, or RSERPOOL_CREDENTIAL=FOLDER.';
+    yield `Keep ${join(folder, 'authority.json')} secret: it can make any credential.`;
+  }
+  for (const [secret, done] of Object.entries(steps))
+    if (done > 0)
+      yield `Step ${done} of 3 is done. When every machine has its files, run this with --rotate ${secret}.`;
+}
