@@ -20,6 +20,7 @@ import {
 import type { Check, Checks, OrUndefined } from './check-options.ts';
 import type { Network, NetworkOptions } from './network.ts';
 import type { TlsFiles } from './security/tls-files.ts';
+import { pathChecks } from './path-options.ts';
 import { transportNames } from './transport-choice.ts';
 import type { Place, RegistrarHuntOptions } from '@rserpool/core';
 
@@ -68,6 +69,7 @@ export const networkChecks: Checks<NetworkOptions> = {
     (value) => typeof value === 'string' && isPlainName(value),
   ),
   environment: flag,
+  ...pathChecks,
   mtuBytes: integer(1_280, 65_535),
 };
 

@@ -26,6 +26,7 @@ import { pick } from './check-options.ts';
 import { consoleLog } from './log.ts';
 import type { Log } from './log.ts';
 import { NodeHost } from './node-host.ts';
+import type { PathOptions } from './path-options.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 import { PeerGuard } from './security/peer-guard.ts';
 import type { Need } from './security/peer-guard.ts';
@@ -36,7 +37,7 @@ import { openTransports } from './transports.ts';
 import type { EndpointOptions } from './transports.ts';
 
 /** Options shared by registrars, pool elements and pool users. */
-export interface NetworkOptions extends TransportOptions {
+export interface NetworkOptions extends TransportOptions, PathOptions {
   /** Receives log entries. Default: warnings and errors go to the console; {@link silent} discards everything. */
   readonly log?: Log;
   /**
@@ -52,7 +53,7 @@ export interface NetworkOptions extends TransportOptions {
   readonly timing?: Partial<TransportTiming>;
   /**
    * Largest IP packet to send with `sctp-udp` and `sctp-raw`, 1,280 to 65,535 bytes. Default: 1,280, which fits through
-   * tunnels, and more on loopback. TCP and the kernel's SCTP discover the size themselves.
+   * tunnels, and more where path MTU discovery finds it. TCP and the kernel's SCTP discover the size themselves.
    */
   readonly mtuBytes?: number;
 }
@@ -122,7 +123,7 @@ export class Network {
       security,
       namesOf: (address) =>
         [...addressesByName].flatMap(([name, found]) => (found.includes(address) ? name : [])),
-      ...pick(options, ['timing', 'mtuBytes']),
+      ...pick(options, ['timing', 'mtuBytes', 'multipath', 'backupNetworks']),
       ...others,
       udpPort,
       peerUdpPorts,

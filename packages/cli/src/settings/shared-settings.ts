@@ -30,9 +30,15 @@ export const associationSettings = {
     scope: text('<name>', 'name of the operation scope, such as production; other names are refused'),
     mtu: integer(
       '<bytes>',
-      'largest IP packet of SCTP in UDP and sctp-raw (default: 1280, which fits through tunnels; 1500 on loopback)',
+      'largest IP packet of SCTP in UDP and sctp-raw (default: 1280, or what path MTU discovery finds)',
       { min: 1_280, max: 65_535 },
     ),
+    multipath: choice(
+      '<mode>',
+      'send over all network paths at once, with this congestion control (default: off; lia for run)',
+      ['off', 'lia', 'cmt', 'rp1', 'rp2'],
+    ),
+    backupNetwork: texts('<cidr>', 'send over this network only while no other path works'),
     timing: numbers(
       '<name=ms>',
       `change a transport timeout: ${Object.keys(defaultTransportTiming).join(', ')}`,
@@ -97,7 +103,7 @@ export function associationOptions(
   values: SettingValues<typeof associationSettings>,
   role: TlsRole,
 ): AssociationOptions {
-  const { transport, timing, mtu: mtuBytes, credential, access, scope } = values;
+  const { transport, timing, mtu: mtuBytes, credential, access, scope, multipath, backupNetwork } = values;
   return given({
     transport,
     tlsFiles: tlsOptions(values, role),
@@ -106,6 +112,8 @@ export function associationOptions(
     scope,
     timing,
     mtuBytes,
+    multipath,
+    backupNetworks: backupNetwork.length > 0 ? backupNetwork : undefined,
   });
 }
 
