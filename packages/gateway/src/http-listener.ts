@@ -3,8 +3,8 @@ import type { Socket } from 'node:net';
 import { type Listener, type ListenOptions, listenStream } from './listener.ts';
 import { reset } from './pools/sockets.ts';
 
-/** Of a request or a response. Cookies and session tokens outgrow Node's 16 kB. */
-export const maxHeaderBytes = 65_536;
+/** Of a request or a response. The largest session token has 88 kB. */
+export const maxHeaderBytes = 98_304;
 /** Requests of one connection that wait for their turn; one more ends it. */
 const maxPipelined = 128;
 const idleSweepMs = 100;

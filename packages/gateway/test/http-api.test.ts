@@ -5,8 +5,8 @@ import { startHttpApi } from '../src/index.ts';
 import { host, poolOf, portOf } from './pools.ts';
 
 async function apiWith(more: Partial<Parameters<typeof startHttpApi>[1]> = {}) {
-  const { pool, options } = await poolOf([1001, 1002]);
-  const port = await portOf(startHttpApi([pool], { ...options, ...more }));
+  const { pool, options, client } = await poolOf([1001, 1002]);
+  const port = await portOf(startHttpApi([pool], { ...options, calling: client, ...more }));
   return (path: string, headers: Record<string, string> = {}, method = 'GET') =>
     request(`http://${host}:${port}/v1/${path}`, { headers, method });
 }
@@ -20,6 +20,7 @@ test('it lists and selects the servers of its own pools only', async () => {
   expect(await read(`pools/Web/select?exclude=${host}:1001`)).toMatchObject({ port: 1002 });
   expect(await read('pools/Other/select')).toMatchObject({ error: { code: 'unknown-pool' } });
   expect(await read('pools/%ff/select')).toMatchObject({ error: { code: 'bad-request' } });
+  expect(await (await send('pools/Web/add', {}, 'POST')).body.text()).toContain('use rserpool proxy');
 });
 
 test('it checks the token, Host and Origin', async () => {

@@ -2,7 +2,8 @@ import { startHttpApi } from '@rserpool/gateway';
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { readOptionFile } from '../settings/option-file.ts';
-import { parsed, text, texts } from '../settings/setting.ts';
+import { duration, parsed, text, texts, withDefault } from '../settings/setting.ts';
+import { clientOptions } from '../settings/shared-settings.ts';
 
 const defaultListen = '127.0.0.1:8500';
 
@@ -16,12 +17,20 @@ export const gatewayCommand = defineCommand({
     tokenFile: text('<file>', 'file with the bearer token that clients must send; required beyond loopback'),
     httpName: texts('<name>', 'host name that clients may use, beside localhost and IP addresses'),
     allowOrigin: texts('<origin>', 'web pages that may use it, such as https://shop.example'),
+    timeout: withDefault(
+      duration('<ms>', "how long to wait for a call's result or first item", { minMs: 1 }),
+      10_000,
+    ),
     ...gatewaySettings,
   },
   logLevel: 'info',
   isService: true,
-  examples: [['gateway Web', 'then: curl http://127.0.0.1:8500/v1/pools/Web/select']],
+  examples: [
+    ['gateway Web', 'then: curl http://127.0.0.1:8500/v1/pools/Web/select'],
+    ['gateway orders', `then: curl -i -d '{"apples":2}' http://127.0.0.1:8500/v1/pools/orders/add`],
+  ],
   notes: [
+    'POST /v1/pools/POOL/METHOD   a call; send the RSerPool-Session header back to continue its session',
     'GET  /v1/pools/POOL/servers  all servers',
     "GET  /v1/pools/POOL/select   one server, by the pool's policy",
     "GET  /v1/prometheus          targets for Prometheus' HTTP service discovery",
@@ -36,6 +45,7 @@ export const gatewayCommand = defineCommand({
           token: values.tokenFile && readOptionFile('--token-file', values.tokenFile).trim(),
           hostNames: values.httpName,
           origins: values.allowOrigin,
+          calling: { ...clientOptions(values, 'connects'), log: context.log, timeoutMs: values.timeout },
         }),
     }),
 });

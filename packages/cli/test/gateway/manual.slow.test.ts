@@ -26,9 +26,15 @@ const mortalServer = `
     setImmediate(() => response.end('second half'));
   }).listen(process.argv[2], '127.0.0.1', () => console.log('ready'));`;
 
+const ordersServer = `
+  import { serve } from 'rserpool';
+  await serve('orders', class { apples = 0; add({ apples }) { return (this.apples += apples); } });
+  console.log('ready');`;
+
 describe.skipIf(isSkipped)('docs/gateway.md', () => {
   let shell: Shell;
   let registrar: ChildProcess;
+  let gateway: ChildProcess;
   let second: ChildProcess;
 
   function nginx(name: string, servers: string): Promise<ChildProcess> {
@@ -53,8 +59,9 @@ describe.skipIf(isSkipped)('docs/gateway.md', () => {
     second = await nginx('two', 'server { listen 127.0.0.1:8082; return 200 "two 2\\n"; }');
     shell.write('load1', '0\n');
     shell.write('load2', '75%\n');
-    const commands = ['register Web tcp:8081', 'register Web tcp:8082', 'proxy Web', 'dns', 'gateway'];
+    const commands = ['register Web tcp:8081', 'register Web tcp:8082', 'proxy Web', 'dns'];
     for (const command of commands) await shell.start(line(`rserpool ${command}`));
+    gateway = await shell.start(line('rserpool gateway'));
     shell.write('prometheus.yml', `global: { scrape_interval: 1s }\n${block('yaml')}`);
     await shell.start(
       'prometheus --config.file prometheus.yml --storage.tsdb.path data --web.listen-address 127.0.0.1:9090',
@@ -169,6 +176,16 @@ describe.skipIf(isSkipped)('docs/gateway.md', () => {
     );
     shell.write('client.mjs', block('js').replace('rserpool/agent', '@rserpool/gateway/agent'));
     expect((await shell.run('node client.mjs')).match(/one|two/g)).toHaveLength(2);
+  });
+
+  test("curl's session survives its server and its gateway", async () => {
+    shell.write('orders.mjs', ordersServer);
+    const server = await shell.start('node orders.mjs');
+    expect(await shell.run(line('curl -D head'))).toBe('2');
+    for (const child of [server, gateway]) child.kill('SIGKILL');
+    await shell.start('node orders.mjs');
+    await shell.start(line('rserpool gateway'));
+    expect(await shell.run(line('curl -H'))).toBe('5');
   });
 
   test('a dead server leaves DNS, and everything goes on without the registrar', async () => {

@@ -1,13 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { messageOf } from '../gateway-error.ts';
+import type { ConnectOptions } from 'rserpool';
 import { httpServer, listenHttp } from '../http-listener.ts';
 import type { Listener, ListenOptions } from '../listener.ts';
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { ApiError } from './api-error.ts';
 import { ApiGuard, type GuardOptions } from './api-guard.ts';
 import { listServers, prometheusTargets, selectServer } from './discovery.ts';
+import { HttpCalls } from './http-calls.ts';
+import { jsonLine } from './json.ts';
 
-export type HttpApiOptions = ListenOptions & GuardOptions;
+export type HttpApiOptions = ListenOptions & GuardOptions & { readonly calling: ConnectOptions };
 
 const requestTimeoutMs = 30_000;
 const routesText =
@@ -19,6 +21,7 @@ export async function startHttpApi(
   options: HttpApiOptions,
 ): Promise<Listener> {
   const guard = new ApiGuard(options);
+  const calls = new HttpCalls(options.calling);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     response.setHeader('Content-Type', 'application/json');
     response.setHeader('Cache-Control', 'no-store');
@@ -31,21 +34,28 @@ export async function startHttpApi(
     const target = targetOf(request, pools);
     if (request.method === 'GET' || request.method === 'HEAD') {
       await Promise.all(pools.map(({ ready }) => ready));
-      response.end(`${JSON.stringify(lookUp(target, pools))}\n`);
+      response.end(jsonLine(lookUp(target, pools)));
+    } else if (request.method === 'POST' && target.pool !== undefined) {
+      if (target.pool.balancer.servers.some(({ protocol }) => protocol !== 'session'))
+        throw new ApiError(404, 'unknown-method', 'these servers have no methods: use rserpool proxy');
+      await calls.serve(target.pool.name, target.name, request, response);
     } else {
       response.setHeader('Allow', target.pool === undefined ? 'GET, HEAD' : 'GET, HEAD, POST');
       throw new ApiError(405, 'wrong-method', routesText);
     }
   };
   const server = httpServer(requestTimeoutMs, (request, response) => {
-    serve(request, response).catch((thrown: unknown) => {
-      const { status, code, message } =
-        thrown instanceof ApiError ? thrown : new ApiError(500, 'internal', messageOf(thrown));
-      response.statusCode = status;
-      response.end(`${JSON.stringify({ error: { code, message } })}\n`);
+    serve(request, response).catch(async (thrown: unknown) => {
+      const { status, code, message, details } = await ApiError.from(thrown);
+      response.statusCode = status; // too late for a stream, which gets the error as its last line
+      response.end(jsonLine({ error: { code, message, ...details } }));
     });
   });
-  return listenHttp(options, server);
+  const listener = await listenHttp(options, server);
+  return {
+    address: listener.address,
+    close: (graceMs) => listener.close(graceMs).finally(() => calls.close()),
+  };
 }
 
 /** `/v1/NAME`, or `/v1/pools/POOL/NAME`. */
