@@ -147,6 +147,7 @@ export class CallSession {
     if (index < 0) return;
     if (index === 0) this.#calls.shift();
     else this.#calls.splice(index, 1);
+    if (index === 0) this.#search?.forgetRefusal();
     this.#unsend(call);
     call.observer.onEnd(outcome);
     this.pump();

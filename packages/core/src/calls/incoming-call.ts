@@ -122,7 +122,8 @@ export class IncomingCall implements ServedCall, ScheduledCall {
   }
 
   shed(): void {
-    this.session.shed(this);
+    if (this.leftMs > 0) this.session.shed(this);
+    else this.fail({ code: 'timeout', message: `${this.method}: its time was over before its turn came` });
   }
 
   restart(runsAgain: boolean): object {

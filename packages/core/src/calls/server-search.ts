@@ -125,6 +125,13 @@ export class ServerSearch {
       };
   }
 
+  /** The call that was refused has ended. The next one may fare better. */
+  forgetRefusal(): void {
+    if (this.#refusal === undefined || this.#isFinal) return;
+    this.#refusal = undefined;
+    this.#tried = [];
+  }
+
   onArrived({ element: to }: ServerLink, cookieEchoed: boolean): void {
     if (this.#left === undefined) return;
     const { host, onFailover } = this.#client.options;

@@ -87,18 +87,21 @@ export class ValueWriter {
     const tag = tagOf(value);
     if (tag === 'Object' && !hasBehaviour(prototype)) return this.#visitRecord(value, place);
     if (tag === 'Uint8Array') return this.#note('bytes', place, toBase64(value as Uint8Array));
-    if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
     if (tag === 'ArrayBuffer')
       return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
-    if (tag !== 'Map' && tag !== 'Set') throw this.#refusal(place, `an instance of ${classOf(value)}`);
+    if (tag !== 'Map' && tag !== 'Set' && tag !== 'Date')
+      throw this.#refusal(place, `an instance of ${classOf(value)}`);
     this.#checkBuiltIn(value, place, tag);
+    if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
     const members = this.#visitArray([...(value as Iterable<unknown>)], place);
     return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
   }
 
   /** What a subclass or an assignment has added to a collection would not arrive. */
   #checkBuiltIn(value: object, place: Place, name: string): void {
-    if (classOf(value) !== name) throw this.#refusal(place, `an instance of ${classOf(value)}`);
+    // Fake timers replace Date by a class of another name.
+    const isOwnClass = classOf(value) === name || value.constructor === globalThis.Date;
+    if (!isOwnClass) throw this.#refusal(place, `an instance of ${classOf(value)}`);
     const key = Object.keys(value).at(-1);
     if (key !== undefined && !(name === 'Array' && /^\d+$/.test(key)))
       throw this.#refusal({ parent: place, key }, `a property added to ${name}`);

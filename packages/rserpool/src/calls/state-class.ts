@@ -38,7 +38,7 @@ export function checkStateClass(Session: SessionClass): ReadonlySet<PropertyKey>
     throw wrong(`field '${arrow}' holds a function, and fields are state: make it a method`);
   const outside = new Set(Reflect.ownKeys(new Base()));
   try {
-    new KeptState(() => instance, [], outside);
+    new KeptState(() => instance, [], outside).replace(instance);
   } catch (thrown) {
     throw wrong(`${messageOf(thrown)}: ${dependencies}`);
   }

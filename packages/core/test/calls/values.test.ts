@@ -1,0 +1,68 @@
+import { inspect } from 'node:util';
+import { runInNewContext } from 'node:vm';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { decodeText, encodeValue, essenceOf } from '../../src/calls/values.ts';
+import { anyValue } from './any-value.ts';
+
+const travelled = <T>(value: T): T => (decodeText(String(encodeValue([value]))) as [T])[0];
+
+test('a value arrives as it was, with its types and the order of its keys', () => {
+  fc.assert(
+    fc.property(anyValue, (value) => {
+      expect(inspect(travelled(value), { depth: null })).toBe(inspect(value, { depth: null }));
+    }),
+  );
+});
+
+test('plain JSON has the bytes of JSON.stringify, and so has what old peers get of undefined and shared objects', () => {
+  fc.assert(
+    fc.property(fc.json(), (json) => {
+      const value: unknown = JSON.parse(json);
+      expect(encodeValue(value)).toBe(JSON.stringify(value));
+      const loose = { none: undefined, twice: [value, value, undefined] };
+      expect(essenceOf(encodeValue(loose))).toBe(JSON.stringify(loose));
+    }),
+  );
+});
+
+test('an object that occurs twice is one object afterwards', () => {
+  const line = { at: new Date(0) };
+  const { lines, last } = travelled({ lines: new Map([['a', line]]), last: line });
+  expect(lines.get('a')).toBe(last);
+});
+
+test('values of another realm travel too, as under Jest', () => {
+  const value: unknown = runInNewContext('({ a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) })');
+  expect(travelled(value)).toStrictEqual({ a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) });
+});
+
+const circle: unknown[] = [];
+circle.push(circle);
+
+test.each<[string, unknown]>([
+  [' is a function', () => 1],
+  [' is a symbol', Symbol()],
+  [' is an instance of RegExp', /a/],
+  [' is an instance of TypeError', new TypeError()],
+  [' is an instance of Promise', Promise.resolve()],
+  [' is an instance of Blob', new Blob([])],
+  [' is an instance of Float64Array', new Float64Array()],
+  [' is an instance of Cache', new (class Cache extends Map {})()],
+  [' is an instance of Moment', new (class Moment extends Date {})()],
+  ['[0] is a circular reference', circle],
+  ['.Symbol(id) is a getter, a symbol key', { [Symbol('id')]: 1 }],
+  ['[100000] is beyond what fits', new Array(4e9)],
+])('refused with its path:%s', (text, value) => {
+  expect(() => encodeValue({ items: [0, value] }, 'input')).toThrow(`input.items[1]${text}`);
+});
+
+test.each([
+  '{}\t[["undefined",["","__proto__","valueOf"]]]',
+  '{}\t[["constructor",[""]]]',
+  '[1]\t[["number",["","length"]]]',
+  '[[0]]\t[["same",["",0,0],["",0]]]',
+  '[]\t[["set",[""]],["set",[""]]]',
+])('notes that do not fit their JSON are refused: %s', (text) => {
+  expect(() => decodeText(text)).toThrow();
+});
