@@ -1,53 +1,42 @@
-import { Caller, callFailures } from '@rserpool/core';
-import type { CallEnd, SessionEngine } from '@rserpool/core';
+import { callFailures } from '@rserpool/core';
+import type { CallOutcome } from '@rserpool/core';
 import type { UserProcess } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
+import type { CallingSide } from './calling-sides.ts';
 import { itemsOfStream } from './counting-calls.ts';
 import type { CallCounts, CallMethod, CounterView } from './counting-calls.ts';
-
-export const silenceTimeoutMs = 1_500;
 
 export interface CountingCallerOptions {
   readonly ledger: CallLedger;
   readonly counts: CallCounts;
   readonly hasState: boolean;
+  /** Not all servers have the same key. */
+  readonly hasStranger: boolean;
 }
 
 interface MadeCall {
   readonly method: CallMethod;
   readonly token: string;
   isWithdrawn: boolean;
+  wasLost?: true;
 }
 
 /** A session whose calls count, and what its application knows of them. */
 export class CountingCaller {
-  readonly session: SessionEngine;
+  readonly side: CallingSide;
+  openCalls = 0;
   readonly #name: string;
   readonly #user: UserProcess;
-  readonly #caller: Caller;
   readonly #options: CountingCallerOptions;
   /** Calls that are known as done, and those of them that a newer server has done. */
   readonly #known = { count: 0, newer: 0 };
   #calls = 0;
 
-  constructor(user: UserProcess, pool: string, number: number, options: CountingCallerOptions) {
+  constructor(user: UserProcess, side: CallingSide, number: number, options: CountingCallerOptions) {
+    this.side = side;
     this.#user = user;
     this.#name = `${user.name}/${number}`;
     this.#options = options;
-    this.#caller = new Caller({ host: user.host, hasState: options.hasState, silenceTimeoutMs });
-    this.session = user.newSession(
-      pool,
-      {
-        ...{ silenceTimeoutMs, connectTimeoutMs: 800, avoidFailedElementMs: 2_000 },
-        retryDelayMs: { min: 100, max: 1_000 },
-      },
-      this.#caller,
-    );
-    this.#caller.start(this.session);
-  }
-
-  get openCalls(): number {
-    return this.#caller.openCalls;
   }
 
   /** @param ms how long it takes; it is all that the handler gets @param withdrawAfterMs Infinity: never */
@@ -60,15 +49,24 @@ export class CountingCaller {
         this.#options.counts.items++;
         if (item !== ++items)
           this.#violation('streams-continue', `item ${String(item)} of ${call.token} instead of ${items}`);
-        host.setTimer(ms, () => this.#caller.taken(id));
+        host.setTimer(ms, () => made.take(Number(item)));
       },
-      onEnd: (end: CallEnd) => (end.done ? this.#isDone(call, end.result) : this.#isNotDone(call, end)),
+      onLost: () => {
+        call.wasLost = true;
+        this.#options.counts.failovers++;
+      },
+      onEnd: (end: CallOutcome) => {
+        this.openCalls--;
+        if ('result' in end) this.#isDone(call, end.result);
+        if ('failure' in end) this.#isNotDone(call, end);
+      },
     };
-    const id = this.#caller.call(method, ms, handler, { token: call.token });
+    this.openCalls++;
+    const made = this.side.call(method, ms, { token: call.token }, handler);
     if (withdrawAfterMs === Infinity) return;
     host.setTimer(withdrawAfterMs, () => {
       call.isWithdrawn = true;
-      this.#caller.withdraw(id);
+      made.withdraw();
     });
   }
 
@@ -97,16 +95,17 @@ export class CountingCaller {
     return { count, newer: isNewer ? newer : undefined } satisfies CounterView;
   }
 
-  #isNotDone({ method, token }: MadeCall, end: Extract<CallEnd, { done: false | undefined }>): void {
+  #isNotDone({ method, token, wasLost }: MadeCall, end: Extract<CallOutcome, { failure: unknown }>): void {
     const { counts, hasState, ledger } = this.#options;
     const { code, message } = end.failure;
     if (end.done === false && !hasState) ledger.told(token, false);
-    if (end.done === undefined && hasState)
+    if (end.done === undefined && wasLost !== true && end.failure.done !== 'perhaps')
       this.#violation('callers-know', `nobody knows whether ${token} was done`);
     if (end.done === undefined) counts.unknown++;
     if (code === callFailures.withdrawn) counts.withdrawn++;
     else if (code === callFailures.gaveUp) counts.gaveUp++;
     else if (code === callFailures.perhapsDone && method === 'pay' && !hasState) counts.perhapsDone++;
+    else if (code === callFailures.stateRefused && this.#options.hasStranger) counts.refused++;
     else if (method === 'fail' && code === 'no') counts.failed++;
     else this.#violation('calls-fail-for-a-reason', `${method} failed: ${code}, ${message}`);
   }

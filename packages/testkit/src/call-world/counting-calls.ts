@@ -1,4 +1,4 @@
-import { CallServer, ServedSession } from '@rserpool/core';
+import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
 import type { CallService, RunningCall, ServedCall } from '@rserpool/core';
 import { textFromBytes } from '@rserpool/wire';
 import type { ElementService, ServiceContext } from '@rserpool/world';
@@ -12,9 +12,13 @@ export interface CallCounts {
   withdrawn: number;
   doneLate: number;
   gaveUp: number;
-  /** Of calls without a state: nobody knows whether they were done. Some of them must run once only. */
+  /** Their server was lost, so nobody knows whether they were done. Some of them must run once only. */
   unknown: number;
   perhapsDone: number;
+  /** No server that could be reached had the key. */
+  refused: number;
+  /** Calls that had to leave a server. */
+  failovers: number;
   items: number;
   /** Runs of a call that another server had got before. */
   repeated: number;
@@ -69,6 +73,8 @@ export interface CountingOptions {
   readonly counts: CallCounts;
   readonly hasState: boolean;
   readonly isNewer: boolean;
+  /** Of the format of calls. */
+  readonly version: 1 | 2;
   /** Kills the server. */
   readonly kill: () => void;
 }
@@ -78,6 +84,7 @@ export class CountingCalls implements ElementService, CallService {
   readonly #context: ServiceContext;
   readonly #options: CountingOptions;
   readonly #servers = new Set<CallServer>();
+  readonly #scheduler: CallScheduler | undefined;
   readonly newState: (() => Counter) | undefined;
   readonly once: ReadonlySet<string>;
 
@@ -85,6 +92,7 @@ export class CountingCalls implements ElementService, CallService {
     this.#context = context;
     this.#options = options;
     const { hasState, isNewer } = options;
+    if (options.version === 2) this.#scheduler = new CallScheduler(context.host);
     if (hasState) this.newState = () => (isNewer ? new NewerCounter() : new Counter());
     this.once = new Set(hasState ? [] : ['pay']);
   }
@@ -95,11 +103,24 @@ export class CountingCalls implements ElementService, CallService {
 
   accept(association: Parameters<ElementService['accept']>[0]): ServedSession {
     const { host, poolHandle, seal, history, accepts } = this.#context;
-    const options = { host, poolHandle, seal, ...(history === undefined ? {} : { history }) };
+    const scheduler = this.#scheduler;
+    const keys = [{ fingerprint: 'only', seal }] as const;
+    const sealing = scheduler && {
+      poolHandle,
+      keys,
+      wallClockMs: () => host.nowMs(),
+      maxTokenAgeMs: Infinity,
+    };
+    const options = {
+      host,
+      poolHandle,
+      seal: sealing ? plainCookies : seal,
+      ...(history === undefined ? {} : { history }),
+    };
     const digest = (data: Uint8Array): string => textFromBytes(data) ?? '';
     return new ServedSession(association, options, (session) => {
       if (!accepts()) session.reject();
-      const server = new CallServer(session, { host, service: this, digest });
+      const server = new CallServer(session, { host, service: this, digest, scheduler, sealing });
       this.#servers.add(server);
       return server;
     });

@@ -3,7 +3,8 @@ import type { WorldObserver } from '@rserpool/world';
 import { Draw } from '../mixed-world/draw.ts';
 import { sealOf } from '../mixed-world/mixed-world.ts';
 import { CallLedger } from './call-ledger.ts';
-import { CountingCaller, silenceTimeoutMs } from './counting-caller.ts';
+import { currentSide, timeouts, version1Side } from './calling-sides.ts';
+import { CountingCaller } from './counting-caller.ts';
 import { CountingCalls } from './counting-calls.ts';
 import type { CallCounts, CallMethod } from './counting-calls.ts';
 
@@ -15,7 +16,7 @@ export interface CallWorldOptions {
 }
 
 export interface CallWorldResult {
-  readonly counts: CallCounts & { readonly failovers: number; readonly events: number };
+  readonly counts: CallCounts & { readonly events: number };
   /** The same for two runs that were alike. */
   readonly digest: string;
 }
@@ -26,13 +27,14 @@ const elements = ['e1', 'e2', 'e3', 'e4'] as const;
 const users = ['u1', 'u2', 'u3'] as const;
 const sessionsOfUser = 2;
 /** Longer than the silence that a caller bears. */
-const slowMs = 2 * silenceTimeoutMs;
+const slowMs = 2 * timeouts.silenceTimeoutMs;
 /** After the faults, all calls must end in this time: a call that kills its servers needs five, which come back one by one. */
 const settlingMs = 120_000;
 
 /**
  * Servers die, hang, leave, come back and are cut off, while sessions call them. What callers know as done must be what the state says.
- * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state.
+ * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state. One user speaks
+ * version 1 of the format, and so do some servers.
  * @throws WorldViolation when a promise is broken
  */
 export function runCallWorld(
@@ -54,6 +56,8 @@ class CallWorld {
   readonly #counts: CallCounts = {
     ...{ done: 0, failed: 0, withdrawn: 0, doneLate: 0, gaveUp: 0, unknown: 0, perhapsDone: 0 },
     ...{ items: 0, repeated: 0 },
+    refused: 0,
+    failovers: 0,
   };
   /** Has another key than the others, so that no session can move from them to it. */
   readonly #stranger: string | undefined;
@@ -86,15 +90,23 @@ class CallWorld {
     clock.runFor(1_000);
     for (const name of users) {
       const user = this.#world.startUser(name, { registrars });
-      const options = { ledger: this.#ledger, counts: this.#counts, hasState: this.#hasState };
-      for (let number = 1; number <= sessionsOfUser; number++)
-        this.#sessions.push(new CountingCaller(user, pool, number, options));
+      const options = {
+        ledger: this.#ledger,
+        counts: this.#counts,
+        hasState: this.#hasState,
+        hasStranger: this.#stranger !== undefined,
+      };
+      const client = user.newCallClient(pool, timeouts);
+      for (let number = 1; number <= sessionsOfUser; number++) {
+        const side =
+          name === 'u1' ? version1Side(user, pool, this.#hasState) : currentSide(client, this.#hasState);
+        this.#sessions.push(new CountingCaller(user, side, number, options));
+      }
     }
   }
 
   get result(): CallWorldResult {
-    const failovers = this.#sessions.reduce((sum, { session }) => sum + session.state.failovers, 0);
-    const counts = { ...this.#counts, failovers, events: this.#world.clock.eventsRun };
+    const counts = { ...this.#counts, events: this.#world.clock.eventsRun };
     return { counts, digest: JSON.stringify([counts, this.#world.clock.nowMs]) };
   }
 
@@ -118,6 +130,9 @@ class CallWorld {
       if (openCalls > 0) this.#world.violation('calls-end', `${openCalls} calls are still open`);
     for (const name of elements) this.#startElement(name); // the last calls may have killed one, and sessions wait for it
     clock.runFor(5_000);
+    // An idle session notices only at its next call that its server is gone.
+    for (const session of this.#sessions) session.call('get', 0);
+    clock.runFor(10_000);
     const { failovers } = this.result.counts;
     for (const session of this.#sessions) session.call('add', slowMs);
     clock.runFor(2 * slowMs);
@@ -130,7 +145,7 @@ class CallWorld {
   /** One server after the other leaves, and its next version comes. Nobody notices. */
   #upgrade(): void {
     const { clock } = this.#world;
-    const { done, perhapsDone } = this.#counts;
+    const { done, perhapsDone, refused } = this.#counts;
     for (const name of elements) {
       const element = this.#world.process(name);
       for (const session of this.#sessions) session.call('pay', 50);
@@ -144,7 +159,7 @@ class CallWorld {
     }
     clock.runFor(5_000);
     const calls = 2 * elements.length * this.#sessions.length;
-    if (this.#counts.done - done < calls)
+    if (this.#counts.done - done + this.#counts.refused - refused < calls)
       this.#world.violation(
         'upgrades-go-unnoticed',
         `${calls} calls, ${this.#counts.done - done} done, ${this.#counts.perhapsDone - perhapsDone} perhaps`,
@@ -164,6 +179,7 @@ class CallWorld {
       service: (context) =>
         new CountingCalls(context, {
           ...{ ledger: this.#ledger, counts: this.#counts, hasState: this.#hasState },
+          version: this.#draw.chance(0.2) ? 1 : 2,
           isNewer: this.#draw.chance(0.5),
           kill: () => this.#kill(name),
         }),
@@ -187,7 +203,7 @@ class CallWorld {
       const ms = draw.chance(0.02) ? draw.integer(0, 4_000) : draw.integer(0, 20);
       const usual = draw.oneOf<CallMethod>('add', 'add', 'add', 'pay', 'fail', 'get');
       const method = draw.chance(0.001) ? 'kill' : draw.chance(0.01) ? 'count' : usual;
-      if (draw.chance(0.005)) session.session.failover(); // and what is asked now is for the next server
+      if (draw.chance(0.005)) session.side.failover(); // and what is asked now is for the next server
       session.call(method, ms, draw.chance(0.15) ? draw.exponential(300) : Infinity);
     }
     this.#later(240, () => this.#use(session));

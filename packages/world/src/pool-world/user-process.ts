@@ -1,6 +1,7 @@
-import { PoolUserEngine, SessionEngine } from '@rserpool/core';
+import { CallClient, PoolUserEngine, SessionEngine } from '@rserpool/core';
 import type {
   Association,
+  CallClientOptions,
   PoolUserEngineOptions,
   SessionEngineOptions,
   SessionHandler,
@@ -92,6 +93,21 @@ export class UserProcess extends WorldProcess {
       { ...options, host, poolHandle: poolHandle(pool), selector, connectElement },
       application,
     );
+  }
+
+  /** A client of a pool that serves calls. */
+  newCallClient(
+    pool: string,
+    options: Pick<CallClientOptions, 'silenceTimeoutMs' | 'connectTimeoutMs' | 'onFailover'>,
+  ): CallClient {
+    const port = this.world.sessions.port(this.node);
+    return new CallClient({
+      ...options,
+      host: this.host,
+      poolHandle: poolHandle(pool),
+      selector: this.engine,
+      connectElement: (remote, handler) => this.tapped(port.connect(remote, handler)),
+    });
   }
 
   #hearAnnounces(end: WiringEnd<AsapMessage>): void {

@@ -1,0 +1,46 @@
+// The clients of both versions of the format, as a world drives them.
+import { Caller, encodeValue } from '@rserpool/core';
+import type { CallClient, CallMeta, CallOutcome } from '@rserpool/core';
+import type { UserProcess } from '@rserpool/world';
+
+export const timeouts = { silenceTimeoutMs: 1_500, connectTimeoutMs: 800 };
+
+interface Observer {
+  onItem(value: unknown): void;
+  onLost(): void;
+  onEnd(outcome: CallOutcome): void;
+}
+
+export interface CallingSide {
+  call(
+    method: string,
+    input: number,
+    meta: CallMeta,
+    observer: Observer,
+  ): { take(taken: number): void; withdraw(): void };
+  /** Leaves its server without a reason. */
+  failover(): void;
+}
+
+export function currentSide(client: CallClient, hasState: boolean): CallingSide {
+  const session = hasState ? client.session() : undefined;
+  return {
+    call: (method, input, meta, observer) =>
+      (session ?? client).call({ method, input: encodeValue(input), meta }, observer),
+    failover: () => session?.home?.abort('requested'),
+  };
+}
+
+export function version1Side(user: UserProcess, pool: string, hasState: boolean): CallingSide {
+  const caller = new Caller({ host: user.host, hasState, silenceTimeoutMs: timeouts.silenceTimeoutMs });
+  const options = { ...timeouts, avoidFailedElementMs: 2_000, retryDelayMs: { min: 100, max: 1_000 } };
+  const session = user.newSession(pool, options, caller);
+  caller.start(session);
+  return {
+    call(method, input, meta, observer) {
+      const id = caller.call(method, input, observer, meta);
+      return { take: () => caller.taken(id), withdraw: () => caller.withdraw(id) };
+    },
+    failover: () => session.failover(),
+  };
+}
