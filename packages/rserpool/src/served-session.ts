@@ -103,6 +103,11 @@ export class ServedSession
     return addressText(this.#engine.remote);
   }
 
+  /** The name that the user has proven by TLS. */
+  get identity(): string | undefined {
+    return this.#engine.identity;
+  }
+
   /** Aborted when the session is over, so that work for it can stop. */
   get signal(): AbortSignal {
     return this.#over.signal;

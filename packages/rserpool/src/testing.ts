@@ -36,7 +36,7 @@ export async function testPool<H extends object>(
   { moveAfterEachCall = false, client, ...given }: TestPoolOptions<H, ContextOf<H>> = {},
 ): Promise<Pool<H> & TestControls> {
   flag(moveAfterEachCall, 'moveAfterEachCall');
-  const shared = { transport: given.transport, log: given.log };
+  const shared = { environment: false, transport: given.transport, log: given.log };
   const registrar = await Registrar.start({ ...shared, asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
   const registrars = [registrar.asapAddress];
   const key = randomBytes(32).toString('hex');

@@ -113,7 +113,7 @@ export class CallClient {
     if (this.isClosed) return;
     const { host, selector, poolHandle } = this.options;
     const { elementId } = link.element;
-    const hasFailed = suspicious.has(reason);
+    const hasFailed = suspicious.has(reason) && link.denial === undefined;
     if (hasFailed) selector.reportFailure(poolHandle, elementId);
     if (hasFailed || link.isShared)
       this.#avoided.set(

@@ -93,12 +93,11 @@ export type CallRequest =
   /** The server may forget these sessions. */
   | { readonly type: 'release'; readonly sessions: readonly number[] };
 
-/** The answer to a `hello` that names a version. */
+/** The answer to a `hello` that names a version. It comes again when the keys change. */
 export interface Welcome {
   readonly type: 'welcome';
   /** The newest that both speak. */
   readonly version: number;
-  readonly hasState: boolean;
   readonly methods: readonly string[];
   /** Fingerprints of the keys that open cookies. The first one seals. */
   readonly keys: readonly string[];
@@ -193,8 +192,8 @@ function isReply(head: Fields): head is Fields & CallReply {
     case 'error':
       return isCount(id) && isCount(head['state']);
     case 'welcome': {
-      const { version, hasState, methods, keys } = head;
-      return version === callVersion && isFlag(hasState) && isList(methods, isText) && isList(keys, isText);
+      const { version, methods, keys } = head;
+      return version === callVersion && isList(methods, isText) && isList(keys, isText);
     }
     case 'away':
       return isCount(id) && isText(head['reason']) && isList(head['begun'], isCount);

@@ -24,8 +24,6 @@ export interface CallServerOptions {
   readonly scheduler?: CallScheduler | undefined;
   /** The connection must then have plain cookies. Without it the connection seals them, which is enough for version 1. */
   readonly sealing?: StateSealing | undefined;
-  /** What the transport has proven of the client. */
-  readonly identity?: string | undefined;
   /** For tests: sends each session away after each call. */
   readonly movesSessions?: boolean | undefined;
 }
@@ -97,6 +95,19 @@ export class CallServer implements ServedSessionHandler {
     leaveAll(streamsMs === 0);
   }
 
+  /** The keys of `sealing` have changed. The client brings those of its sessions that are idle. */
+  onNewKeys(): void {
+    this.#introduce();
+    for (const session of this.#sessions.values()) session.sealAgain();
+  }
+
+  #introduce(): void {
+    const { service, sealing } = this.#options;
+    const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
+    if (this.#link?.isShared === true)
+      this.#link.send({ type: 'welcome', version: callVersion, methods: service.methods ?? [], keys });
+  }
+
   #take(link: ClientLink, request: Received<CallRequest>): void {
     const { head, value, cookie } = request;
     if (head.type === 'call') this.#accept(link, request as Received<CallHead>);
@@ -108,14 +119,11 @@ export class CallServer implements ServedSessionHandler {
   }
 
   #welcome(hello: Hello): void {
-    const { service, sealing } = this.#options;
+    const { service } = this.#options;
     const link = new ClientLink(this.#connection, this.#options, hello);
     const hasState = service.newState !== undefined;
     this.#link = link;
-    if (link.isShared) {
-      const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
-      link.send({ type: 'welcome', version: callVersion, hasState, methods: service.methods ?? [], keys });
-    }
+    this.#introduce();
     const isSession = hasState && hello.hasState && !link.isShared;
     const session = isSession
       ? this.#restore(link, undefined, this.#echoed, Infinity)

@@ -126,6 +126,12 @@ export class HostedSession implements HeldSession {
     else this.#link.send({ type: 'cookie', session: id }, undefined, cookie);
   }
 
+  sealAgain(): void {
+    if (this.#owesWhole) return; // it comes with the next answer
+    this.#owesWhole = true;
+    this.save();
+  }
+
   /** The server has no room or no time for a call. Another one may have, but a session can only go there as a whole. */
   shed(call: IncomingCall): void {
     const link = this.#link;

@@ -80,7 +80,7 @@ export class IncomingCall implements ServedCall, ScheduledCall {
   }
 
   get identity(): string | undefined {
-    return this.#link.options.identity;
+    return this.#link.connection.identity;
   }
 
   get leftMs(): number {

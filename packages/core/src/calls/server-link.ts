@@ -80,6 +80,11 @@ export class ServerLink implements AssociationHandler {
     return this.#phase === 'ready';
   }
 
+  /** Why one side does not accept the other. */
+  get denial(): string | undefined {
+    return this.#association.denial;
+  }
+
   get isShared(): boolean {
     return this.#sole === undefined;
   }
@@ -185,7 +190,7 @@ export class ServerLink implements AssociationHandler {
     this.welcome = welcome;
     this.isOld = welcome === undefined;
     this.#client.onLinkReady(this);
-    this.onWritable();
+    if (!this.#isCongested) this.onWritable();
   }
 
   #take(reply: Received<CallReply>): void {
@@ -195,6 +200,7 @@ export class ServerLink implements AssociationHandler {
       this.sessions.get(head.session)?.onCookie(cookie);
     else if (head.type === 'away') this.sessions.get(head.id)?.onAway(head);
     else if (head.type === 'pull') this.calls.get(head.id)?.onPull(head.taken);
+    else if (head.type === 'welcome') this.#greeted(head);
     else if (head.type === 'leaving') this.#leave('closed');
   }
 

@@ -110,6 +110,7 @@ export class ServerSearch {
   onLeft(link: ServerLink, reason: FailoverReason, hasWorked: boolean): void {
     this.#tried.push(link.element.elementId);
     this.#lastReason = reason;
+    if (link.denial !== undefined) this.#refusal ??= { code: 'access-denied', text: link.denial };
     if (hasWorked) this.#left = { link, reason };
   }
 

@@ -142,6 +142,11 @@ export class ServedSession implements AssociationHandler {
     return this.#association.remote;
   }
 
+  /** The name that the user has proven by TLS. */
+  get identity(): string | undefined {
+    return this.#association.identity;
+  }
+
   /** The session's identifier in its cookies, and the sequence number of the last cookie that was sent or restored. */
   get order(): CookieOrder {
     return { sessionId: this.#sessionId, sequence: this.#sequence };

@@ -73,7 +73,7 @@ export class CallingPool implements ElementSelector {
       () => (selection = isCancelled ? undefined : this.select(...request)),
       (thrown: unknown) => {
         const { code, message } = RSerPoolError.from(thrown);
-        for (const session of [...this.client.searching]) session.onRefused({ code, text: message });
+        this.#refuse({ code, text: message });
       },
     );
     return {
@@ -115,7 +115,14 @@ export class CallingPool implements ElementSelector {
   }
 
   async #start(): Promise<void> {
-    this.#attempts = await this.#user.elementAttempts(this.name);
+    this.#attempts = await this.#user.elementAttempts(this.name, {
+      // Not inside the selection that has found it out.
+      onDenied: (obstacle) => queueMicrotask(() => this.#refuse(obstacle)),
+    });
+  }
+
+  #refuse(refusal: { readonly code: string; readonly text: string }): void {
+    for (const session of [...this.client.searching]) session.onRefused(refusal);
   }
 
   /** Once for each time without a server. */

@@ -10,7 +10,6 @@ import { CallingPool } from './calling-pool.ts';
 import { hookOrList, nested } from './hooks.ts';
 import type { ClientHook } from './hooks.ts';
 import { remoteObject } from './remote-object.ts';
-import { registrarsOfEnvironment } from './serve.ts';
 import { cookieOf } from './session-token.ts';
 
 /** Options of {@link connect}; all are optional. */
@@ -87,9 +86,8 @@ export function connect<H extends object>(pool: string, given: ConnectOptions = 
     silenceTimeoutMs = 5_000,
     onFailover,
     around,
-    ...options
+    ...user
   } = checkOptions('connect', given, connectChecks);
-  const user = { ...registrarsOfEnvironment(), ...options };
   const calling = new CallingPool(pool, { timeoutMs, silenceTimeoutMs, onFailover, user });
   const hook = around && nested(around);
   const openSession = (resume?: ResumeOptions): object => sessionOf(calling, hook, resume);

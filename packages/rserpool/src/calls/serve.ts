@@ -1,6 +1,5 @@
 import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
 import type { CallServerOptions } from '@rserpool/core';
-import { poolHandle } from '@rserpool/wire';
 import { checkOptions, pick, poolName } from '../check-options.ts';
 import type { Given } from '../check-options.ts';
 import { consoleLog } from '../log.ts';
@@ -17,7 +16,7 @@ import { Handlers } from './handlers.ts';
 import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
 import { drainOn } from './signals.ts';
-import { digest, guardKeyless, stateKeys } from './state-keys.ts';
+import { StateKeys, digest, guardKeyless } from './state-keys.ts';
 
 /**
  * By default, a new session goes to the server with the least to do. Calls without a state are too many for that: between two reports, all
@@ -27,13 +26,6 @@ const policies = {
   sessions: { name: 'least-used-degradation', load: 0, degradation: 0 },
   calls: { name: 'randomized-least-used', load: 0 },
 } as const;
-
-/** Registrars that the environment names, if the options name none. */
-export function registrarsOfEnvironment(): { readonly registrars?: readonly string[] } {
-  const text = process.env['RSERPOOL_REGISTRAR']?.trim();
-  if (text === undefined || text === '') return {};
-  return { registrars: text.split(text.includes('://') ? /\s+/ : /[\s,]+/) }; // sctp://10.1.1.1,10.2.1.1 is one
-}
 
 /**
  * Makes this process a server of a pool.
@@ -62,20 +54,14 @@ export async function startServer(
   movesSessions: boolean,
 ): Promise<PoolElement> {
   poolName(pool, 'pool');
-  const options = {
-    ...registrarsOfEnvironment(),
-    ...checkOptions<typeof given>('serve', given, serveChecks),
-  };
-  const { key = process.env['RSERPOOL_KEY'] ?? '', maxTokenAgeMs = Infinity } = options;
+  const options = checkOptions<typeof given>('serve', given, serveChecks);
   const { load, rebalanceIntervalMs: intervalMs = 10_000, signals = true, drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
   const service = new Handlers(pool, handlers, options, log);
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
   const scheduler = schedulerOf(host, options);
-  const sealing = hasState
-    ? { poolHandle: poolHandle(pool), keys: stateKeys(key), wallClockMs: () => Date.now(), maxTokenAgeMs }
-    : undefined;
+  const sealing = hasState ? new StateKeys(pool, options) : undefined;
   const elementOptions: PoolElementOptions = {
     policy: hasState ? policies.sessions : policies.calls,
     ...pick(options, Object.keys(poolElementChecks) as (keyof ServeOptions & keyof PoolElementOptions)[]),
@@ -86,11 +72,16 @@ export async function startServer(
       serveCalls(connection, { host, service, digest, scheduler, sealing, movesSessions }, drainTimeoutMs),
   };
   const element = await PoolElement.registerGuarded(elementOptions, (isOnlyHere) => {
-    if (hasState && key === '') guardKeyless(pool, isOnlyHere, log);
+    if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
     if (options.methods !== undefined) return;
     const text = `${service.methods.join(', ')}; choose them with the option 'methods'`;
     log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
   });
+  if (sealing !== undefined)
+    element.on(
+      'state-key',
+      guarded('state.key', (text) => sealing.renew(text), log),
+    );
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
   if (load !== undefined || options.policy === undefined)
     void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler });
@@ -121,10 +112,16 @@ function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, unknown
   });
 }
 
-function serveCalls(connection: ServedSession, options: CallServerOptions, drainTimeoutMs: number): void {
+function serveCalls(
+  connection: ServedSession,
+  options: CallServerOptions & { readonly sealing: StateKeys | undefined },
+  drainTimeoutMs: number,
+): void {
   connection.carry((engine) => {
     const server = new CallServer(engine, options);
     connection.once('drain', () => server.leave(drainTimeoutMs / 2));
+    options.sealing?.servers.add(server);
+    connection.once('end', () => options.sealing?.servers.delete(server));
     return server;
   });
 }

@@ -1,11 +1,47 @@
 import { createHash } from 'node:crypto';
-import type { StateKey, StateSealing } from '@rserpool/core';
+import type { CallServer, StateKey, StateSealing } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import type { PoolHandle } from '@rserpool/wire';
+import { withEnvironment } from '../environment.ts';
 import type { Log } from '../log.ts';
 import { cookieSeal } from '../pool-element-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { credentialStateKey } from '../security/credential.ts';
+import type { ServeOptions } from './serve-options.ts';
 
 /** The fingerprint of a pool without a key. */
 export const noKey = 'none';
+
+/** The keys of a server: those of its option, or else of RSERPOOL_KEY, or else of its credential. */
+export class StateKeys implements StateSealing {
+  readonly poolHandle: PoolHandle;
+  readonly maxTokenAgeMs: number;
+  readonly wallClockMs = (): number => Date.now();
+  /** They are told when the keys change. */
+  readonly servers = new Set<CallServer>();
+  keys: StateSealing['keys'];
+  readonly #followsCredential: boolean;
+
+  /** @throws RSerPoolError invalid-argument */
+  constructor(pool: string, options: ServeOptions<object, unknown>) {
+    const { key = options.environment === false ? '' : (process.env['RSERPOOL_KEY'] ?? '') } = options;
+    this.poolHandle = poolHandle(pool);
+    this.maxTokenAgeMs = options.maxTokenAgeMs ?? Infinity;
+    this.#followsCredential = key === '';
+    this.keys = stateKeys(key || (credentialStateKey(withEnvironment(options)) ?? ''));
+  }
+
+  get isKeyless(): boolean {
+    return this.keys[0].fingerprint === noKey;
+  }
+
+  /** The credential has changed. A file that is being written may be empty. @throws RSerPoolError invalid-argument */
+  renew(text: string): void {
+    if (!this.#followsCredential || text === '') return;
+    this.keys = stateKeys(text);
+    for (const server of this.servers) server.onNewKeys();
+  }
+}
 
 /**
  * Reads keys as people paste them: in quotes, with spaces, or one a line.
