@@ -44,7 +44,7 @@ interface TestPool {
 
 const fixedOptions = { listen: { host, port: 0 }, maxConnections: 100, timeoutMs: 20_000, log: silent };
 
-/** The pool 'Web', whose servers take turns in the order of their ports here. */
+/** The pool 'Web', whose servers take turns in the order of their ports here. Their zones alternate. */
 export async function poolOf(
   ports: readonly number[],
   following: FollowOptions = {},
@@ -54,7 +54,13 @@ export async function poolOf(
   const client = { registrars: [registrar.asapAddress], log: silent };
   const elements = await Promise.all(
     ports.map((port, index) =>
-      PoolElement.register({ ...client, pool: 'Web', service: `${protocol}:${port}`, elementId: index + 1 }),
+      PoolElement.register({
+        ...client,
+        pool: 'Web',
+        service: `${protocol}:${port}`,
+        elementId: index + 1,
+        labels: { 'my-zone': index % 2 === 0 ? 'a' : 'b' },
+      }),
     ),
   );
   const pool = new FollowedPool('Web', { ...client, ...following });

@@ -10,7 +10,17 @@ export function server(
   host = `192.0.2.${port}`,
 ): Server {
   const address = addressOf({ host, port });
-  return { address, host, hosts: [host], port, protocol: 'tcp', elementId: port, policy };
+  return {
+    address,
+    host,
+    hosts: [host],
+    port,
+    protocol: 'tcp',
+    elementId: port,
+    policy,
+    labels: {},
+    isFallback: false,
+  };
 }
 
 export function balancerOf(servers: readonly Server[]): Balancer {

@@ -38,6 +38,7 @@ export const gatewayCommand = defineCommand({
   run: (context, values, names) =>
     runGateway(context, values, {
       title: 'HTTP API',
+      following: { withLabels: true },
       start: (poolOf, common) =>
         startHttpApi([...new Set(names)].map(poolOf), {
           ...common,

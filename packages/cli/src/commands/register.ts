@@ -9,7 +9,12 @@ import { defineCommand } from '../program/define-command.ts';
 import { serverCheck } from '../server-check.ts';
 import { wrongOption } from '../settings/option-file.ts';
 import { choice, duration, flag, parsed, text, withDefault } from '../settings/setting.ts';
-import { addressNotes, clientOptions, clientSettings, serviceSettings } from '../settings/shared-settings.ts';
+import {
+  addressNotes,
+  elementOptions,
+  elementSettings,
+  serviceSettings,
+} from '../settings/shared-settings.ts';
 
 /** `rserpool register`: makes a server that knows nothing of RSerPool a pool element, for as long as it works. */
 export const registerCommand = defineCommand({
@@ -38,7 +43,7 @@ export const registerCommand = defineCommand({
     ),
     metrics: metricsSetting,
     json: flag('print one JSON object for each change'),
-    ...clientSettings,
+    ...elementSettings,
     ...serviceSettings,
   },
   logLevel: 'info',
@@ -70,7 +75,7 @@ export const registerCommand = defineCommand({
       log,
     });
     const options = {
-      ...clientOptions(values, 'listens'),
+      ...elementOptions(values),
       pool,
       service,
       log,

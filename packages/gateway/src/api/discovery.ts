@@ -18,10 +18,15 @@ export function selectServer(pool: FollowedPool, exclude: readonly string[]): Se
 /** Target groups for Prometheus' `http_sd_configs`. It can scrape only plain TCP servers. */
 export function prometheusTargets(pool: FollowedPool): object[] {
   const servers = listServers(pool).filter(({ protocol }) => protocol === 'tcp');
-  return servers.map(({ address }) => ({
+  return servers.map(({ address, labels }) => ({
     targets: [address],
-    labels: { __meta_rserpool_pool: pool.name },
+    labels: { __meta_rserpool_pool: pool.name, ...Object.fromEntries(Object.entries(labels).map(metaLabel)) },
   }));
+}
+
+/** Prometheus rejects the whole list for one name with a dot or a dash. */
+function metaLabel([name, value]: [string, string]): [string, string] {
+  return [`__meta_rserpool_label_${name.replace(/\W/g, '_')}`, value];
 }
 
 function unavailable({ obstacle }: FollowedPool): ApiError {

@@ -31,6 +31,7 @@ interface Member {
 interface Turn {
   readonly slot: number;
   readonly member: Member;
+  readonly order: PolicyOrder<Turn>;
   elementId: number;
   policy: Policy;
   distanceMs: number;
@@ -51,7 +52,8 @@ export class Balancer {
   readonly #freeSlots: number[] = [];
   #slotCount = 0;
   #definition: PolicyDefinition | undefined;
-  #order: PolicyOrder<Turn> | undefined;
+  /** Of the preferred servers, and of the fallbacks. */
+  #orders: readonly PolicyOrder<Turn>[] = [];
   #isNewRegistrar = false;
   #lastResorts = 0;
 
@@ -98,8 +100,9 @@ export class Balancer {
    * @param exclude addresses
    */
   select(exclude = none): Server | undefined {
-    for (const { member } of this.#order?.select(exclude.size + 1, 1) ?? []) {
-      if (!exclude.has(member.server.address)) return member.server;
+    for (const order of this.#orders) {
+      for (const { member } of order.select(exclude.size + 1, 1))
+        if (!exclude.has(member.server.address)) return member.server;
     }
     const others = [...this.#with('listed'), ...this.#with('unconfirmed')].filter(
       ({ address }) => !exclude.has(address),
@@ -177,26 +180,26 @@ export class Balancer {
     if (definition === this.#definition) return;
     for (const member of this.#members.values()) this.#leaveOrder(member);
     this.#definition = definition;
-    this.#order = definition?.createOrder(this.#host);
+    this.#orders = definition ? [definition.createOrder(this.#host), definition.createOrder(this.#host)] : [];
   }
 
   #place(member: Member): void {
-    if (member.standing !== 'listed' || member.penalty !== undefined) {
-      this.#leaveOrder(member);
-      return;
-    }
-    const { elementId, policy } = member.server;
+    const { elementId, policy, isFallback } = member.server;
+    const isUsable = member.standing === 'listed' && member.penalty === undefined;
+    const order = isUsable ? this.#orders[Number(isFallback)] : undefined;
+    if (order !== member.turn?.order) this.#leaveOrder(member);
+    if (order === undefined) return;
     const distanceMs = 'distanceMs' in policy ? policy.distanceMs : 0;
     const values = { elementId, policy: toWirePolicy(policy), distanceMs, degradationCounter: 0 };
     if (member.turn === undefined) {
-      member.turn = { ...values, member, slot: this.#freeSlots.pop() ?? this.#slotCount++ };
-      this.#order?.add(member.turn);
-    } else this.#order?.update(Object.assign(member.turn, values));
+      member.turn = { ...values, member, order, slot: this.#freeSlots.pop() ?? this.#slotCount++ };
+      order.add(member.turn);
+    } else order.update(Object.assign(member.turn, values));
   }
 
   #leaveOrder(member: Member): void {
     if (member.turn === undefined) return;
-    this.#order?.remove(member.turn);
+    member.turn.order.remove(member.turn);
     this.#freeSlots.push(member.turn.slot);
     member.turn = undefined;
   }

@@ -1,4 +1,5 @@
-import type { Policy, PoolElementParameter } from '@rserpool/wire';
+import { hasLabels } from '@rserpool/wire';
+import type { Labels, Policy, PoolElementParameter } from '@rserpool/wire';
 
 /** A host (name or IP address) and a port. */
 export interface HostAndPort {
@@ -17,6 +18,9 @@ export interface Server extends HostAndPort {
   readonly elementId: number;
   /** Loads are fractions. */
   readonly policy: Policy;
+  readonly labels: Labels;
+  /** It lacks a preferred label, so it is used only when those that have them fail. */
+  readonly isFallback: boolean;
 }
 
 /** `host:port`, with brackets around an IPv6 address. */
@@ -25,7 +29,7 @@ export function addressOf({ host, port }: HostAndPort): string {
 }
 
 /** The elements that have an address, one for each address, in a stable order. */
-export function serversOf(elements: readonly PoolElementParameter[]): Server[] {
+export function serversOf(elements: readonly PoolElementParameter[], preferred: Labels): Server[] {
   const servers = new Map<string, Server>();
   for (const element of elements.toSorted((one, other) => one.elementId - other.elementId)) {
     const { elementId, policy, userTransport: transport } = element;
@@ -34,12 +38,14 @@ export function serversOf(elements: readonly PoolElementParameter[]): Server[] {
     const [host = ''] = hosts;
     const address = addressOf({ host, port });
     const protocol = 'use' in transport && transport.use === 'data-control' ? 'session' : transport.protocol;
-    servers.set(address, { address, host, port, hosts, protocol, elementId, policy });
+    const labels = element.description?.labels ?? {};
+    const isFallback = !hasLabels(labels, preferred);
+    servers.set(address, { address, host, port, hosts, protocol, elementId, policy, labels, isFallback });
   }
   return [...servers.values()];
 }
 
-/** Servers below the highest priority of their pool are standbys. */
-export function priorityOf({ policy }: Server): number {
-  return 'priority' in policy ? policy.priority : 0;
+/** Servers below the highest priority of their pool are standbys. Labels count more than the policy. */
+export function priorityOf({ policy, isFallback }: Server): number {
+  return ('priority' in policy ? policy.priority : 0) - (isFallback ? 2 ** 32 : 0);
 }

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
+import type { Labels } from '@rserpool/wire';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
 import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
 import { Balancer } from '../engines/balancer.ts';
@@ -34,6 +35,7 @@ export class FollowedPool {
   connectFailures = 0;
   readonly #user: PoolUser;
   readonly #connectTimeoutMs: number;
+  readonly #preferred: Labels;
   #problem: RSerPoolError | undefined;
   #isKnown = false;
   #hasRegistrar = false;
@@ -51,6 +53,7 @@ export class FollowedPool {
       if (!(ms >= 0 && ms <= maxTimerMs)) throw invalid(`${option}: expected 0 to ${maxTimerMs}, got ${ms}`);
     }
     this.name = name;
+    this.#preferred = options.preferLabels ?? {};
     this.log = options.log ?? silent;
     this.#connectTimeoutMs = connectTimeoutMs;
     this.#user = new PoolUser({ maxRetryDelayMs: 5_000, ...userOptions, subscribe: true, items: Infinity });
@@ -61,7 +64,7 @@ export class FollowedPool {
     this.ready = this.#refresh();
   }
 
-  /** Whether a registrar has ever answered. Until then, no servers does not mean an empty pool. */
+  /** Whether a registrar has listed the pool. Until then, no servers does not mean an empty pool. */
   get isKnown(): boolean {
     return this.#isKnown;
   }
@@ -174,13 +177,18 @@ export class FollowedPool {
 
   async #ask(): Promise<Server[] | undefined> {
     try {
-      return serversOf(await this.#user.resolve(this.name));
+      return serversOf(await this.#user.resolve(this.name), this.#preferred);
     } catch (thrown) {
       const error = RSerPoolError.from(thrown);
       if (error.code === ErrorCode.unknownPool || error.code === ErrorCode.noElement) return [];
       if (error.code !== this.#problem?.code && !this.#isClosed)
         this.log('warn', 'pool not resolved', { text: error.message });
       this.#problem = error;
+      if (error.code === ErrorCode.accessDenied && !this.#isClosed) {
+        // Unlike silence, this is an answer: the last known servers are no longer ours to use.
+        this.#isKnown = false;
+        this.balancer.update([]);
+      }
       return undefined;
     }
   }
