@@ -86,7 +86,7 @@ export class CountingCaller {
   #expected(method: CallMethod, token: string, result: unknown): unknown {
     if (method === 'count') return itemsOfStream;
     if (!this.#options.hasState) return token;
-    const isNewer = typeof result === 'object' && result !== null && 'newer' in result;
+    const isNewer = (result as CounterView | undefined)?.newer !== undefined;
     if (method !== 'get') {
       this.#known.count++;
       if (isNewer) this.#known.newer++;
