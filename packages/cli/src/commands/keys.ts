@@ -37,9 +37,9 @@ export const keysCommand = defineCommand({
   async run({ output, log }, values, [folder = 'keys']) {
     const { updateKeyFolder } = await import('../keys/key-folder.ts'); // no other command needs the X.509 library
     const report = await updateKeyFolder(folder, values);
-    for (const identity of report.rekeyed)
+    for (const pool of report.rekeyed)
       log('warn', 'state key replaced', {
-        text: `'${identity}' now shares a pool with others and gets their key; its open sessions cannot continue`,
+        text: `one identity may now serve pool '${pool}' and others, so it gets their key; its open sessions cannot continue`,
       });
     if (values.json) output.json(report);
     else {

@@ -12,8 +12,8 @@ export const authoritySchema = z.object({
   version: z.literal(1),
   authorities: z.tuple([certifiedKey], certifiedKey),
   authoritySteps: steps,
-  /** Identities that share keys for the state of sessions, because they can serve the same pool. */
-  stateKeys: z.array(z.object({ identities: z.array(z.string()), keys: z.tuple([z.string()], z.string()) })),
+  /** Keys for the state of sessions. They belong to pools, so that they outlast the names of identities. */
+  stateKeys: z.array(z.object({ pools: z.array(z.string()), keys: z.tuple([z.string()], z.string()) })),
   stateKeySteps: steps,
 });
 
@@ -41,34 +41,37 @@ export function rotateStateKeys(authority: Authority): void {
 }
 
 /**
- * Gives each identity that may serve the keys of those with which it shares a pool, or keys of its own.
- * @returns identities whose keys have changed, since the rules now join groups that were apart
+ * Gives keys to all pools that may be served. A credential has one set, so the pools of one identity share theirs.
+ * @returns pools whose keys have changed, since the rules now join them with others
  */
 export function shareStateKeys(authority: Authority, rules: AccessRules): readonly string[] {
-  const before = authority.stateKeys;
-  const left = new Set(rules.identities.filter((identity) => rules.allows(identity, 'serve')));
-  // Kept, so that a rule that was removed by mistake costs no session.
-  const groups = before.map(({ identities, keys }) => ({
-    identities: identities.filter((each) => !left.has(each)),
-    keys,
-  }));
   const changed: string[] = [];
-  for (const first of left) {
-    const together = new Set([first]);
-    for (const member of together) {
-      left.delete(member);
-      for (const other of left) if (rules.serveTogether(member, other)) together.add(other);
-    }
-    const [oldest, ...others] = before.filter(({ identities }) =>
-      identities.some((each) => together.has(each)),
-    );
-    changed.push(...others.flatMap(({ identities }) => identities.filter((each) => together.has(each))));
-    const group = groups.find(({ keys }) => keys === oldest?.keys);
-    if (group === undefined) groups.push({ identities: [...together], keys: [newStateKey()] });
-    else group.identities.push(...together);
+  for (const pools of rules.identities.map((identity) => rules.servedBy(identity))) {
+    if (pools.length === 0) continue;
+    const [oldest, ...others] = authority.stateKeys.filter((group) => overlap(group.pools, pools));
+    const joined = others.flatMap((group) => group.pools);
+    changed.push(...joined);
+    authority.stateKeys = authority.stateKeys.filter((group) => !others.includes(group));
+    if (oldest === undefined) authority.stateKeys.push({ pools: [...pools], keys: [newStateKey()] });
+    else oldest.pools = [...new Set([...oldest.pools, ...joined, ...pools])];
   }
-  authority.stateKeys = groups.filter(({ identities }) => identities.length > 0);
+  // A pattern that was narrowed no longer hands its key to new pools. One that nobody serves stays, as its rule may come back.
+  const served = rules.identities.flatMap((identity) => rules.servedBy(identity));
+  for (const group of authority.stateKeys)
+    group.pools = group.pools.filter((pool) => served.includes(pool) || !overlap([pool], served));
   return changed;
+}
+
+/** The file state.key for a server of these pools; undefined for none. */
+export function stateKeyText({ stateKeys }: Authority, pools: readonly string[]): string | undefined {
+  const group = stateKeys.find((each) => overlap(each.pools, pools));
+  return group && `${group.keys.join(',')}\n`;
+}
+
+function overlap(patterns: readonly string[], others: readonly string[]): boolean {
+  const covers = (one: string, other: string): boolean =>
+    one.endsWith('*') ? other.startsWith(one.slice(0, -1)) : one === other;
+  return patterns.some((one) => others.some((other) => covers(one, other) || covers(other, one)));
 }
 
 function rotated<Secret>(

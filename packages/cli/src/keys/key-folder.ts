@@ -11,6 +11,7 @@ import {
   rotateAuthority,
   rotateStateKeys,
   shareStateKeys,
+  stateKeyText,
 } from './authority.ts';
 import { type CertifiedKey, certify } from './certificates.ts';
 
@@ -27,7 +28,7 @@ export interface KeyReport {
   readonly credentials: readonly { identity: string; folder: string; expires: Date; isChanged: boolean }[];
   /** Steps that are done of rotations in progress. */
   readonly steps: Readonly<Record<'authority' | 'state-key', number>>;
-  /** Identities that have got the state key of others. */
+  /** Pools that have got the state key of others. */
   readonly rekeyed: readonly string[];
 }
 
@@ -65,19 +66,17 @@ export async function updateKeyFolder(folder: string, order: KeyOrder): Promise<
     const { certificate, key } =
       (order.renew ? undefined : validKeyIn(its, identity, issuer)) ??
       (await certify(identity, issuer, order.days));
-    const shared = authority.stateKeys.find(({ identities }) => identities.includes(identity));
     const isChanged = writeFiles(its, {
       [credentialFiles.ca]: authority.authorities.map((each) => each.certificate).join(''),
       [credentialFiles.key]: key,
       [credentialFiles.certificate]: certificate,
       [credentialFiles.access]: access,
-      [credentialFiles.stateKey]:
-        shared && rules.allows(identity, 'serve') ? `${shared.keys.join(',')}\n` : undefined,
+      [credentialFiles.stateKey]: stateKeyText(authority, rules.servedBy(identity)),
     });
     return { identity, folder: its, expires: new Date(new X509Certificate(certificate).validTo), isChanged };
   });
   const steps = { authority: authority.authoritySteps, 'state-key': authority.stateKeySteps };
-  return { isNew, credentials: await Promise.all(credentials), steps, rekeyed };
+  return { isNew, credentials: await Promise.all(credentials), steps, rekeyed: isNew ? [] : rekeyed };
 }
 
 /** A second authority would lock out every process that has a credential of the first. */

@@ -7,6 +7,7 @@ export type Role = (typeof roles)[number];
 
 /** The pools of one role of an identity. */
 interface Pools {
+  readonly patterns: string[];
   readonly names: Set<string>;
   /** Of patterns that end with `*`. */
   readonly prefixes: string[];
@@ -52,12 +53,9 @@ export class AccessRules {
     return `${who} may not ${role} pool '${poolHandleText(pool).slice(0, 100)}'`;
   }
 
-  /** Whether there is a pool that both may serve. */
-  serveTogether(one: string, other: string): boolean {
-    const [first, second] = [one, other].map((identity) => this.#grants.get(identity)?.serve);
-    return (
-      first !== undefined && second !== undefined && (overlaps(first, second) || overlaps(second, first))
-    );
+  /** The pools that an identity may serve, as the file writes them. */
+  servedBy(identity: string): readonly string[] {
+    return this.#grants.get(identity)?.serve?.patterns ?? [];
   }
 
   /** @returns what was expected instead */
@@ -74,7 +72,8 @@ export class AccessRules {
       return "* only at the end of a pool's name";
     const grants = this.#grants.get(identity) ?? {};
     this.#grants.set(identity, grants);
-    const pools = (grants[role] ??= { names: new Set<string>(), prefixes: [] });
+    const pools = (grants[role] ??= { patterns: [], names: new Set<string>(), prefixes: [] });
+    pools.patterns.push(...patterns);
     for (const pattern of patterns) {
       if (pattern.endsWith('*')) pools.prefixes.push(poolHandle(pattern.slice(0, -1)));
       else pools.names.add(poolHandle(pattern));
@@ -92,8 +91,4 @@ function wordsOf(line: string): string[] {
 
 function contains({ names, prefixes }: Pools, pool: string): boolean {
   return names.has(pool) || prefixes.some((prefix) => pool.startsWith(prefix));
-}
-
-function overlaps(one: Pools, other: Pools): boolean {
-  return [...one.names, ...one.prefixes].some((pool) => contains(other, pool));
 }
