@@ -1,5 +1,4 @@
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import { checkMessage } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message, SharedPlaces } from '@rserpool/core';
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
@@ -9,6 +8,7 @@ import type { TransportLog } from '../transport-log.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { Receipt } from './receipt.ts';
 import { Sender } from './sender.ts';
+import { endAfterWriting, reset } from './socket-endings.ts';
 import { tcpTransportOf } from './tcp-address.ts';
 import { mustWait, waitForTurn } from './turns.ts';
 
@@ -175,6 +175,7 @@ export class TcpAssociation implements Association {
   }
 
   deny(text: string): void {
+    if (this.#phase === 'down') return;
     this.#logPeer('warn', 'connection denied', { text });
     this.denial = text;
     this.abort();
@@ -395,9 +396,8 @@ export class TcpAssociation implements Association {
     this.#receipt.stop();
     this.#sender.stop();
     this.#holdPart(0);
-    // Reset the connection to a dead or blocked peer, so that the kernel does not try to deliver its buffer.
-    if (wasUp && (reason === 'lost' || this.#sender.socketFull) && canReset(this.#socket))
-      this.#socket.resetAndDestroy();
+    if (wasUp && this.denial !== undefined) endAfterWriting(this.#socket);
+    else if (wasUp && (reason === 'lost' || this.#sender.socketFull)) reset(this.#socket);
     else this.#socket.destroy();
     queueMicrotask(() => {
       this.#acceptsMessages = false;
@@ -440,13 +440,4 @@ export class TcpAssociation implements Association {
     const { addresses, port } = this.#remoteTransport;
     this.#options.log(level, event, { ...fields, address: addresses[0], port });
   }
-}
-
-/**
- * Whether a socket can be reset. This is impossible with TLS, and also while the socket is shutting down: libuv refuses to reset it (EINVAL), and
- * Node.js 20 then never closes it.
- */
-function canReset(socket: Socket): boolean {
-  const isShuttingDown = socket.writableEnded && socket.writableLength === 0;
-  return !(socket instanceof TLSSocket) && !isShuttingDown;
 }
