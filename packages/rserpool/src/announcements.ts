@@ -1,4 +1,4 @@
-import { isLoopback, withoutWildcard } from '@rserpool/core';
+import { isLoopback, isWildcard } from '@rserpool/core';
 import type { EnrpMessage, MessageTransport, ServerAnnounce } from '@rserpool/wire';
 import { decodeAsap, decodeEnrp } from '@rserpool/wire';
 import { openAnnounceGroup } from '@rserpool/transport';
@@ -38,11 +38,24 @@ export function openAsapGroup(
       const { message } = result;
       const transports = message.transports
         .filter(({ addresses }) => !addresses.every(isLoopback) || isFromHere(source, network))
-        .map((transport) => withoutWildcard(transport, [source.address]));
+        .flatMap((transport) => placesToTry(transport, source));
       if (transports.length > 0 || message.transports.length === 0)
         onAnnounce({ ...message, transports }, network.transportAt([source.address], source.port));
     }
   });
+}
+
+/**
+ * A registrar sends the same announcement on all its networks, and may name an address of another one, such as Docker's bridge. The
+ * source of the datagram is the one that this side can reach.
+ */
+function placesToTry(announced: MessageTransport, { address }: DatagramSource): MessageTransport[] {
+  const { addresses } = announced;
+  const atSource = { ...announced, addresses: [address] };
+  if (addresses.some(isWildcard)) return [atSource];
+  if (addresses.includes(address))
+    return [{ ...announced, addresses: [...new Set([address, ...addresses])] }];
+  return announced.protocol === 'tcp' && !addresses.every(isLoopback) ? [announced, atSource] : [announced];
 }
 
 /** Only then does a loopback address in an announcement mean this machine. */
