@@ -105,8 +105,11 @@ export interface PoolElementOptions
   readonly healthy?: (() => boolean | Promise<boolean>) | undefined;
   /** Time between two questions to `healthy`. Default 1,000. */
   readonly healthCheckIntervalMs?: number | undefined;
-  /** Keys to sign, and optionally encrypt, state cookies. Default 'plain': users could forge them, and RSPLIB can read them. */
-  readonly cookies?: 'plain' | CookieKeys | undefined;
+  /**
+   * Keys to sign, and optionally encrypt, state cookies, or a function that returns the current ones. Default: the state key of the
+   * credential, or else 'plain': users could forge them, and RSPLIB can read them.
+   */
+  readonly cookies?: 'plain' | CookieKeys | (() => CookieKeys) | undefined;
   /** Further sessions are rejected, and their users try another element. Default 10,000. */
   readonly maxSessions?: number | undefined;
   /**
@@ -154,7 +157,8 @@ export const poolElementChecks: Checks<PoolElementOptions> = {
   },
   healthy: callback,
   healthCheckIntervalMs: number(1, ' of milliseconds'),
-  cookies: (value, what) => (value === 'plain' ? value : cookieKeys(value, what)),
+  cookies: (value, what) =>
+    value === 'plain' || typeof value === 'function' ? value : cookieKeys(value, what),
   maxSessions: integer(1),
   reserveSessions: flag,
   idleTimeoutMs: milliseconds,
@@ -210,7 +214,7 @@ const cookieKeys = optionSet<CookieKeys>(
 );
 
 /** @throws RSerPoolError invalid-argument for unusable keys */
-export function cookieSeal(cookies: PoolElementOptions['cookies'] = 'plain'): CookieSeal {
+export function cookieSeal(cookies: 'plain' | CookieKeys = 'plain'): CookieSeal {
   if (cookies === 'plain') return plainCookies;
   try {
     return new SealedCookies({ ...cookies, crypto: nodeCookieCrypto, wallClockMs: () => Date.now() });

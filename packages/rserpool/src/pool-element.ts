@@ -18,12 +18,13 @@ import type { Given } from './check-options.ts';
 import { registrarPlaces } from './client-options.ts';
 import { isListenerArgument } from './compatibility.ts';
 import { asapAddresses, listenAddressFor } from './element-addresses.ts';
+import { elementSeal } from './element-seal.ts';
 import { drainTimeoutMs, ElementService, sessionEnd } from './element-service.ts';
 import { elementVariables, withClientEnvironment } from './environment.ts';
 import { Network, boundAt } from './network.ts';
 import { HealthCheck } from './health-check.ts';
 import { fromWirePolicy, isSamePolicy, policy as policyCheck } from './policy.ts';
-import { checkServing, cookieSeal, defaultMaxSessions, poolElementChecks } from './pool-element-options.ts';
+import { checkServing, defaultMaxSessions, poolElementChecks } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { Recommendations } from './recommendations.ts';
 import { Registration } from './registration.ts';
@@ -89,7 +90,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#sessionOptions = {
       host: network.host,
       poolHandle: poolHandle(options.pool),
-      seal: cookieSeal(options.cookies),
+      seal: elementSeal(options.cookies, network.security),
       history: new CookieHistory(),
       ...pick(options, ['profile', 'idleTimeoutMs']),
     };

@@ -66,6 +66,7 @@ export const drainCommand = defineCommand({
         else output.line(`${serverText(done)} ${values.resume ? 'is in service' : 'is drained'}`);
       }
     } finally {
+      network.security.close();
       await client.close();
     }
     return ExitCode.ok;

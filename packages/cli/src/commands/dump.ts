@@ -43,6 +43,7 @@ export const dumpCommand = defineCommand({
       if (settings.json) output.json({ address, ...view });
       else printView(view, output);
     } finally {
+      network.security.close();
       await client.close();
     }
     return ExitCode.ok;

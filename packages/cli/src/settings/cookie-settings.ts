@@ -1,4 +1,5 @@
-import type { CookieKeys } from 'rserpool';
+import type { CookieKeys, Log } from 'rserpool';
+import { readTextFile, WatchedFiles } from 'rserpool';
 import { readKeyFile, wrongOption } from './option-file.ts';
 import { duration, flag, inGroup, integer, type SettingValues, text } from './setting.ts';
 
@@ -25,7 +26,10 @@ export const cookieSettings = inGroup('State cookies', {
  * Converts {@link cookieSettings} to options of the library; undefined for plain cookies.
  * @throws CommandError usage
  */
-export function cookieOptions(values: SettingValues<typeof cookieSettings>): CookieKeys | undefined {
+export function cookieOptions(
+  values: SettingValues<typeof cookieSettings>,
+  read: typeof readTextFile = readTextFile,
+): CookieKeys | undefined {
   const { cookieKeys, cookieSealingKey, cookieEncrypt, cookieMaxAge } = values;
   if (cookieKeys === undefined) {
     if (cookieEncrypt || cookieSealingKey !== undefined || cookieMaxAge !== undefined)
@@ -33,9 +37,14 @@ export function cookieOptions(values: SettingValues<typeof cookieSettings>): Coo
     return undefined;
   }
   const keys = new Map<number, Uint8Array>();
-  for (const [name, key] of readKeyFile('--cookie-keys', cookieKeys)) {
+  for (const [name, key] of readKeyFile('--cookie-keys', cookieKeys, read)) {
     if (!/^(0|[1-9]\d{0,2})$/.test(name) || Number(name) > 255)
       throw wrongOption('--cookie-keys', `${cookieKeys}: expected keys named 0 to 255, got '${name}'`);
+    if (key.length < 32)
+      throw wrongOption(
+        '--cookie-keys',
+        `${cookieKeys}: key ${name} must have at least 32 bytes, got ${key.length}`,
+      );
     keys.set(Number(name), key);
   }
   const sealingKeyId = cookieSealingKey ?? [...keys.keys()][0] ?? 0;
@@ -50,4 +59,16 @@ export function cookieOptions(values: SettingValues<typeof cookieSettings>): Coo
     encrypt: cookieEncrypt,
     ...(cookieMaxAge === undefined ? {} : { maxAgeMs: cookieMaxAge }),
   };
+}
+
+/** The same, with a file that is read again when it changes. */
+export function renewedCookieOptions(
+  values: SettingValues<typeof cookieSettings>,
+  log: Log,
+): (() => CookieKeys) | undefined {
+  const first = cookieOptions(values);
+  if (first === undefined) return undefined;
+  const file = new WatchedFiles((read) => cookieOptions(values, read) ?? first, log);
+  file.followHangUps();
+  return () => file.value;
 }

@@ -63,7 +63,13 @@ export function credentialStateKey(
   read = readTextFile,
 ): string | undefined {
   const path = credential && join(credential, credentialFiles.stateKey);
-  return path !== undefined && existsSync(path) ? read('credential', path).trim() : undefined;
+  if (path === undefined || !existsSync(path)) return undefined;
+  const keys = read('credential', path)
+    .split(/[\s,;'"]+/)
+    .filter(Boolean);
+  if (keys.length === 0 || !keys.every((key) => /^[\da-f]{64}$/i.test(key)))
+    throw wrongFile('credential', `${path}: expected keys of 64 hexadecimal digits`);
+  return keys.join(',');
 }
 
 /** @throws RSerPoolError invalid-argument @internal */

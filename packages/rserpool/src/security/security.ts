@@ -70,7 +70,9 @@ export class Security extends EventEmitter<{ change: [] }> {
 
 /** A certificate that peers would refuse never replaces one that works. */
 function usableSecrets(options: TransportOptions, read: ReadFile, before: Secrets | undefined): Secrets {
-  const secrets = readSecrets(options, read);
+  const found = readSecrets(options, read);
+  // A server that loses its role loses this file too. The new rules must hold, and its last cookies stay sealed.
+  const secrets = { ...found, stateKey: found.stateKey ?? before?.stateKey };
   if (before === undefined || invalidityText(validityOf(before.tls)) !== undefined) return secrets;
   const problem = invalidityText(validityOf(secrets.tls));
   if (problem !== undefined) throw new Error(`in the new files, ${problem}`);
