@@ -1,10 +1,20 @@
-# Two registrars and three servers on one machine:
-#   echo "RSERPOOL_KEY=$(openssl rand -hex 32)" > .env && docker compose up
-x-registrar: &registrar
-  build: .
-  image: orders
+# Two registrars and three servers on one machine, with TLS and roles:
+#   npx rserpool keys
+#   docker build --tag orders:1 .
+#   KEYS_OWNER=$(id -u) docker compose up
+x-process: &process
+  image: orders:1
+  user: ${KEYS_OWNER:?only the owner of the folder keys can read it}
   restart: always
   stop_grace_period: 20s # it takes up to 10 seconds to leave in order
+  environment:
+    RSERPOOL_CREDENTIAL: /credential
+    RSERPOOL_REGISTRAR: registrar-1,registrar-2
+    RSERPOOL_SCOPE: production
+
+x-registrar: &registrar
+  <<: *process
+  volumes: ['./keys/registrar:/credential:ro']
   healthcheck:
     test: [CMD, node, -e, "fetch('http://127.0.0.1:9090/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
     interval: 5s
@@ -18,13 +28,8 @@ services:
     command: rserpool registrar --asap 0.0.0.0 --enrp 0.0.0.0 --http 0.0.0.0 --peer registrar-1
 
   orders:
-    build: .
-    image: orders
-    restart: always
-    stop_grace_period: 20s
+    <<: *process
     command: node server.mjs
-    environment:
-      RSERPOOL_REGISTRAR: registrar-1,registrar-2
-      RSERPOOL_KEY: ${RSERPOOL_KEY:?make one with 'openssl rand -hex 32'}
+    volumes: ['./keys/server:/credential:ro']
     deploy:
       replicas: 3

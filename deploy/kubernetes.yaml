@@ -1,5 +1,8 @@
 # Three registrars, and three servers of the pool "orders".
-#   kubectl create secret generic orders --from-literal=key=$(openssl rand -hex 32)
+#   npx rserpool keys
+#   for role in registrar server; do # the same lines renew them
+#     kubectl create secret generic rserpool-$role --from-file=keys/$role --dry-run=client -o yaml | kubectl apply -f -
+#   done
 #   kubectl apply -f kubernetes.yaml
 apiVersion: v1
 kind: Service
@@ -11,8 +14,8 @@ spec:
   publishNotReadyAddresses: true # they have to find each other before they are ready
   selector: { app: registrar }
   ports:
-    - { name: asap, port: 3863, protocol: UDP }
-    - { name: enrp, port: 9901, protocol: UDP }
+    - { name: asap, port: 3864 }
+    - { name: enrp, port: 9902 }
     - { name: http, port: 9090 }
 ---
 apiVersion: apps/v1
@@ -36,9 +39,11 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: { app: registrar }
+      volumes:
+        - { name: credential, secret: { secretName: rserpool-registrar } }
       containers:
         - name: registrar
-          image: orders
+          image: orders:1
           command:
             - rserpool
             - registrar
@@ -48,9 +53,14 @@ spec:
             - --peer=registrar-0.registrar
             - --peer=registrar-1.registrar
             - --peer=registrar-2.registrar
+          env:
+            - { name: RSERPOOL_CREDENTIAL, value: /credential }
+            - { name: RSERPOOL_SCOPE, value: production }
+          volumeMounts: # without subPath, which would get no updates
+            - { name: credential, mountPath: /credential, readOnly: true }
           ports:
-            - { name: asap, containerPort: 3863, protocol: UDP }
-            - { name: enrp, containerPort: 9901, protocol: UDP }
+            - { name: asap, containerPort: 3864 }
+            - { name: enrp, containerPort: 9902 }
             - { name: http, containerPort: 9090 }
           readinessProbe:
             httpGet: { path: /readyz, port: http }
@@ -86,14 +96,18 @@ spec:
       labels: { app: orders }
     spec:
       terminationGracePeriodSeconds: 20 # it takes up to 10 seconds to leave in order
+      volumes:
+        - { name: credential, secret: { secretName: rserpool-server } }
       containers:
         - name: orders
-          image: orders
+          image: orders:1
           command: [node, server.mjs]
           env:
             - { name: RSERPOOL_REGISTRAR, value: registrar }
-            - name: RSERPOOL_KEY
-              valueFrom:
-                secretKeyRef: { name: orders, key: key }
+            - { name: RSERPOOL_CREDENTIAL, value: /credential }
+            - { name: RSERPOOL_SCOPE, value: production }
+            - { name: RSERPOOL_LABEL, value: version=1 }
+          volumeMounts:
+            - { name: credential, mountPath: /credential, readOnly: true }
           resources:
             requests: { cpu: 100m, memory: 128Mi }

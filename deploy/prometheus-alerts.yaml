@@ -10,11 +10,18 @@ groups:
           summary: The registrar {{ $labels.instance }} does not answer
 
       - alert: AllRegistrarsDown
-        expr: sum(up{job="rserpool"}) == 0
+        expr: absent(up{job="rserpool"} == 1) # also when service discovery lists none
         for: 15s
         labels: { severity: critical }
         annotations:
           summary: No registrar answers, so no server can join its pool
+
+      - alert: RegistrarVanished
+        expr: count(up{job="rserpool"}) < quantile_over_time(0.9, count(up{job="rserpool"})[1d:1m])
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Service discovery lists only {{ $value }} registrars, fewer than usual
 
       - alert: RegistrarNotReady
         expr: rserpool_registrar_ready == 0
@@ -30,12 +37,43 @@ groups:
         annotations:
           summary: The registrar {{ $labels.instance }} knows only {{ $value }} others
 
-      - alert: FewServers
-        expr: max(rserpool_registrar_elements) < 2 # write how many you need
+      # Prometheus remembers the pool: a registrar that was restarted has never heard of it.
+      - alert: PoolVanished
+        expr: >-
+          max by (pool) (max_over_time(rserpool_registrar_pool_elements{state="serving"}[1d])) > 0
+          unless max by (pool) (rserpool_registrar_pool_elements{state="serving"}) > 0
+          and on () max(rserpool_registrar_ready) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: All pools together have only {{ $value }} servers
+          summary: The pool {{ $labels.pool }} has no server in service
+
+      - alert: FewServers
+        expr: max by (pool) (rserpool_registrar_pool_elements{state="serving"}) > 0 < 2 # write how many you need
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The pool {{ $labels.pool }} has only {{ $value }} in service
+
+      - alert: CertificateExpires
+        expr: rserpool_registrar_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.instance }} has less than 14 days left
+
+      - alert: ReloadFailed
+        expr: rserpool_registrar_reload_failed == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The registrar {{ $labels.instance }} cannot use its new certificates or access file
+
+      - alert: AccessDenied
+        expr: >-
+          increase(rserpool_registrar_access_denials_total[10m]) + increase(rserpool_registrar_scope_conflicts_total[10m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: The registrar {{ $labels.instance }} denies an identity or another operation scope
 
       - alert: ServersDie
         expr: >-

@@ -2,4 +2,6 @@
 asap: 10.0.0.1
 enrp: 10.0.0.1
 peer: [10.0.0.2]
+credential: /etc/rserpool/registrar
+scope: production
 http: 10.0.0.1:9090

@@ -10,5 +10,5 @@ class Order {
   }
 }
 
-const server = await serve('orders', Order);
+const server = await serve('orders', Order, { methods: ['add'] });
 console.log(`serving orders at ${server.address}`);

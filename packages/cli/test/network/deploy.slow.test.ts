@@ -1,23 +1,24 @@
-// Runs what the files in deploy/ run, with each container and pod as a virtual machine. docs/production.md explains them.
+// Runs what the files in deploy/ run, with each container and pod as a network namespace. docs/production.md explains them.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, test as plainTest } from 'vitest';
+import { lacks } from '@rserpool/testkit/needs';
+import { afterAll, describe, expect, test as plainTest } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import type { CliProcess } from '../cli-process.ts';
+import { TestKeys } from '../operations/test-keys.ts';
 import { Lan, whyNoNetworks } from './lan.ts';
 import type { Machine } from './lan.ts';
-
-const reason = whyNoNetworks();
-if (reason !== undefined) console.log(`the files in deploy/ are not tried: ${reason}`);
 
 const folder = fileURLToPath(new URL('../../../../deploy/', import.meta.url));
 const read = (name: string): string => readFileSync(folder + name, 'utf8');
 const waiting = { timeout: 60_000, interval: 500 };
-const key = 'a'.repeat(64);
+const credentials = new TestKeys();
+await credentials.update();
+afterAll(() => credentials.remove());
 
 const test = plainTest.extend<{ lan: Lan }>({
   lan: async ({}, use) => {
@@ -31,10 +32,13 @@ const test = plainTest.extend<{ lan: Lan }>({
 function start(
   at: Machine,
   command: readonly string[],
-  environment: Record<string, string> = {},
+  variables: Record<string, string>,
+  [identity = '', mountPath]: readonly string[],
 ): CliProcess {
+  expect(variables['RSERPOOL_CREDENTIAL']).toBe(mountPath);
+  const environment = { ...variables, RSERPOOL_CREDENTIAL: credentials.path(identity) };
   const [program, ...args] = command;
-  if (program === 'rserpool') return at.run(...args);
+  if (program === 'rserpool') return at.runWith(environment, ...args);
   expect(program).toBe('node');
   return at.runProgram(folder + (args[0] ?? ''), environment);
 }
@@ -66,6 +70,7 @@ async function expectService(client: Machine, registrar: string): Promise<void> 
     registrar,
     '--timeout',
     '60000',
+    ...credentials.as('client'),
   );
   expect(await call.end()).toMatchObject({ code: 0, stdout: '2' });
 }
@@ -75,10 +80,11 @@ async function expectOrderlyEnd(processes: readonly CliProcess[]): Promise<void>
   for (const each of processes) expect([0, null]).toContain((await each.end()).code);
 }
 
-describe.skipIf(reason !== undefined)('files for production', { concurrent: true }, () => {
+describe.skipIf(lacks(whyNoNetworks()))('files for production', { concurrent: true }, () => {
   test('compose.yaml', async ({ lan }) => {
     const service = z.object({
       command: z.string(),
+      volumes: z.tuple([z.string()]),
       environment: z.record(z.string(), z.string()).default({}),
       healthcheck: z.object({ test: z.array(z.string()) }).optional(),
     });
@@ -93,11 +99,7 @@ describe.skipIf(reason !== undefined)('files for production', { concurrent: true
     for (const { at } of [...containers, { at: client }]) at.setHosts(...hosts);
 
     const running = containers.map(({ at, its }) =>
-      start(
-        at,
-        its.command.split(' '),
-        its.environment['RSERPOOL_KEY'] ? { ...its.environment, RSERPOOL_KEY: key } : {},
-      ),
+      start(at, its.command.split(' '), its.environment, its.volumes[0].replace('./keys/', '').split(':')),
     );
     for (const { at, its } of containers)
       if (its.healthcheck !== undefined) await untilHealthy(at, its.healthcheck.test.slice(1));
@@ -110,29 +112,35 @@ describe.skipIf(reason !== undefined)('files for production', { concurrent: true
     const container = z.object({
       command: z.array(z.string()),
       ports: z.array(z.object({ name: z.string(), containerPort: z.number() })).default([]),
+      env: z.array(z.object({ name: z.string(), value: z.string() })),
+      volumeMounts: z.tuple([z.object({ mountPath: z.string() })]),
       readinessProbe: probe.optional(),
       livenessProbe: probe.optional(),
     });
+    const volumes = z.tuple([z.object({ secret: z.object({ secretName: z.string() }) })]);
     const workload = z.object({
       kind: z.enum(['StatefulSet', 'Deployment']),
       spec: z.object({
         replicas: z.number(),
-        template: z.object({ spec: z.object({ containers: z.tuple([container]) }) }),
+        template: z.object({ spec: z.object({ volumes, containers: z.tuple([container]) }) }),
       }),
     });
     const workloads = parseAllDocuments(read('kubernetes.yaml')).flatMap((each) => {
       const { success, data } = workload.safeParse(each.toJS());
       return success ? [data.spec] : [];
     });
-    const [registrar, server] = workloads.map(({ template }) => template.spec.containers[0]);
+    const [registrar] = workloads.map(({ template }) => template.spec.containers[0]);
     const pods = Array.from({ length: workloads[0]?.replicas ?? 0 }, (_, index) => lan.machine(index + 1));
     const [serverPod, client] = [lan.machine(99), lan.machine(100)];
     const hosts = pods.map(({ address }, index) => `${address} registrar registrar-${index}.registrar`);
     for (const each of [...pods, serverPod, client]) each.setHosts(...hosts);
 
-    const running = pods.map((pod) => start(pod, registrar?.command ?? []));
-    const environment = { RSERPOOL_REGISTRAR: 'registrar', RSERPOOL_KEY: key };
-    running.push(start(serverPod, server?.command ?? [], environment));
+    const running = workloads.flatMap(({ template: { spec } }, index) => {
+      const [{ command, env, volumeMounts }] = spec.containers;
+      const variables = Object.fromEntries(env.map(({ name, value }) => [name, value]));
+      const mount = [spec.volumes[0].secret.secretName.replace('rserpool-', ''), volumeMounts[0].mountPath];
+      return (index === 0 ? pods : [serverPod]).map((pod) => start(pod, command, variables, mount));
+    });
     const port = registrar?.ports.find(({ name }) => name === 'http')?.containerPort;
     for (const pod of pods) {
       for (const its of [registrar?.readinessProbe, registrar?.livenessProbe])
@@ -185,14 +193,22 @@ describe.skipIf(reason !== undefined)('files for production', { concurrent: true
     const line =
       /^ExecStart=\/usr\/bin\/node \/opt\/rserpool\/node_modules\/rserpool\/bin\/rserpool.js (.*)$/m;
     const args = line.exec(read('rserpool-registrar.service'))?.[1] ?? '';
-    const running = machine.run(...args.replace('/etc/rserpool/', folder).split(' '));
+    const running = machine.run(
+      ...args.replace('/etc/rserpool/', folder).split(' '),
+      ...credentials.as('registrar'),
+    );
     await untilHealthy(machine, httpCheck('http://10.0.0.1:9090/readyz'));
+    const settings = /^Environment=(.*)$/m.exec(read('orders.service'))?.[1] ?? '';
+    const variables = Object.fromEntries(new URLSearchParams(settings.replaceAll(' ', '&')));
+    const server = start(machine, ['node', 'server.mjs'], variables, ['server', '/etc/rserpool/server']);
+    await server.line('serving');
     const metrics = metricsAt(machine, '10.0.0.1');
     const used = readdirSync(folder)
       .filter((name) => /alerts|grafana/.test(name))
       .flatMap((name) => read(name).match(/\b(rserpool|nodejs|process)_\w+/g) ?? []);
     expect(used.length).toBeGreaterThan(10);
     for (const name of used) expect(metrics).toContain(`\n${name}{`);
+    await expectOrderlyEnd([server]);
     await expectOrderlyEnd([running]);
   });
 });
