@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lacks } from '@rserpool/testkit/needs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
 import { CliProcess, endAll, runCli, runHere, startRegistrar } from './cli-process.ts';
@@ -20,9 +21,7 @@ function keyFile(name: string, ...lines: readonly string[]): string {
   return join(folder, name);
 }
 
-if (noOpenssl !== undefined) console.log(`skipped: TLS with certificates: ${noOpenssl}`);
-
-describe.skipIf(noOpenssl !== undefined)('a system over TLS with certificates of one authority', () => {
+describe.skipIf(lacks(noOpenssl))('a system over TLS with certificates of one authority', () => {
   let authority: TestAuthority;
   let otherAuthority: TestAuthority;
   let tls: readonly string[];

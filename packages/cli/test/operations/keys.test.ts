@@ -1,0 +1,99 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync, rmSync, statSync } from 'node:fs';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { readKeyFile } from 'rserpool';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { TestKeys } from './test-keys.ts';
+
+let keys: TestKeys;
+beforeEach(() => void (keys = new TestKeys()));
+afterEach(() => keys.remove());
+
+test.skipIf(lacks(missingProgram('openssl')))(
+  'OpenSSL accepts the certificates at both ends, and only their owner reads the keys',
+  async () => {
+    await keys.update();
+    for (const purpose of ['sslserver', 'sslclient']) {
+      const args = [
+        'verify',
+        '-x509_strict',
+        '-purpose',
+        purpose,
+        '-CAfile',
+        keys.path('client/ca.crt'),
+        keys.path('server/tls.crt'),
+      ];
+      expect(execFileSync('openssl', args, { encoding: 'utf8' })).toContain(': OK');
+    }
+    for (const name of ['authority.json', 'server/tls.key', 'server/state.key'])
+      expect(statSync(keys.path(name)).mode & 0o077).toBe(0);
+  },
+);
+
+test('only servers of the same pools share a state key, and clients have none', async () => {
+  await keys.update('a serve orders\nb serve ord*\nc serve payments\nc use orders\nd use *');
+  expect(keys.read('a/state.key')).toBe(keys.read('b/state.key'));
+  expect(keys.read('c/state.key')).not.toBe(keys.read('a/state.key'));
+  expect(readdirSync(keys.path('d'))).toEqual(['access.txt', 'ca.crt', 'tls.crt', 'tls.key']);
+  const before = keys.read('a/state.key');
+  expect(await keys.update('a serve orders\nb use orders\nc serve *')).toMatchObject({
+    rekeyed: ['payments'],
+  });
+  expect([keys.read('a/state.key'), keys.read('c/state.key')]).toEqual([before, before]);
+  expect(readdirSync(keys.path('b'))).not.toContain('state.key');
+});
+
+test('a server whose identity is renamed keeps its state key', async () => {
+  await keys.update('a serve orders');
+  await keys.update('a2 serve orders');
+  expect(keys.read('a2/state.key')).toBe(keys.read('a/state.key'));
+});
+
+test('another run repairs what is missing and changes nothing else; a renewal keeps the state key', async () => {
+  await keys.update();
+  const stateKey = keys.read('server/state.key');
+  rmSync(keys.path('client/tls.key'));
+  expect((await keys.update()).credentials.filter(({ isChanged }) => isChanged)).toMatchObject([
+    { identity: 'client' },
+  ]);
+  expect(
+    (await keys.update(undefined, { renew: true })).credentials.every(({ isChanged }) => isChanged),
+  ).toBe(true);
+  expect(keys.read('server/state.key')).toBe(stateKey);
+});
+
+test('a state key is rotated as old,new then new,old then new', async () => {
+  await keys.update();
+  const old = keys.read('server/state.key').trim();
+  const seen: string[] = [];
+  while (seen.length < 3) {
+    await keys.update(undefined, { rotate: 'state-key' });
+    seen.push(keys.read('server/state.key').trim());
+  }
+  expect(seen.map((text) => text.replace(old, 'old').replace(seen[2] ?? '', 'new'))).toEqual([
+    'old,new',
+    'new,old',
+    'new',
+  ]);
+});
+
+test('a lost or damaged authority is not replaced, and identities stay inside the folder', async () => {
+  await keys.update();
+  await expect(keys.update('../up use *')).rejects.toThrow('expected distinct names');
+  keys.write('authority.json', keys.read('authority.json').slice(0, 900));
+  await expect(keys.update()).rejects.toThrow('is damaged');
+  rmSync(keys.path('authority.json'));
+  await expect(keys.update()).rejects.toThrow('there is no authority.json');
+});
+
+test.each<[string, (text: string) => string | Uint8Array]>([
+  ['a byte order mark and CRLF', (text) => `\ufeff${text.replaceAll('\n', '\r\n')}`],
+  ['bare CR', (text) => text.replaceAll('\n', '\r')],
+  ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
+  ['big-endian UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le').swap16()],
+])('access and key files with %s', async (_, save) => {
+  await keys.update(save('# rules\na use Größe\n'));
+  expect(keys.read('a/access.txt')).toBe('# rules\na use Größe\n');
+  const path = keys.write('psk.txt', save('# keys\n a:00ff # the old one\n'));
+  expect(readKeyFile('keys', path)).toEqual(new Map([['a', Buffer.of(0, 255)]]));
+});

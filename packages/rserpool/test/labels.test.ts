@@ -1,0 +1,107 @@
+import { readFileSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { afterEach, expect, test, vi } from 'vitest';
+import { parseLabels, PoolUser, silent } from '../src/index.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+
+afterEach(() => vi.unstubAllEnvs());
+
+async function answersOf(user: PoolUser, count: number): Promise<string> {
+  const answers: string[] = [];
+  while (answers.length < count) answers.push(await ask(await user.openSession('TestPool'), '?'));
+  return answers
+    .map(([mark]) => mark)
+    .sort()
+    .join('');
+}
+
+test.each([0, 60_000])(
+  'clients prefer their zone, and leave it when it is empty (cache of %d ms)',
+  async (staleCacheMs) => {
+    const registrars = [await startRegistrar()];
+    const start = (mark: string, zone: string) =>
+      startElement(registrars, { serve: echo(mark), labels: { zone } });
+    await start('F', 'far');
+    const near = [await start('A', 'near'), await start('B', 'near')];
+    const user = newUser(registrars, { preferLabels: { zone: 'near' }, staleCacheMs });
+    expect(await answersOf(user, 4)).toBe('AABB');
+    for (const element of near) await element.abort();
+    expect(await answersOf(user, 1)).toBe('F');
+  },
+);
+
+test('a required label holds against the recommendations of a server', async () => {
+  const registrars = [await startRegistrar()];
+  const labels = { track: 'canary' };
+  await startElement(registrars, { serve: echo('stable') });
+  const stable = await newUser(registrars).resolve('TestPool');
+  const first = await startElement(registrars, {
+    labels,
+    serve: (served) => {
+      served.recommend(stable);
+      return echo('first')(served);
+    },
+  });
+  const session = await newUser(registrars, { requireLabels: labels }).openSession('TestPool');
+  expect(await ask(session, '1')).toBe('first:1');
+  await startElement(registrars, { serve: echo('second'), labels });
+  await first.abort();
+  expect(await ask(session, '2')).toBe('second:2');
+  await expect(newUser(registrars, { requireLabels: { track: 'beta' } }).resolve('TestPool')).rejects.toThrow(
+    "[no-element] pool 'TestPool': no server in service has the labels track=beta",
+  );
+});
+
+test('every class reads the environment, and options take precedence', async () => {
+  vi.stubEnv('RSERPOOL_TRANSPORT', 'tcp');
+  vi.stubEnv('RSERPOOL_SCOPE', 'production\n');
+  vi.stubEnv('RSERPOOL_LABEL', 'zone=a, rack=7');
+  const registrar = await startRegistrar({ log: silent });
+  expect(registrar.asapAddress).toMatch(/^tcp:/);
+  vi.stubEnv('RSERPOOL_REGISTRAR', registrar.asapAddress);
+  await startElement([], { serve: echo(''), registrars: undefined });
+  const [found] = await newUser([], { registrars: undefined, withLabels: true }).resolve('TestPool');
+  const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
+    version: string;
+  };
+  expect(found?.description).toEqual({
+    labels: { host: hostname(), version: `rserpool-${version}`, zone: 'a', rack: '7' },
+  });
+
+  vi.stubEnv('RSERPOOL_REQUIRE_LABEL', 'zone=b');
+  await expect(newUser([registrar]).resolve('TestPool')).rejects.toThrow('zone=b');
+  for (const options of [{ environment: false }, { requireLabels: { zone: 'a' } }])
+    expect(await newUser([registrar], options).resolve('TestPool')).toHaveLength(1);
+});
+
+test('servers and clients pass over a registrar of another scope', async () => {
+  const staging = await startRegistrar({ scope: 'staging', log: silent });
+  const production = await startRegistrar({ scope: 'production' });
+  await startElement([staging], { scope: 'staging', serve: echo('S') });
+  const options = { scope: 'production', log: silent };
+  for (let round = 0; round < 5; round++) {
+    await startElement([staging, production], { ...options, serve: echo('P') });
+    expect(await answersOf(newUser([staging, production], options), 1)).toBe('P');
+  }
+  expect(staging.state.pools[0]?.elements).toHaveLength(1);
+});
+
+test.each<[unknown, string]>([
+  [{ zone: undefined }, 'expected names with texts'],
+  [new Map([['zone', 'a']]), 'expected names with texts'],
+  [{ zone: '' }, "one line of text for 'zone'"],
+  [{ zone: 'a\n@owner=b' }, "one line of text for 'zone'"],
+  [{ '@owner': 'b' }, 'expected a name'],
+  [{ zone: 'ü'.repeat(254) }, 'at most 512 bytes in all, got 514'],
+])('the labels %o are refused', (labels, message) => {
+  expect(() => new PoolUser({ requireLabels: labels as Record<string, string> })).toThrow(message);
+});
+
+test('labels are read as the command prints them', () => {
+  expect(parseLabels(['zone=a,rack=7', 'note=x=1, y'], '--label')).toEqual({
+    zone: 'a',
+    rack: '7',
+    note: 'x=1, y',
+  });
+  expect(() => parseLabels(['zone=a', 'zone=b'], '--label')).toThrow("one value for 'zone'");
+});
