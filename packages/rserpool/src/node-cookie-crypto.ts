@@ -3,7 +3,7 @@ import type { CookieCrypto } from '@rserpool/core';
 
 const tagBytes = 16;
 /** A call to OpenSSL takes longer than its random bytes. */
-const drawn = new Uint8Array(4_096);
+let drawn = new Uint8Array(4_096);
 let used = drawn.length;
 
 /** Signs and encrypts state cookies with `node:crypto`. @internal */
@@ -11,11 +11,11 @@ export const nodeCookieCrypto: CookieCrypto = {
   randomBytes: (lengthBytes) => {
     if (lengthBytes > drawn.length) return randomFillSync(new Uint8Array(lengthBytes));
     if (used + lengthBytes > drawn.length) {
-      randomFillSync(drawn);
+      drawn = randomFillSync(new Uint8Array(drawn.length));
       used = 0;
     }
     used += lengthBytes;
-    return drawn.slice(used - lengthBytes, used);
+    return drawn.subarray(used - lengthBytes, used);
   },
 
   hmacSha256: (key, data) => plain(createHmac('sha256', key).update(data).digest()),

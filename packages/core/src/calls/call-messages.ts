@@ -1,8 +1,9 @@
 // The messages of calls, on stream 0: a head in JSON, and behind a line feed the value that it carries (docs/formats/calls.md).
-import { textBytes, textFromBytes } from '@rserpool/wire';
 import { PayloadProtocol } from '../port/association.ts';
 import type { Message } from '../port/association.ts';
 import { concatenate } from '../session/sealed-cookie-format.ts';
+import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
+import { readShortCall, readShortResult, shortType } from './short-heads.ts';
 import { isBuffer, toBuffer } from './value-notes.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
@@ -220,21 +221,22 @@ const noBytes = new Uint8Array(0);
 function encode(head: CallRequest | CallReply, value: EncodedValue, cookie?: Uint8Array): Uint8Array {
   const json = JSON.stringify(head);
   if (cookie === undefined && typeof value !== 'object')
-    return textBytes(value === undefined ? json : `${json}\n${value}`);
+    return encodeUtf8(value === undefined ? json : `${json}\n${value}`);
   const open = json.slice(0, -1) + (cookie === undefined ? '' : `,"cookie":${cookie.length}`);
-  if (typeof value !== 'object') return concatenate(textBytes(`${open}}\n${value ?? ''}`), cookie ?? noBytes);
+  if (typeof value !== 'object')
+    return concatenate(encodeUtf8(`${open}}\n${value ?? ''}`), cookie ?? noBytes);
   const form = isBuffer(value) ? '"bytes":true,"buffer":true' : '"bytes":true';
-  return concatenate(textBytes(`${open},${form}}\n`), value, cookie ?? noBytes);
+  return concatenate(encodeUtf8(`${open},${form}}\n`), value, cookie ?? noBytes);
 }
 
 /** @returns undefined for anything but a request */
 export function readRequest(message: Message): Received<CallRequest> | undefined {
-  return read(message, isRequest);
+  return read(message, isRequest, message.data[0] === shortType.call ? readShortCall : undefined);
 }
 
 /** @returns undefined for anything but a reply */
 export function readReply(message: Message): Received<CallReply> | undefined {
-  return read(message, isReply);
+  return read(message, isReply, message.data[0] === shortType.result ? readShortResult : undefined);
 }
 
 const lineFeed = 0x0a; // JSON without indentation has none
@@ -242,10 +244,12 @@ const lineFeed = 0x0a; // JSON without indentation has none
 function read<Head>(
   { data }: Message,
   isHead: (head: Fields) => head is Fields & Head,
+  readShort: ((data: Uint8Array) => Received<Head>) | undefined,
 ): Received<Head> | undefined {
-  const start = data.indexOf(lineFeed) + 1 || data.length;
   try {
-    const head: unknown = JSON.parse(textFromBytes(data.subarray(0, start)) ?? '');
+    if (readShort !== undefined) return readShort(data);
+    const start = data.indexOf(lineFeed) + 1 || data.length;
+    const head: unknown = JSON.parse(decodeUtf8(data, 0, start));
     if (!isRecord(head) || !isHead(head)) return undefined;
     const { bytes, buffer, cookie: cookieBytes = 0 } = head;
     if (!isCount(cookieBytes) || start + cookieBytes > data.length) return undefined;
@@ -256,10 +260,10 @@ function read<Head>(
       // A copy: what the application does with it must not reach a key or a checksum.
       return { head, value: buffer === true ? toBuffer(encoded) : new Uint8Array(encoded), encoded, cookie };
     }
-    const encoded = start === end ? undefined : (textFromBytes(data.subarray(start, end)) ?? '');
+    const encoded = start === end ? undefined : decodeUtf8(data, start, end);
     return { head, value: encoded === undefined ? undefined : decodeText(encoded), encoded, cookie };
   } catch {
-    return undefined; // JSON.parse and decodeText report mistakes by throwing
+    return undefined; // the readers report mistakes by throwing
   }
 }
 

@@ -7,6 +7,7 @@ import { CallScheduler } from './call-scheduler.ts';
 import type { CallServerOptions } from './call-server.ts';
 import { CallerClock } from './caller-clock.ts';
 import type { IncomingCall } from './incoming-call.ts';
+import { shortMessage } from './short-heads.ts';
 import type { EncodedValue } from './values.ts';
 
 /** Calls of one connection that wait: their inputs, and 512 bytes for each. Then its server stops reading until half of that is left. */
@@ -51,7 +52,8 @@ export class ClientLink {
   }
 
   send(reply: CallReply, value?: EncodedValue, cookie?: Uint8Array): void {
-    if (this.connection.send(callMessage(reply, value, cookie))) return;
+    const short = this.isShared ? shortMessage(reply, value, cookie) : undefined;
+    if (this.connection.send(short ?? callMessage(reply, value, cookie))) return;
     this.#isCongested = true;
     this.#steer();
   }

@@ -1,6 +1,6 @@
-import { textBytes, textFromBytes } from '@rserpool/wire';
 import { maxCookieBytes } from '../session/cookie-seal.ts';
 import type { ServedSession } from '../session/served-session.ts';
+import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
 import { callFailures } from './call-failures.ts';
 import type { CallFailure } from './call-failures.ts';
 import { assignFields, changedNames, cookieText, fieldsOf, readCookieText, shapeOf } from './state-fields.ts';
@@ -43,7 +43,7 @@ export class KeptState {
     const fields = new Map<string, string>();
     this.#defaults = defaults;
     this.shape = shapeOf(state, outside);
-    for (const cookie of cookies) this.#number = readCookieText(textFromBytes(cookie) ?? '', fields);
+    for (const cookie of cookies) this.#number = readCookieText(decodeUtf8(cookie), fields);
     this.#fields = fields;
     this.#sentNumber = this.#number;
     assignFields(state, fields);
@@ -122,7 +122,7 @@ export class KeptState {
   save(session: CookieSender, joins: boolean): void {
     this.#sentNumber = this.#number;
     if (joins && this.#saveChange(session)) return;
-    const whole = textBytes(cookieText(this.#number, this.#fields, this.#fields.keys()));
+    const whole = encodeUtf8(cookieText(this.#number, this.#fields, this.#fields.keys()));
     session.sendCookie(whole);
     this.#changed.clear();
     this.#wholeBytes = whole.length;
@@ -131,7 +131,7 @@ export class KeptState {
 
   #saveChange(session: CookieSender): boolean {
     if (this.#wholeBytes < smallBytes) return false;
-    const change = textBytes(cookieText(this.#number, this.#fields, this.#changed));
+    const change = encodeUtf8(cookieText(this.#number, this.#fields, this.#changed));
     this.#changesBytes += change.length;
     if (change.length > this.#wholeBytes / 2 || this.#changesBytes > mostChanges * this.#wholeBytes)
       return false;
@@ -144,5 +144,5 @@ function sizeOf(fields: Fields): number {
   let mostBytes = 8;
   for (const [name, text] of fields) mostBytes += 12 * name.length + 3 * text.length + 12;
   if (mostBytes <= maxStateBytes) return mostBytes;
-  return textBytes(cookieText(0, fields, fields.keys())).length - '0\n'.length;
+  return encodeUtf8(cookieText(0, fields, fields.keys())).length - '0\n'.length;
 }

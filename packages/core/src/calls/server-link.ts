@@ -14,6 +14,7 @@ import { callMessage, callVersion, probeId, readReply, sealMethod } from './call
 import type { Answer, CallHead, CallReply, CallRequest, Received, Welcome } from './call-messages.ts';
 import type { CallSession } from './call-session.ts';
 import type { PendingCall } from './pending-call.ts';
+import { shortMessage } from './short-heads.ts';
 import type { EncodedValue } from './values.ts';
 
 const longestWorkingMs = 60_000;
@@ -97,7 +98,8 @@ export class ServerLink implements AssociationHandler {
   }
 
   send(request: CallRequest, value?: EncodedValue, cookie?: Uint8Array): void {
-    if (!this.#association.send(callMessage(request, value, cookie))) this.#isCongested = true;
+    const short = this.welcome && shortMessage(request, value, cookie);
+    if (!this.#association.send(short ?? callMessage(request, value, cookie))) this.#isCongested = true;
   }
 
   sendCall(call: PendingCall, head: CallHead, input: EncodedValue): void {

@@ -39,6 +39,7 @@ function copyOf(bytes: Uint8Array): Uint8Array {
 
 /** @throws TransportError invalid-argument, also if a getter throws */
 export function encodeText(writer: ValueWriter, field: string, value: unknown): string {
+  if (Number.isFinite(value) && value !== 0) return String(value); // counters are the most common fields
   try {
     const { json, notes } = writer.write(field, value);
     if (notes.length === 0) return json;

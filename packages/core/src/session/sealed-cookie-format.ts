@@ -1,5 +1,6 @@
 import type { PoolHandle } from '@rserpool/wire';
 import { poolHandleBytes } from '@rserpool/wire';
+import { allocate } from '../structures/small-bytes.ts';
 import type { CookieOrigin } from './cookie-seal.ts';
 
 /*
@@ -66,9 +67,9 @@ export interface SealedCookieHeader extends CookieOrigin {
 }
 
 export function encodeHeader(header: SealedCookieHeader): Uint8Array {
-  const bytes = new Uint8Array(headerBytes);
+  const bytes = allocate(headerBytes);
   bytes.set([magic, version, header.form, header.keyId]);
-  const view = new DataView(bytes.buffer);
+  const view = new DataView(bytes.buffer, bytes.byteOffset);
   view.setBigUint64(4, header.sessionId);
   view.setBigUint64(12, BigInt(header.sequence));
   view.setBigUint64(20, BigInt(Math.round(header.issuedAtMs)));
@@ -133,7 +134,7 @@ export function poolPrefix(poolHandle: PoolHandle): Uint8Array {
 }
 
 export function concatenate(...parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((length, part) => length + part.length, 0));
+  const whole = allocate(parts.reduce((length, part) => length + part.length, 0));
   let offset = 0;
   for (const part of parts) {
     whole.set(part, offset);

@@ -203,7 +203,7 @@ export class SealedCookies implements CookieSeal {
     if (form !== cookieForm.encrypted || cookie.length < start) return 'malformed';
     const nonceStart = headerBytes + keySaltBytes;
     const derived = this.#derive(key, cookie.subarray(headerBytes, nonceStart));
-    const nonce = cookie.slice(nonceStart, start);
+    const nonce = cookie.subarray(nonceStart, start);
     const additionalData = concatenate(prefix, cookie.subarray(0, start), name);
     return crypto.decryptAes256Gcm(derived, nonce, additionalData, cookie.subarray(start)) ?? 'forged';
   }
@@ -227,7 +227,7 @@ export class SealedCookies implements CookieSeal {
   }
 
   #derive(key: PoolKey, keySalt: Uint8Array): Uint8Array {
-    const name = keySalt.join();
+    const name = String.fromCharCode(...keySalt);
     const derived = key.derived.get(name) ?? this.#options.crypto.hmacSha256(key.encrypting, keySalt);
     if (key.derived.size === maxDerivedKeys) key.derived.clear();
     key.derived.set(name, derived);

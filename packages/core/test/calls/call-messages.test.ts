@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { callMessage, readReply, readRequest } from '../../src/calls/call-messages.ts';
+import { shortMessage } from '../../src/calls/short-heads.ts';
 import { encodeValue } from '../../src/calls/values.ts';
 
 const head = { type: 'call', id: 7, method: 'add', attempt: 1, received: 0, taken: 0 } as const;
@@ -33,6 +34,34 @@ test('whatever else a peer sends is no request and no reply', () => {
     fc.property(spoilt, (data) => {
       expect(readRequest(message(data))).toBeUndefined();
       expect(readReply(message(data))).toBeUndefined();
+    }),
+  );
+});
+
+test('a short head says the same as one in JSON, and is refused if it is cut off', () => {
+  const count = fc.maxSafeNat().filter((number) => number > 0);
+  const text = fc.string({ unit: 'grapheme', minLength: 1, size: 'medium' });
+  const fields = fc.record({
+    id: count,
+    session: count,
+    at: count,
+    left: count,
+    method: text,
+    key: text,
+    firm: fc.boolean(),
+    whole: fc.boolean(),
+  });
+  fc.assert(
+    fc.property(fields, fc.json(), fc.uint8Array({ minLength: 1 }), (more, value, cookie) => {
+      const call = { ...head, ...more };
+      const result = { type: 'result', id: more.id, state: more.at } as const;
+      const [request, reply] = [shortMessage(call, value), shortMessage(result, value, cookie)];
+      if (request === undefined || reply === undefined) throw new Error('expected short heads');
+      expect(readRequest(request)).toEqual(readRequest(callMessage(call, value)));
+      expect(readReply(reply)).toMatchObject({ head: result, encoded: value, cookie });
+      expect(
+        readRequest({ ...request, data: request.data.subarray(0, more.id % request.data.length) }),
+      ).toBeUndefined();
     }),
   );
 });

@@ -11,7 +11,8 @@ export function tokenOf(cookie: Uint8Array): string {
 export function cookieOf(text: string): Uint8Array | undefined {
   const token = text.trim();
   if (token.length > maxTokenLength || token === prefix) return undefined;
-  const cookie = new Uint8Array(Buffer.from(token.slice(prefix.length), 'base64url'));
+  const { buffer, byteOffset, length } = Buffer.from(token.slice(prefix.length), 'base64url');
+  const cookie = new Uint8Array(buffer, byteOffset, length);
   // Node skips what is not base64. One token must have one spelling, or a list of used ones would be of no use.
   return tokenOf(cookie) === token ? cookie : undefined;
 }

@@ -1,0 +1,142 @@
+// Version 2 has a second form for the heads of ordinary calls and results, since JSON takes a tenth of a call's CPU time: a byte for the
+// type, then numbers in LEB128, and texts behind their length (docs/formats/calls.md).
+import { PayloadProtocol } from '../port/association.ts';
+import type { Message } from '../port/association.ts';
+import { allocate, decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
+import type { CallHead, CallReply, CallRequest, Received } from './call-messages.ts';
+import { decodeText } from './values.ts';
+import type { EncodedValue } from './values.ts';
+
+export const shortType = { call: 1, result: 2 } as const;
+const flag = { firm: 1, whole: 2 } as const;
+
+/** @returns undefined if the message needs a head in JSON */
+export function shortMessage(
+  head: CallRequest | CallReply,
+  value: EncodedValue,
+  cookie?: Uint8Array,
+): Message | undefined {
+  if (typeof value === 'object') return undefined;
+  if (head.type === 'result')
+    return messageOf([shortType.result, head.id, head.state], [cookie, bytesOf(value)]);
+  if (head.type !== 'call' || !isOrdinary(head)) return undefined;
+  const { id, session = 0, at = 0, left = 0, firm, whole, method, key } = head;
+  const flags = (firm === true ? flag.firm : 0) | (whole === true ? flag.whole : 0);
+  return messageOf(
+    [shortType.call, id, session, at, left, flags],
+    [bytesOf(method), bytesOf(key), bytesOf(value)],
+  );
+}
+
+function isOrdinary({ attempt, received, taken, left, meta, repeats, upload }: CallHead): boolean {
+  return (
+    attempt === 1 && received + taken === 0 && left !== undefined && (meta ?? repeats ?? upload) === undefined
+  );
+}
+
+function bytesOf(text: string | undefined): Uint8Array | undefined {
+  return text === undefined ? undefined : encodeUtf8(text);
+}
+
+function messageOf(numbers: readonly number[], parts: readonly (Uint8Array | undefined)[]): Message {
+  let sizeBytes = 0;
+  for (const number of numbers) sizeBytes += sizeOf(number);
+  for (const part of parts) sizeBytes += part === undefined ? 1 : sizeOf(part.length) + part.length;
+  const data = allocate(sizeBytes);
+  let at = 0;
+  for (const number of numbers) at = write(data, at, number);
+  for (const part of parts) {
+    at = write(data, at, part?.length ?? 0);
+    if (part === undefined) continue;
+    data.set(part, at);
+    at += part.length;
+  }
+  return { payloadProtocolId: PayloadProtocol.unspecified, streamId: 0, data };
+}
+
+function sizeOf(number: number): number {
+  return number < 128 ? 1 : 1 + sizeOf(Math.floor(number / 128));
+}
+
+/** @returns where the number ends */
+function write(data: Uint8Array, at: number, number: number): number {
+  data[at] = number < 128 ? number : 128 + (number % 128);
+  return number < 128 ? at + 1 : write(data, at + 1, Math.floor(number / 128));
+}
+
+/** Its methods throw for a message that is cut off. */
+class Reader {
+  readonly #data: Uint8Array;
+  #at = 1;
+
+  constructor(data: Uint8Array) {
+    this.#data = data;
+  }
+
+  number(): number {
+    for (let number = 0, scale = 1; scale < 2 ** 53; scale *= 128) {
+      const byte = this.#data[this.#at++] ?? 128;
+      number += (byte % 128) * scale;
+      if (byte < 128 && Number.isSafeInteger(number)) return number;
+    }
+    throw new RangeError('not a number');
+  }
+
+  bytes(): Uint8Array | undefined {
+    const start = this.#skipPart();
+    return start === this.#at ? undefined : this.#data.subarray(start, this.#at);
+  }
+
+  text(): string | undefined {
+    const start = this.#skipPart();
+    return start === this.#at ? undefined : decodeUtf8(this.#data, start, this.#at);
+  }
+
+  /** Reads the value, which is last. */
+  received<Head>(head: Head, cookie?: Uint8Array): Received<Head> {
+    const encoded = this.text();
+    if (this.#at !== this.#data.length) throw new RangeError('too long');
+    return { head, value: encoded === undefined ? undefined : decodeText(encoded), encoded, cookie };
+  }
+
+  #skipPart(): number {
+    const lengthBytes = this.number();
+    this.#at += lengthBytes;
+    if (this.#at > this.#data.length) throw new RangeError('cut off');
+    return this.#at - lengthBytes;
+  }
+}
+
+/** @throws Error for anything else */
+export function readShortCall(data: Uint8Array): Received<CallRequest> {
+  const reader = new Reader(data);
+  const id = reader.number();
+  const session = reader.number() || undefined;
+  const at = reader.number();
+  const left = reader.number();
+  const flags = reader.number();
+  const method = reader.text() ?? '';
+  const key = reader.text();
+  const firm = (flags & flag.firm) !== 0;
+  const whole = (flags & flag.whole) !== 0;
+  return reader.received({
+    type: 'call',
+    id,
+    method,
+    attempt: 1,
+    received: 0,
+    taken: 0,
+    session,
+    key,
+    at,
+    left,
+    firm,
+    whole,
+  });
+}
+
+/** @throws Error for anything else */
+export function readShortResult(data: Uint8Array): Received<CallReply> {
+  const reader = new Reader(data);
+  return reader.received({ type: 'result', id: reader.number(), state: reader.number() }, reader.bytes());
+}
