@@ -2,7 +2,7 @@ import { median } from '../measures.ts';
 import { messageBytes, runNode, runUsrsctp } from './association-runs.ts';
 import type { AssociationsRun, Opened } from './association-runs.ts';
 import type { Usage } from './load-peer.ts';
-import { report, round } from './report.ts';
+import { report, reportFigure, round } from './report.ts';
 import { usrsctp } from './usrsctp.ts';
 
 const associations = 1_000;
@@ -20,6 +20,22 @@ export async function measureAssociations(isShort: boolean): Promise<void> {
   const runs = new Map<string, AssociationsRun[]>(Object.keys(ways).map((transport) => [transport, []]));
   for (let left = isShort ? 1 : 5; left > 0; left -= 1) {
     for (const [transport, run] of Object.entries(ways)) runs.get(transport)?.push(await run());
+  }
+  const setUpMs = (transport: string, turn: 0 | 1): number =>
+    median(
+      (runs.get(transport) ?? []).map(({ opened }) => opened[turn].clientCpuMs + opened[turn].serverCpuMs),
+    );
+  if (runs.has('usrsctp')) {
+    reportFigure(
+      'first 1,000 associations: CPU, times usrsctp',
+      setUpMs('sctp', 0) / setUpMs('usrsctp', 0),
+      '<= 3',
+    );
+    reportFigure(
+      'next 1,000 associations: CPU, times usrsctp',
+      setUpMs('sctp', 1) / setUpMs('usrsctp', 1),
+      '<= 3',
+    );
   }
   for (const [transport, results] of runs) {
     reportSetUp(

@@ -1,7 +1,7 @@
 import { median } from '../measures.ts';
 import { nodePair, usrsctpPair } from './peer-pair.ts';
 import type { Measured, PeerPair } from './peer-pair.ts';
-import { report, round } from './report.ts';
+import { report, reportFigure, round } from './report.ts';
 import { usrsctp } from './usrsctp.ts';
 
 const sizes = [
@@ -22,6 +22,18 @@ export async function measureMessages(isShort: boolean): Promise<void> {
     const rates = (transport: string): number[] =>
       (results.get(transport) ?? []).map(({ receiver }) => messages / (receiver.elapsedMs / 1_000));
     const fastest = (transport: string): number => Math.max(...rates(transport));
+    if (messageBytes === 60_000 && results.has('usrsctp')) {
+      reportFigure(
+        '60 kB, MTU 1,500, offload: rate, times usrsctp',
+        fastest('sctp') / fastest('usrsctp'),
+        '>= 2',
+      );
+      reportFigure(
+        '60 kB, MTU 1,500, portable: rate, times usrsctp',
+        fastest('sctp-portable') / fastest('usrsctp'),
+        '>= 1',
+      );
+    }
     for (const [transport, measured] of results) {
       const microseconds = (side: 'sender' | 'receiver'): number =>
         round((median(measured.map((each) => each[side].cpuMs)) * 1_000) / messages, 2);
@@ -46,7 +58,14 @@ export async function measureMessages(isShort: boolean): Promise<void> {
 type Opener = () => Promise<PeerPair>;
 
 function openersFor(messageBytes: number): ReadonlyMap<string, Opener> {
-  const kinds = ['sctp', 'socket', 'tcp', ...(messageBytes <= longestDatagramBytes ? ['udp'] : [])];
+  const kinds = [
+    'sctp',
+    'sctp-portable',
+    'sctp-discovered-mtu',
+    'socket',
+    'tcp',
+    ...(messageBytes <= longestDatagramBytes ? ['udp'] : []),
+  ];
   const openers = new Map<string, Opener>(kinds.map((kind) => [kind, () => nodePair(kind)]));
   if (typeof usrsctp === 'string') return openers;
   const { program } = usrsctp;

@@ -1,5 +1,5 @@
 // One end of the load in its own process, which obeys its parent.
-//   argument: the kind of peer: sctp, socket, tcp or udp; run with --expose-gc where memory is measured
+//   argument: the kind of peer: sctp, sctp-portable, sctp-discovered-mtu, socket, tcp or udp; run with --expose-gc where memory is measured
 import { cpuMs } from '../measures.ts';
 import { SctpPeer } from './sctp-peer.ts';
 import { SocketPeer } from './socket-peer.ts';
@@ -10,7 +10,13 @@ import type { LoadAddress, LoadPeer, Usage } from './load-peer.ts';
 import type { MemoryUse, Order } from './orders.ts';
 
 const [kind = ''] = process.argv.slice(2);
-const manyPeer = kind === 'sctp' ? new SctpPeer() : kind === 'tcp' ? new TcpPeer() : undefined;
+if (kind === 'sctp-portable') process.env['RSERPOOL_UDP_OFFLOAD'] = '0';
+const mtuBytes = kind === 'sctp-discovered-mtu' ? undefined : 1_500;
+const manyPeer = kind.startsWith('sctp')
+  ? new SctpPeer(mtuBytes)
+  : kind === 'tcp'
+    ? new TcpPeer()
+    : undefined;
 const peer: LoadPeer = manyPeer ?? (kind === 'socket' ? new SocketPeer() : new UdpPeer());
 const received = new MessageCount();
 peer.onMessages((count) => received.add(count));

@@ -14,8 +14,13 @@ export class SctpPeer implements ManyPeer {
   #onMessages: (count: number) => void = () => undefined;
   #onWritable: () => void = () => undefined;
 
-  constructor() {
-    this.#link = new UdpLink({ addresses: ['127.0.0.1'], udpPort: 0 });
+  /** @param mtuBytes undefined: what path MTU discovery finds */
+  constructor(mtuBytes: number | undefined) {
+    this.#link = new UdpLink({
+      addresses: ['127.0.0.1'],
+      udpPort: 0,
+      ...(mtuBytes === undefined ? {} : { mtuBytes }),
+    });
   }
 
   listen(): Promise<LoadAddress> {

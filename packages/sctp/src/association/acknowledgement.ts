@@ -12,6 +12,14 @@ const maxDuplicates = 32;
 /** The longest SACK.Delay that can be set (RFC 9260 section 6.2). */
 const maxDelayMs = 500;
 
+/**
+ * The most packets that one SACK chunk answers, if they arrive in the same turn of events. RFC 9260 recommends two, but those SACK chunks would
+ * leave together anyway, and cost a third of the CPU time.
+ */
+export const maxBatchPackets = 32;
+/** Batches begin after this many packets without a loss. With a small window, the sender needs every SACK chunk, in case one is lost. */
+const packetsBeforeBatches = 256;
+
 /** When and what to acknowledge (RFC 9260 section 6.2). */
 export class Acknowledgement {
   readonly #block: ControlBlock;
@@ -21,6 +29,7 @@ export class Acknowledgement {
   #duplicates: number[] = [];
   /** Packets with DATA since the last SACK chunk. */
   #packetCount = 0;
+  #packetsInOrder = 0;
   #advertisedBytes: number;
   /** The sender needs an acknowledgement at once: for the first DATA of the association (section 5.1), and for DATA that asks for it. */
   #isUrgent = true;
@@ -60,6 +69,7 @@ export class Acknowledgement {
   packetArrived(path: Path, isUrgent: boolean): void {
     this.#path = path;
     this.#packetCount += 1;
+    this.#packetsInOrder = this.#received.hasGaps || this.hasDuplicates ? 0 : this.#packetsInOrder + 1;
     this.#isUrgent ||= isUrgent;
   }
 
@@ -67,8 +77,15 @@ export class Acknowledgement {
   settle(): void {
     if (!this.isPending) return;
     const isDue = this.#isUrgent || this.#packetCount >= 2;
-    if (isDue || this.#received.hasGaps || this.hasDuplicates) this.sendNow();
+    if (this.#isInBatch) {
+      if (this.#packetCount === 2) this.#alarm.set(0);
+    } else if (isDue || this.#received.hasGaps || this.hasDuplicates) this.sendNow();
     else if (!this.#alarm.isSet) this.#alarm.set(Math.min(this.#block.parameters.sackDelayMs, maxDelayMs));
+  }
+
+  get #isInBatch(): boolean {
+    const mayBatch = this.#block.hasBatchedSacks && this.#packetsInOrder > packetsBeforeBatches;
+    return mayBatch && this.#packetCount >= 2 && this.#packetCount < maxBatchPackets;
   }
 
   /** The application has read messages. The peer gets a new window once that has freed a quarter of it (section 6.2). */

@@ -5,6 +5,7 @@ import type { InitParameters } from '../chunks/init.ts';
 import { ParameterType } from '../parameters/parameter-type.ts';
 import { encodeParameters, encodeUint32 } from '../parameters/parameter.ts';
 import type { Parameter } from '../parameters/parameter.ts';
+import type { PacketLink } from '../port/packet-link.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 
 const ipv4ParameterType = 5;
@@ -14,12 +15,13 @@ const ipv6ParameterType = 6;
 export function extensionParameters(
   extensions: readonly SctpExtension[],
   host: SctpHost,
+  { readsBatches = false }: PacketLink,
 ): Partial<InitParameters> {
+  const parameters = { takesBatchedSacks: readsBatches };
+  if (extensions.length === 0) return parameters;
   const supportedExtensions = extensions.flatMap(({ chunkTypes }) => chunkTypes);
-  return extensions.reduce<Partial<InitParameters>>(
-    (parameters, extension) => ({ ...parameters, ...extension.initParameters(host) }),
-    supportedExtensions.length > 0 ? { supportedExtensions } : {},
-  );
+  for (const extension of extensions) Object.assign(parameters, extension.initParameters(host));
+  return supportedExtensions.length > 0 ? Object.assign(parameters, { supportedExtensions }) : parameters;
 }
 
 /**
@@ -35,18 +37,18 @@ export function announcedParameters(
   const types: number[] = [];
   if (localAddresses.some((address) => !address.includes(':'))) types.push(ipv4ParameterType);
   if (localAddresses.some((address) => address.includes(':'))) types.push(ipv6ParameterType);
-  return {
-    ...others,
-    addresses: localAddresses.length > 1 ? localAddresses : [],
-    supportedAddressTypes: types,
-    offeredAddresses,
-  };
+  const addresses = localAddresses.length > 1 ? localAddresses : [];
+  // A spread with further properties would take ten times as long.
+  return Object.assign({}, others, { addresses, supportedAddressTypes: types, offeredAddresses });
 }
 
-/** The chunk types beyond RFC 9260 that a peer supports. FORWARD TSN has its own parameter, which is older than the list. */
+/** The chunk types beyond RFC 9260 that a peer supports. FORWARD TSN has its own parameter, which is older than the list; SACK stands for batched ones. */
 export function supportedChunkTypes(parameters: InitParameters): readonly number[] {
   const { supportedExtensions = [], forwardTsnSupported = false } = parameters;
-  return forwardTsnSupported ? [...supportedExtensions, ChunkType.forwardTsn] : supportedExtensions;
+  const types = supportedExtensions.filter((type) => type !== ChunkType.sack);
+  if (forwardTsnSupported) types.push(ChunkType.forwardTsn);
+  if (parameters.takesBatchedSacks === true) types.push(ChunkType.sack);
+  return types;
 }
 
 /**

@@ -45,6 +45,10 @@ export class CongestionWindow {
     }
   }
 
+  resize(maxDataBytes: number): void {
+    this.#maxDataBytes = maxDataBytes;
+  }
+
   allAcknowledged(): void {
     this.#partialBytesAcked = 0;
   }

@@ -1,4 +1,5 @@
 import type { ErrorCause } from '../causes/error-cause.ts';
+import { ChunkType } from '../chunks/chunk-type.ts';
 import type { PacketReader } from '../packet/packet-reader.ts';
 import type { ControlBlock } from './control-block.ts';
 import type { AssociationSetup } from './association-setup.ts';
@@ -41,6 +42,8 @@ export class DataTransfer {
   ) {
     this.#block = block;
     this.#owner = owner;
+    block.hasBatchedSacks =
+      block.link.readsBatches === true && start.supportedExtensions.includes(ChunkType.sack);
     this.receiver = new Receiver(block, start.remoteInitialTsn, (message) => owner.deliver(message));
     const { acknowledgement } = this.receiver;
     const { localInitialTsn, remoteWindowBytes } = start;

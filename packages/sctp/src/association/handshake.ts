@@ -85,7 +85,7 @@ export class Handshake {
     this.#block = block;
     this.#options = options;
     this.#alarm = new Alarm(block.host, () => this.#onTimeout());
-    this.#extensionParameters = extensionParameters(options.extensions, block.host);
+    this.#extensionParameters = extensionParameters(options.extensions, block.host, block.link);
     this.#offeredAddresses = offeredAddresses(block.link, block.localAddresses);
     this.#targets = targetsOf(block, options);
     for (const target of this.#targets) block.paths.add(target, block.parameters);

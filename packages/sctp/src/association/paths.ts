@@ -1,3 +1,4 @@
+import { commonHeaderBytes } from '../packet/packet-layout.ts';
 import type { EndpointLimits } from '../port/endpoint-limits.ts';
 import type { PacketLink, PathAddress } from '../port/packet-link.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
@@ -143,6 +144,13 @@ export class Paths {
     this.#reservedBytes += sizeBytes;
     for (const path of this.all) path.maxPacketBytes -= sizeBytes;
     this.#changed();
+  }
+
+  /** Its MTU has changed. */
+  resize(path: Path, maxPacketBytes: number): void {
+    path.maxPacketBytes = maxPacketBytes;
+    path.congestion.resize(maxPacketBytes - commonHeaderBytes);
+    this.#maxPacketBytes = undefined;
   }
 
   #changed(): void {

@@ -27,6 +27,7 @@ export interface StateCookie {
   readonly remembered: readonly Uint8Array[];
 }
 
+const decoder = new TextDecoder();
 const lengthBytes = 1;
 const rememberedLengthBytes = 2;
 const fixedBytes = 8 + 8 * 4 + 4 * 2;
@@ -36,9 +37,7 @@ const fixedBytes = 8 + 8 * 4 + 4 * 2;
  * their count, then what extensions remember.
  */
 export function encodeStateCookie(cookie: StateCookie): Uint8Array {
-  const texts = [cookie.localAddress, cookie.source.address, ...cookie.addresses].map((text) =>
-    new TextEncoder().encode(text),
-  );
+  const texts = [cookie.localAddress, cookie.source.address, ...cookie.addresses];
   const textBytes = texts.reduce((sum, text) => sum + lengthBytes + text.length, 0);
   const rememberedStart = fixedBytes + 2 + textBytes + cookie.supportedExtensions.length;
   const rememberedBytes = cookie.remembered.reduce(
@@ -67,7 +66,7 @@ export function encodeStateCookie(cookie: StateCookie): Uint8Array {
   offset += 2;
   for (const text of texts) {
     bytes[offset] = text.length;
-    bytes.set(text, offset + 1);
+    for (let at = 0; at < text.length; at += 1) bytes[offset + 1 + at] = text.charCodeAt(at); // addresses are ASCII
     offset += 1 + text.length;
   }
   bytes.set(cookie.supportedExtensions, offset);
@@ -91,7 +90,7 @@ export function decodeStateCookie(bytes: Uint8Array): StateCookie {
   let offset = fixedBytes + 2;
   for (let count = 0; count < textCount; count += 1) {
     const end = offset + 1 + view.getUint8(offset);
-    texts.push(new TextDecoder().decode(bytes.subarray(offset + 1, end)));
+    texts.push(decoder.decode(bytes.subarray(offset + 1, end)));
     offset = end;
   }
   const [localAddress = '', address = '', ...addresses] = texts;

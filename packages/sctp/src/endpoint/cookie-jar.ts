@@ -14,7 +14,8 @@ export class CookieJar {
   readonly #keyLifeMs: number;
   #key: Uint8Array;
   #previousKey: Uint8Array;
-  readonly #signatureBytes: number;
+  /** Known with the first cookie. The endpoint of a client never makes one. */
+  #signatureBytes = Infinity;
   readonly #rotation: Alarm;
 
   /** @param keyLifeMs at least the life of a cookie */
@@ -23,7 +24,6 @@ export class CookieJar {
     this.#keyLifeMs = keyLifeMs;
     this.#key = randomWords(this.#host, keyWords);
     this.#previousKey = this.#key;
-    this.#signatureBytes = host.authenticate(this.#key, this.#key).length;
     this.#rotation = new Alarm(host, () => this.#rotate());
   }
 
@@ -31,6 +31,7 @@ export class CookieJar {
     if (!this.#rotation.isSet) this.#rotation.set(this.#keyLifeMs); // an endpoint without callers needs no timer
     const bytes = encodeStateCookie(cookie);
     const signature = this.#host.authenticate(this.#key, bytes);
+    this.#signatureBytes = signature.length;
     const sealed = new Uint8Array(signature.length + bytes.length);
     sealed.set(signature);
     sealed.set(bytes, signature.length);

@@ -212,7 +212,10 @@ export class SctpEndpoint {
   ): SctpAssociation {
     const streams = { ...this.#options.streams, ...options.streams };
     return new SctpAssociation({
-      ...start,
+      remotePort: start.remotePort,
+      localTag: start.localTag,
+      localInitialTsn: start.localInitialTsn,
+      localAddresses: start.localAddresses,
       host: this.#host,
       link: this.#link,
       limits: this.#limits,

@@ -7,9 +7,12 @@ const ipv6HeaderBytes = 40;
  * The size that IPv6 and tunnels always carry (RFC 8200 section 5). If a firewall drops ICMP, larger packets can disappear in a tunnel without
  * any error.
  */
-const leastMtuBytes = 1_280;
+export const leastMtuBytes = 1_280;
 /** The size of Ethernet packets. Loopback has no tunnels, and larger packets cost less per byte. */
 const loopbackMtuBytes = 1_500;
+
+/** What path MTU discovery tries: VPNs, WireGuard, VXLAN, PPPoE, Ethernet, jumbo frames with and without a tunnel, and loopback. */
+export const commonMtusBytes = [1_380, 1_420, 1_450, 1_492, 1_500, 8_896, 9_000, 16_000];
 
 /** @throws SctpError invalid-argument */
 export function checkMtu(mtuBytes: number | undefined): void {

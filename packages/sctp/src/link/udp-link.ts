@@ -1,5 +1,5 @@
-import { canonicalAddress } from '../port/address-scope.ts';
-import type { PathAddress, ProcessWatch, Routes } from '../port/packet-link.ts';
+import { canonicalAddress, isLoopback } from '../port/address-scope.ts';
+import type { Fragmentation, PathAddress, ProcessWatch, Routes } from '../port/packet-link.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { commonHeaderBytes } from '../packet/packet-layout.ts';
 import { SctpError } from '../sctp-error.ts';
@@ -8,9 +8,10 @@ import { noteOf } from './link-note.ts';
 import { isWildcard, localAddressesOf, standsFor } from './local-addresses.ts';
 import type { LocalAddress } from './local-addresses.ts';
 import { anyDynamicPort, machine } from './machine.ts';
-import { checkMtu, maxPacketBytes } from './packet-size.ts';
+import { checkMtu, commonMtusBytes, maxPacketBytes } from './packet-size.ts';
 import { PeerWatch } from './peer-watch.ts';
 import { SharedLink } from './shared-link.ts';
+import { hasSocketOptions } from './socket-options.ts';
 import {
   checkPeerUdpPorts,
   checkUdpPort,
@@ -36,7 +37,7 @@ export interface UdpLinkOptions {
   readonly udpPort?: number;
   /** Default: 9899 is tried, then the same as their SCTP port. */
   readonly peerUdpPorts?: PeerUdpPorts;
-  /** The largest IP packet, 1,280 to 65,535. Default: 1,280, which gets through tunnels, and 1,500 on loopback. */
+  /** The largest IP packet, 1,280 to 65,535. Default: 1,280, which gets through tunnels, and 1,500 on loopback; more where probes show it. */
   readonly mtuBytes?: number;
   /** Logs packets that could not be sent, at debug level, once per second for each kind of error. Default: no log. */
   readonly log?: SctpHost['log'];
@@ -52,6 +53,7 @@ const signsOfChange: readonly unknown[] = ['EINVAL', 'EADDRNOTAVAIL', 'ENETUNREA
 export class UdpLink extends SharedLink {
   readonly udpPort: number;
   readonly isWildcard: boolean;
+  readonly readsBatches = true;
   readonly routes: Routes = {
     isOwn: (address) => machine.isOwn(address),
     neighbourOf: (address) => machine.neighbourOf(address),
@@ -130,8 +132,8 @@ export class UdpLink extends SharedLink {
     if (this.#sockets.delete(address)) this.addressesGone();
   }
 
-  send(packet: Uint8Array, localAddress: string, remote: PathAddress): void {
-    this.#sockets.get(localAddress)?.send(packet, remote);
+  send(packet: Uint8Array, localAddress: string, remote: PathAddress, fragmentation?: Fragmentation): void {
+    this.#sockets.get(localAddress)?.send(packet, remote, fragmentation);
   }
 
   watch(localAddress: string, remote: PathAddress, onRefused: (roundTripMs?: number) => void): ProcessWatch {
@@ -152,6 +154,14 @@ export class UdpLink extends SharedLink {
 
   maxPacketBytes(address: string): number {
     return maxPacketBytes(address, this.#mtuBytes, udpHeaderBytes);
+  }
+
+  /** Without socket options, the kernel would fragment a probe that is too large, and it would arrive. On loopback that does no harm. */
+  nextPacketBytes(address: string, sizeBytes: number): number | undefined {
+    if (this.#mtuBytes !== undefined || !(isLoopback(address) || hasSocketOptions())) return undefined;
+    return commonMtusBytes
+      .map((mtuBytes) => maxPacketBytes(address, mtuBytes, udpHeaderBytes))
+      .find((next) => next > sizeBytes);
   }
 
   /**

@@ -1,3 +1,5 @@
+import { chunkHeaderBytes, commonHeaderBytes, paddedBytes } from './packet-layout.ts';
+
 /** Castagnoli, reflected (RFC 9260 appendix A). */
 const polynomial = 0x82f63b78;
 
@@ -30,6 +32,20 @@ export function packetChecksum(view: DataView, start = 0, end: number = view.byt
   let crc = extended(-1, view, start, start + 8);
   for (let zeros = 0; zeros < 4; zeros++) crc = (after0[crc & 0xff] ?? 0) ^ (crc >>> 8);
   return ~extended(crc, view, start + 12, end) >>> 0;
+}
+
+/** Where the first of several joined packets ends: after the first chunk at which its checksum is right. Without one, all is one packet. */
+export function firstPacketBytes(view: DataView): number {
+  const { byteLength } = view;
+  let crc: number | undefined;
+  for (let at = commonHeaderBytes; at + chunkHeaderBytes <= byteLength;) {
+    const end = at + paddedBytes(view.getUint16(at + 2));
+    if (end === at || end >= byteLength) break;
+    crc = crc === undefined ? ~packetChecksum(view, 0, end) : extended(crc, view, at, end);
+    if (~crc === view.getInt32(8, true)) return end;
+    at = end;
+  }
+  return byteLength;
 }
 
 function extended(start: number, view: DataView, from: number, end: number): number {

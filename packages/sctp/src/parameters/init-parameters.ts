@@ -35,6 +35,8 @@ export interface InitParameters {
   /** Chunk types. */
   readonly supportedExtensions?: readonly number[];
   readonly forwardTsnSupported?: boolean;
+  /** Our own parameter: the sender keeps its rate if one SACK chunk answers a whole batch of packets. */
+  readonly takesBatchedSacks?: boolean;
   readonly ecnCapable?: boolean;
   /** RFC 4895 section 3.1. When decoded, a view into the packet. */
   readonly random?: Uint8Array;
@@ -111,6 +113,7 @@ export function initParameters(parameters: InitParameters): Parameter[] {
   );
   for (const address of parameters.offeredAddresses ?? [])
     add(ParameterType.offeredAddress, addressParameter(address).value);
+  if (parameters.takesBatchedSacks) add(ParameterType.batchedSacks, new Uint8Array(0));
   for (const parameter of parameters.unrecognized ?? []) add(ParameterType.unrecognizedParameter, parameter);
   return list;
 }
@@ -148,6 +151,9 @@ function readSingle(reader: ParameterReader, parameters: DecodedParameters): boo
     case ParameterType.ecnCapable:
       reader.expectValue(0);
       parameters.ecnCapable = once(reader, parameters.ecnCapable, true);
+      return true;
+    case ParameterType.batchedSacks:
+      parameters.takesBatchedSacks = true;
       return true;
     case ParameterType.hostNameAddress:
       reader.expectValueAtMost(maxHostNameBytes);

@@ -1,4 +1,4 @@
-/** Parameter types, of which `nextHeartbeat` and `offeredAddress` are our own: RFC 9260 sections 3.3.2, 3.3.3 and 3.3.5; RFC 6525 section 4; RFC 3758 section 3.1; RFC 4895 section 3; RFC 5061 section 4.2. */
+/** Parameter types, of which those from 0xbf48 to 0xbf4a are our own: RFC 9260 sections 3.3.2, 3.3.3 and 3.3.5; RFC 6525 section 4; RFC 3758 section 3.1; RFC 4895 section 3; RFC 5061 section 4.2. */
 export const ParameterType = {
   heartbeatInfo: 1,
   ipv4Address: 5,
@@ -21,6 +21,7 @@ export const ParameterType = {
   supportedExtensions: 0x8008,
   nextHeartbeat: 0xbf48,
   offeredAddress: 0xbf49,
+  batchedSacks: 0xbf4a,
   forwardTsnSupported: 0xc000,
   addAddress: 0xc001,
   deleteAddress: 0xc002,

@@ -29,7 +29,7 @@ export function isLinkLocal(address: string): boolean {
 /** Whether one machine, and only one, can have this address. */
 export function isUnicast(address: string): boolean {
   if (address.includes(':')) return address !== '::' && !address.startsWith('ff');
-  const first = Number(address.split('.', 1)[0]);
+  const first = Number.parseInt(address, 10);
   return first > 0 && first < 224;
 }
 

@@ -23,6 +23,9 @@ export interface ProcessWatch {
   readonly end: () => void;
 }
 
+/** Whether IP may split a packet that may be too large for its path: 'forbid' for a probe, 'allow' for a chunk that was cut for a larger MTU. */
+export type Fragmentation = 'forbid' | 'allow';
+
 /** Carries packets: over UDP, raw IP or memory. It calls {@link SctpEndpoint.receive} for each packet that arrives. */
 export interface PacketLink {
   /** The addresses that packets can be sent from and are received at. They may change. */
@@ -32,10 +35,12 @@ export interface PacketLink {
    * were chosen, and a peer learns all of them that are valid for it.
    */
   readonly isWildcard?: boolean;
+  /** Many packets may arrive in one turn of events. If both sides say so, one SACK chunk answers them. */
+  readonly readsBatches?: boolean;
   /** Finds the local address for a peer. Without it, any local address of the right kind works, and the machine has no others. */
   readonly routes?: Routes | undefined;
   /** Sends the packet or loses it, but never throws. Afterwards the link owns the packet. */
-  send(packet: Uint8Array, localAddress: string, remote: PathAddress): void;
+  send(packet: Uint8Array, localAddress: string, remote: PathAddress, fragmentation?: Fragmentation): void;
   /**
    * The UDP ports to try, in this order, for a peer that has not sent anything yet. Each retransmission of an INIT uses the next one.
    * @param port the peer's SCTP port
@@ -58,4 +63,6 @@ export interface PacketLink {
   probe?(localAddress: string, remote: PathAddress, onRefused: () => void): () => void;
   /** The largest SCTP packet, common header included, that fits one IP packet to that address. */
   maxPacketBytes(address: string): number;
+  /** The next larger size for path MTU discovery to try. Absent or undefined: none. */
+  nextPacketBytes?(address: string, sizeBytes: number): number | undefined;
 }

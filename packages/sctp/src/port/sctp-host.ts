@@ -22,7 +22,12 @@ export interface SctpHost {
 
 /** Random bytes, four for each word: a key, or a number that nobody can guess. */
 export function randomWords(host: SctpHost, words: number): Uint8Array {
-  return new Uint8Array(Uint32Array.from({ length: words }, () => host.randomUint32()).buffer);
+  const bytes = new Uint8Array(4 * words);
+  for (let at = 0, word = 0; at < bytes.length; at += 1, word >>>= 8) {
+    if (at % 4 === 0) word = host.randomUint32();
+    bytes[at] = word;
+  }
+  return bytes;
 }
 
 /** Compares in constant time, so that an attacker cannot measure where they differ. */
