@@ -2,6 +2,8 @@ import { cpuMs } from '../measures.ts';
 
 /** Where a peer of the load is. */
 export interface LoadAddress {
+  /** Default: 127.0.0.1. */
+  readonly addresses?: readonly [string];
   readonly port: number;
   readonly udpPort: number;
 }

@@ -3,7 +3,7 @@ import { median } from '../measures.ts';
 import type { LoadAddress } from './load-peer.ts';
 import { nodePair, usrsctpPair } from './peer-pair.ts';
 import type { Detour, PeerPair } from './peer-pair.ts';
-import { report, round } from './report.ts';
+import { report, reportFigure, round } from './report.ts';
 import { usrsctp } from './usrsctp.ts';
 
 const messageBytes = 1_000;
@@ -30,11 +30,12 @@ const shortRate = 0.02;
 /** Throughput through a relay that loses and delays, with the protocol parameters of RFC 9260; ours and usrsctp in turn, seed by seed. */
 export async function measureLoss(isShort: boolean): Promise<void> {
   await measureRelay(isShort);
-  for (const loss of isShort ? losses.filter(({ rate }) => rate === shortRate) : losses) {
+  const isAll = process.argv.includes('--all-losses');
+  for (const loss of losses.filter(({ rate }) => isAll || rate === shortRate)) {
     const messages = isShort ? loss.messages / 4 : loss.messages;
     const ours: number[] = [];
     const theirs: number[] = [];
-    for (let seed = 1; seed <= (isShort ? 1 : 9); seed += 1) {
+    for (let seed = 1; seed <= (isShort ? 1 : 10); seed += 1) {
       ours.push(await measureOne(loss.rate, seed, messages, (detour) => nodePair('sctp', detour)));
       if (typeof usrsctp === 'string') continue;
       const { program } = usrsctp;
@@ -42,6 +43,8 @@ export async function measureLoss(isShort: boolean): Promise<void> {
         await measureOne(loss.rate, seed, messages, (detour) => usrsctpPair(program, usrsctpOptions, detour)),
       );
     }
+    if (loss.rate === shortRate && theirs.length > 0)
+      reportFigure('2 % loss, RTT 20 ms: rate, times usrsctp', median(ours) / median(theirs), '>= 1');
     report('loss', {
       lossRate: loss.rate,
       roundTripMs: 2 * delayMs,

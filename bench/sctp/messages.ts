@@ -18,7 +18,7 @@ const longestDatagramBytes = 1_400;
 export async function measureMessages(isShort: boolean): Promise<void> {
   for (const { messageBytes, count } of sizes) {
     const messages = isShort ? count / 4 : count;
-    const results = await inTurn(openersFor(messageBytes), isShort ? 1 : 5, messages, messageBytes);
+    const results = await inTurn(openersFor(messageBytes), isShort ? 1 : 3, messages, messageBytes);
     const rates = (transport: string): number[] =>
       (results.get(transport) ?? []).map(({ receiver }) => messages / (receiver.elapsedMs / 1_000));
     const fastest = (transport: string): number => Math.max(...rates(transport));
@@ -60,11 +60,9 @@ type Opener = () => Promise<PeerPair>;
 function openersFor(messageBytes: number): ReadonlyMap<string, Opener> {
   const kinds = [
     'sctp',
-    'sctp-portable',
-    'sctp-discovered-mtu',
     'socket',
     'tcp',
-    ...(messageBytes <= longestDatagramBytes ? ['udp'] : []),
+    ...(messageBytes <= longestDatagramBytes ? ['udp'] : ['sctp-portable', 'sctp-discovered-mtu']),
   ];
   const openers = new Map<string, Opener>(kinds.map((kind) => [kind, () => nodePair(kind)]));
   if (typeof usrsctp === 'string') return openers;

@@ -95,8 +95,7 @@ export function measureMultipath(isShort: boolean): void {
 }
 
 /** Whether a second path ever does harm. */
-export function measureGrid(isShort: boolean): void {
-  if (isShort) return;
+export function measureGrid(): void {
   const medians = new Medians(seeds);
   const seconds = [1, 20].flatMap((mbitPerSecond) =>
     [5, 100].flatMap((delayMs) =>

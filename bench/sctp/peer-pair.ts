@@ -7,8 +7,8 @@ import type { Order } from './orders.ts';
 /** One end of the load. */
 export class LoadProcess extends BenchProcess {
   /** @param kind sctp, socket, tcp or udp */
-  constructor(kind: string, options: readonly string[] = []) {
-    super(new URL('./peer-process.ts', import.meta.url), [kind], options);
+  constructor(kind: string, options: readonly string[] = [], within: readonly string[] = []) {
+    super(new URL('./peer-process.ts', import.meta.url), [kind], options, within);
   }
 
   tell<Answer>(order: Order): Promise<Answer> {

@@ -1,5 +1,5 @@
 // One end of the load in its own process, which obeys its parent.
-//   argument: the kind of peer: sctp, sctp-portable, sctp-discovered-mtu, socket, tcp or udp; run with --expose-gc where memory is measured
+//   argument: the kind of peer: sctp, sctp-portable, sctp-discovered-mtu, sctp-all-networks, socket, tcp or udp; run with --expose-gc where memory is measured
 import { cpuMs } from '../measures.ts';
 import { SctpPeer } from './sctp-peer.ts';
 import { SocketPeer } from './socket-peer.ts';
@@ -11,9 +11,11 @@ import type { MemoryUse, Order } from './orders.ts';
 
 const [kind = ''] = process.argv.slice(2);
 if (kind === 'sctp-portable') process.env['RSERPOOL_UDP_OFFLOAD'] = '0';
-const mtuBytes = kind === 'sctp-discovered-mtu' ? undefined : 1_500;
+const linkOptions = { 'sctp-discovered-mtu': {}, 'sctp-all-networks': { addresses: ['0.0.0.0'] } }[kind] ?? {
+  mtuBytes: 1_500,
+};
 const manyPeer = kind.startsWith('sctp')
-  ? new SctpPeer(mtuBytes)
+  ? new SctpPeer(linkOptions)
   : kind === 'tcp'
     ? new TcpPeer()
     : undefined;

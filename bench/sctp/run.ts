@@ -1,10 +1,12 @@
 // Our SCTP stack over UDP on loopback compared with usrsctp, bare TCP and bare UDP, in turns in the same run. Each side has its own process.
-//   npx tsc -b packages && npx tsx bench/sctp/run.ts [--short] [messages] [associations] [loss] [failover] [memory]
+//   npx tsc -b packages && npx tsx bench/sctp/run.ts [--short] [--all-losses] [PART...]
+// Without parts it runs those that have targets, but not the long `grid`. BENCH_SEEDS sets the seeds of `multipath` and `grid` (10).
 import { measureAssociations } from './associations.ts';
 import { measureFailover } from './failover.ts';
 import { measureLoss } from './loss.ts';
 import { measureMemory } from './memory.ts';
 import { measureMessages } from './messages.ts';
+import { plotMultipath } from './multipath-plot.ts';
 import { measureGrid, measureMultipath } from './multipath.ts';
 import { printFigures, reportMachine } from './report.ts';
 
@@ -16,13 +18,24 @@ const parts: Readonly<Record<string, (isShort: boolean) => Promise<void> | void>
   memory: measureMemory,
   multipath: measureMultipath,
   grid: measureGrid,
+  plot: plotMultipath,
+  // These load the whole command, which takes seconds.
+  links: async () => (await import('./links.ts')).measureLinks(),
+  file: async () => (await import('./links.ts')).measureFile(),
 };
 
 const isShort = process.argv.includes('--short');
 const chosen = process.argv.slice(2).filter((argument) => argument in parts);
+const usual = [
+  'messages',
+  'associations',
+  'loss',
+  'multipath',
+  ...(isShort ? ['failover', 'memory'] : ['links', 'file']),
+];
 reportMachine();
 for (const [name, measure] of Object.entries(parts)) {
-  if (chosen.length === 0 || chosen.includes(name)) await measure(isShort);
+  if ((chosen.length === 0 ? usual : chosen).includes(name)) await measure(isShort);
 }
 
 printFigures();

@@ -1,5 +1,5 @@
 import { NodeHost, SctpEndpoint, UdpLink } from '@rserpool/sctp';
-import type { SctpAssociation } from '@rserpool/sctp';
+import type { SctpAssociation, UdpLinkOptions } from '@rserpool/sctp';
 import { openAll } from './load-peer.ts';
 import type { LoadAddress, ManyPeer } from './load-peer.ts';
 
@@ -14,13 +14,8 @@ export class SctpPeer implements ManyPeer {
   #onMessages: (count: number) => void = () => undefined;
   #onWritable: () => void = () => undefined;
 
-  /** @param mtuBytes undefined: what path MTU discovery finds */
-  constructor(mtuBytes: number | undefined) {
-    this.#link = new UdpLink({
-      addresses: ['127.0.0.1'],
-      udpPort: 0,
-      ...(mtuBytes === undefined ? {} : { mtuBytes }),
-    });
+  constructor(options: UdpLinkOptions) {
+    this.#link = new UdpLink({ addresses: ['127.0.0.1'], udpPort: 0, ...options });
   }
 
   listen(): Promise<LoadAddress> {
@@ -34,6 +29,7 @@ export class SctpPeer implements ManyPeer {
 
   async connect(to: LoadAddress): Promise<void> {
     this.#association = await this.#open(to);
+    this.#association.setParameters({ multipath: 'lia' });
   }
 
   async openMany(to: LoadAddress, count: number): Promise<void> {

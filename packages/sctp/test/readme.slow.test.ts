@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { lacks } from '@rserpool/testkit/needs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 
 const run = promisify(execFile);
@@ -20,7 +21,6 @@ const [server, client, twoPaths] = [...readme.matchAll(/```js\n([\s\S]*?)```/g)]
 const programs = { 'server.mjs': server, 'client.mjs': client, 'two-paths.mjs': twoPaths };
 
 const reason = reasonToSkip();
-if (reason !== undefined) console.log(`the README's programs are not tried: ${reason}`);
 
 function reasonToSkip(): string | undefined {
   try {
@@ -31,71 +31,68 @@ function reasonToSkip(): string | undefined {
   return process.platform === 'linux' ? undefined : `${process.platform} has no 127.0.0.2 to 127.0.0.4`;
 }
 
-describe.skipIf(reason !== undefined)(
-  "the README's programs, with the packed package in an empty directory",
-  () => {
-    const directory = mkdtempSync(join(tmpdir(), 'sctp-package-'));
-    const installed = join(directory, 'node_modules/@rserpool/sctp'); // as `npm install` would, in a tenth of the time
+describe.skipIf(lacks(reason))("the README's programs, with the packed package in an empty directory", () => {
+  const directory = mkdtempSync(join(tmpdir(), 'sctp-package-'));
+  const installed = join(directory, 'node_modules/@rserpool/sctp'); // as `npm install` would, in a tenth of the time
 
-    beforeAll(async () => {
-      await run(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts'], { cwd: root });
-      const pack = ['pack', './dist/npm/sctp', '--pack-destination', directory, '--json'];
-      const { stdout } = await run('npm', pack, { cwd: root });
-      const [{ filename }] = JSON.parse(stdout) as [{ filename: string }];
-      writeFileSync(join(directory, 'package.json'), '{ "private": true }');
-      mkdirSync(installed, { recursive: true });
-      await run('tar', ['-xzf', join(directory, filename), '-C', installed, '--strip-components=1']);
-      for (const [name, code = ''] of Object.entries(programs)) writeFileSync(join(directory, name), code);
-    }, 120_000);
+  beforeAll(async () => {
+    await run(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts'], { cwd: root });
+    const pack = ['pack', './dist/npm/sctp', '--pack-destination', directory, '--json'];
+    const { stdout } = await run('npm', pack, { cwd: root });
+    const [{ filename }] = JSON.parse(stdout) as [{ filename: string }];
+    writeFileSync(join(directory, 'package.json'), '{ "private": true }');
+    mkdirSync(installed, { recursive: true });
+    await run('tar', ['-xzf', join(directory, filename), '-C', installed, '--strip-components=1']);
+    for (const [name, code = ''] of Object.entries(programs)) writeFileSync(join(directory, name), code);
+  }, 120_000);
 
-    afterAll(() => rmSync(directory, { recursive: true }));
+  afterAll(() => rmSync(directory, { recursive: true }));
 
-    function start(program: keyof typeof programs): ChildProcess & { readonly lines: AsyncIterable<string> } {
-      const child = spawn(process.execPath, [program], {
-        cwd: directory,
-        stdio: ['ignore', 'pipe', 'inherit'],
-      });
-      onTestFinished(() => void child.kill('SIGKILL'));
-      return Object.assign(child, { lines: createInterface({ input: child.stdout }) });
-    }
-
-    /** What it prints; it must end by itself, and well. */
-    async function printed(program: keyof typeof programs): Promise<string[]> {
-      const child = start(program);
-      const lines: string[] = [];
-      const exited = once(child, 'exit');
-      for await (const line of child.lines) lines.push(line);
-      expect(await exited).toEqual([0, null]);
-      return lines;
-    }
-
-    it('the package brings nothing with it', () => {
-      const manifest: unknown = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
-      for (const name of ['dependencies', 'peerDependencies', 'optionalDependencies', 'bundleDependencies'])
-        expect(manifest).not.toHaveProperty(name);
+  function start(program: keyof typeof programs): ChildProcess & { readonly lines: AsyncIterable<string> } {
+    const child = spawn(process.execPath, [program], {
+      cwd: directory,
+      stdio: ['ignore', 'pipe', 'inherit'],
     });
+    onTestFinished(() => void child.kill('SIGKILL'));
+    return Object.assign(child, { lines: createInterface({ input: child.stdout }) });
+  }
 
-    it('echo server and client, of ten lines at most', async () => {
-      for (const code of [server, client]) expect(code?.trim().split('\n').length).toBeLessThanOrEqual(10);
-      await untilFree(9899);
-      for await (const line of start('server.mjs').lines) {
-        expect(line).toBe('echo server at SCTP port 3868');
-        break;
-      }
-      expect(await printed('client.mjs')).toEqual(['Hello, SCTP on stream 1']);
-    }, 60_000);
+  /** What it prints; it must end by itself, and well. */
+  async function printed(program: keyof typeof programs): Promise<string[]> {
+    const child = start(program);
+    const lines: string[] = [];
+    const exited = once(child, 'exit');
+    for await (const line of child.lines) lines.push(line);
+    expect(await exited).toEqual([0, null]);
+    return lines;
+  }
 
-    it('two paths, one of which is cut', async () => {
-      expect(await printed('two-paths.mjs')).toEqual([
-        'the path to 127.0.0.2 is active',
-        'over the first path',
-        'over the second path',
-        'the path to 127.0.0.1 is inactive',
-        'the path to 127.0.0.1 is active',
-      ]);
-    }, 60_000);
-  },
-);
+  it('the package brings nothing with it', () => {
+    const manifest: unknown = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
+    for (const name of ['dependencies', 'peerDependencies', 'optionalDependencies', 'bundleDependencies'])
+      expect(manifest).not.toHaveProperty(name);
+  });
+
+  it('echo server and client, of ten lines at most', async () => {
+    for (const code of [server, client]) expect(code?.trim().split('\n').length).toBeLessThanOrEqual(10);
+    await untilFree(9899);
+    for await (const line of start('server.mjs').lines) {
+      expect(line).toBe('echo server at SCTP port 3868');
+      break;
+    }
+    expect(await printed('client.mjs')).toEqual(['Hello, SCTP on stream 1']);
+  }, 60_000);
+
+  it('two paths, one of which is cut', async () => {
+    expect(await printed('two-paths.mjs')).toEqual([
+      'the path to 127.0.0.2 is active',
+      'over the first path',
+      'over the second path',
+      'the path to 127.0.0.1 is inactive',
+      'the path to 127.0.0.1 is active',
+    ]);
+  }, 60_000);
+});
 
 /** Other tests use the registered UDP port too. */
 async function untilFree(udpPort: number): Promise<void> {

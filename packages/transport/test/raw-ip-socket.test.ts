@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { NodeHost, RawLink, SctpEndpoint } from '@rserpool/sctp';
 import type { AssociationHandler, ReceivedMessage } from '@rserpool/sctp';
+import { lacks } from '@rserpool/testkit/needs';
 import { afterEach, describe, expect, it } from 'vitest';
 import { RawIpSocket } from '../src/sctp-raw/raw-ip-socket.ts';
 
@@ -37,7 +38,7 @@ interface Packet {
 const packet = Uint8Array.of(0, 7, 0, 9, 1, 2, 3, 4, 0, 0, 0, 0);
 
 describe(`raw IP socket${reason === undefined ? '' : `: skipped, ${reason}`}`, () => {
-  it.skipIf(reason !== undefined).each([
+  it.skipIf(lacks(reason)).each([
     ['IPv4', '127.0.0.1', '127.0.0.2'],
     ['IPv6', '::1', '::1'],
   ])('carries a packet over %s, and reports both addresses', async (_family, from, to) => {
@@ -51,7 +52,7 @@ describe(`raw IP socket${reason === undefined ? '' : `: skipped, ${reason}`}`, (
     expect(await received).toEqual({ bytes: [...packet], localAddress: to, remoteAddress: from });
   });
 
-  it.skipIf(reason !== undefined)('drops packets that cannot be sent', async () => {
+  it.skipIf(lacks(reason))('drops packets that cannot be sent', async () => {
     const sender = await socket();
     expect(() => sender.send(packet, '203.0.113.1', '127.0.0.1')).not.toThrow();
     expect(() => sender.send(packet, '127.0.0.1', 'nowhere')).not.toThrow();
@@ -59,7 +60,7 @@ describe(`raw IP socket${reason === undefined ? '' : `: skipped, ${reason}`}`, (
     expect(() => sender.send(packet, '127.0.0.1', '127.0.0.2')).not.toThrow();
   });
 
-  it.skipIf(reason !== undefined)("carries associations of the project's own stack", async () => {
+  it.skipIf(lacks(reason))("carries associations of the project's own stack", async () => {
     const host = new NodeHost();
     const server = new RawLink(await socket(), { localAddresses: ['127.0.0.2', '127.0.0.3'] });
     const client = new RawLink(await socket(), { localAddresses: ['127.0.0.1'] });

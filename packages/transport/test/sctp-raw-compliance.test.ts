@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import type { RawSocket } from '@rserpool/sctp';
 import { transportCompliance } from '@rserpool/testkit';
 import type { ComplianceWorld } from '@rserpool/testkit';
+import { lacks } from '@rserpool/testkit/needs';
 import { describe, it } from 'vitest';
 import { CLibrary } from '../src/linux/c-library.ts';
 import { RawIpSocket } from '../src/sctp-raw/raw-ip-socket.ts';
@@ -56,6 +57,6 @@ async function rawWorld(): Promise<ComplianceWorld> {
 const reason = await missing();
 const skipped = reason === undefined ? '' : `: skipped, ${reason}`;
 transportCompliance(`SCTP above IP${skipped}`, rawWorld, {
-  describe: describe.skipIf(reason !== undefined),
+  describe: describe.skipIf(lacks(reason)),
   it,
 });

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { arch, endianness, platform, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { lacks } from '@rserpool/testkit/needs';
 import { describe, expect, it } from 'vitest';
 import { controlHeaderLayout, messageHeaderLayout, vectorLayout } from '../src/linux/message-calls.ts';
 import type { StructLayout } from '../src/linux/struct-layout.ts';
@@ -169,14 +170,14 @@ const reason = missing();
 
 describe(`structures of Linux's SCTP are the same as in C${reason === undefined ? '' : `: skipped, ${reason}`}`, () => {
   const c = reason === undefined ? compiled() : undefined;
-  it.skipIf(c === undefined).each(structures.map(([layout, name], index) => [name, layout, index] as const))(
+  it.skipIf(lacks(reason)).each(structures.map(([layout, name], index) => [name, layout, index] as const))(
     'struct %s',
     (_name, layout, index) => {
       expect([layout.sizeBytes, ...Object.values(layout.offsets)]).toEqual(c?.sizes[index]);
     },
   );
 
-  it.skipIf(c === undefined)('constants', () => {
+  it.skipIf(lacks(reason))('constants', () => {
     const values = Object.keys(constants).map((name, index) => [name, c?.values[index]]);
     expect(constants).toEqual(Object.fromEntries(values));
   });

@@ -98,6 +98,21 @@ function report(client: PingPongClient, { output }: CommandContext, json: boolea
   });
 }
 
+function printPaths(paths: PingRun['paths'], output: Output): void {
+  output.line('');
+  output.table(
+    ['from', 'to', 'state', 'RTT ms', 'bytes sent', 'bytes received'],
+    paths.map((path) => [
+      path.localAddress,
+      path.remoteAddress,
+      path.isBackup ? `${path.state}, backup` : path.state,
+      path.roundTripTimeMs?.toFixed(1) ?? '-',
+      String(path.sentBytes),
+      String(path.receivedBytes),
+    ]),
+  );
+}
+
 function printSummary({ error, ...summary }: PingRun, json: boolean, output: Output): void {
   if (json) {
     output.json({ event: 'summary', ...summary, error: error?.code });
@@ -120,6 +135,7 @@ function printSummary({ error, ...summary }: PingRun, json: boolean, output: Out
       ].map(String),
     ],
   );
+  if (summary.paths.length > 1) printPaths(summary.paths, output);
   if (times !== undefined) {
     const texts = [times.min, times.mean, times.max].map((time) => time.toFixed(1));
     output.line(`round trip min/mean/max: ${texts.join('/')} ms`);

@@ -1,3 +1,4 @@
+import { lacks } from '@rserpool/testkit/needs';
 import { describe, expect, test as plainTest, vi } from 'vitest';
 import type { CliProcess } from '../cli-process.ts';
 import { Lan, whyNoNetworks } from './lan.ts';
@@ -59,7 +60,7 @@ async function elementAddresses(at: Machine): Promise<readonly (readonly string[
 }
 
 describe
-  .skipIf(reason !== undefined)
+  .skipIf(lacks(reason))
   .concurrent(`machines on a network${reason === undefined ? '' : ` (skipped: ${reason})`}`, () => {
     test(
       'a client whose first interface does not lead to the registrar',

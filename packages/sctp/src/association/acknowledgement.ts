@@ -30,6 +30,8 @@ export class Acknowledgement {
   /** Packets with DATA since the last SACK chunk. */
   #packetCount = 0;
   #packetsInOrder = 0;
+  /** The SACK chunk goes at the end of this turn. */
+  #isBatching = false;
   #advertisedBytes: number;
   /** The sender needs an acknowledgement at once: for the first DATA of the association (section 5.1), and for DATA that asks for it. */
   #isUrgent = true;
@@ -77,15 +79,16 @@ export class Acknowledgement {
   settle(): void {
     if (!this.isPending) return;
     const isDue = this.#isUrgent || this.#packetCount >= 2;
-    if (this.#isInBatch) {
-      if (this.#packetCount === 2) this.#alarm.set(0);
+    if (isDue && this.#mayBatch) {
+      if (!this.#isBatching) this.#alarm.set(0);
+      this.#isBatching = true;
     } else if (isDue || this.#received.hasGaps || this.hasDuplicates) this.sendNow();
     else if (!this.#alarm.isSet) this.#alarm.set(Math.min(this.#block.parameters.sackDelayMs, maxDelayMs));
   }
 
-  get #isInBatch(): boolean {
-    const mayBatch = this.#block.hasBatchedSacks && this.#packetsInOrder > packetsBeforeBatches;
-    return mayBatch && this.#packetCount >= 2 && this.#packetCount < maxBatchPackets;
+  get #mayBatch(): boolean {
+    const isSteady = this.#block.hasBatchedSacks && this.#packetsInOrder > packetsBeforeBatches;
+    return isSteady && this.#packetCount < maxBatchPackets;
   }
 
   /** The application has read messages. The peer gets a new window once that has freed a quarter of it (section 6.2). */
@@ -127,6 +130,7 @@ export class Acknowledgement {
     this.#duplicates = [];
     this.#packetCount = 0;
     this.#isUrgent = false;
+    this.#isBatching = false;
     this.#alarm.clear();
   }
 

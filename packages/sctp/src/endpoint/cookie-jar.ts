@@ -14,8 +14,8 @@ export class CookieJar {
   readonly #keyLifeMs: number;
   #key: Uint8Array;
   #previousKey: Uint8Array;
-  /** Known with the first cookie. The endpoint of a client never makes one. */
-  #signatureBytes = Infinity;
+  /** Known with the first cookie. The endpoint of a client never sees one. */
+  #signatureBytes: number | undefined;
   readonly #rotation: Alarm;
 
   /** @param keyLifeMs at least the life of a cookie */
@@ -31,7 +31,6 @@ export class CookieJar {
     if (!this.#rotation.isSet) this.#rotation.set(this.#keyLifeMs); // an endpoint without callers needs no timer
     const bytes = encodeStateCookie(cookie);
     const signature = this.#host.authenticate(this.#key, bytes);
-    this.#signatureBytes = signature.length;
     const sealed = new Uint8Array(signature.length + bytes.length);
     sealed.set(signature);
     sealed.set(bytes, signature.length);
@@ -40,7 +39,7 @@ export class CookieJar {
 
   /** @returns undefined if the cookie is not ours, or is older than the keys */
   open(sealed: Uint8Array): StateCookie | undefined {
-    const signatureBytes = this.#signatureBytes;
+    const signatureBytes = (this.#signatureBytes ??= this.#host.authenticate(this.#key, this.#key).length);
     if (sealed.length <= signatureBytes) return undefined;
     const bytes = sealed.subarray(signatureBytes);
     const signature = sealed.subarray(0, signatureBytes);

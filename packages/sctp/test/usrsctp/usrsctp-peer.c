@@ -126,6 +126,7 @@ static struct sctp_assocparams association;
 static struct sctp_initmsg init;
 static struct sctp_sack_info sack;
 static int buffer_bytes;
+static unsigned cmt;
 
 /* false for an unknown name */
 static bool read_parameter(const char *name, unsigned value)
@@ -139,6 +140,7 @@ static bool read_parameter(const char *name, unsigned value)
     else if (strcmp(name, "--association-retransmissions") == 0) association.sasoc_asocmaxrxt = (uint16_t)value;
     else if (strcmp(name, "--sack-delay-ms") == 0) sack.sack_delay = value;
     else if (strcmp(name, "--streams") == 0) init.sinit_num_ostreams = init.sinit_max_instreams = (uint16_t)value;
+    else if (strcmp(name, "--cmt") == 0) cmt = value;
     else if (strcmp(name, "--buffer-bytes") == 0) buffer_bytes = (int)value;
     else return false;
     return true;
@@ -531,6 +533,7 @@ int main(int count, char **arguments)
     read_options(count, arguments, &options);
     bool has_raw_socket = give_up_capabilities();
     usrsctp_init((uint16_t)options.udp_port, NULL, NULL);
+    usrsctp_sysctl_set_sctp_cmt_on_off(cmt);
     endpoint = usrsctp_socket(((struct sockaddr *)local.packed)->sa_family, SOCK_SEQPACKET, IPPROTO_SCTP, NULL, NULL, 0, NULL);
     if (endpoint == NULL) fail("socket");
     set_parameters();

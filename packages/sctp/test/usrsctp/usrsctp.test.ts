@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
+import { lacks } from '@rserpool/testkit/needs';
 import { describe, expect, it, vi } from 'vitest';
 import type { SocketAssociation } from '../../src/socket/socket-association.ts';
 import { parameters } from './fault-parameters.ts';
@@ -65,7 +66,7 @@ async function exchange(association: SocketAssociation, peer: UsrsctpPeer, sendi
 
 const openers = ['usrsctp', 'ours'] as const;
 
-describe.skipIf(missing !== undefined)('the peer', () => {
+describe.skipIf(lacks(missing))('the peer', () => {
   it('has no raw socket, and all that it sends and receives goes through a UDP relay', async () => {
     const at = await freePlace();
     const peer = await usrsctp(at);
@@ -84,7 +85,7 @@ describe.skipIf(missing !== undefined)('the peer', () => {
   });
 });
 
-describe.skipIf(missing !== undefined).each(openers)('messages both ways, opened by %s', (opener) => {
+describe.skipIf(lacks(missing)).each(openers)('messages both ways, opened by %s', (opener) => {
   it.each<Sending>([
     { count: 500, sizeBytes: 100, streams: 1 },
     { count: 500, sizeBytes: 100, streams: 10 },
@@ -115,7 +116,7 @@ describe.skipIf(missing !== undefined).each(openers)('messages both ways, opened
   );
 });
 
-describe.skipIf(missing !== undefined).each(openers)('the end of an association opened by %s', (opener) => {
+describe.skipIf(lacks(missing)).each(openers)('the end of an association opened by %s', (opener) => {
   it('in order, by us: what was sent before arrives', async () => {
     const { association, peer } = await associate(opener);
     const sending = { count: 100, sizeBytes: 3_000, streams: 2 };
@@ -164,7 +165,7 @@ describe.skipIf(missing !== undefined).each(openers)('the end of an association 
   });
 });
 
-describe.skipIf(missing !== undefined)('a restart', () => {
+describe.skipIf(lacks(missing))('a restart', () => {
   it('of usrsctp: the old association ends as restarted, the new one works', async () => {
     const at = await freePlace();
     // No heartbeat and no refused port may end the old association before the new process sends its INIT.
@@ -202,9 +203,8 @@ describe.skipIf(missing !== undefined)('a restart', () => {
 
 const twoHomedWorld = fileURLToPath(new URL('two-homed-world.ts', import.meta.url));
 const reason = missing ?? missingForTwoHomedNetwork();
-if (reason !== undefined) console.warn(`skipped: multi-homing with usrsctp: ${reason}`);
 
-describe.skipIf(reason !== undefined)('two addresses on each side', () => {
+describe.skipIf(lacks(reason))('two addresses on each side', () => {
   it.each(['ours', 'usrsctp'])(
     'opened by %s: both sides go over to path 2 when path 1 is cut and back when it is healed, and nothing is lost',
     (opener) => {

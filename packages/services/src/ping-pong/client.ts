@@ -33,6 +33,8 @@ export interface PingPongClientEvents {
 
 /** The result of a run. */
 export interface PingRun extends PingSummary {
+  /** The network paths to the last element. */
+  readonly paths: Session['paths'];
   /** The error that ended the session early. */
   readonly error: RSerPoolError | undefined;
 }
@@ -78,8 +80,9 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
     const ended = this.#receive(session);
     await Promise.race([this.#send(session), ended]);
     await Promise.race([this.#allAnswered(), ended]);
+    const { paths } = session;
     await session.close();
-    return { ...this.#ledger.summary(), error: await ended };
+    return { ...this.#ledger.summary(), paths, error: await ended };
   }
 
   #open(user: PoolUser, pool: string): Promise<Session> {

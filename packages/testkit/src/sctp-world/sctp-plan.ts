@@ -157,7 +157,7 @@ export interface SctpBounds {
   readonly sackDelayMs: number;
 }
 
-/** From the maxima of what is drawn; docs/evidence/sctp-worlds.md has each sum. */
+/** From the maxima of what is drawn. */
 export function boundsOf({ roundTripMs }: SctpPlan): SctpBounds {
   const rtoMs = maxRtoMs(roundTripMs);
   const slackMs = roundTripMs + maxSackDelayMs + 10;
