@@ -84,7 +84,18 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', { timeout: 180
       const job =
         'cp {} map.ppm && povray +Iscene.pov +Oout.ppm +FP +W64 +H48 -D 2> log && tail -c 9216 out.ppm | cat - map.ppm | cksum';
       const { run } = await jobPair(server, client, folder);
-      const jobs = run('-k', '--basefile', 'scene.pov', '--transferfile', '{}', job, ':::', ...textures);
+      const jobs = run(
+        '--multipath',
+        'lia',
+        '-k',
+        '--basefile',
+        'scene.pov',
+        '--transferfile',
+        '{}',
+        job,
+        ':::',
+        ...textures,
+      );
       await vi.waitFor(() => expect(sentBytes(client, 'eth0')).toBeGreaterThan(3e6), whenever);
       expect(sentBytes(client, 'eth1')).toBeGreaterThan(1e6);
       server.plug('down');

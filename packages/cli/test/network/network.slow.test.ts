@@ -105,7 +105,9 @@ describe
         const pings = client.run('ping', '--registrar', registrar.address, '--interval', '100', '--json');
         await pings.event('answer');
         client.changeAddress('10.9.0.33');
-        await pings.event('failover');
+        const answers = (): number => pings.stdout.split('"answer"').length;
+        const before = answers();
+        await vi.waitFor(() => expect(answers()).toBeGreaterThan(before + 20), whenever);
         server.changeAddress('10.9.0.22');
         await vi.waitFor(
           async () => expect(await elementAddresses(registrar)).toEqual([['10.9.0.22']]),

@@ -113,6 +113,7 @@ export class PeerWatch {
       peer = new WatchedPeer(localAddress, remote);
       this.#peers.set(key, peer);
     }
+    peer.localAddress = localAddress; // this machine may have moved
     return peer;
   }
 
@@ -180,7 +181,8 @@ class WatchedPeer {
   /** When it got the last probe, and when its own last one came. */
   sentAtMs = -Infinity;
   askedAtMs = -Infinity;
-  readonly #localAddress: string;
+  /** Of its next socket. */
+  localAddress: string;
   readonly #remote: PathAddress;
   #socket: Socket | undefined;
   #isRefused = false;
@@ -190,7 +192,7 @@ class WatchedPeer {
   constructor(localAddress: string, { address, udpPort }: PathAddress) {
     const remote = { address, udpPort }; // a path's own may change
     this.key = keyOf(remote);
-    this.#localAddress = localAddress;
+    this.localAddress = localAddress;
     this.#remote = remote;
   }
 
@@ -239,7 +241,7 @@ class WatchedPeer {
       this.unanswered = 0;
       refusedPorts.delete(this.key);
     });
-    socket.bind({ address: this.#localAddress, port: 0, exclusive: true });
+    socket.bind({ address: this.localAddress, port: 0, exclusive: true });
     socket.connect(this.#remote.udpPort, this.#remote.address);
     try {
       socket.remoteAddress();

@@ -1,3 +1,4 @@
+import { createSocket } from 'node:dgram';
 import { expect, it, onTestFinished } from 'vitest';
 import { dynamicAddresses } from '../../src/extensions/dynamic-addresses.ts';
 import type { AddressChangeOutcome } from '../../src/extensions/dynamic-addresses.ts';
@@ -109,6 +110,9 @@ it('an association whose only address has gone already goes on at another', asyn
   await Promise.all(loads.map((load) => load.more(300)));
 
   link.removeAddress('127.0.0.1'); // the network has taken it away
+  // A lost address is silent. A closed port would refuse packets, as that of a dead process does.
+  const silence = createSocket('udp4').bind(link.udpPort, '127.0.0.1');
+  onTestFinished(() => void silence.close());
   await new Promise((resolve) => setTimeout(resolve, 50));
   link.addAddress('127.0.0.2');
   const outcomes = [
