@@ -136,3 +136,15 @@ test('errors are counted by their code, and a stream lasts until its end', async
     'rpc.server.call.duration Orders/each': 1,
   });
 });
+
+test('a call without a trace does not join the span in which its server was started', async () => {
+  const registrars = [(await startRegistrar()).asapAddress];
+  const options = { registrars, around: telemetry, listen: 'tcp://127.0.0.1:0' };
+  const server = await trace
+    .getTracer('shop')
+    .startActiveSpan('start', () => serve('Orders', Order, options));
+  onTestFinished(() => server.abort());
+  await using orders = connect<typeof Order>('Orders', { registrars });
+  await orders.session().add({ apples: 1 });
+  expect(tree()).toEqual([['SERVER Orders/add', 'INTERNAL query']]);
+});

@@ -89,6 +89,7 @@ function plain(value: unknown): unknown {
   if (typeof value === 'number' && !Number.isFinite(value))
     return Number.isNaN(value) ? 'nan' : infinityText(value);
   if (value instanceof Uint8Array) return hexText(value);
+  if (value instanceof ArrayBuffer) return hexText(new Uint8Array(value));
   if (value instanceof Error) return value.message;
   if (value instanceof Date) return value.toISOString();
   if (value instanceof Map || value instanceof Set || Array.isArray(value))

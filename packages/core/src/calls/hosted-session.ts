@@ -198,7 +198,11 @@ export class HostedSession implements HeldSession {
       for (const { head, phase } of this.#calls)
         link.send({ type: 'away', id: head.id, reason, begun: phase === 'waiting' ? [] : [head.id] });
     // Without a state, the caller has to hear that nobody has begun what is left: some of it must run once only.
-    else if (this.kept === undefined && begun.length === 0) link.connection.reject();
+    else if (
+      this.kept === undefined &&
+      !this.#begun.some(({ method }) => link.options.service.once.has(method))
+    )
+      link.connection.reject();
     else link.connection.close();
     this.drop();
   }

@@ -52,7 +52,9 @@ export class CallRequest {
     this.input = encodeValue(this.upload === undefined ? input : this.upload.rest, 'input');
     this.parent = options.parent instanceof HandlerCall ? options.parent : undefined;
     const pool = target.pool.name;
-    const key = options.key ?? this.parent?.keyOfInner(pool, method, this.input);
+    // Also beside a given key: a parent whose key was read is known to have effects outside of its state.
+    const inherited = this.parent?.keyOfInner(pool, method, this.input);
+    const key = options.key ?? inherited;
     this.key = key && JSON.stringify([pool, key]);
   }
 }

@@ -24,7 +24,7 @@ export interface Call<Context = unknown> {
    * handlers must yield them again.
    */
   readonly received: number;
-  /** The name in the caller's TLS certificate, if it has one. */
+  /** The name that the caller has proven by TLS. */
   readonly identity: string | undefined;
 }
 

@@ -102,8 +102,11 @@ function sessionOf(
 ): object {
   // Whoever passes a token or a visitor's name expects to get that session back.
   if (typeof given === 'string') throw wrongArgument('session', 'nothing, or { from: token }', 'a text');
-  const { from, maxAgeMs = Infinity } =
-    typeof given === 'object' ? checkOptions('session', given, resumeChecks) : {};
+  // A front end does this for each request, so the usual form skips the general check.
+  const isUsual = typeof given?.from === 'string' && Object.keys(given).length === 1;
+  const { from, maxAgeMs = Infinity } = isUsual
+    ? given
+    : checkOptions<ResumeOptions>('session', { ...given }, resumeChecks);
   if (typeof from !== 'string') return remoteObject({ pool, around, session: pool.client.session() });
   const cookie = cookieOf(from);
   const limitMs = maxAgeMs < Number.MAX_SAFE_INTEGER ? Math.floor(maxAgeMs) : undefined;

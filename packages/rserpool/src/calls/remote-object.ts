@@ -15,6 +15,7 @@ import { OutgoingCall } from './outgoing-call.ts';
 const probedNames: ReadonlySet<string> = new Set([
   'then',
   'toJSON',
+  '__esModule',
   'getter', // Fastify's decorate
   'setter',
   'asymmetricMatch', // Jest and Vitest
@@ -81,7 +82,7 @@ class RemoteMethods implements ProxyHandler<object> {
   #isLocal(name: string): boolean {
     const { methods } = this.#parts.pool.client;
     if (likelyNames.has(name)) return methods?.includes(name) === false;
-    const isProbed = probedNames.has(name) || name in Object.prototype || /^(?:\$\$|@@|__|$)/.test(name);
+    const isProbed = probedNames.has(name) || name in Object.prototype || /^(?:\$\$|@@|$)/.test(name);
     return isProbed && (name === 'toJSON' || methods?.includes(name) !== true);
   }
 

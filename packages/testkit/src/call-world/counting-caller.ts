@@ -49,7 +49,7 @@ export class CountingCaller {
         this.#options.counts.items++;
         if (item !== ++items)
           this.#violation('streams-continue', `item ${String(item)} of ${call.token} instead of ${items}`);
-        host.setTimer(ms, () => made.take(Number(item)));
+        host.setTimer(ms, () => made.take(item));
       },
       onLost: () => {
         call.wasLost = true;

@@ -1,0 +1,40 @@
+import { VirtualClock, VirtualHost } from '@rserpool/world';
+import { expect, test } from 'vitest';
+import { CallScheduler } from '../../src/calls/call-scheduler.ts';
+import { CallerClock } from '../../src/calls/caller-clock.ts';
+
+test.each([0.9, 2, 10])(
+  'at %d times its capacity, a server works only on calls that it answers in time',
+  (load) => {
+    const [workMs, timeoutMs, forMs] = [50, 1_000, 20_000];
+    const clock = new VirtualClock(1);
+    const host = new VirtualHost(clock, 'server');
+    const scheduler = new CallScheduler(host, { maxConcurrentCalls: 1 });
+    const counts = { inTime: 0, late: 0, shed: 0 };
+    while (clock.nowMs < forMs) {
+      const deadlineMs = host.nowMs() + timeoutMs;
+      const end = (): void => {
+        counts[host.nowMs() < deadlineMs ? 'inTime' : 'late']++;
+        scheduler.finish('work', workMs);
+      };
+      scheduler.add({
+        method: 'work',
+        readyAtMs: host.nowMs(),
+        deadlineMs,
+        start: () => host.setTimer(workMs, end),
+        shed: () => counts.shed++,
+      });
+      clock.runFor(workMs / load);
+    }
+    expect(counts.late).toBe(0);
+    expect((counts.inTime * workMs) / forMs).toBeCloseTo(Math.min(1, load), 1);
+    expect(counts.shed > 0).toBe(load > 1);
+  },
+);
+
+test('a call that is read late keeps its age, and a clock that stood still is followed', () => {
+  const clock = new CallerClock();
+  expect(clock.sentAtMs(7_000, 100)).toBe(100);
+  expect(clock.sentAtMs(7_010, 900)).toBe(110);
+  expect(clock.sentAtMs(7_020, 600_000)).toBe(600_000);
+});
