@@ -4,6 +4,7 @@ import { Dispatcher } from '../../packages/sara/src/sessions/sip/dispatcher.ts';
 import { parseSip } from '../../packages/sara/src/sessions/sip/sip-message.ts';
 import { headerOf, headersOf, writeMessage } from '../../packages/sara/src/sessions/text-message.ts';
 import { cpuMs } from '../measures.ts';
+import { testHost } from '../../packages/sara/test/test-host.ts';
 
 const own = { host: '10.0.0.100', port: 5060 };
 const phone = { host: '10.0.0.7', port: 5060 };
@@ -20,7 +21,7 @@ export class Engine {
   #calls = 0;
 
   constructor() {
-    const host = Object.assign(new VirtualHost(new VirtualClock(1), 'dispatcher'), {
+    const host = testHost(new VirtualHost(new VirtualClock(1), 'dispatcher'), {
       isActive: () => true,
       sendSip: (data: Uint8Array) => void (this.#sent = data),
       takePorts: () => (this.#ports += 4), // numbers without sockets

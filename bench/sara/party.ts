@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NodeHost, silent } from 'rserpool';
 import { KernelFlows } from '../../packages/sara/src/forwarding/linux/kernel-flows.ts';
-import { openRelay } from '../../packages/sara/src/forwarding/relay/relay.ts';
+import { MediaPorts } from '../../packages/sara/src/forwarding/relay/media-ports.ts';
 import type { Call } from '../../packages/sara/src/sessions/call.ts';
 import { CallTable } from '../../packages/sara/src/sessions/call-table.ts';
 import { cpuMs } from '../measures.ts';
@@ -55,28 +55,27 @@ async function startRelay(): Promise<void> {
       server: { rtp: { host: hosts.listener, port: listenerPort + index } },
     })),
   };
-  const flows = dataPlane === 'kernel' ? await KernelFlows.open(hosts.relay, silent) : undefined;
+  const flows = dataPlane === 'kernel' ? await KernelFlows.open(hosts.relay, hosts.relay, silent) : undefined;
   const calls = new CallTable(new NodeHost(silent), {
     onCall: (changed) => flows?.update(changed),
     onCallGone: () => undefined,
     onPortsFree: () => undefined,
   });
   calls.put(call);
-  const relay = await openRelay(
-    {
-      ...{ address: { host: hosts.relay, port: 5060 }, mediaPorts: [relayPort, 30_000], reuseAddress: false },
-      portsInUse: call.streams.map(({ port }) => port),
-    },
-    {
-      onSip: () => undefined,
-      onMedia: (port, from) => {
-        packets++;
-        return calls.route(port, from);
-      },
-    },
-    () => true,
-  );
-  await relay?.media.takeOver();
+  const inUse = call.streams.map(({ port }) => port);
+  const ports = {
+    address: { host: hosts.relay, port: 5060 },
+    innerHost: hosts.relay,
+    first: relayPort,
+    last: 30_000,
+    reuseAddress: false,
+    startsAnywhere: false,
+    inUse,
+  };
+  await new MediaPorts(ports, (port, from) => {
+    packets++;
+    return calls.route(port, from);
+  }).takeOver();
 }
 
 /** Each stream says something every 20 ms, or more often if that is not enough. */

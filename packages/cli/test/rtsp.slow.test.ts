@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '@rserpool/testkit';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { afterAll, expect, onTestFinished, test } from 'vitest';
 import { CliProcess, endAll, startRegistrar } from './cli-process.ts';
 
@@ -13,14 +14,9 @@ afterAll(endAll);
 const python = '/usr/bin/python3';
 const server = fileURLToPath(new URL('rtsp-server.py', import.meta.url));
 const check = "import gi; gi.require_version('GstRtspServer', '1.0')";
-const canRun = [
-  ['ffmpeg', '-version'],
-  [python, '-c', check],
-].every(([command = '', ...options]) => spawnSync(command, options).status === 0);
-if (!canRun)
-  console.warn(
-    'skipped: video of real RTSP servers through a dispatcher: install ffmpeg, gir1.2-gst-rtsp-server-1.0, gstreamer1.0-plugins-base and gstreamer1.0-plugins-good',
-  );
+const noServer =
+  spawnSync(python, ['-c', check]).status === 0 ? undefined : "needs GStreamer's RTSP server for Python";
+const canRun = !lacks(missingProgram('ffmpeg'), noServer);
 
 type Output = ChildProcessByStdio<null, Readable, null>;
 

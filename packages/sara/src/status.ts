@@ -1,50 +1,85 @@
-import type { AdmissionControl, RefusalReason, ServerUse } from './admission/admission-control.ts';
-import type { Role } from './recovery/partnership.ts';
-import { isOver } from './sessions/call.ts';
+import * as z from 'zod';
+import type { AdmissionControl, ServerUse } from './admission/admission-control.ts';
+import { healthKinds } from './availability/server-health.ts';
+import type { Health } from './availability/server-health.ts';
+import { roles } from './recovery/partner-messages.ts';
+import { isLiveCall } from './sessions/call.ts';
 import type { Call, SipServer } from './sessions/call.ts';
 
-/** What a dispatcher does, for those who operate it. */
-export interface DispatcherStatus {
-  /** Only the active one takes calls. */
-  readonly role: Role;
-  readonly pool: string;
-  /** The part of the time in which it is busy. */
-  readonly load: number;
-  readonly servers: readonly ServerStatus[];
-  /** Streams of all calls, such as their audio. */
-  readonly streams: number;
-  /** Calls that were refused since the start, by reason. */
-  readonly refused: Readonly<Record<RefusalReason, number>>;
-}
+const counts = z.record(z.string(), z.number());
 
-export interface ServerStatus extends ServerUse, SipServer {
-  /** One that has left the pool gets no new calls, but keeps those that it has. */
-  readonly state: 'works' | 'full' | 'dead' | 'left';
+const serverSchema = z.object({
+  host: z.string(),
+  port: z.number(),
+  transport: z.enum(['tcp', 'tls']).exactOptional(),
+  elementId: z.number(),
+  /** One that has left the pool gets no new calls, but keeps those that it has. 'dead' is any health but 'up'. */
+  state: z.enum(['works', 'full', 'dead', 'left']),
+  health: z.enum(healthKinds).optional(),
   /** Calls that nobody has answered yet. */
-  readonly ringing: number;
-}
+  ringing: z.number(),
+  talking: z.number(),
+  /** How much of the server is in use, from 0 to 1, as it said last. */
+  load: z.number().optional(),
+});
+
+/** What is optional is missing in the status of release 0.1. */
+export const statusSchema = z.object({
+  /** Only the active one takes calls. */
+  role: z.enum(roles),
+  /** Missing without a second dispatcher. */
+  partner: z.object({ state: z.enum([...roles, 'absent']), version: z.number().optional() }).optional(),
+  /** Whether the standby, this one or the other, could take over without losing a call. */
+  isStandbyReady: z.boolean().optional(),
+  pool: z.string(),
+  /** The part of the time in which it is busy. */
+  load: z.number(),
+  servers: z.array(serverSchema).readonly(),
+  /** Streams of all calls, such as their audio. */
+  streams: z.number(),
+  registrations: z.number().optional(),
+  subscriptions: z.number().optional(),
+  /** Since the start, by reason: calls that were refused, messages that went no further, and calls that have ended. */
+  refused: z.object({
+    'no-server': z.number(),
+    'servers-full': z.number(),
+    overload: z.number(),
+    'no-port': z.number(),
+  }),
+  dropped: counts.optional(),
+  ended: counts.optional(),
+});
+
+/** What a dispatcher does, for those who operate it. */
+export type DispatcherStatus = Readonly<z.infer<typeof statusSchema>>;
+export type ServerStatus = Readonly<z.infer<typeof serverSchema>>;
 
 /**
  * The servers of the pool, and those that have left it and still have calls.
- * @param isDead whether a server does not answer
  */
 export function serverStatus(
   pool: readonly (SipServer & Pick<ServerUse, 'load'>)[],
   calls: Iterable<Call>,
   admission: AdmissionControl,
-  isDead: (elementId: number) => boolean,
+  healthOf: (elementId: number) => Health,
 ): readonly ServerStatus[] {
   const statuses = new Map(
     pool.map((server): [number, Counted] => {
-      const state = isDead(server.elementId) ? 'dead' : 'works';
-      return [server.elementId, { ...server, state, ringing: 0, talking: 0 }];
+      const health = healthOf(server.elementId);
+      const state = health === 'up' ? 'works' : 'dead';
+      return [server.elementId, { ...server, state, health, ringing: 0, talking: 0 }];
     }),
   );
   for (const call of calls) {
-    if (isOver(call)) continue;
+    if (!isLiveCall(call)) continue;
     const { server, state } = call;
     const status = statuses.get(server.elementId) ?? {
-      ...{ ...server, state: 'left', load: undefined, ringing: 0, talking: 0 },
+      ...server,
+      state: 'left',
+      health: healthOf(server.elementId),
+      load: undefined,
+      ringing: 0,
+      talking: 0,
     };
     statuses.set(server.elementId, status);
     status[state === 'established' ? 'talking' : 'ringing']++;

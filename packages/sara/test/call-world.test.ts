@@ -10,10 +10,15 @@ test(
   async () => {
     const problems: string[] = [];
     let answered = 0;
-    for (let seed = firstSeed; seed < firstSeed + worlds; seed++)
-      answered += await runCallWorld(seed).catch((error: unknown) => problems.push(String(error)));
+    const scripts = new Set<string>();
+    for (let seed = firstSeed; seed < firstSeed + worlds; seed++) {
+      const world = await runCallWorld(seed).catch((error: unknown) => void problems.push(String(error)));
+      answered += world?.answered ?? 0;
+      for (const name of world?.finishedScripts ?? []) scripts.add(name);
+    }
     expect(problems).toEqual([]);
     expect(answered / worlds).toBeGreaterThan(30);
+    expect(scripts.size).toBe(8);
   },
   120_000 + 3_000 * worlds,
 );

@@ -11,15 +11,16 @@ import type { RandomStream, VirtualNode } from '@rserpool/world';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';
 import type { Address } from '../src/sessions/address.ts';
+import { callKey } from '../src/sessions/call.ts';
 import type { SipServer } from '../src/sessions/call.ts';
 import { Dispatcher } from '../src/sessions/sip/dispatcher.ts';
 import { VirtualCaller } from './virtual-caller.ts';
+import { VirtualConversation } from './virtual-conversation.ts';
 import { VirtualServer, callsPerServer, shared } from './virtual-server.ts';
+import { testHost } from './test-host.ts';
 
 const dispatcherHosts = ['10.0.0.3', '10.0.0.4'] as const;
 const probeIntervalMs = 200;
-/** A dispatcher that comes back is given this time before the other one fails. */
-const comeBackMs = 1_500;
 /** Two dispatchers may both believe for this long that they serve. */
 const twoServeMs = 150;
 
@@ -31,28 +32,29 @@ export interface Receiver {
 
 /**
  * People call all the time, while dispatchers and servers die, hang and come back.
- * @returns how many calls were answered
+ * @returns the world at its end
  * @throws WorldViolation
  */
-export async function runCallWorld(seed: number, faults = 25): Promise<number> {
+export async function runCallWorld(seed: number, faults = 25): Promise<CallWorld> {
   const world = new CallWorld(seed, { servers: 3, loss: seed % 3 === 0 ? 0.05 : 0 });
   await world.runFor(1_500);
   const stopCalling = callAllTheTime(world);
   for (let fault = 0; fault < faults; fault++) {
     await world.runFor(world.random.nextBetween(500, 3_000));
-    causeFault(world);
+    if (world.random.nextUint32() % 8 === 0) await failDuringCopy(world);
+    else causeFault(world);
   }
   stopCalling();
   for (const dispatcher of world.dispatchers) {
     dispatcher.messagesUntilStop = Infinity;
     world.network.resume(dispatcher.node.address);
   }
-  await world.runFor(120_000);
+  await world.runFor(270_000);
   for (const { node, dispatcher, ports } of world.dispatchers)
     if (node.alive && dispatcher.calls.size + ports.size > 0)
       world.violations.push('something is left of the calls');
   world.check();
-  return world.answered;
+  return world;
 }
 
 /** Callers, servers and two dispatchers with a shared address, on a network that loses, doubles and reorders datagrams. */
@@ -67,6 +69,13 @@ export class CallWorld {
   /** Of all times, by element identifier. */
   readonly allServers = new Map<number, VirtualServer>();
   readonly callers: VirtualCaller[] = [];
+  readonly conversations = new Map<string, VirtualConversation>();
+  /** Names of the scripts that have run to their end. */
+  readonly finishedScripts = new Set<string>();
+  /** Callers and conversations that no dispatcher could have saved. */
+  readonly excused = new Set<string>();
+  /** A dispatcher has served without knowing all calls, so it may have given a server too many. */
+  wasCopyCut = false;
   /** Calls that were. */
   answered = 0;
   readonly #receivers = new Map<string, Receiver>();
@@ -97,6 +106,17 @@ export class CallWorld {
   call(): void {
     const number = this.callers.length;
     this.callers.push(new VirtualCaller(this, `10.1.${number >> 8}.${number & 255}`));
+  }
+
+  /** A phone does something else than a plain call. */
+  converse(): void {
+    const number = this.conversations.size;
+    const conversation = new VirtualConversation(this, `198.18.${number >> 8}.${number & 255}`);
+    this.conversations.set(conversation.id, conversation);
+  }
+
+  violate(id: string, text: string): void {
+    if (!this.excused.has(id)) this.violations.push(`${id}: ${text} at ${Math.round(this.clock.nowMs)} ms`);
   }
 
   /** Datagrams to this host go there from now on. */
@@ -133,7 +153,7 @@ export class CallWorld {
   check(): void {
     const [first] = this.violations;
     if (first === undefined) return;
-    const kind = first.replace(/^call-[\d.]+: /, '').replace(/ at \d+ ms$/, '');
+    const kind = first.replace(/^\w+-[\d.]+: /, '').replace(/ at \d+ ms$/, '');
     throw new WorldViolation(kind, first, { seed: this.clock.seed, nowMs: this.clock.nowMs });
   }
 }
@@ -149,20 +169,19 @@ export class VirtualDispatcher implements Receiver {
   /** With the partner. They end when it says nothing for half a second. */
   readonly #associations: Association[] = [];
   #silentProbes = 0;
-  #probedAtMs: number;
-  /** When it was started, or last went on after a stop. */
-  #backAtMs: number;
 
   constructor(world: CallWorld, index: 0 | 1) {
     this.#world = world;
     this.node = world.network.node(dispatcherHosts[index]);
-    this.#probedAtMs = this.#backAtMs = world.clock.nowMs;
-    const host = Object.assign(this.node.host(), {
+    const host = testHost(this.node.host(), {
       isActive: () => this.#partnership.isActive(),
       sendSip: (data: Uint8Array, to: Address) =>
         this.#send(() => {
           if (this.#partnership.isActive()) world.send(data, shared, to);
         }),
+      knownServers: () => world.servers.map(({ address }) => address),
+      mayLackCalls: () => this.#partnership.mayLackCalls,
+      isDead: (elementId) => world.allServers.get(elementId)?.seemsDead === true,
       takePorts: () => {
         let port = 20_000 + 4 * (world.random.nextUint32() % 5_000);
         while (this.ports.has(port)) port += 4;
@@ -173,7 +192,7 @@ export class VirtualDispatcher implements Receiver {
         void host.setTimer(1, () => {
           const inPool = world.servers.filter(({ seemsDead, isDraining }) => !seemsDead && !isDraining);
           const first = world.random.nextUint32() % Math.max(1, inPool.length);
-          onFound([...inPool.slice(first), ...inPool.slice(0, first)]);
+          onFound([...inPool.slice(first), ...inPool.slice(0, first)].map(({ address }) => address));
         }),
     });
     this.dispatcher = new Dispatcher(
@@ -181,18 +200,21 @@ export class VirtualDispatcher implements Receiver {
       { address: shared, silentCallMs: 30_000, callsPerServer },
       {
         onCall: (call) => {
-          this.#partnership.onCall(call);
+          this.#partnership.replication.onCall(call);
           for (const { port } of call.streams) this.ports.add(port);
         },
         onPortsFree: (port) => void this.ports.delete(port),
-        onCallGone: (call) => this.#partnership.onCallGone(call.id),
+        onCallGone: (call) => this.#partnership.replication.onCallGone(callKey(call)),
       },
     );
     const at = (address: string): MessageTransport => ({
       ...{ protocol: 'tcp', port: 7_060, use: 'data', addresses: [address] },
     });
     this.#partnership = new Partnership(host, { id: 1 + index }, this.dispatcher.calls, {
-      onActive: () => world.attach(shared.host, this),
+      onActive: () => {
+        world.attach(shared.host, this);
+        this.dispatcher.onActive();
+      },
       onStandby: () => undefined,
       send: (message) => this.#send(() => link.send(message), message.type !== 'alive'),
     });
@@ -202,9 +224,6 @@ export class VirtualDispatcher implements Receiver {
     const link = new PartnerLink(host, { connect }, partner, this.#partnership);
     void port.listen(at(dispatcherHosts[index]), (association) => link.accept(this.#keep(association)));
     const probe = (): void => {
-      const { nowMs } = world.clock;
-      if (nowMs - this.#probedAtMs > 2 * probeIntervalMs) this.#backAtMs = nowMs;
-      this.#probedAtMs = nowMs;
       if (this.#partnership.isActive())
         for (const { seemsDead, elementId } of world.allServers.values())
           if (seemsDead) this.dispatcher.onServerLost(elementId);
@@ -226,9 +245,9 @@ export class VirtualDispatcher implements Receiver {
     return this.node.alive && !this.node.holding && !isToStop;
   }
 
-  /** One that has just come back first has to get the calls of the other one. */
+  /** Whether it has all calls of the other one. */
   get isReady(): boolean {
-    return this.isSound && this.#world.clock.nowMs - this.#backAtMs > comeBackMs;
+    return this.isSound && this.#partnership.isStandbyReady;
   }
 
   /** The network still carries what the process has sent. */
@@ -244,7 +263,7 @@ export class VirtualDispatcher implements Receiver {
       this.dispatcher.onSip(data, from);
       return;
     }
-    const onward = this.dispatcher.onMedia(port, from);
+    const onward = this.dispatcher.calls.route(port, from);
     if (onward !== undefined) this.#world.send(data, { ...shared, port: onward.port }, onward.to);
   }
 
@@ -265,11 +284,43 @@ function callAllTheTime(world: CallWorld): () => void {
   let isOver = false;
   const callLater = (): void => {
     if (isOver) return;
-    world.call();
+    if (world.random.nextUint32() % 4 === 0) world.converse();
+    else world.call();
     world.clock.setTimer(world.random.nextExponential(300), callLater);
   };
   callLater();
   return () => (isOver = true);
+}
+
+/**
+ * The standby restarts, and the active one hangs or dies somewhere in the first copy. If it hangs, it still knows the calls, so all
+ * that were answered must go on. If it dies, those that the other one has got must.
+ */
+async function failDuringCopy(world: CallWorld): Promise<void> {
+  const { dispatchers, network, random } = world;
+  if (!dispatchers.every(({ isReady }) => isReady)) return;
+  const index = dispatchers[0].isActive ? 1 : 0;
+  const active = dispatchers[index === 0 ? 1 : 0];
+  dispatchers[index].kill();
+  await world.runFor(200);
+  const fresh = (dispatchers[index] = world.newDispatcher(index));
+  active.messagesUntilStop = 1 + (random.nextUint32() % (1 + active.dispatcher.calls.size));
+  while (!active.node.suspended) await world.runFor(20);
+  await world.runFor(20);
+  const dies = random.nextUint32() % 3 === 0;
+  world.wasCopyCut = true;
+  for (const call of active.dispatcher.calls.values()) {
+    // A request that comes again is new to whoever has not heard of it, and may get a second server.
+    const [id = ''] = call.id.split('/');
+    const isAsking =
+      world.conversations.get(id)?.isBeginning ??
+      world.callers.some((caller) => caller.id === id && caller.state === 'dials');
+    if (fresh.dispatcher.calls.get(callKey(call)) === undefined && (dies || isAsking)) world.excused.add(id);
+  }
+  if (dies) active.kill();
+  await world.runFor(random.nextBetween(400, 2_000));
+  if (!dies) network.resume(active.node.address);
+  await world.runFor(1_000);
 }
 
 /** Something dies, hangs, comes back or goes on. Of the two dispatchers, one always works: nobody promises more. */

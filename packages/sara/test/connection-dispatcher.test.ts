@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { SipServer } from '../src/sessions/call.ts';
 import { ConnectionDispatcher } from '../src/sessions/connection-dispatcher.ts';
 import { own, phone, servers } from './signalling.ts';
+import { testHost } from './test-host.ts';
 
 const id = `${phone.host}:${phone.port}`;
 
@@ -12,7 +13,7 @@ class TestConnections {
   isActive = true;
 
   constructor(callsPerServer = Infinity) {
-    const host = Object.assign(new VirtualHost(this.clock, 'dispatcher'), {
+    const host = testHost(new VirtualHost(this.clock, 'dispatcher'), {
       isActive: () => this.isActive,
       sendSip: () => undefined,
       takePorts: () => undefined,

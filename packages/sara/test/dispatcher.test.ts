@@ -39,20 +39,20 @@ test('a call with its audio goes to one server, until somebody hangs up', () => 
   expect(headerOf(ack?.message ?? invite.message, 'Route')).toBe('');
 
   const { dispatcher } = test;
-  expect(dispatcher.onMedia(20_004, phoneMedia)).toMatchObject({ port: 20_006, to: serverMedia });
-  expect(dispatcher.onMedia(20_006, serverMedia)).toMatchObject({ port: 20_004, to: phoneMedia });
-  expect(dispatcher.onMedia(20_005, phoneMedia)?.to).toEqual({ host: '10.0.0.1', port: 50_001 });
+  expect(dispatcher.calls.route(20_004, phoneMedia)).toMatchObject({ port: 20_006, to: serverMedia });
+  expect(dispatcher.calls.route(20_006, serverMedia)).toMatchObject({ port: 20_004, to: phoneMedia });
+  expect(dispatcher.calls.route(20_005, phoneMedia)?.to).toEqual({ host: '10.0.0.1', port: 50_001 });
   // The phone sends from another port than it announced, and hears there too. A stranger gets nothing.
   const elsewhere = { host: '10.0.1.7', port: 41_234 };
-  expect(dispatcher.onMedia(20_004, elsewhere)?.to).toEqual(serverMedia);
-  expect(dispatcher.onMedia(20_006, serverMedia)?.to).toEqual(elsewhere);
-  expect(dispatcher.onMedia(20_004, { host: '10.6.6.6', port: 1 })).toBeUndefined();
+  expect(dispatcher.calls.route(20_004, elsewhere)?.to).toEqual(serverMedia);
+  expect(dispatcher.calls.route(20_006, serverMedia)?.to).toEqual(elsewhere);
+  expect(dispatcher.calls.route(20_004, { host: '10.6.6.6', port: 1 })).toBeUndefined();
 
   const bye = request({ method: 'BYE', from: serverOne, fromTag: 'ben', toTag: 'anna', number: 7 });
   const [hangUp] = test.take(bye, serverOne);
   expect(hangUp?.to).toEqual(phone);
   if (hangUp !== undefined) test.take(response(hangUp, '200 OK', 'anna'), phone);
-  expect(dispatcher.onMedia(20_004, elsewhere)).toBeUndefined();
+  expect(dispatcher.calls.route(20_004, elsewhere)).toBeUndefined();
   expect(test.openPorts.size).toBe(0);
   expect(test.take(bye, serverOne)[0]?.message.status).toBe(200); // the answer was lost, so it asks again
   test.clock.runFor(32_000);
@@ -63,15 +63,19 @@ test('a call with its audio goes to one server, until somebody hangs up', () => 
 test('a call on hold stays on hold, and gets its audio back', () => {
   const test = new TestDispatcher();
   established(test);
-  const again = (media: Address): Sent | undefined =>
-    test.take(
-      request({ method: 'INVITE', from: phone, toTag: 'ben', number: 2, body: audio(media) }),
+  let number = 1;
+  const again = (media: Address): Sent | undefined => {
+    const [offer] = test.take(
+      request({ method: 'INVITE', from: phone, toTag: 'ben', number: ++number, body: audio(media) }),
       phone,
-    )[0];
+    );
+    if (offer !== undefined) test.take(response(offer, '200 OK', 'ben', audio(serverMedia)), serverOne);
+    return offer;
+  };
   expect(again({ host: '0.0.0.0', port: 40_000 })?.message.body).toContain('c=IN IP4 0.0.0.0');
-  expect(test.dispatcher.onMedia(20_006, serverMedia)).toBeUndefined();
+  expect(test.dispatcher.calls.route(20_006, serverMedia)).toBeUndefined();
   expect(again(phoneMedia)?.message.body).toContain('c=IN IP4 10.0.0.100');
-  expect(test.dispatcher.onMedia(20_006, serverMedia)?.to).toEqual(phoneMedia);
+  expect(test.dispatcher.calls.route(20_006, serverMedia)?.to).toEqual(phoneMedia);
 });
 
 test('what belongs to a request goes the same way: sent again, cancelled, refused', () => {
@@ -98,18 +102,21 @@ test('what belongs to a request goes the same way: sent again, cancelled, refuse
 test('calls of a dead server end: callers are told until they answer, also those who hear it ring', () => {
   const test = new TestDispatcher();
   established(test);
-  test.take(request({ method: 'INVITE', from: phone, callId: 'call-2' }), phone);
+  const [ringing] = test.take(request({ method: 'INVITE', from: phone, callId: 'call-2' }), phone);
+  if (ringing !== undefined) test.take(response(ringing, '180 Ringing', 'ben'), serverOne);
   test.sent.length = 0;
   expect(test.dispatcher.onServerLost(1)).toBe(2);
   expect(starts(test.sent)).toEqual([
     ['BYE sip:anna@10.0.1.7:5062 SIP/2.0', phone],
     ['BYE sip:ben@10.0.0.1:5060 SIP/2.0', serverOne],
     ['SIP/2.0 503 Service Unavailable', phone],
+    ['CANCEL sip:ben@example.org SIP/2.0', serverOne],
   ]);
-  const [bye, toServer] = test.sent;
+  const [bye, toServer, , cancel] = test.sent;
   expect(headerOf(bye?.message ?? { headers: [] }, 'From')).toBe('<sip:ben@example.org>;tag=ben');
   test.clock.runFor(1_600);
-  expect(test.sent).toHaveLength(9);
+  expect(test.sent).toHaveLength(12);
+  if (cancel !== undefined) test.take(response(cancel, '200 OK', 'ben'), serverOne);
   if (bye !== undefined) test.take(response(bye, '200 OK', 'anna'), phone);
   if (toServer !== undefined) test.take(response(toServer, '200 OK', 'ben'), serverOne);
   expect(test.sent).toEqual([]);
@@ -126,8 +133,9 @@ test('another dispatcher continues with a copy of the calls', () => {
   for (const call of active.replicated.values()) standby.dispatcher.calls.put(call);
   standby.clock.runFor(2 * 3_600_000); // it hears nothing of them
   standby.isActive = true;
+  standby.dispatcher.onActive();
   standby.clock.runFor(60_000);
-  expect(standby.dispatcher.onMedia(20_004, phoneMedia)).toMatchObject({ port: 20_006, to: serverMedia });
+  expect(standby.dispatcher.calls.route(20_004, phoneMedia)).toMatchObject({ port: 20_006, to: serverMedia });
   const [bye] = standby.take(request({ method: 'BYE', from: phone, toTag: 'ben', number: 2 }), phone);
   expect(bye?.to).toEqual(serverOne);
 });
@@ -168,7 +176,7 @@ test('new calls are refused when all servers are full, or none is there, and old
 test.each([
   ['a request for a call that nobody knows', { method: 'BYE', from: phone, toTag: 'ben' }, 481],
   ['a request that has gone in circles', { method: 'INVITE', from: phone, headers: '' }, 483],
-  ['the question whether we work', { method: 'OPTIONS', from: phone }, 200],
+  ['the question whether we work', { method: 'OPTIONS', uri: 'sip:10.0.0.100', from: phone }, 200],
 ])('%s is answered', (_what, options, status) => {
   const text = request(options).replace('Max-Forwards: 70', `Max-Forwards: ${status === 483 ? 0 : 70}`);
   expect(new TestDispatcher().take(text, phone)[0]?.message.status).toBe(status);

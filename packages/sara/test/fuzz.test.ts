@@ -104,7 +104,7 @@ test('broken SIP: no exception, nothing is left behind, and a call goes on', () 
       expect(test.take(text.replaceAll('call-1', id), from).length).toBeLessThan(3);
     }
     for (let spoken = 0; spoken < 10; spoken++) {
-      expect(dispatcher.onMedia(20_004, phoneMedia)?.to).toEqual(serverMedia);
+      expect(dispatcher.calls.route(20_004, phoneMedia)?.to).toEqual(serverMedia);
       clock.runFor(40_000); // the others are silent
     }
     expect([...dispatcher.calls.values()]).toEqual([call]);

@@ -111,10 +111,10 @@ test('a client changes its port, and is heard at the old one if the server refus
     if (invite !== undefined) test.take(response(invite, status, 'ben'), server);
   };
   change(2, 41_000, '200 OK');
-  expect(test.dispatcher.onMedia(20_006, serverMedia)?.to).toEqual(clientMedia(41_000));
+  expect(test.dispatcher.calls.route(20_006, serverMedia)?.to).toEqual(clientMedia(41_000));
   change(3, 42_000, '488 Not Acceptable Here');
-  test.dispatcher.onMedia(20_004, clientMedia(41_000)); // it talks from there all the time
-  expect(test.dispatcher.onMedia(20_006, serverMedia)?.to).toEqual(clientMedia(41_000));
+  test.dispatcher.calls.route(20_004, clientMedia(41_000)); // it talks from there all the time
+  expect(test.dispatcher.calls.route(20_006, serverMedia)?.to).toEqual(clientMedia(41_000));
 });
 
 test('the server is heard before it answers, and may offer the streams itself', () => {
@@ -130,7 +130,7 @@ test('the server is heard before it answers, and may offer the streams itself', 
     phone,
   );
   expect(prack?.message.body).toContain('m=audio 20006 ');
-  expect(test.dispatcher.onMedia(20_006, serverMedia)?.to).toEqual(clientMedia());
+  expect(test.dispatcher.calls.route(20_006, serverMedia)?.to).toEqual(clientMedia());
   const [cancel] = test.take(request({ method: 'CANCEL', from: phone }), phone);
   expect(cancel?.to).toEqual(server);
   test.take(response(invite, '487 Request Terminated', 'ben'), server);

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { AdmissionControl } from '../src/admission/admission-control.ts';
-import { LoadMeter, memoryLoad, overallLoad, waiting } from '../src/load/machine-load.ts';
+import type { DataPlaneOptions } from '../src/forwarding/data-plane.ts';
+import { whyUnusable } from '../src/forwarding/data-planes.ts';
+import { LoadMeter, ioQueueLoad, memoryLoad, overallLoad, waiting } from '../src/load/machine-load.ts';
 import type { Call } from '../src/sessions/call.ts';
 import { serverStatus } from '../src/status.ts';
 import { phone, servers } from './signalling.ts';
@@ -58,9 +60,38 @@ test('the status names servers that have left the pool and still have calls', ()
     call('4', 'established', two),
   ];
   const admission = new AdmissionControl({ randomUint32: () => 0 }, { callsPerServer: 2 });
-  expect(serverStatus([{ ...one, load: 0.5 }], calls, admission, () => false)).toEqual([
-    { ...one, state: 'full', talking: 1, ringing: 1, load: 0.5 },
-    { ...two, state: 'left', talking: 1, ringing: 0, load: undefined },
+  expect(serverStatus([{ ...one, load: 0.5 }], calls, admission, () => 'up')).toEqual([
+    { ...one, state: 'full', health: 'up', talking: 1, ringing: 1, load: 0.5 },
+    { ...two, state: 'left', health: 'up', talking: 1, ringing: 0, load: undefined },
   ]);
-  expect(serverStatus([{ ...one, load: 0.5 }], [], admission, () => true)).toMatchObject([{ state: 'dead' }]);
+  expect(serverStatus([{ ...one, load: 0.5 }], [], admission, () => 'silent')).toMatchObject([
+    { state: 'dead' },
+  ]);
+});
+
+test('the longest I/O queue counts', () => {
+  const disks = (first: number, second: number): string =>
+    ` 254 0 vda 9 1 9 9 9 1 9 9 3 700 ${first} 0 0 0 0 5 5\n 254 16 vdb 1 1 1 1 1 1 1 1 0 10 ${second}\n`;
+  expect(ioQueueLoad(disks(5_000, 100), disks(6_000, 16_100), 2_000)).toBe(8 / 32);
+  expect(ioQueueLoad('', disks(5_000, 100), 1_000)).toBe(0);
+  expect(overallLoad({ processor: 0.2, memory: 0, networkBuffers: 0, backlog: 0, ioQueue: 0.4 })).toBe(0.4);
+});
+
+test("SA2C refuses from the operator's thresholds on", () => {
+  const thresholds = { first: 0.4, second: 0.6, third: 0.9 };
+  const admission = new AdmissionControl({ randomUint32: () => 2 ** 31 }, { admission: 'sa2c', thresholds });
+  const choices = [0.49, 0.51, 0.1, 0.51].map((load) => {
+    admission.observe([{ elementId: 1, talking: 0, load }]);
+    return admission.choose(servers, () => 0);
+  });
+  expect(choices).toEqual([servers[0], 'overload', servers[0], 'overload']);
+});
+
+test.each<Partial<DataPlaneOptions>>([
+  { dataPlane: 'kernel' },
+  { dataPlane: 'direct', interface: 'en0' },
+  { interface: 'en0' },
+])('%o is refused without Linux', (options) => {
+  expect(whyUnusable({ address: phone, ...options }, 'linux')).toBeUndefined();
+  expect(whyUnusable({ address: phone, ...options }, 'darwin')).toContain('Linux');
 });

@@ -84,6 +84,7 @@ test('a refused call stays refused when its request comes again, and not when so
   expect(answers(invite('one'))).toEqual(['INVITE sip:ben@example.org SIP/2.0']);
   expect(answers(invite('two'))).toEqual(['SIP/2.0 503 Service Unavailable']);
   test.dispatcher.onServerLost(1);
+  test.clock.runFor(2);
   expect(answers(invite('two'))).toEqual(['SIP/2.0 503 Service Unavailable']);
   expect(answers(invite('two', 2))).toEqual(['INVITE sip:ben@example.org SIP/2.0']);
   expect(test.dispatcher.refusals.counts).toMatchObject({ 'servers-full': 1, 'no-server': 0 });

@@ -4,8 +4,11 @@ import type { VirtualNode } from '@rserpool/world';
 import { describe, expect, test } from 'vitest';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';
+import { Replication } from '../src/recovery/replication.ts';
 import type { Call } from '../src/sessions/call.ts';
+import { CallTable } from '../src/sessions/call-table.ts';
 import { own, phone, servers } from './signalling.ts';
+import { noEvents } from './test-host.ts';
 
 const addresses = ['10.0.0.3', '10.0.0.4'] as const;
 const at = (address: string): MessageTransport => ({
@@ -19,13 +22,13 @@ function call(id: string): Call {
   const [server = { elementId: 0, ...own }] = servers;
   return {
     ...{ id, state: 'established', server, client: phone, clientTag: 'a', serverTag: 'b', serverUri: 'c' },
-    ...{ streams: [{ port: 20_000, client: { rtp: phone }, server: {} }], request: [['Via', 'x']] },
+    ...{ streams: [{ port: 20_000, client: { rtp: phone }, server: {} }], request: [['CSeq', '1 INVITE']] },
   };
 }
 
 /** A dispatcher without calls of its own. */
 class Half {
-  readonly calls = new Map<string, Call>();
+  readonly calls: CallTable;
   readonly reasons: string[] = [];
   readonly node: VirtualNode;
   readonly partnership: Partnership;
@@ -36,12 +39,12 @@ class Half {
     this.node = network.node(addresses[index]);
     const host = this.node.host();
     const port = transport.port(this.node);
-    const calls = {
-      values: () => this.calls.values(),
-      put: (call: Call) => void this.calls.set(call.id, call),
-      remove: (id: string) => void this.calls.delete(id),
-    };
-    this.partnership = new Partnership(host, { id: 1 + index }, calls, {
+    this.calls = new CallTable(host, {
+      ...noEvents,
+      onCall: (changed) => this.partnership.replication.onCall(changed),
+      onCallGone: ({ id }) => this.partnership.replication.onCallGone(id),
+    });
+    this.partnership = new Partnership(host, { id: 1 + index }, this.calls, {
       onActive: (reason) => this.reasons.push(reason),
       onStandby: (reason) => this.reasons.push(reason),
       send: (message) => link.send(message),
@@ -53,6 +56,10 @@ class Half {
       host.setTimer(200, probe);
     };
     probe();
+  }
+
+  get ids(): readonly string[] {
+    return this.calls.values().map(({ id }) => id);
   }
 
   /** Whether anybody would notice that it serves. */
@@ -104,8 +111,7 @@ test('of two that start together, one serves, and the other has its calls when i
   const [first, second] = pair.halves;
   await pair.runFor(500);
   expect(pair.serving).toEqual([first]);
-  first.calls.set('one', call('one'));
-  first.partnership.onCall(call('one'));
+  first.calls.copy(call('one'));
   await pair.runFor(10);
   pair.network.kill(addresses[0]);
   await pair.runFor(20);
@@ -116,7 +122,7 @@ test('of two that start together, one serves, and the other has its calls when i
   pair.halves[0] = third;
   await pair.runFor(2_000);
   expect(pair.serving).toEqual([second]);
-  expect([...third.calls.keys()]).toEqual(['one']);
+  expect(third.ids).toEqual(['one']);
 });
 
 test('whoever was stopped neither serves when it wakes, nor takes over because it heard nothing', async () => {
@@ -164,14 +170,14 @@ test.each([0, 1] as const)(
     await pair.runFor(550);
     expect(pair.serving).toEqual([other]);
     expect(unplugged.partnership.isActive()).toBe(false);
-    other.calls.set('new', call('new'));
+    other.calls.copy(call('new'));
     await pair.runFor(5_000);
     pair.plug(unplugged, 'in');
     for (let passedMs = 0; passedMs < 3_000; passedMs += 10) {
       await pair.runFor(10);
       expect(pair.serving).toEqual([other]);
     }
-    expect([...unplugged.calls.keys()]).toEqual(['new']);
+    expect(unplugged.ids).toEqual(['new']);
   },
 );
 
@@ -196,7 +202,7 @@ test('whoever served last takes over first, since it knows the calls', () => {
   const clock = new VirtualClock(6);
   const reasons: string[] = [];
   const onRole = (reason: string): void => void reasons.push(reason);
-  const none = { values: () => [], put: () => undefined, remove: () => undefined };
+  const none = new CallTable(new VirtualHost(clock, 'calls'), noEvents);
   const events = { onActive: onRole, onStandby: onRole, send: () => undefined };
   const partnership = new Partnership(new VirtualHost(clock, 'one'), { id: 1 }, none, events);
   partnership.onMessage({ type: 'alive', id: 2, role: 'active', epoch: 1 });
@@ -223,6 +229,81 @@ test('whoever sends nonsense to a dispatcher is disconnected, and nothing else h
   await pair.runFor(100);
   expect(isOver).toBe(true);
   expect(pair.serving).toEqual([pair.halves[0]]);
+});
+
+test('a dispatcher hands over only when the copy is complete, with its packet counts', async () => {
+  const pair = new Pair(7);
+  const [first] = pair.halves;
+  pair.network.kill(addresses[1]);
+  await pair.runFor(1_500);
+  for (let count = 0; count < 500; count++) first.calls.put({ ...call(String(count)), streams: [] });
+  first.calls.countMedia('7', 'client', 42);
+  const second = (pair.halves[1] = pair.start(1));
+  for (let passedMs = 0; passedMs < 500 && !first.partnership.handOver('it ends'); passedMs++)
+    await pair.runFor(1);
+  expect(second.calls.size).toBe(500);
+  await pair.runFor(20);
+  expect(pair.serving).toEqual([second]);
+  expect(second.calls.activity('7')?.packets).toEqual({ client: 42, server: 0 });
+});
+
+test('one that took over without a copy gets the calls when the other wakes, but not those that it has ended', async () => {
+  const pair = new Pair(8);
+  const [first] = pair.halves;
+  pair.network.kill(addresses[1]);
+  await pair.runFor(1_500);
+  for (const id of ['kept', 'ended']) first.calls.put({ ...call(id), streams: [] });
+  const second = (pair.halves[1] = pair.start(1));
+  while (first.partnership.partner.state === 'absent') await pair.runFor(1);
+  pair.network.suspend(addresses[0]);
+  await pair.runFor(20);
+  second.calls.remove('kept'); // as if it had not arrived
+  await pair.runFor(2_000);
+  second.calls.remove('ended');
+  pair.network.resume(addresses[0]);
+  await pair.runFor(2_000);
+  expect([pair.serving, first.ids, second.ids]).toEqual([[second], ['kept'], ['kept']]);
+});
+
+test.each([
+  [[], [1, 2], 1],
+  [[1], [1, 2], 1],
+  [[1], [2], 0],
+  [[], [], 0],
+] as const)(
+  'if the active one reaches the servers %j, and the standby %j, dispatcher %i serves',
+  async (ofFirst, ofSecond, index) => {
+    const pair = new Pair(9);
+    for (let round = 0; round < 15; round++) {
+      await pair.runFor(200);
+      for (const [at, reached] of [ofFirst, ofSecond].entries())
+        pair.halves[at]?.partnership.onServers(
+          servers,
+          reached,
+          [1, 2].filter((id) => !reached.some((each) => each === id)),
+        );
+    }
+    expect(pair.serving).toEqual([pair.halves[index]]);
+  },
+);
+
+test.each([
+  [{}, ['list', 'call', 'listed']],
+  [{ version: 9 }, ['list', 'call', 'call', 'listed', 'packets']],
+])('a partner that says %j gets only what both understand', (said, types) => {
+  const host = new VirtualHost(new VirtualClock(1), 'one');
+  const calls = new CallTable(host, noEvents);
+  const sent: string[] = [];
+  const replication = new Replication(
+    host,
+    calls,
+    ({ type }) => sent.push(type),
+    () => true,
+  );
+  for (const leg of [0, 1]) calls.put({ ...call('spiral'), leg });
+  replication.onAlive({ type: 'alive', id: 2, role: 'starting', epoch: 0, ...said });
+  replication.sendPackets();
+  expect(sent).toEqual(types);
 });
 
 describe('whatever happens to them', () => {

@@ -20,14 +20,14 @@ test('streams go through the dispatcher until the client hangs up', () => {
   ]);
   const { dispatcher } = test;
   const [client, server] = ['10.0.1.7', '10.0.0.1'];
-  expect(dispatcher.onMedia(20_006, { host: server, port: 50_022 })).toMatchObject({
+  expect(dispatcher.calls.route(20_006, { host: server, port: 50_022 })).toMatchObject({
     ...{ port: 20_004, to: { host: client, port: 6_956 } },
   });
-  expect(dispatcher.onMedia(20_009, { host: client, port: 6_959 })?.to).toEqual({
+  expect(dispatcher.calls.route(20_009, { host: client, port: 6_959 })?.to).toEqual({
     host: server,
     port: 40_871,
   });
-  expect(dispatcher.onMedia(20_006, { host: '10.6.6.6', port: 50_022 })).toBeUndefined();
+  expect(dispatcher.calls.route(20_006, { host: '10.6.6.6', port: 50_022 })).toBeUndefined();
 
   connection.answer(recordedAnswer(connection.ask(teardown)));
   expect(test.openPorts.size).toBe(0);
@@ -115,4 +115,23 @@ test.each([
   const connection = new TestRtsp().connect(1);
   connection.ask(text);
   expect(connection.isClosed).toBe(true);
+});
+
+test.each([
+  ['200 OK', 'OPTIONS rtsp://sara/door', 'DESCRIBE rtsp://sara/door', [1]],
+  ['200 OK', 'OPTIONS *', 'DESCRIBE rtsp://ann:secret@10.0.0.100:554/d%6For/?token=1', [2, 1]],
+  ['200 OK', 'OPTIONS rtsp://sara', 'SETUP rtsp://sara/door/trackID=0', [2, 1]],
+  ['200 OK', 'OPTIONS *', 'DESCRIBE rtsp://sara/doorbell', [2]],
+  ['401 Unauthorized', 'OPTIONS *', 'DESCRIBE rtsp://sara/door', [2]],
+])('after %s to a publisher, %s and %s go to the servers %j', (status, opening, asking, ids) => {
+  const test = new TestRtsp();
+  const [camera, viewer] = [test.connect(1), test.connect(2)];
+  camera.ask('ANNOUNCE rtsp://sara/door?key=7 RTSP/1.0\r\nCSeq: 1\r\n\r\n');
+  camera.answer(`RTSP/1.0 ${status}\r\nCSeq: 1\r\n\r\n`);
+  test.servers = servers.toReversed();
+  for (const line of [opening, asking]) {
+    expect(viewer.ask(`${line} RTSP/1.0\r\nCSeq: 1\r\n\r\n`)).toContain(line);
+    viewer.answer('RTSP/1.0 200 OK\r\nCSeq: 1\r\n\r\n');
+  }
+  expect(viewer.servers).toEqual(ids.map((id) => servers[id - 1]));
 });

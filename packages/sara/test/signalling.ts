@@ -1,12 +1,16 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
-import { transportName } from '../src/sessions/address.ts';
+import { addressText, transportName } from '../src/sessions/address.ts';
 import type { Address, SipAddress } from '../src/sessions/address.ts';
-import type { Call, SipServer } from '../src/sessions/call.ts';
+import { callKey } from '../src/sessions/call.ts';
+import type { Call, Side, SipServer } from '../src/sessions/call.ts';
+import { recordOf } from '../src/sessions/call-record.ts';
+import type { CallDetailRecord } from '../src/sessions/call-record.ts';
+import type { DispatcherHost, DispatcherOptions } from '../src/sessions/protocol.ts';
 import { Dispatcher } from '../src/sessions/sip/dispatcher.ts';
-import type { DispatcherOptions } from '../src/sessions/sip/dispatcher.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
 import { headerOf } from '../src/sessions/text-message.ts';
+import { testHost } from './test-host.ts';
 
 export const own: Address = { host: '10.0.0.100', port: 5060 };
 export const phone: Address = { host: '10.0.1.7', port: 5062 };
@@ -26,6 +30,9 @@ export class TestDispatcher {
   readonly sent: Sent[] = [];
   /** What a standby would have. */
   readonly replicated = new Map<string, Call>();
+  readonly records: CallDetailRecord[] = [];
+  /** Where keep-alives went. */
+  readonly pinged: SipAddress[] = [];
   readonly openPorts = new Set<number>();
   servers = servers;
   isActive = true;
@@ -34,13 +41,16 @@ export class TestDispatcher {
   readonly dispatcher: Dispatcher;
   #nextPort = 20_000;
 
-  constructor(options: Partial<DispatcherOptions> = {}) {
-    const host = Object.assign(new VirtualHost(this.clock, 'dispatcher'), {
+  constructor(options: Partial<DispatcherOptions> = {}, more: Partial<DispatcherHost> = {}) {
+    const host = testHost(new VirtualHost(this.clock, 'dispatcher'), {
       isActive: () => this.isActive,
+      knownServers: () => [...servers, ...this.servers],
       sendSip: (data: Uint8Array, to: SipAddress): void => {
         const message = parseSip(data);
-        if (message === undefined) throw new Error(`sent what is not SIP: ${Buffer.from(data).toString()}`);
-        this.sent.push({ to, message });
+        if (Buffer.from(data).toString() === '\r\n\r\n') this.pinged.push(to);
+        else if (message === undefined)
+          throw new Error(`sent what is not SIP: ${Buffer.from(data).toString()}`);
+        else this.sent.push({ to, message });
       },
       takePorts: (): number | undefined => {
         if (this.freeBlocks === 0) return undefined;
@@ -52,22 +62,24 @@ export class TestDispatcher {
       findServers: (onFound: (found: readonly SipServer[]) => void): void => {
         this.clock.setTimer(1, () => onFound(this.servers));
       },
+      ...more,
     });
     this.dispatcher = new Dispatcher(
       host,
       { address: own, ...options },
       {
-        onCall: (call) => this.replicated.set(call.id, call),
+        onCall: (call) => this.replicated.set(callKey(call), call),
         onPortsFree: (port) => this.openPorts.delete(port),
-        onCallGone: ({ id }) => this.replicated.delete(id),
+        onCallGone: (call) => this.replicated.delete(callKey(call)),
+        onCallEnded: (call, { packets }) => this.records.push(recordOf(call, this.clock.nowMs, packets)),
       },
     );
   }
 
   /** Gives it a message. @returns what it has sent until a moment later */
-  take(text: string, from: SipAddress): readonly Sent[] {
+  take(text: string, from: SipAddress, at?: Side): readonly Sent[] {
     this.sent.length = 0;
-    this.dispatcher.onSip(Buffer.from(text.replaceAll('\n', '\r\n')), from);
+    this.dispatcher.onSip(Buffer.from(text.replaceAll('\n', '\r\n')), from, at);
     this.clock.runFor(2);
     return [...this.sent];
   }
@@ -81,9 +93,11 @@ t=0 0
 m=audio ${port} RTP/AVP 0
 `;
 
-interface Request {
+export interface Request {
   readonly method: string;
   readonly from: SipAddress;
+  readonly uri?: string;
+  readonly branch?: string;
   readonly callId?: string;
   readonly fromTag?: string;
   readonly toTag?: string;
@@ -99,11 +113,13 @@ export function request({
   fromTag = 'anna',
   toTag,
   number = 1,
+  uri = 'sip:ben@example.org',
+  branch = String(number),
   headers = '',
   body,
 }: Request): string {
-  return `${method} sip:ben@example.org SIP/2.0
-Via: SIP/2.0/${transportName(from)} ${from.host}:${from.port};branch=z9hG4bK-${number};rport
+  return `${method} ${uri} SIP/2.0
+Via: SIP/2.0/${transportName(from)} ${from.host}:${from.port};branch=z9hG4bK-${branch};rport
 Max-Forwards: 70
 f: <sip:anna@example.org>;tag=${fromTag}
 To: <sip:ben@example.org>${toTag === undefined ? '' : `;tag=${toTag}`}
@@ -115,12 +131,12 @@ ${body ?? ''}`;
 }
 
 /** What a server answers to a request that it got. */
-export function response({ message }: Sent, status: string, toTag: string, body?: string): string {
+export function response({ message, to }: Sent, status: string, toTag: string, body?: string): string {
   const copied = message.headers.filter(([name]) => /^(via|f|from|i|call-id|cseq|record-route)$/i.test(name));
   return `SIP/2.0 ${status}
 ${copied.map(([name, value]) => `${name}: ${value}`).join('\n')}
 To: ${headerOf(message, 'To').replace(/;tag=.*/, '')};tag=${toTag}
-Contact: <sip:ben@10.0.0.1:5060>
+Contact: <sip:ben@${addressText(to)}>
 ${body === undefined ? '' : 'Content-Type: application/sdp\n'}
 ${body ?? ''}`;
 }

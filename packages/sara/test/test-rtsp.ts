@@ -4,6 +4,7 @@ import type { SipServer } from '../src/sessions/call.ts';
 import { RtspDispatcher } from '../src/sessions/rtsp/rtsp-dispatcher.ts';
 import type { RtspSession } from '../src/sessions/rtsp/rtsp-session.ts';
 import { recordedAnswer, recording } from './rtsp-recording.ts';
+import { testHost } from './test-host.ts';
 
 const own = { host: '10.0.0.100', port: 554 };
 export const servers: readonly SipServer[] = [
@@ -21,7 +22,7 @@ export class TestRtsp {
   #nextPort = 20_000;
 
   constructor(callsPerServer = Infinity) {
-    const host = Object.assign(new VirtualHost(this.clock, 'dispatcher'), {
+    const host = testHost(new VirtualHost(this.clock, 'dispatcher'), {
       takePorts: (): number | undefined => {
         if (this.ports-- <= 0) return undefined;
         this.openPorts.add((this.#nextPort += 4));

@@ -3,9 +3,9 @@ import { audioDescription } from '../src/demo/answering-server.ts';
 import { addressText } from '../src/sessions/address.ts';
 import type { Address } from '../src/sessions/address.ts';
 import { mediaTargets } from '../src/sessions/sip/session-description.ts';
+import { tagOf, uriOf } from '../src/sessions/sip/sip-fields.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
-import { tagOf, uriOf } from '../src/sessions/sip/sip-routing.ts';
 import { headerOf, headersOf, writeMessage } from '../src/sessions/text-message.ts';
 import type { TextMessage } from '../src/sessions/text-message.ts';
 import type { CallWorld, Receiver } from './call-world.ts';
@@ -198,6 +198,6 @@ export class VirtualCaller implements Receiver {
   }
 
   #violation(text: string): void {
-    this.#world.violations.push(`${this.id}: ${text} at ${Math.round(this.#world.clock.nowMs)} ms`);
+    this.#world.violate(this.id, text);
   }
 }

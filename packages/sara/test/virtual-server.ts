@@ -2,9 +2,11 @@ import type { VirtualNode } from '@rserpool/world';
 import { audioDescription } from '../src/demo/answering-server.ts';
 import { addressText } from '../src/sessions/address.ts';
 import type { Address } from '../src/sessions/address.ts';
+import type { SipServer } from '../src/sessions/call.ts';
+import { tagOf, uriOf } from '../src/sessions/sip/sip-fields.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
-import { tagOf, uriOf, viaAddress } from '../src/sessions/sip/sip-routing.ts';
+import { viaAddress } from '../src/sessions/sip/via.ts';
 import { headerOf, headersOf, writeMessage } from '../src/sessions/text-message.ts';
 import type { CallWorld, Receiver } from './call-world.ts';
 
@@ -71,6 +73,10 @@ export class VirtualServer implements Receiver {
     world.attach(host, this);
   }
 
+  get address(): SipServer {
+    return { elementId: this.elementId, host: this.host, port: this.port };
+  }
+
   /** Dispatchers have noticed that it is dead. */
   get seemsDead(): boolean {
     return this.#world.clock.nowMs - this.#diedAtMs > 800;
@@ -83,7 +89,10 @@ export class VirtualServer implements Receiver {
 
   onDatagram(data: Uint8Array, port: number, from: Address): void {
     const message = port === this.port ? parseSip(data) : undefined;
-    if (port !== this.port) this.#onAudio(data, port, from);
+    const [id = ''] = (message?.callId ?? Buffer.from(data).toString()).split(/[ /]/);
+    const conversation = this.#world.conversations.get(id);
+    if (conversation !== undefined) conversation.receive('server', data, port, this);
+    else if (port !== this.port) this.#onAudio(data, port, from);
     else if (message?.status !== undefined) this.hungUp.get(headerOf(message, 'Call-ID'))?.();
     else if (message !== undefined) this.#onRequest(message);
   }
@@ -91,8 +100,7 @@ export class VirtualServer implements Receiver {
   #onAudio(data: Uint8Array, port: number, from: Address): void {
     const [id = ''] = Buffer.from(data).toString().split(' ');
     const expected = this.#callIds.get(port);
-    if (expected !== undefined && expected !== id)
-      this.#world.violations.push(`${id}: its audio comes to ${expected}`);
+    if (expected !== undefined && expected !== id) this.#world.violate(id, `its audio comes to ${expected}`);
     if (this.calls.get(id)?.port === port)
       this.#world.send(Buffer.from(`${id} ${this.elementId}`), { host: this.host, port }, from);
   }
@@ -116,9 +124,9 @@ export class VirtualServer implements Receiver {
   }
 
   #ring(id: string, invite: SipMessage): void {
-    const { random, clock, violations } = this.#world;
+    const { random, clock, wasCopyCut } = this.#world;
     const busy = [...this.calls.values()].filter(({ state }) => state !== 'refused');
-    if (busy.length >= callsPerServer) violations.push(`${id}: its server was full`);
+    if (busy.length >= callsPerServer && !wasCopyCut) this.#world.violate(id, 'its server was full');
     const port = 30_000 + 1_000 * this.elementId + this.#callIds.size;
     const call: ServerCall = { port, state: 'rings', invite, stop: () => undefined };
     this.calls.set(id, call);
@@ -140,7 +148,7 @@ export class VirtualServer implements Receiver {
       call.invite = invite;
       this.#answer(id, call, 'accepted');
     } else if (before !== now && call.state !== 'refused')
-      this.#world.violations.push(`${id}: sent again, the INVITE is another one`);
+      this.#world.violate(id, 'sent again, the INVITE is another one');
     else if (call.state === 'rings') this.#respond(invite, '180 Ringing');
   }
 
@@ -151,7 +159,7 @@ export class VirtualServer implements Receiver {
       this.#world,
       this.node,
       () => this.#respond(call.invite, state === 'accepted' ? '200 OK' : '487 Request Terminated', call),
-      () => this.#world.violations.push(`${id}: nobody acknowledges the answer`),
+      () => this.#world.violate(id, 'nobody acknowledges the answer'),
     );
   }
 
@@ -174,7 +182,7 @@ export class VirtualServer implements Receiver {
       this.#world,
       this.node,
       () => this.#world.send(bye, this, shared),
-      () => this.#world.violations.push(`${id}: the caller does not answer BYE`),
+      () => this.#world.violate(id, 'the caller does not answer BYE'),
     );
     this.hungUp.set(id, stop);
   }

@@ -5,7 +5,7 @@ import { shutDownWithin } from '../interruption.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { hostAndPortText, parseAddress } from '../settings/address.ts';
 import { flag, parsed, text, withDefault } from '../settings/setting.ts';
-import { clientOptions, clientSettings, serviceSettings } from '../settings/shared-settings.ts';
+import { elementOptions, elementSettings, serviceSettings } from '../settings/shared-settings.ts';
 
 /** Calls with which it says that it is full. */
 const fullCalls = 1_000;
@@ -28,7 +28,7 @@ export const answerCommand = defineCommand({
     pool: withDefault(text('<pool>', 'pool to join'), 'SipServers'),
     name: withDefault(text('<name>', 'tag of its calls, which callers see'), 'server'),
     json: flag('print one JSON object when ready'),
-    ...clientSettings,
+    ...elementSettings,
     ...serviceSettings,
   },
   logLevel: 'info',
@@ -47,7 +47,7 @@ export const answerCommand = defineCommand({
     const address = hostAndPortText(server.address);
     const element = await PoolElement.register({
       ...{ pool: values.pool, service: `udp:${address}`, policy: policyOf(0), log },
-      ...{ signal: interruption.signal, timeoutMs: Infinity, ...clientOptions(values, 'listens') },
+      ...{ signal: interruption.signal, timeoutMs: Infinity, ...elementOptions(values) },
     });
     onCalls = (count) => element.updatePolicy(policyOf(count));
     if (values.json) output.json({ event: 'ready', elementId: element.id, address });

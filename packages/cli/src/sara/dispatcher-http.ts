@@ -8,10 +8,14 @@ import type { HostAndPort } from '../settings/address.ts';
 
 /**
  * Serves `/metrics` for Prometheus, `/healthz` (200 if the process responds), `/readyz` (200 if this dispatcher takes calls), `/state` for `rserpool sara
- * status`, and `/calls` with all calls and their streams.
+ * status`, `/calls` with all calls and their streams, and `/records` with the latest that have ended.
  * @throws CommandError when the address cannot be bound
  */
-export function serveDispatcherHttp(at: HostAndPort, dispatcher: SaraDispatcher): Promise<HttpServer> {
+export function serveDispatcherHttp(
+  at: HostAndPort,
+  dispatcher: SaraDispatcher,
+  names: readonly string[],
+): Promise<HttpServer> {
   const json = (value: unknown): HttpAnswer => ({
     ...{ status: 200, contentType: 'application/json', body: jsonText(value) },
   });
@@ -37,7 +41,9 @@ export function serveDispatcherHttp(at: HostAndPort, dispatcher: SaraDispatcher)
             })),
           ),
       ],
+      ['/records', () => json(dispatcher.records)],
     ]),
+    names,
   );
 }
 
@@ -70,6 +76,12 @@ export function dispatcherMetrics(read: () => DispatcherStatus): Registry {
   add('active', '1 if this dispatcher takes calls, 0 if it stands by', [], ({ role }) => [
     [{}, role === 'active' ? 1 : 0],
   ]);
+  add('standby_ready', '1 if a standby could take over without losing a call', [], ({ isStandbyReady }) => [
+    [{}, isStandbyReady === true ? 1 : 0],
+  ]);
+  add('registrations', 'Contacts that are registered through the dispatcher', [], ({ registrations = 0 }) => [
+    [{}, registrations],
+  ]);
   add('load', 'The part of the time in which the dispatcher is busy', [], ({ load }) => [[{}, load]]);
   add('streams', 'Streams of all calls, such as their audio', [], ({ streams }) => [[{}, streams]]);
   add(
@@ -96,13 +108,26 @@ export function dispatcherMetrics(read: () => DispatcherStatus): Registry {
     ['server'],
     ofServers(({ load }) => load),
   );
-  new Counter({
-    ...{ name: 'rserpool_sara_refused_calls_total', help: 'Calls refused, by reason' },
-    ...{ labelNames: ['reason'], registers: [registry] },
-    collect(): void {
-      this.reset(); // the dispatcher keeps the count, and this copies it
-      for (const [reason, count] of Object.entries(read().refused)) this.inc({ reason }, count);
-    },
-  });
+  addCounters(registry, read);
   return registry;
+}
+
+function addCounters(registry: Registry, read: () => DispatcherStatus): void {
+  const counters = [
+    ['refused', 'refused_calls', 'Calls refused, by reason'],
+    ['ended', 'ended_calls', 'Calls that have ended, by reason'],
+    ['dropped', 'dropped_messages', 'Messages and packets that were dropped or rejected, by reason'],
+  ] as const;
+  for (const [field, name, help] of counters)
+    new Counter({
+      name: `rserpool_sara_${name}_total`,
+      help,
+      labelNames: ['reason'],
+      registers: [registry],
+      collect(): void {
+        this.reset(); // the dispatcher keeps the count, and this copies it
+        for (const [reason, count] of Object.entries<number>(read()[field] ?? {}))
+          this.inc({ reason }, count);
+      },
+    });
 }

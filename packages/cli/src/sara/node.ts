@@ -1,19 +1,25 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { LoadMeter, overallLoad, shareAddress, sipServerCheck } from '@rserpool/sara';
+import {
+  findLocalServer,
+  LoadMeter,
+  reportLoad,
+  reportSentSip,
+  shareAddress,
+  sipServerCheck,
+  untilCallsEnd,
+} from '@rserpool/sara';
 import { parseServiceAddress } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { keepRegistered } from '../keep-registered.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { serverCheck } from '../server-check.ts';
 import { duration, flag, percent, text, texts, withDefault } from '../settings/setting.ts';
-import { addressNotes, clientOptions, clientSettings, untilStdinEnds } from '../settings/shared-settings.ts';
+import {
+  addressNotes,
+  elementOptions,
+  elementSettings,
+  untilStdinEnds,
+} from '../settings/shared-settings.ts';
 import { hostAndPortText } from '../settings/address.ts';
-import type { HostAndPort } from '../settings/address.ts';
-import { parseHttpAddress, readState } from './dispatcher-state.ts';
-import type { DispatcherState } from './dispatcher-state.ts';
-
-const measureIntervalMs = 1_000;
-const askIntervalMs = 1_000;
+import { parseHttpAddress } from './dispatcher-state.ts';
 
 /** `rserpool sara node`: runs beside each SIP server. */
 export const nodeCommand = defineCommand({
@@ -22,7 +28,13 @@ export const nodeCommand = defineCommand({
   arguments: [],
   settings: {
     pool: withDefault(text('<pool>', 'pool to join'), 'SipServers'),
-    service: withDefault(text('<server>', 'its protocol and port on this machine'), 'udp:5060'),
+    service: withDefault(
+      text(
+        '<server>',
+        'its protocol and port on this machine, and its address if you want to choose one: udp:10.2.0.11:5060',
+      ),
+      'udp:5060',
+    ),
     address: text(
       '<host>',
       'address of a dispatcher with --data-plane direct, which this machine gets too (Linux, as root)',
@@ -33,11 +45,11 @@ export const nodeCommand = defineCommand({
     ),
     dispatcher: texts(
       '<host:port>',
-      'where a dispatcher serves HTTP: at the end, wait until its calls at this server are over',
+      "where a dispatcher serves HTTP: at the end, wait until its calls at this server are over; with --address, report the server's SIP to it",
     ),
     drainLimit: withDefault(duration('<seconds>', 'longest time to wait for them', { minMs: 0 }), 600_000),
     json: flag('print one JSON object for each change'),
-    ...clientSettings,
+    ...elementSettings,
     untilStdinEnds,
   },
   logLevel: 'info',
@@ -57,31 +69,39 @@ export const nodeCommand = defineCommand({
   async run({ output, log, interruption }, values) {
     const { signal } = interruption;
     if (values.untilStdinEnds) interruption.followStandardInput();
-    const { pool, service, json } = values;
-    const { protocol, hosts, port } = parseServiceAddress(service, '--service');
+    const { pool, json } = values;
+    const { protocol, hosts, port } = parseServiceAddress(values.service, '--service');
     if (protocol === 'sctp') throw new CommandError(ExitCode.usage, '--service: expected udp or tcp');
     const dispatchers = values.dispatcher.map((at) => parseHttpAddress(at, '--dispatcher'));
-    if (values.address !== undefined) await shareAddress(values.address);
-    const meter = new LoadMeter(protocol, port);
+    const { address } = values;
+    const isDirectSip = address !== undefined && protocol === 'udp';
+    if (isDirectSip && dispatchers.length === 0)
+      log('warn', 'direct server return for SIP needs --dispatcher for each dispatcher');
+    if (address !== undefined) await shareAddress(address);
+    const endReports =
+      isDirectSip && dispatchers.length > 0
+        ? await reportSentSip(
+            { host: address, port },
+            dispatchers.map(({ host }) => host),
+          )
+        : undefined;
+    const local = protocol === 'tcp' ? { port, transport: protocol } : { port };
+    const found = hosts.length === 0 ? await findLocalServer(local, log, signal) : undefined;
+    const service =
+      found === undefined ? values.service : `${protocol}:${hostAndPortText({ host: found, port })}`;
     const policy = { name: 'least-used-degradation', load: 0, degradation: values.callLoad } as const;
-    const healthy =
-      protocol === 'udp'
-        ? sipServerCheck({ host: hosts[0] ?? '127.0.0.1', port })
-        : serverCheck(service, undefined);
+    const healthy = sipServerCheck({ ...local, host: hosts[0] ?? found ?? '127.0.0.1' });
     const element = await keepRegistered(
-      { pool, service, log, signal, healthy, policy, ...clientOptions(values, 'listens') },
+      { pool, service, log, signal, healthy, policy, ...elementOptions(values) },
       { output, json },
     );
     if (element === undefined) return ExitCode.ok;
-    for (let load = 0; !signal.aborted;) {
-      await sleep(measureIntervalMs, undefined, { signal }).catch(() => undefined); // Ctrl-C ends the pause
-      const measured = await meter.measure();
-      log('debug', 'load', { ...measured });
-      const rounded = Math.round(100 * overallLoad(measured)) / 100;
-      if (rounded === load) continue;
-      load = rounded;
-      element.updatePolicy({ ...policy, load });
-    }
+    await reportLoad(
+      new LoadMeter(protocol, port),
+      (load) => element.updatePolicy({ ...policy, load }),
+      log,
+      signal,
+    );
     await element.deregister();
     if (dispatchers.length > 0)
       await untilCallsEnd(
@@ -93,33 +113,7 @@ export const nodeCommand = defineCommand({
           else output.line(`gets no new calls; ${calls ?? 'no dispatcher says how many'} go on`);
         },
       );
+    endReports?.();
     return ExitCode.ok;
   },
 });
-
-/**
- * Waits until no dispatcher has calls at a server that has left the pool.
- * @param onCalls gets their number whenever it changes; undefined: no dispatcher answers
- */
-async function untilCallsEnd(
-  server: string,
-  dispatchers: readonly HostAndPort[],
-  limitMs: number,
-  onCalls: (calls: number | undefined) => void,
-): Promise<void> {
-  const endMs = performance.now() + limitMs;
-  for (let known: number | undefined = NaN; known !== 0 && performance.now() < endMs;) {
-    await sleep(askIntervalMs); // first, since a dispatcher may have chosen this server a moment ago
-    const states = await Promise.all(dispatchers.map(readState));
-    const counts = states.flatMap((state) => (state === undefined ? [] : callsAt(server, state)));
-    const calls = counts.length === 0 ? undefined : Math.max(...counts);
-    if (calls !== known) onCalls(calls);
-    known = calls;
-  }
-}
-
-function callsAt(server: string, { servers }: DispatcherState): number {
-  return servers
-    .filter((known) => hostAndPortText(known) === server)
-    .reduce((sum, { ringing, talking }) => sum + ringing + talking, 0);
-}

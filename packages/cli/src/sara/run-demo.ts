@@ -72,7 +72,7 @@ class SaraDemo {
     const first = this.#startDispatcher(1);
     await first.waitFor('active', signal);
     const second = withoutReplication ? undefined : this.#startDispatcher(2);
-    await second?.waitFor('started', signal);
+    await second?.waitFor('standby-ready', signal);
 
     const proxy = { host, port: this.#ports[0] ?? 0, ...(tcp && { transport: 'tcp' as const }) };
     const phone = (this.#phone = new Phone(host, proxy));
@@ -92,7 +92,7 @@ class SaraDemo {
       if (withoutReplication) this.#startDispatcher(2);
     });
     if (second === undefined) return this.#records;
-    if (failure === 'kill') await this.#startDispatcher(1).waitFor('started', signal);
+    if (failure === 'kill') await this.#startDispatcher(1).waitFor('standby-ready', signal);
     else first.kill('SIGCONT');
     await this.#watch(`${signalName} to ${second.name}`, [], () => second.kill(signalName));
     return this.#records;

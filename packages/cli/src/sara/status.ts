@@ -1,4 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { readCalls, readRecords, readStatus } from '@rserpool/sara';
+import type { CallDetailRecord, DispatcherStatus, ListedCall } from '@rserpool/sara';
 import { idText } from '@rserpool/wire';
 import { ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
@@ -6,8 +8,7 @@ import { defineCommand } from '../program/define-command.ts';
 import { hostAndPortText } from '../settings/address.ts';
 import type { HostAndPort } from '../settings/address.ts';
 import { flag } from '../settings/setting.ts';
-import { defaultHttp, parseHttpAddress, readCalls, readState } from './dispatcher-state.ts';
-import type { DispatcherCalls, DispatcherState } from './dispatcher-state.ts';
+import { defaultHttp, parseHttpAddress } from './dispatcher-state.ts';
 
 const watchIntervalMs = 1_000;
 
@@ -30,6 +31,7 @@ export const saraStatusCommand = defineCommand({
   ],
   settings: {
     calls: flag('list all calls, with their streams'),
+    ended: flag('list the latest calls that have ended, and why'),
     watch: flag('show it again each second'),
     json: flag('print one JSON object for each dispatcher'),
   },
@@ -39,20 +41,23 @@ export const saraStatusCommand = defineCommand({
     ['sara status', 'ask the dispatcher on this machine'],
     ['sara status 10.2.0.2 10.2.0.3 --watch', 'see which of two dispatchers takes the calls'],
   ],
-  async run({ output, interruption }, { calls, watch, json }, operands) {
+  async run({ output, interruption }, { calls, ended, watch, json }, operands) {
     const { signal } = interruption;
     const addresses =
       operands.length === 0 ? [defaultHttp] : operands.map((at) => parseHttpAddress(at, 'sara status'));
     for (;;) {
-      const states = await Promise.all(addresses.map(readState));
+      const states = await Promise.all(addresses.map(readStatus));
       const lists = calls ? await Promise.all(addresses.map(readCalls)) : [];
+      const records = ended ? await Promise.all(addresses.map(readRecords)) : [];
       if (watch && !json && process.stdout.isTTY) output.line('\u001b[H\u001b[2J');
       for (const [index, at] of addresses.entries()) {
         const [address, state, list] = [hostAndPortText(at), states[index], lists[index]];
-        if (json) output.json({ address, ...(state ?? { role: 'silent' }), calls: list });
+        if (json)
+          output.json({ address, ...(state ?? { role: 'silent' }), calls: list, records: records[index] });
         else if (state === undefined)
           output.line(`${address} does not answer; a dispatcher would if it was started with --http`);
         else show(output, address, state, list);
+        if (!json && records[index] !== undefined) showRecords(output, records[index]);
       }
       if (!watch) return states.some((state) => state !== undefined) ? ExitCode.ok : ExitCode.failure;
       await sleep(watchIntervalMs, undefined, { signal }).catch(() => undefined);
@@ -64,8 +69,18 @@ export const saraStatusCommand = defineCommand({
 function show(
   output: Output,
   address: string,
-  { role, pool, load: ownLoad, servers, streams, refused }: DispatcherState,
-  calls: DispatcherCalls | undefined,
+  {
+    role,
+    pool,
+    load: ownLoad,
+    servers,
+    streams,
+    refused,
+    partner,
+    isStandbyReady,
+    dropped = {},
+  }: DispatcherStatus,
+  calls: readonly ListedCall[] | undefined,
 ): void {
   const roleText = { active: 'takes calls', standby: 'stands by', starting: 'is starting' }[role];
   const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
@@ -74,13 +89,27 @@ function show(
   output.line(
     `${address} ${roleText} for pool ${pool}; calls: ${all}, of which ring: ${ringing}, streams: ${streams}, load: ${percentText(ownLoad)}`,
   );
+  if (partner !== undefined)
+    output.line(
+      isStandbyReady === true
+        ? 'the standby is ready'
+        : `no standby is ready: the other dispatcher is ${partner.state}`,
+    );
+  const drops = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);
+  if (drops.length > 0) output.line(`not forwarded since its start: ${drops.join(', ')}`);
   for (const [reason, count] of Object.entries(refused))
     if (count > 0)
       output.line(`refused ${count} calls since its start, because ${refusalTexts[reason] ?? reason}`);
   output.table(
     ['SERVER', 'ELEMENT', 'STATE', 'TALKING', 'RINGING', 'LOAD'],
-    servers.map(({ elementId, state, talking, ringing: rings, load, ...place }) => [
-      ...[hostAndPortText(place), idText(elementId), state, String(talking), String(rings)],
+    servers.map(({ elementId, state, health = state, talking, ringing: rings, load, ...place }) => [
+      ...[
+        hostAndPortText(place),
+        idText(elementId),
+        state === 'dead' ? health : state,
+        String(talking),
+        String(rings),
+      ],
       load === undefined ? '-' : percentText(load),
     ]),
   );
@@ -91,6 +120,25 @@ function show(
     calls.map(({ id, state, client, server, streams: flows }) => [
       ...[id, state, hostAndPortText(client), hostAndPortText(server)],
       flows.map((flow) => `${placeText(flow.client)} - ${placeText(flow.server)}`).join(', '),
+    ]),
+  );
+}
+
+function showRecords(output: Output, records: readonly CallDetailRecord[]): void {
+  output.line('');
+  output.table(
+    ['ENDED', 'WAY', 'FROM', 'TO', 'SERVER', 'TALKED', 'REASON', 'PACKETS IN/OUT'],
+    records.map(({ endedAt, answeredAt, direction, from, client, to, server, reason, status, packets }) => [
+      endedAt,
+      direction,
+      from || client,
+      to,
+      server,
+      answeredAt === undefined
+        ? '-'
+        : `${Math.round((Date.parse(endedAt) - Date.parse(answeredAt)) / 1_000)} s`,
+      reason === 'rejected' ? `${reason} ${status ?? ''}` : reason,
+      packets === undefined ? '-' : `${packets.client}/${packets.server}`,
     ]),
   );
 }

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { lacks } from '@rserpool/testkit/needs';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { CliProcess } from '../cli-process.ts';
 import { Lan, whyNoNetworks } from './lan.ts';
@@ -120,7 +121,7 @@ class ServiceLan {
   }
 }
 
-describe.skipIf(reason !== undefined)(
+describe.skipIf(lacks(reason))(
   `connections over TCP that survive their dispatcher${reason === undefined ? '' : ` (skipped: ${reason})`}`,
   () => {
     test('videos go on when it is cut off or dies, but not if the other one knows nothing of them', async () => {

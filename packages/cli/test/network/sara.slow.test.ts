@@ -1,15 +1,14 @@
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { CliProcess } from '../cli-process.ts';
 import { Lan, whyNoNetworks } from './lan.ts';
 import type { Machine } from './lan.ts';
 
-const hasNft = spawnSync('nft', ['--version']).error === undefined;
-const reason = whyNoNetworks() ?? (hasNft ? undefined : 'nft is missing (Debian: nftables)');
+const reason = whyNoNetworks() ?? missingProgram('nft');
 
 const addresses = { IPv4: '10.9.0.100', IPv6: '[fd09::100]' } as const;
 type Version = keyof typeof addresses;
@@ -34,7 +33,7 @@ class CallLan {
   private constructor(dataPlane: string, version: Version) {
     this.#dataPlane = dataPlane;
     this.#version = version;
-    // Counts the packets of calls that a process gets. Calls take the lowest ports.
+    // Counts the packets of calls that a process gets.
     for (const machine of this.dispatchers)
       machine.exec(
         'nft',
@@ -56,14 +55,15 @@ class CallLan {
   }
 
   /** @param partner whether there is another one, which gets a copy of the calls */
-  startDispatcher(machine: Machine, partner?: Machine): CliProcess {
+  startDispatcher(machine: Machine, partner?: Machine, ...more: readonly string[]): CliProcess {
     return machine.run(
       ...['sara', 'dispatcher', '--address', addresses[this.#version], '--interface', 'eth0'],
-      ...['--data-plane', this.#dataPlane],
+      ...['--data-plane', this.#dataPlane, '--media-ports', '20000-20999'],
       ...['--json', ...this.#registrar, '--id', machine.address.split('.').at(-1) ?? ''],
       ...(partner === undefined
         ? []
         : ['--listen', machine.address, '--partner', partner.address, '--partner-keys', keys]),
+      ...more,
     );
   }
 
@@ -144,7 +144,7 @@ function remainsOf(machine: Machine): readonly string[] {
   ];
 }
 
-describe.skipIf(reason !== undefined)(
+describe.skipIf(lacks(reason))(
   `two dispatchers on different machines${reason === undefined ? '' : ` (skipped: ${reason})`}`,
   () => {
     test.each([
@@ -160,7 +160,7 @@ describe.skipIf(reason !== undefined)(
       const active = lan.startDispatcher(first, second);
       await active.event('active');
       const other = lan.startDispatcher(second, first);
-      await other.event('started');
+      await other.event('standby-ready');
       const people = await lan.call();
 
       if (failure === 'dies') active.kill('SIGKILL');
@@ -176,9 +176,9 @@ describe.skipIf(reason !== undefined)(
       }
       expect(await dialledAgain(people)).toEqual(Array(calls).fill(0));
 
-      // Each call had hundreds of packets. The kernel lets one of each flow through every half minute.
+      // Each call had hundreds of packets. The kernel lets one of each flow through every five seconds.
       const counts = lan.dispatchers.map(countOf);
-      if (dataPlane === 'kernel') expect(Math.max(...counts)).toBeLessThanOrEqual(4 * calls);
+      if (dataPlane === 'kernel') expect(Math.max(...counts)).toBeLessThanOrEqual(8 * calls);
       else expect(Math.min(...counts)).toBeGreaterThan(50 * calls);
 
       active.kill('SIGINT');
@@ -186,7 +186,7 @@ describe.skipIf(reason !== undefined)(
       await expect.poll(() => lan.dispatchers.flatMap(remainsOf), { timeout: 10_000 }).toEqual([]);
     });
 
-    test.skipIf(spawnSync('conntrack', ['--version']).error !== undefined)(
+    test.skipIf(lacks(missingProgram('conntrack')))(
       'the kernel relays the streams that its own SIP helper expects (needs conntrack)',
       async () => {
         const lan = await CallLan.start('kernel');
@@ -215,6 +215,48 @@ describe.skipIf(reason !== undefined)(
         expect(relayed.sort()).toEqual(expected.sort());
       },
     );
+
+    test('the record of a call counts the packets that the kernel has relayed between two addresses', async () => {
+      const lan = await CallLan.start('kernel');
+      const [machine] = lan.dispatchers;
+      const file = join(folder, 'records');
+      const inner = ['--inner-address', '10.9.0.101', '--inner-interface', 'eth0'];
+      lan.client.exec(
+        'nft',
+        'table ip test { chain sent { type filter hook output priority 0; udp dport 20000-20999 counter; }; }',
+      );
+      for (const server of lan.servers) server.ip('route', 'add', 'blackhole', addresses.IPv4);
+      await lan.startDispatcher(machine, undefined, ...inner, '--call-records', file).event('active');
+      expect(await dialledAgain(await lan.call())).toEqual(Array(calls).fill(0));
+      const sent = Number(/packets (\d+)/.exec(lan.client.exec('nft', 'list ruleset'))?.[1]);
+      const recorded = (): number =>
+        [...readFileSync(file, 'utf8').matchAll(/"client":(\d+)/g)].reduce(
+          (sum, [, count]) => sum + Number(count),
+          0,
+        );
+      await expect.poll(recorded, { timeout: 10_000 }).toBe(sent);
+      expect(countOf(machine)).toBeLessThan(sent / 4);
+    });
+
+    test('a dispatcher that alone has lost the servers hands over, and ends no call', async () => {
+      const lan = await CallLan.start('proxy');
+      const [first, second] = lan.dispatchers;
+      await lan.startDispatcher(first, second).event('active');
+      const other = lan.startDispatcher(second, first);
+      await other.event('standby-ready');
+      const people = lan.startCalls();
+      await people.event('talking');
+      for (const server of lan.servers)
+        server.exec(
+          'nft',
+          `table ip test { chain input { type filter hook input priority 0; ip saddr ${first.address} udp dport 5060 reject; }; }`,
+        );
+      expect(await other.event('active')).toMatchObject({
+        reason: 'the other dispatcher has handed over',
+        calls,
+      });
+      expect(await dialledAgain(people)).toEqual(Array(calls).fill(0));
+    });
 
     test('without a copy of the calls, all of them end', async () => {
       const lan = await CallLan.start('kernel');

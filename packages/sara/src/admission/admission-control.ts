@@ -1,6 +1,7 @@
 import type { Host } from '@rserpool/core';
 import { LearnedLoad, fullLooksLimit } from './learned-load.ts';
-import { Sa2c } from './sa2c.ts';
+import { Sa2c, defaultThresholds } from './sa2c.ts';
+import type { Thresholds } from './sa2c.ts';
 
 /** What a server does at the moment. */
 export interface ServerUse {
@@ -8,7 +9,7 @@ export interface ServerUse {
   /** Calls that somebody has answered. */
   readonly talking: number;
   /** How much of the server is in use, from 0 to 1, as it said last; undefined if its policy has no load. */
-  readonly load: number | undefined;
+  readonly load?: number | undefined;
 }
 
 export const admissionKinds = ['load', 'calls', 'sa2c', 'sa2c-as-printed'] as const;
@@ -26,6 +27,8 @@ export interface AdmissionOptions {
    * For 'load': 1 is the capacity of a server. Default 1.1, since it counts calls that still ring, and not all of them are answered.
    */
   readonly loadLimit?: number;
+  /** For the paper's: T1 to T3, rising, and below 1. Default 0.8, 0.95 and 0.98. */
+  readonly thresholds?: Thresholds;
 }
 
 /**
@@ -48,10 +51,16 @@ export class AdmissionControl {
 
   constructor(host: Pick<Host, 'randomUint32'>, options: AdmissionOptions) {
     this.#host = host;
-    this.#options = { callsPerServer: Infinity, admission: 'load', loadLimit: 1.1, ...options };
-    const { admission } = this.#options;
+    this.#options = {
+      callsPerServer: Infinity,
+      admission: 'load',
+      loadLimit: 1.1,
+      thresholds: defaultThresholds,
+      ...options,
+    };
+    const { admission, thresholds } = this.#options;
     if (admission === 'sa2c' || admission === 'sa2c-as-printed')
-      this.#sa2c = new Sa2c(admission === 'sa2c' ? 'corrected' : 'printed');
+      this.#sa2c = new Sa2c(admission === 'sa2c' ? 'corrected' : 'printed', thresholds);
   }
 
   /** Call this each second, with all servers of the pool. @param own load of the dispatcher, from 0 to 1 */

@@ -1,12 +1,32 @@
 import type { Host } from '@rserpool/core';
+import { addressText } from '../sessions/address.ts';
+import type { Address } from '../sessions/address.ts';
+import { retransmissionMs } from '../sessions/call-table.ts';
 import type { SipMessage } from '../sessions/sip/sip-message.ts';
-import { headerOf } from '../sessions/text-message.ts';
 import type { RefusalReason } from './admission-control.ts';
 
-/** How long a client sends a request again whose answer is lost (RFC 3261 section 17.1.1.2, timer B). */
-const retransmissionMs = 32_000;
 /** Refusals that are remembered. Above, the oldest are decided anew if they come again. */
 const maxRefusals = 100_000;
+
+/** The log names one message for each reason in this time, and the others at level debug. */
+const logIntervalMs = 60_000;
+
+/** Why a message or packet went no further, other than for lack of room. */
+export type DropReason =
+  | 'malformed'
+  | 'bad-via'
+  | 'source-not-allowed'
+  | 'no-route'
+  | 'unknown-extension'
+  | 'unknown-dialog'
+  | 'loop'
+  | 'late-copy'
+  | 'stray-response'
+  | 'wrong-source'
+  | 'no-port'
+  | 'connection-failed'
+  | 'send-failed'
+  | 'stray-media';
 
 /**
  * Calls that were refused a moment ago. A client that hears nothing sends its request up to seven times, so if each were decided anew, nearly everybody would
@@ -20,12 +40,29 @@ export class Refusals {
     overload: 0,
     'no-port': 0,
   };
+  /** Messages dropped or rejected since the start. */
+  readonly dropped: Partial<Record<DropReason, number>> = {};
+  readonly #loggedAtMs = new Map<DropReason, number>();
   readonly #host: Host;
   /** When they were refused, the oldest first. */
   readonly #times = new Map<string, number>();
 
   constructor(host: Host) {
     this.#host = host;
+  }
+
+  /** @param detail the message, or what was wrong */
+  drop(reason: DropReason, peer: Address, detail?: SipMessage | Error): void {
+    this.dropped[reason] = (this.dropped[reason] ?? 0) + 1;
+    const nowMs = this.#host.nowMs();
+    const isDue = nowMs - (this.#loggedAtMs.get(reason) ?? -Infinity) >= logIntervalMs;
+    if (isDue) this.#loggedAtMs.set(reason, nowMs);
+    else if (reason === 'stray-media') return; // too many for any log
+    const more =
+      detail instanceof Error
+        ? { error: detail.message }
+        : detail && { line: detail.start.slice(0, 200), callId: detail.callId.slice(0, 200) };
+    this.#host.log(isDue ? 'info' : 'debug', 'not forwarded', { reason, peer: addressText(peer), ...more });
   }
 
   add(request: SipMessage, reason: RefusalReason): void {
@@ -45,5 +82,5 @@ export class Refusals {
 }
 
 function keyOf(request: SipMessage): string {
-  return `${headerOf(request, 'Call-ID')} ${headerOf(request, 'CSeq')}`;
+  return `${request.callId} ${request.cseq}`;
 }

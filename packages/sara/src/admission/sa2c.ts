@@ -1,11 +1,11 @@
 /** Thresholds of the load: from `first` on, some new calls are refused, and from `second` on all of them. `third` is for calls that have begun. */
-interface Thresholds {
+export interface Thresholds {
   readonly first: number;
   readonly second: number;
   readonly third: number;
 }
 
-const initial: Thresholds = { first: 0.8, second: 0.95, third: 0.98 };
+export const defaultThresholds: Thresholds = { first: 0.8, second: 0.95, third: 0.98 };
 
 /**
  * SA2C, the admission control of the paper on SARA (N. Ayari, D. Barbaron, L. Lefevre, P. Primet, ATNAC 2007, section III.B). Its equations contradict its
@@ -16,9 +16,11 @@ export class Sa2c {
   /** The probability with which a new call is refused. */
   refused = 0;
   readonly #reading: 'corrected' | 'printed';
-  #thresholds = initial;
+  readonly #initial: Thresholds;
+  #thresholds: Thresholds;
 
-  constructor(reading: 'corrected' | 'printed') {
+  constructor(reading: 'corrected' | 'printed', initial = defaultThresholds) {
+    this.#thresholds = this.#initial = initial;
     this.#reading = reading;
   }
 
@@ -47,7 +49,7 @@ export class Sa2c {
   /** Equation 4: the thresholds sink during an overload, and rise again after it. */
   #moved(load: number): Thresholds {
     const { first, second, third } = this.#thresholds;
-    if (load < first) return initial;
+    if (load < first) return this.#initial;
     if (this.#reading === 'printed')
       return { first, second: second - Math.abs(second - load), third: third * Math.abs(third - load) };
     return { first, second: Math.max(first, second - Math.max(0, load - second)), third };

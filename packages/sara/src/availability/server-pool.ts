@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ErrorCode, PoolUser, RSerPoolError } from 'rserpool';
 import type { PoolElementParameter, PoolUserOptions } from 'rserpool';
 import { Shell } from '../selection/shell.ts';
@@ -32,6 +33,9 @@ export class ServerPool {
   #servers: readonly PoolServer[] = [];
   /** When it last connected to a registrar. */
   #connectedAtMs = 0;
+  #isRefreshing = false;
+  #hasResolved = false;
+  #turns = 0;
 
   constructor({ pool, user, selection }: ServerPoolOptions) {
     this.#pool = pool;
@@ -48,26 +52,46 @@ export class ServerPool {
     return this.#servers;
   }
 
-  /** Call this each second. */
-  async refresh(): Promise<void> {
+  /** Call this each second. @returns whether servers have come or gone */
+  async refresh(): Promise<boolean> {
+    if (this.#isRefreshing) return false;
+    this.#isRefreshing = true;
     const servers = await this.#resolve(this.#watcher);
+    this.#isRefreshing = false;
     const isNewRegistrar = performance.now() - this.#connectedAtMs < newRegistrarMs;
-    if (servers === undefined || (servers.length === 0 && isNewRegistrar)) return;
+    if (servers === undefined || (servers.length === 0 && isNewRegistrar)) return false;
+    const before = new Set(this.#servers.map(({ elementId }) => elementId));
+    const hasChanged =
+      before.size !== servers.length || servers.some(({ elementId }) => !before.has(elementId));
+    // The selector learns the pool now, in case that no registrar lives when the first call comes.
+    if (!this.#hasResolved && servers.length > 0)
+      void this.#selector.select(this.#pool).catch(() => undefined);
+    this.#hasResolved ||= servers.length > 0;
     this.#servers = servers;
     this.#shell?.observe(new Map(servers.map(({ elementId, load = 0 }) => [elementId, load])));
+    return hasChanged;
   }
 
-  /** All servers for a new call, the best first. */
+  /** Takes the servers that the other dispatcher knows, unless a registrar has named some. @returns whether it did */
+  adopt(servers: readonly SipServer[]): boolean {
+    if (this.#hasResolved || servers.length === 0) return false;
+    this.#servers = servers.map((server) => ({ ...server, load: undefined }));
+    return true;
+  }
+
+  /** All servers for a new call, the best first. It waits for a registrar only if it knows none. */
   async select(): Promise<readonly SipServer[]> {
-    const element =
-      this.#shell === undefined ? await this.#selector.select(this.#pool).catch(() => undefined) : undefined;
-    const selected = element && serverOf(element);
-    const others = this.#servers.filter(({ elementId }) => elementId !== selected?.elementId);
-    const all = selected === undefined ? others : [selected, ...others];
-    return (this.#shell?.order(all) ?? all).map(({ elementId, host, port, transport }) => ({
-      ...{ elementId, host, port },
-      ...(transport && { transport }),
-    }));
+    if (this.#shell !== undefined) return this.#shell.order(this.#servers).map(withoutLoad);
+    const selection = this.#selector.select(this.#pool).catch(() => undefined);
+    // What the selector has in its cache comes within this turn of the event loop.
+    const element = await (this.#servers.length === 0 ? selection : Promise.race([selection, nextTurn()]));
+    const selected = element === undefined ? undefined : serverOf(element);
+    const others = this.#servers
+      .filter(({ elementId }) => elementId !== selected?.elementId)
+      .map(withoutLoad);
+    if (selected !== undefined) return [selected, ...others];
+    const first = this.#turns++ % Math.max(1, others.length);
+    return [...others.slice(first), ...others.slice(0, first)];
   }
 
   reportFailure(elementId: number): void {
@@ -105,4 +129,9 @@ function serverOf({
   const { addresses, port } = userTransport;
   const server = { elementId, host: addresses[0] ?? '', port };
   return protocol === 'tcp' ? { ...server, transport: protocol } : server;
+}
+
+/** What a call keeps of its server. */
+export function withoutLoad({ elementId, host, port, transport }: PoolServer): SipServer {
+  return transport === undefined ? { elementId, host, port } : { elementId, host, port, transport };
 }

@@ -5,9 +5,10 @@ import { SipConnections } from '../forwarding/relay/sip-connections.ts';
 import { TcpListener } from '../forwarding/relay/tcp-listener.ts';
 import { addressText } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
+import { tagOf } from '../sessions/sip/sip-fields.ts';
 import { parseSip } from '../sessions/sip/sip-message.ts';
 import type { SipMessage } from '../sessions/sip/sip-message.ts';
-import { tagOf, viaAddress } from '../sessions/sip/sip-routing.ts';
+import { viaAddress } from '../sessions/sip/via.ts';
 import { headerOf, headersOf, writeMessage } from '../sessions/text-message.ts';
 
 /** The simplest description of a call with audio. */

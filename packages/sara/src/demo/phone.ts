@@ -5,9 +5,9 @@ import { SipConnections } from '../forwarding/relay/sip-connections.ts';
 import { addressText, transportName } from '../sessions/address.ts';
 import type { Address, SipAddress } from '../sessions/address.ts';
 import { mediaTargets } from '../sessions/sip/session-description.ts';
+import { tagOf, uriOf } from '../sessions/sip/sip-fields.ts';
 import { parseSip } from '../sessions/sip/sip-message.ts';
 import type { SipMessage } from '../sessions/sip/sip-message.ts';
-import { tagOf, uriOf } from '../sessions/sip/sip-routing.ts';
 import { headerOf, headersOf, writeMessage } from '../sessions/text-message.ts';
 import type { HeaderField, TextMessage } from '../sessions/text-message.ts';
 import { audioDescription } from './answering-server.ts';
@@ -48,7 +48,7 @@ export class Phone {
     return { host, port };
   }
 
-  get transport(): 'TCP' | 'UDP' {
+  get transport(): 'TCP' | 'TLS' | 'UDP' {
     return transportName(this.#proxy);
   }
 

@@ -11,11 +11,19 @@ export interface MachineLoad {
   readonly networkBuffers: number;
   /** What waits for the server: datagrams in the buffer of its UDP port, or connections that it has not accepted. */
   readonly backlog: number;
+  /** Average length of the longest I/O queue of a disk since the last measurement, of 32 requests. */
+  readonly ioQueue?: number;
 }
 
 /** A resource that is used up is enough to make calls bad, so the scarcest one counts. */
-export function overallLoad({ processor, memory, networkBuffers, backlog }: MachineLoad): number {
-  return Math.max(processor, memory, networkBuffers, backlog);
+export function overallLoad({
+  processor,
+  memory,
+  networkBuffers,
+  backlog,
+  ioQueue = 0,
+}: MachineLoad): number {
+  return Math.max(processor, memory, networkBuffers, backlog, ioQueue);
 }
 
 /** Measures the load of this machine. Only Linux tells more than the processor. */
@@ -23,6 +31,7 @@ export class LoadMeter {
   readonly #protocol: 'udp' | 'tcp';
   readonly #port: number;
   readonly #processor = processorMeter();
+  #disks = { text: '', atMs: 0 };
 
   /** @param port of the server */
   constructor(protocol: 'udp' | 'tcp', port: number) {
@@ -39,7 +48,13 @@ export class LoadMeter {
         ...[`net/${this.#protocol}`, `net/${this.#protocol}6`],
       ].map((name) => readFile(`/proc/${name}`, 'utf8').catch(() => '')),
     );
+    const before = this.#disks;
+    this.#disks = {
+      text: await readFile('/proc/diskstats', 'utf8').catch(() => ''),
+      atMs: performance.now(),
+    };
     return {
+      ioQueue: ioQueueLoad(before.text, this.#disks.text, this.#disks.atMs - before.atMs),
       processor: this.#processor(),
       memory: memoryLoad(memory ?? ''),
       networkBuffers: Math.max(
@@ -61,6 +76,26 @@ function fieldOf(text: string, pattern: RegExp): number {
 
 function lastNumber(text = ''): number {
   return fieldOf(text, /(\d+)\s*$/);
+}
+
+/** What a SATA disk takes at once. */
+const fullQueueLength = 32;
+
+/**
+ * The eleventh figure of a disk in `/proc/diskstats` adds up the milliseconds that all its requests have waited. So it grows by the
+ * length of the queue, as `iostat` shows it.
+ */
+export function ioQueueLoad(before: string, after: string, passedMs: number): number {
+  const waitedMs = (text: string): ReadonlyMap<string | undefined, number> =>
+    new Map(
+      Array.from(text.matchAll(/^ *\d+ +\d+ (\S+)(?: \d+){10} (\d+)/gm), ([, disk, ms]) => [
+        disk,
+        Number(ms),
+      ]),
+    );
+  const earlier = waitedMs(before);
+  const growths = Array.from(waitedMs(after), ([disk, ms]) => ms - (earlier.get(disk) ?? ms));
+  return part(Math.max(0, ...growths), fullQueueLength * passedMs);
 }
 
 /** @param text of `/proc/meminfo` */

@@ -1,41 +1,10 @@
 import type { Association, AssociationHandler, Host, TransportPort } from '@rserpool/core';
 import type { MessageTransport } from '@rserpool/wire';
-import * as z from 'zod';
-import type { PartnerMessage, Partnership } from './partnership.ts';
+import { partnerMessages } from './partner-messages.ts';
+import type { PartnerMessage } from './partner-messages.ts';
+import type { Partnership } from './partnership.ts';
 
 const reconnectMs = 100;
-
-const address = z.object({ host: z.string(), port: z.number() });
-const sipAddress = address.extend({
-  transport: z.literal('tcp').exactOptional(),
-  listeningPort: z.number().exactOptional(),
-});
-const media = z.object({ rtp: address.exactOptional(), rtcp: address.exactOptional() });
-const messages = z.discriminatedUnion('type', [
-  z.object({
-    type: z.literal('alive'),
-    id: z.number(),
-    role: z.enum(['starting', 'standby', 'active']),
-    epoch: z.number(),
-  }),
-  z.object({
-    type: z.literal('call'),
-    call: z.object({
-      id: z.string(),
-      state: z.enum(['open', 'established', 'refused', 'ended']),
-      server: sipAddress.extend({ elementId: z.number() }),
-      client: sipAddress,
-      clientTag: z.string(),
-      serverTag: z.string(),
-      serverUri: z.string(),
-      streams: z.array(z.object({ port: z.number(), client: media, server: media })),
-      request: z.array(z.tuple([z.string(), z.string()])),
-    }),
-  }),
-  z.object({ type: z.literal('gone'), id: z.string() }),
-  z.object({ type: z.literal('list') }),
-  z.object({ type: z.literal('listed') }),
-]);
 
 /**
  * The connections between two dispatchers: each opens one, so that both find the other soon after a start. Messages go over the latest one, on which a new list
@@ -66,8 +35,14 @@ export class PartnerLink {
   }
 
   send(message: PartnerMessage): void {
+    const association = this.#associations.at(-1);
+    if (association === undefined) return;
     const data = Buffer.from(JSON.stringify(message));
-    this.#associations.at(-1)?.send({ payloadProtocolId: 0, streamId: 0, data });
+    try {
+      association.send({ payloadProtocolId: 0, streamId: 0, data });
+    } catch (error) {
+      this.#host.log('warn', 'a call is too large for the other dispatcher to get a copy', { error });
+    }
   }
 
   /** For {@link TransportPort.listen}. */
@@ -127,9 +102,9 @@ export class PartnerLink {
   #onMessage(data: Uint8Array, association: Association): void {
     let message: PartnerMessage;
     try {
-      message = messages.parse(JSON.parse(Buffer.from(data).toString()));
+      message = partnerMessages.parse(JSON.parse(Buffer.from(data).toString()));
     } catch (error) {
-      // Another version, or not a dispatcher at all.
+      // No dispatcher sends what its partner's version lacks.
       this.#host.log('error', 'message of the other dispatcher not understood', { error });
       association.abort();
       return;

@@ -1,17 +1,10 @@
 import type { Host } from '@rserpool/core';
-import type { Call } from '../sessions/call.ts';
-
-/** What one dispatcher tells the other. */
-export type PartnerMessage =
-  /** Sent all the time. The highest epoch is that of the latest takeover. */
-  | { readonly type: 'alive'; readonly id: number; readonly role: Role; readonly epoch: number }
-  /** All calls follow, then 'listed'. */
-  | { readonly type: 'list' }
-  | { readonly type: 'call'; readonly call: Call }
-  | { readonly type: 'gone'; readonly id: string }
-  | { readonly type: 'listed' };
-
-export type Role = 'starting' | 'standby' | 'active';
+import type { SipServer } from '../sessions/call.ts';
+import { retransmissionMs } from '../sessions/call-table.ts';
+import type { CallTable } from '../sessions/call-table.ts';
+import { replicationVersion } from './partner-messages.ts';
+import type { PartnerMessage, Role } from './partner-messages.ts';
+import { Replication } from './replication.ts';
 
 export interface PartnershipOptions {
   /** Of two that start together, the lower one becomes active. */
@@ -27,15 +20,17 @@ export interface PartnershipEvents {
   onActive(reason: string): void;
   /** Another one serves. This one has to stop at once. */
   onStandby(reason: string): void;
+  /** The partner has said which servers the pool has. */
+  onServers?(pool: readonly SipServer[]): void;
   /** Sends a message if there is a connection, which may be a new one since `onConnected`. */
   send(message: PartnerMessage): void;
 }
 
-/** The calls, as the partnership keeps them equal on both sides. */
-export interface ReplicatedCalls {
-  values(): Iterable<Call>;
-  put(call: Call): void;
-  remove(id: string): void;
+/** What one dispatcher knows of the other. */
+export interface PartnerStatus {
+  readonly state: Role | 'absent';
+  /** Of the replication format that both speak. */
+  readonly version?: number | undefined;
 }
 
 const aliveIntervalMs = 50;
@@ -47,6 +42,10 @@ const provenMs = 100;
 const wakeMs = 150;
 /** A partner that is silent for this long is not only busy, if others answer. */
 const deadMs = 10_000;
+/** Both notice a server that dies or comes back within this time of each other. */
+const worseMs = 1_000;
+/** Packet counts are copied every five seconds. */
+const beatsPerCount = 100;
 
 /**
  * Two dispatchers: one serves, the other has a copy of its calls and takes over when it dies or hangs.
@@ -55,10 +54,10 @@ const deadMs = 10_000;
  * its own clock. The same is true for one whose network cable was pulled, so each listens to the servers too.
  */
 export class Partnership {
+  readonly replication: Replication;
   readonly #host: Host;
   readonly #options: Required<PartnershipOptions>;
   readonly #events: PartnershipEvents;
-  readonly #calls: ReplicatedCalls;
   #role: Role = 'starting';
   #epoch = 0;
   /** When this process last looked at the clock. */
@@ -78,20 +77,49 @@ export class Partnership {
   #isProven = false;
   #hasPartner = false;
   #isStopped = false;
-  /** Calls of which a new list has not spoken yet. */
-  #unlisted: Set<string> | undefined;
+  #partnerRole: Role | undefined;
+  /** The partner cannot know a call that this one does not. */
+  #hasAllCalls = false;
+  #servers: PartnerMessage | undefined;
+  #reachedByPartner: readonly number[] = [];
+  #worseSinceMs = Infinity;
+  #beats = 0;
 
-  constructor(host: Host, options: PartnershipOptions, calls: ReplicatedCalls, events: PartnershipEvents) {
+  constructor(host: Host, options: PartnershipOptions, calls: CallTable, events: PartnershipEvents) {
     this.#host = host;
     this.#options = { takeoverMs: 300, startMs: 1_000, ...options };
     this.#events = events;
-    this.#calls = calls;
+    this.replication = new Replication(
+      host,
+      calls,
+      (message) => events.send(message),
+      () => this.#role === 'active',
+    );
     this.#awakeAtMs = this.#heardAtMs = host.nowMs();
     host.setTimer(0, () => this.#beat());
   }
 
   get role(): Role {
     return this.#role;
+  }
+
+  get partner(): PartnerStatus {
+    const isHeard = this.#host.nowMs() - this.#toldAtMs < cutOffMs;
+    return isHeard && this.#partnerRole !== undefined
+      ? { state: this.#partnerRole, version: this.replication.version }
+      : { state: 'absent' };
+  }
+
+  /** Whether one serves, and the other could take over without losing a call. */
+  get isStandbyReady(): boolean {
+    return (
+      this.replication.isInStep && this.partner.state === (this.#role === 'active' ? 'standby' : 'active')
+    );
+  }
+
+  /** Whether it has taken over without a whole copy, a moment ago: the partner may wake, and bring the rest. */
+  get mayLackCalls(): boolean {
+    return !this.#hasAllCalls && this.#host.nowMs() - this.#servesSinceMs < retransmissionMs;
   }
 
   /** It takes no further part. */
@@ -103,10 +131,8 @@ export class Partnership {
   onConnected(): void {
     this.#checkSleep();
     this.#tell();
-    if (this.#role !== 'active') return;
-    this.#events.send({ type: 'list' });
-    for (const call of this.#calls.values()) this.#events.send({ type: 'call', call });
-    this.#events.send({ type: 'listed' });
+    this.#tellServers();
+    if (this.#role === 'active') this.replication.sendList();
   }
 
   /** A server has answered this dispatcher, so its network works. */
@@ -122,6 +148,9 @@ export class Partnership {
   onPartnerGone(): void {
     if (this.#isStopped) return;
     this.#checkSleep();
+    // The next one may be another release.
+    this.#partnerRole = this.replication.version = undefined;
+    this.#reachedByPartner = [];
     const { takeoverMs } = this.#options;
     const nowMs = this.#host.nowMs();
     if (nowMs - this.#wokeAtMs < takeoverMs) {
@@ -135,31 +164,57 @@ export class Partnership {
     }
   }
 
-  /** A call has changed here. */
-  onCall(call: Call): void {
-    if (this.#role === 'active') this.#events.send({ type: 'call', call });
+  /**
+   * Stops to serve, and has the partner take over at once, if that has all calls.
+   * @returns whether it did
+   */
+  handOver(reason: string): boolean {
+    if (!this.isActive() || !this.isStandbyReady) return false;
+    this.replication.sendPackets();
+    this.#follow(reason);
+    this.replication.sendExtended({ type: 'handover' });
+    return true;
   }
 
-  onCallGone(id: string): void {
-    if (this.#role === 'active') this.#events.send({ type: 'gone', id });
+  /** Whether a server answers the partner. It is not dead then, whatever this one hears. */
+  reaches(elementId: number): boolean {
+    return this.partner.state !== 'absent' && this.#reachedByPartner.includes(elementId);
+  }
+
+  /**
+   * Call this after each round of probes. A dispatcher that alone has lost servers hands over.
+   * @param reached the servers that answer this one @param missed those that don't
+   */
+  onServers(pool: readonly SipServer[], reached: readonly number[], missed: readonly number[]): void {
+    const servers = { type: 'servers', pool, reached } as const;
+    const isNew = JSON.stringify(servers) !== JSON.stringify(this.#servers);
+    this.#servers = servers;
+    if (isNew) this.#tellServers();
+    const nowMs = this.#host.nowMs();
+    const isWorse = missed.some((id) => this.reaches(id)) && reached.every((id) => this.reaches(id));
+    this.#worseSinceMs = isWorse ? Math.min(this.#worseSinceMs, nowMs) : Infinity;
+    if (nowMs - this.#worseSinceMs >= worseMs) this.handOver('the other dispatcher reaches more servers');
   }
 
   onMessage(message: PartnerMessage): void {
+    if (this.#isStopped) return;
     this.#checkSleep();
     this.#hasPartner = true;
     this.#toldAtMs = this.#host.nowMs();
-    if (message.type === 'alive') this.#onAlive(message);
-    else if (this.#role === 'active')
-      return; // from before a takeover
-    else if (message.type === 'list') this.#unlisted = new Set([...this.#calls.values()].map(({ id }) => id));
-    else if (message.type === 'call') {
-      this.#unlisted?.delete(message.call.id);
-      this.#calls.put(message.call);
-    } else if (message.type === 'gone') this.#calls.remove(message.id);
-    else {
-      for (const id of this.#unlisted ?? []) this.#calls.remove(id);
-      this.#unlisted = undefined;
-    }
+    if (message.type === 'alive') {
+      const { version } = this.replication;
+      this.#partnerRole = message.role;
+      this.#onAlive(message);
+      this.replication.onAlive(message);
+      this.#hasAllCalls ||= this.replication.isInStep;
+      if (version !== this.replication.version) this.#tellServers();
+    } else if (message.type === 'servers') {
+      this.#reachedByPartner = message.reached;
+      this.#events.onServers?.(message.pool);
+    } else if (message.type !== 'handover') this.replication.onMessage(message);
+    // If this one was stopped meanwhile, the partner has given up waiting, and serves again.
+    else if (this.#role === 'standby' && this.#toldAtMs - this.#wokeAtMs >= wakeMs)
+      this.#serve('the other dispatcher has handed over');
   }
 
   /**
@@ -199,12 +254,24 @@ export class Partnership {
     else if (this.#role === 'standby' && silenceMs >= this.#options.takeoverMs && isProven)
       this.#serve('the other dispatcher does not answer');
     this.#tell();
+    if (this.#role === 'active' && ++this.#beats % beatsPerCount === 0) this.replication.sendPackets();
     this.#host.setTimer(aliveIntervalMs, () => this.#beat());
   }
 
   #tell(): void {
     this.#spokeAtMs = this.#host.nowMs();
-    this.#events.send({ type: 'alive', id: this.#options.id, role: this.#role, epoch: this.#epoch });
+    this.#events.send({
+      type: 'alive',
+      id: this.#options.id,
+      role: this.#role,
+      epoch: this.#epoch,
+      version: replicationVersion,
+      list: this.replication.list,
+    });
+  }
+
+  #tellServers(): void {
+    if (this.#servers !== undefined) this.replication.sendExtended(this.#servers);
   }
 
   #checkSleep(): void {
@@ -212,7 +279,10 @@ export class Partnership {
     const sleptMs = nowMs - this.#awakeAtMs - aliveIntervalMs;
     this.#awakeAtMs = nowMs;
     if (sleptMs < aliveIntervalMs) return;
-    if (sleptMs >= this.#options.takeoverMs - aliveIntervalMs) this.#wokeAtMs = nowMs;
+    if (sleptMs >= this.#options.takeoverMs - aliveIntervalMs) {
+      this.#wokeAtMs = nowMs;
+      this.#hasAllCalls = this.replication.isInStep = false;
+    }
     // Its own sleep is no silence of the partner, whose messages it may read in a moment.
     const limitMs = this.#role === 'starting' ? this.#options.startMs : this.#options.takeoverMs;
     this.#heardAtMs = Math.max(this.#heardAtMs + sleptMs, nowMs - limitMs + wakeMs);
@@ -233,6 +303,7 @@ export class Partnership {
     if (silenceMs < cutOffMs || (this.#role === 'active' && !this.#hasPartner)) return;
     const wasActive = this.#role === 'active';
     this.#role = 'starting';
+    this.#hasAllCalls = false;
     this.#heardAtMs = nowMs;
     if (wasActive) this.#events.onStandby('neither a server nor the other dispatcher answers');
   }
@@ -242,7 +313,6 @@ export class Partnership {
     this.#epoch++;
     this.#servesSinceMs = this.#host.nowMs();
     this.#isProven = false;
-    this.#unlisted = undefined;
     this.#events.onActive(reason);
     this.onConnected();
   }

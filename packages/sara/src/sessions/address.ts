@@ -8,21 +8,44 @@ export interface Address {
 /** Where somebody takes SIP messages. */
 export interface SipAddress extends Address {
   /** Without it, UDP. */
-  readonly transport?: 'tcp';
+  readonly transport?: 'tcp' | 'tls';
   /** Where a client whose connection came from `port` accepts new ones. */
   readonly listeningPort?: number;
+  /** The DNS name that led here, which a TLS certificate has to match. */
+  readonly name?: string;
 }
 
-export function isSameAddress(one: SipAddress | undefined, other: SipAddress): boolean {
-  return one?.port === other.port && one.host === other.host && one.transport === other.transport;
+export function isSameAddress(one: SipAddress | undefined, other: SipAddress | undefined): boolean {
+  return one?.port === other?.port && one?.host === other?.host && one?.transport === other?.transport;
+}
+
+/** Whether a message is from the program that listens at an address. Its connections come from other ports. */
+export function isFrom(known: SipAddress, from: SipAddress): boolean {
+  return known.host === from.host && (known.port === from.port || known.port === from.listeningPort);
 }
 
 /** As Via headers have it (RFC 3261 section 20.42). */
-export function transportName({ transport }: SipAddress): 'TCP' | 'UDP' {
-  return transport === 'tcp' ? 'TCP' : 'UDP';
+export function transportName({ transport }: SipAddress): 'TCP' | 'TLS' | 'UDP' {
+  return transport === undefined ? 'UDP' : transport === 'tcp' ? 'TCP' : 'TLS';
 }
 
 /** `host:port`, with brackets around an IPv6 address. */
 export function addressText({ host, port }: Address): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
+}
+
+export function isPort(port: number): boolean {
+  return port > 0 && port <= 0xffff;
+}
+
+/** Whether a host is given by number, and not by name. */
+export function isNumeric(host: string): boolean {
+  return /^[\d.]+$|:/.test(host);
+}
+
+/** Whether the Internet does not route to an address (RFC 6890). */
+export function isPrivate(host: string): boolean {
+  return /^(?:(?:10|127|169\.254|192\.168|192\.0\.0|172\.(?:1[6-9]|2\d|3[01])|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|f[cd]\w\w:|fe80:|::1$)/i.test(
+    host,
+  );
 }

@@ -1,7 +1,6 @@
 import type { Address, SipAddress } from './address.ts';
-import type { SipMessage } from './sip/sip-message.ts';
-import { tagOf, uriOf } from './sip/sip-routing.ts';
-import { headerOf } from './text-message.ts';
+import type { Dialog } from './sip/dialog.ts';
+import type { Description } from './sip/offer-answer.ts';
 import type { HeaderField } from './text-message.ts';
 
 /** A server of the pool. */
@@ -9,74 +8,128 @@ export interface SipServer extends SipAddress {
   readonly elementId: number;
 }
 
-/** Which side of a call: who dialled, or the server that it was given to. */
+/** The outside, with its phones and trunks, or the pool. Either may begin a call. */
 export type Side = 'client' | 'server';
+export const sides = ['client', 'server'] as const;
 
-/** Where a side takes RTP and RTCP: first what its session description says, then where its packets really come from. */
+export function otherSide(side: Side): Side {
+  return side === 'client' ? 'server' : 'client';
+}
+
+/** Where a side takes RTP and RTCP. */
 export interface MediaAddresses {
   readonly rtp?: Address;
   readonly rtcp?: Address;
+}
+
+/** Where a side gets a stream: first where its SDP says, then where its packets really come from. */
+export interface MediaEnd extends MediaAddresses {
+  /** What its SDP says. */
+  readonly announced?: MediaAddresses;
+  /** Where it was before it moved. Packets from there may be late, and it may move back. */
+  readonly former?: Omit<MediaEnd, 'former'>;
 }
 
 /** A stream of a call, such as its audio. */
 export interface Stream {
   /** The first of four ports of the dispatcher: RTP and RTCP of the client, RTP and RTCP of the server. */
   readonly port: number;
-  readonly client: MediaAddresses;
-  readonly server: MediaAddresses;
+  readonly client: MediaEnd;
+  readonly server: MediaEnd;
 }
 
+export const endReasons = [
+  'client-bye',
+  'server-bye',
+  'cancelled',
+  'rejected',
+  'server-lost',
+  'no-answer',
+  'silence',
+  'closed',
+] as const;
+export type EndReason = (typeof endReasons)[number];
+
 /**
- * A session, identified by its Call-ID, with all its flows. It is plain data, since the standby gets a copy of each.
+ * A session between one client and one server, with all its flows: a connection, or all that one initial SIP request has
+ * made on one pass through the dispatcher. It is plain data, since the standby gets a copy of each.
  */
 export interface Call {
+  /** The Call-ID, or the client's address. */
   readonly id: string;
-  /** 'open' until the server has accepted or refused it. One that is over is kept for messages that are sent again. */
+  /** Spirals and forks pass several times with one Call-ID. Default 0. */
+  readonly leg?: number;
+  /** What it is, if not a call. Only calls fill a server. */
+  readonly kind?: 'subscription' | 'registration' | 'request';
+  /** Who began it. Default 'client'. */
+  readonly caller?: Side;
+  /** 'open' until it is accepted or refused. One that is over is kept for messages that are sent again. */
   readonly state: 'open' | 'established' | 'refused' | 'ended';
   readonly server: SipServer;
   readonly client: SipAddress;
-  /** Tags of the dialog (RFC 3261 section 12). */
+  /** Tags of the dialog that has the media (RFC 3261 section 12). */
   readonly clientTag: string;
   readonly serverTag: string;
-  /** Where the server wants further requests (its Contact); empty before it has said so. */
+  /** The server's Contact in that dialog; empty before it has said so. */
   readonly serverUri: string;
   readonly streams: readonly Stream[];
   /** Headers of the first request, to answer it, or to hang up, in place of a dead server. */
   readonly request: readonly HeaderField[];
+  /** Its Request-URI, and its SDP. */
+  readonly uri?: string;
+  readonly offer?: Description;
+  /** One for each fork that has answered. */
+  readonly dialogs?: readonly Dialog[];
+  /** Servers that have refused the first request, or were too slow. */
+  readonly tried?: readonly SipServer[];
+  /** The client is a phone, which is reached the way it came, whatever its Contact says. */
+  readonly isFlow?: boolean;
+  /** The client never got the BYE, since it had no connection. */
+  readonly isByeOwed?: boolean;
+  /** Names by which others find it: a user, a Contact, an RTSP path. */
+  readonly topics?: readonly string[];
+  /** It is forgotten this long after its last change. Default: 32 s if it is over, and else never. */
+  readonly keptMs?: number;
+  /** Counts its changes, so that two dispatchers can tell which has the later copy. */
+  readonly revision?: number;
+  /** Milliseconds since 1970. */
+  readonly startedAtMs?: number;
+  readonly answeredAtMs?: number;
+  /** Of the final response to the first request. */
+  readonly status?: number;
+  readonly endReason?: EndReason;
+}
+
+/** Identifies it in the table. No Call-ID has a line break. */
+export function callKey({ id, leg = 0 }: Pick<Call, 'id' | 'leg'>): string {
+  return leg === 0 ? id : `${id}\n${leg}`;
 }
 
 export function isOver({ state }: Call): boolean {
   return state === 'ended' || state === 'refused';
 }
 
-/** Whether a request that begins a call comes after the one that began this call, and is not a late copy of it. */
-export function isNewTry({ request }: Call, message: SipMessage): boolean {
-  return Number.parseInt(headerOf(message, 'CSeq')) > Number.parseInt(headerOf({ headers: request }, 'CSeq'));
+/** Whether it is a call that rings or talks. */
+export function isLiveCall(call: Call): boolean {
+  return call.kind === undefined && !isOver(call);
 }
 
-/** Who made a request, or the request of a response. */
-export function askerOf({ clientTag }: Call, message: SipMessage): Side {
-  return tagOf(headerOf(message, 'From')) === clientTag ? 'client' : 'server';
+export function callerOf({ caller = 'client' }: Call): Side {
+  return caller;
 }
 
-/** The call after a response from its server or client (RFC 3261 sections 12.1 and 15.1). */
-export function afterResponse(call: Call, response: SipMessage): Call {
-  const { method, status = 0 } = response;
-  if (method === 'BYE' && status >= 200) return { ...call, state: 'ended' };
-  const isFirstRequest =
-    askerOf(call, response) === 'client' &&
-    headerOf({ headers: call.request }, 'CSeq') === headerOf(response, 'CSeq');
-  if (call.state !== 'open' || !isFirstRequest || status <= 100) return call;
-  const answered = {
-    ...call,
-    serverTag: tagOf(headerOf(response, 'To')),
-    serverUri: uriOf(headerOf(response, 'Contact')),
+/** A session without SIP's dialogs. */
+export function plainSession(id: string, client: SipAddress, server: SipServer, startedAtMs: number): Call {
+  return {
+    id,
+    state: 'established',
+    server,
+    client,
+    clientTag: '',
+    serverTag: '',
+    serverUri: '',
+    streams: [],
+    request: [],
+    startedAtMs,
   };
-  if (status < 200) return answered;
-  const hasDialog = status < 300 && (method === 'INVITE' || method === 'SUBSCRIBE');
-  return { ...answered, state: hasDialog ? 'established' : 'refused' };
-}
-
-export function withStream(call: Call, index: number, stream: Stream): Call {
-  return { ...call, streams: call.streams.toSpliced(index, 1, stream) };
 }

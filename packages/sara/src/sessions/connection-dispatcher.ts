@@ -1,13 +1,11 @@
-import { AdmissionControl } from '../admission/admission-control.ts';
-import { Refusals } from '../admission/refusals.ts';
 import { addressText } from './address.ts';
 import type { Address } from './address.ts';
-import { isOver } from './call.ts';
-import type { SipServer } from './call.ts';
-import { CallTable } from './call-table.ts';
+import { isOver, plainSession } from './call.ts';
+import type { Call, SipServer } from './call.ts';
 import type { CallTableEvents } from './call-table.ts';
+import { Protocol } from './protocol.ts';
+import type { DispatcherHost, DispatcherOptions } from './protocol.ts';
 import { portsIn } from './rtsp/rtsp-message.ts';
-import type { DispatcherHost, DispatcherOptions } from './sip/dispatcher.ts';
 
 /** Connections at one time. More are refused. */
 const maxConnections = 100_000;
@@ -18,15 +16,11 @@ const silentStartMs = 60_000;
 
 /**
  * Gives each TCP connection to a server of a pool, without being part of it: the kernel sends the client's packets on to the server, which answers the client
- * directly. So it goes on wherever its packets are sent to the same server, and the standby needs only this table.
+ * directly. So it goes on wherever its packets are sent to the same server, and the standby needs only this table. Its streams are those of RTSP; their port is
+ * that of the client.
  */
-export class ConnectionDispatcher {
-  /** All connections, by the address of the client. Streams are those of RTSP; their port is that of the client. */
-  readonly calls: CallTable;
-  readonly admission: AdmissionControl;
-  readonly refusals: Refusals;
-  readonly #host: DispatcherHost;
-  readonly #silentMs: number;
+export class ConnectionDispatcher extends Protocol {
+  readonly #silentMs = this.options.silentCallMs ?? 3_600_000;
   /** Connections for which a server is being looked for. */
   readonly #new = new Set<string>();
   /** Servers of which the log has said that they don't answer. */
@@ -36,11 +30,7 @@ export class ConnectionDispatcher {
 
   /** @param events tells the data plane and the standby what has changed */
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
-    this.#host = host;
-    this.#silentMs = options.silentCallMs ?? 3_600_000;
-    this.admission = new AdmissionControl(host, options);
-    this.refusals = new Refusals(host);
-    this.calls = new CallTable(host, {
+    super(host, options, {
       ...events,
       onCallGone: (call) => {
         this.#heardAtMs.delete(call.id);
@@ -62,11 +52,15 @@ export class ConnectionDispatcher {
       else this.#onUnanswered(known.server);
       return;
     }
+    if (!this.host.isAllowed(client.host)) {
+      this.refusals.drop('source-not-allowed', client);
+      return;
+    }
     if (this.#new.has(id)) return;
     this.#new.add(id);
-    this.#host.findServers((servers) => {
+    this.host.findServers((servers) => {
       this.#new.delete(id);
-      if (!this.#host.isActive()) return; // the client tries again, at the other dispatcher
+      if (!this.host.isActive()) return; // the client tries again, at the other dispatcher
       const isFull = this.calls.size >= maxConnections;
       const server = isFull ? 'overload' : this.admission.choose(servers, (at) => this.calls.countOf(at));
       if (typeof server === 'string') {
@@ -74,11 +68,8 @@ export class ConnectionDispatcher {
         onServer(undefined);
         return;
       }
-      this.calls.put({
-        ...{ id, state: 'established', server, client, streams: [] },
-        ...{ clientTag: '', serverTag: '', serverUri: '', request: [] }, // only SIP has these
-      });
-      this.#heardAtMs.set(id, this.#host.nowMs() + silentStartMs - this.#silentMs);
+      this.calls.put(plainSession(id, client, server, this.host.dateMs()));
+      this.#heardAtMs.set(id, this.host.nowMs() + silentStartMs - this.#silentMs);
       onServer(server);
     });
   }
@@ -89,7 +80,7 @@ export class ConnectionDispatcher {
     this.#silentServers.add(elementId);
     const text =
       'a server does not answer a client; it needs the address of the dispatcher: rserpool sara node --address';
-    this.#host.log('warn', text, { server: host });
+    this.host.log('warn', text, { server: host });
   }
 
   /** A client says in a SETUP of RTSP from which ports it will send packets about a stream (RFC 2326 section 10.4). They have to reach the same server. */
@@ -111,20 +102,18 @@ export class ConnectionDispatcher {
 
   /** Forgets connections whose end nobody has told us. Call this each minute. @param heard those whose clients have said something since */
   sweep(heard: ReadonlySet<string>): void {
-    const nowMs = this.#host.nowMs();
-    if (!this.#host.isActive()) this.#heardAtMs.clear(); // another dispatcher hears them
-    if (!this.#host.isActive()) return;
-    for (const call of [...this.calls.values()]) {
+    const nowMs = this.host.nowMs();
+    if (!this.host.isActive()) this.#heardAtMs.clear(); // another dispatcher hears them
+    if (!this.host.isActive()) return;
+    for (const call of this.calls.values()) {
       const heardAtMs = heard.has(call.id) ? undefined : this.#heardAtMs.get(call.id);
       if (heardAtMs === undefined) this.#heardAtMs.set(call.id, nowMs);
-      else if (nowMs - heardAtMs >= this.#silentMs) this.calls.remove(call.id);
+      else if (nowMs - heardAtMs >= this.#silentMs) this.calls.remove(call.id, 'silence');
     }
   }
 
-  /** Forgets the connections of a dead server, so that its clients are told to connect again as soon as they say something. @returns how many */
-  onServerLost(elementId: number): number {
-    const orphans = [...this.calls.values()].filter(({ server }) => server.elementId === elementId);
-    for (const { id } of orphans) this.calls.remove(id);
-    return orphans.length;
+  /** Its client is told to connect again as soon as it says something. */
+  protected endOrphan({ id }: Call): void {
+    this.calls.remove(id, 'server-lost');
   }
 }

@@ -9,6 +9,8 @@ export interface Part {
    */
   readonly kind: 'message' | 'frames' | 'ping';
   readonly data: Uint8Array;
+  /** How many there are. */
+  readonly frames?: number;
 }
 
 const problem = 'neither SIP nor RTSP, or too long';
@@ -66,12 +68,14 @@ export class MessageReader {
   /** All frames that have arrived, together. */
   #takeFrames(): Part | undefined {
     let end = 0;
+    let frames = 0;
     while (this.#data[end] === frameMark && end + 4 <= this.#data.length) {
       const next = end + 4 + this.#data.readUInt16BE(end + 2);
       if (next > this.#data.length) break;
       end = next;
+      frames++;
     }
-    return end === 0 ? undefined : this.#take(end, 'frames');
+    return end === 0 ? undefined : { ...this.#take(end, 'frames'), frames };
   }
 
   #take(sizeBytes: number, kind: Part['kind']): Part {

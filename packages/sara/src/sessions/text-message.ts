@@ -1,15 +1,26 @@
 /** Headers that a dispatcher reads, with their short forms (RFC 3261 section 7.3.3). */
 const names = {
-  ...{
-    Via: 'v',
-    'Call-ID': 'i',
-    From: 'f',
-    To: 't',
-    Contact: 'm',
-    'Content-Type': 'c',
-    'Content-Length': 'l',
-  },
-  ...{ CSeq: '', 'Max-Forwards': '', Route: '', 'Record-Route': '', 'Retry-After': '', Transport: '' },
+  Via: 'v',
+  'Call-ID': 'i',
+  From: 'f',
+  To: 't',
+  Contact: 'm',
+  'Content-Type': 'c',
+  'Content-Length': 'l',
+  Event: 'o',
+  Supported: 'k',
+  CSeq: '',
+  Expires: '',
+  Join: '',
+  'Max-Forwards': '',
+  'Proxy-Require': '',
+  'Record-Route': '',
+  Replaces: '',
+  'Retry-After': '',
+  Route: '',
+  'Subscription-State': '',
+  'Target-Dialog': '',
+  Transport: '',
 };
 export type HeaderName = keyof typeof names;
 
@@ -33,7 +44,8 @@ export interface TextMessage {
 
 /** The first header of this name. */
 export function headerOf({ headers }: Pick<TextMessage, 'headers'>, name: HeaderName): string {
-  return headers.find(([written]) => written === name)?.[1] ?? '';
+  for (const field of headers) if (field[0] === name) return field[1];
+  return '';
 }
 
 /** The headers of these names, in their order. */
@@ -41,7 +53,7 @@ export function headersOf(
   { headers }: Pick<TextMessage, 'headers'>,
   wanted: readonly HeaderName[],
 ): readonly HeaderField[] {
-  return headers.filter(([written]) => wanted.some((name) => name === written));
+  return headers.filter((field) => (wanted as readonly string[]).includes(field[0]));
 }
 
 /** The headers, with another value for the first one of this name, or without it. */
@@ -50,9 +62,9 @@ export function withHeader(
   name: HeaderName,
   value: string | undefined,
 ): readonly HeaderField[] {
-  const index = headers.findIndex(([written]) => written === name);
+  const index = headers.findIndex((field) => field[0] === name);
   if (index < 0) return headers;
-  return headers.toSpliced(index, 1, ...(value === undefined ? [] : [[name, value] as const]));
+  return value === undefined ? headers.toSpliced(index, 1) : headers.with(index, [name, value]);
 }
 
 /** @returns undefined for anything that is not a whole message, such as a keep-alive of empty lines */
@@ -61,14 +73,15 @@ export function parseMessage(data: Uint8Array): TextMessage | undefined {
   const headEnd = text.indexOf('\r\n\r\n');
   if (headEnd <= 0) return undefined;
   const unfolded = text.slice(0, headEnd).replaceAll(/\r\n[ \t]+/g, ' ');
-  const [start = '', ...lines] = unfolded.split('\r\n');
+  const lines = unfolded.split('\r\n');
+  const start = lines.shift() ?? '';
   const headers: HeaderField[] = [];
   for (const line of lines) {
     const colon = line.indexOf(':');
     const written = line.slice(0, Math.max(0, colon)).trimEnd();
-    const name = nameOf.get(written) ?? nameOf.get(written.toLowerCase()) ?? written;
-    if (name === written && !/^[\w\-.!%*+`'~]+$/.test(name)) return undefined;
-    headers.push([name, line.slice(colon + 1).trim()]);
+    const name = nameOf.get(written) ?? nameOf.get(written.toLowerCase());
+    if (name === undefined && !/^[\w\-.!%*+`'~]+$/.test(written)) return undefined;
+    headers.push([name ?? written, line.slice(colon + 1).trim()]);
   }
   const body = text.slice(headEnd + 4);
   const length = headerOf({ headers }, 'Content-Length');
@@ -78,6 +91,14 @@ export function parseMessage(data: Uint8Array): TextMessage | undefined {
 }
 
 export function writeMessage({ start, headers, body }: TextMessage): Uint8Array {
-  const lines = withHeader(headers, 'Content-Length', undefined).map(([name, value]) => `${name}: ${value}`);
-  return Buffer.from([start, ...lines, `Content-Length: ${body.length}`, '', body].join('\r\n'), 'latin1');
+  let head = start;
+  for (const field of headers) if (field[0] !== 'Content-Length') head += `\r\n${field[0]}: ${field[1]}`;
+  return Buffer.from(`${head}\r\nContent-Length: ${body.length}\r\n\r\n${body}`, 'latin1');
+}
+
+/** A part of a URI with bytes in place of its `%XX`. */
+export function unescaped(text: string): string {
+  return text.replaceAll(/%([\da-f]{2})/gi, (_escape, hex: string) =>
+    String.fromCharCode(Number.parseInt(hex, 16)),
+  );
 }

@@ -1,15 +1,16 @@
 import { isIP } from 'node:net';
-import { networkInterfaces, platform } from 'node:os';
+import { networkInterfaces } from 'node:os';
 import type { Log } from 'rserpool';
 import type { Address } from '../../sessions/address.ts';
 import type { Call } from '../../sessions/call.ts';
-import { flowsOf } from '../../sessions/call-table.ts';
-import type { Flow } from '../../sessions/call-table.ts';
+import { flowsOf } from '../../sessions/streams.ts';
+import type { Flow } from '../../sessions/streams.ts';
+import { KernelCounters } from './kernel-counters.ts';
 import { readRoutes } from './kernel-routes.ts';
 import { NftTable } from './nft-table.ts';
 
 /** How often a packet of each flow comes to this process, which then knows that the call is alive. */
-const sampleSeconds = 30;
+export const sampleSeconds = 5;
 /** How often it looks for new routes. */
 const refreshMs = 5_000;
 
@@ -21,23 +22,30 @@ const table = NftTable.name;
  * fragments, and one packet of each flow now and then.
  */
 export class KernelFlows {
-  readonly #address: string;
+  /** The outer one, and the inner one if that differs. */
+  readonly #addresses: readonly string[];
   readonly #version: number;
   readonly #log: Log;
   readonly #table: NftTable;
   /** By port. */
   readonly #flows = new Map<number, FlowCommands>();
+  readonly counters: KernelCounters;
   readonly #timer: NodeJS.Timeout;
   #routes = '';
   /** Indexes of the network interfaces on which we look at packets. */
   readonly #devices = new Set<number>();
   #localAddresses: ReadonlySet<string> = new Set();
 
-  private constructor(address: string, log: Log) {
-    this.#address = address;
+  private constructor(address: string, inner: string, log: Log) {
+    this.#addresses = [...new Set([address, inner])];
     this.#version = isIP(address);
     this.#log = log;
-    this.#table = new NftTable({ create: tableCommands(address), onCreated: () => this.#onCreated(), log });
+    this.#table = new NftTable({
+      create: tableCommands(address, inner),
+      onCreated: () => this.#onCreated(),
+      log,
+    });
+    this.counters = new KernelCounters(this.#table);
     this.#timer = setInterval(() => this.#refresh(), refreshMs);
   }
 
@@ -45,9 +53,8 @@ export class KernelFlows {
    * @param address of the dispatcher, which this machine need not have yet
    * @throws Error that says what is missing
    */
-  static async open(address: string, log: Log): Promise<KernelFlows> {
-    if (platform() !== 'linux') throw new Error('the kernel relays packets on Linux only');
-    const flows = new KernelFlows(address, log);
+  static async open(address: string, inner: string, log: Log): Promise<KernelFlows> {
+    const flows = new KernelFlows(address, inner, log);
     try {
       await flows.#table.start();
       await flows.#copyRoutes();
@@ -60,6 +67,7 @@ export class KernelFlows {
 
   /** A call is new, or has changed. */
   update(call: Call): void {
+    this.counters.update(call);
     for (const flow of flowsOf(call)) {
       const isLocal = flow.to !== undefined && this.#localAddresses.has(flow.to.host);
       const commands = isLocal ? undefined : flowCommands(flow, this.#version);
@@ -74,6 +82,7 @@ export class KernelFlows {
   /** A stream is over. @param first of its four ports */
   removeStream(first: number): void {
     for (let port = first; port < first + 4; port++) this.#remove(port);
+    this.counters.endStream(first);
   }
 
   close(): void {
@@ -89,6 +98,7 @@ export class KernelFlows {
   }
 
   #onCreated(): void {
+    this.counters.onCreated();
     this.#routes = '';
     this.#devices.clear();
     this.#table.tell(...[...this.#flows.values()].map(({ add }) => add));
@@ -103,7 +113,7 @@ export class KernelFlows {
     const { statements, devices, largestPacketBytes } = await readRoutes(this.#version);
     const interfaces = Object.values(networkInterfaces());
     this.#localAddresses = new Set([
-      this.#address,
+      ...this.#addresses,
       ...interfaces.flatMap((all = []) => all.map(({ address }) => address)),
     ]);
     const { header, headerBytes } = formatOf(this.#version);
@@ -112,7 +122,7 @@ export class KernelFlows {
       `flush chain ${table} routes`,
       ...statements.map((statement) => `add rule ${table} routes ${statement}`),
       `flush chain ${table} arrivals`,
-      `add rule ${table} arrivals ${header} daddr ${this.#address} ${header} length <= ${limitBytes} goto known`,
+      `add rule ${table} arrivals ${header} daddr { ${this.#addresses.join(', ')} } ${header} length <= ${limitBytes} goto known`,
     ].join('; ');
     if (rules !== this.#routes) this.#table.tell((this.#routes = rules));
     for (const [index, name] of devices) {
@@ -168,7 +178,7 @@ function isSocketAddress(end: Address | undefined, version: number): end is Addr
   return isAddress && end.port > 0 && end.port <= 0xffff;
 }
 
-function tableCommands(address: string): string {
+function tableCommands(address: string, inner: string): string {
   const { header, type, whole } = formatOf(isIP(address));
   const source = `${header} saddr . udp sport . udp dport`;
   return `
@@ -176,13 +186,17 @@ add table ${table} { flags owner; }
 add map ${table} flows { type ${type} . inet_service . inet_service : ${type}; }
 add map ${table} ports { type inet_service : inet_service; }
 add set ${table} sampled { type inet_service; flags dynamic, timeout; timeout ${sampleSeconds}s; }
+add set ${table} counted { type inet_service; counter; }
 add chain ${table} arrivals
 add chain ${table} routes
 add chain ${table} forward
 # Each stream has two ports for the client, and two for the server, of which the first is a multiple of four.
 add rule ${table} forward udp dport != @sampled add @sampled { udp dport } accept
+add rule ${table} forward udp dport @counted
 add rule ${table} forward ${header} daddr set ${source} map @flows
-add rule ${table} forward ${header} saddr set ${address} udp sport set udp dport ^ 2 udp dport set udp sport map @ports goto routes
+add rule ${table} forward udp dport & 2 == 0 ${header} saddr set ${inner}
+add rule ${table} forward udp dport & 2 == 2 ${header} saddr set ${address}
+add rule ${table} forward udp sport set udp dport ^ 2 udp dport set udp sport map @ports goto routes
 add chain ${table} known
 # What switches flood has another receiver, who would get it twice. In packets without a checksum, nftables would write a wrong one.
 add rule ${table} known meta pkttype host ${whole} udp checksum != 0 ${source} @flows goto forward`;

@@ -27,7 +27,7 @@ export class NftTable {
   /** Not told yet. */
   readonly #commands: string[] = [];
   /** What waits for an answer to its commands, the oldest first. */
-  readonly #waiting: (() => void)[] = [];
+  readonly #waiting: ((output: string) => void)[] = [];
   #settled: Promise<void> = Promise.resolve();
   #isClosed = false;
 
@@ -39,15 +39,18 @@ export class NftTable {
   async start(): Promise<void> {
     const { create, onCreated, log, last } = this.#options;
     const [command, ...args] = last ?? [];
+    // Without a home, nft neither loads nor saves a history of its commands.
     const nft = startHelper(
-      command === undefined ? 'exec nft -i' : `{ cat; ${command} > /dev/null 2>&1; } | nft -i`,
+      `export HOME=/dev/null; ${command === undefined ? 'exec' : `{ cat; ${command} > /dev/null 2>&1; } |`} nft -i`,
       ...args,
     );
     const complaint = once(nft.stderr, 'data').then(([text]) => String(text).split('\n', 1)[0]);
     const answer = new Promise<undefined>((resolve) => this.#waiting.push(() => resolve(undefined)));
+    let printed = '';
     nft.stdout.on('data', (text) => {
-      const answers = String(text).split('\n').length - 1;
-      for (const resolve of this.#waiting.splice(0, answers)) resolve();
+      const outputs = (printed + String(text)).split(/^payload expression.*\n/m);
+      printed = outputs.pop() ?? '';
+      for (const output of outputs) this.#waiting.shift()?.(output);
     });
     nft.stdin.write(`${create}\n${question}\n`);
     // It complains before it answers.
@@ -78,11 +81,21 @@ export class NftTable {
           const commands = this.#commands.splice(0).join('; ');
           if (this.#nft === undefined)
             resolve(); // the next one gets all that we know
-          else this.#waiting.push(resolve);
+          else this.#waiting.push(() => resolve());
           this.#nft?.stdin.write(`${commands}\n${question}\n`);
         });
       });
     this.#commands.push(...commands);
+  }
+
+  /** @returns what a command prints, after all that the kernel has been told; empty while `nft` restarts */
+  async ask(command: string): Promise<string> {
+    await this.#settled;
+    return new Promise((resolve) => {
+      if (this.#nft === undefined) resolve('');
+      else this.#waiting.push(resolve);
+      this.#nft?.stdin.write(`${command}\n${question}\n`);
+    });
   }
 
   /** Resolves when the kernel does all that it has been told. */
@@ -97,7 +110,7 @@ export class NftTable {
 
   #onExit(): void {
     this.#nft = undefined;
-    for (const resolve of this.#waiting.splice(0)) resolve();
+    for (const resolve of this.#waiting.splice(0)) resolve('');
     if (!this.#isClosed) setTimeout(() => void this.#restart(), restartMs).unref();
   }
 

@@ -1,16 +1,22 @@
 import type { Socket } from 'node:dgram';
 import { setImmediate } from 'node:timers/promises';
 import type { Address } from '../../sessions/address.ts';
+import type { Onward } from '../../sessions/call-table.ts';
 import { openSocket } from './open-socket.ts';
 
 /** Streams have four ports, see {@link Stream}. */
 const blockSize = 4;
 /** Other programs may have some of the ports, but nobody waits until all have been tried. */
 const openTries = 20;
+const openAgainMs = 50;
 
 export interface MediaPortsOptions {
   /** Of the dispatcher. Its port may be in the range, but is not for media. */
   readonly address: Address;
+  /** Where the two ports for the server are. */
+  readonly innerHost: string;
+  /** The other dispatcher may have streams that this one does not know yet, most likely at the first ports. */
+  readonly startsAnywhere: boolean;
   /** Range of ports, of which some may be in use. */
   readonly first: number;
   readonly last: number;
@@ -23,17 +29,19 @@ export interface MediaPortsOptions {
 /** The UDP ports of all streams. */
 export class MediaPorts {
   readonly #options: MediaPortsOptions;
-  readonly #onPacket: (port: number, packet: Buffer, from: Address) => void;
+  readonly #route: (port: number, from: Address) => Onward | undefined;
   readonly #sockets = new Map<number, Socket>();
   readonly #inUse: Set<number>;
   #next: number;
   #isClosed = false;
 
-  constructor(options: MediaPortsOptions, onPacket: (port: number, packet: Buffer, from: Address) => void) {
+  constructor(options: MediaPortsOptions, route: (port: number, from: Address) => Onward | undefined) {
     // Blocks begin at a multiple of their size, see KernelFlows.
     this.#options = { ...options, first: Math.ceil(options.first / blockSize) * blockSize };
-    this.#onPacket = onPacket;
-    this.#next = this.#options.first;
+    this.#route = route;
+    // Within the first quarter, since by default the system gives later ones to other programs too.
+    const skipped = options.startsAnywhere ? (Math.random() * (options.last - options.first)) / 4 : 0;
+    this.#next = this.#options.first + blockSize * Math.floor(skipped / blockSize);
     this.#inUse = new Set(options.inUse);
   }
 
@@ -54,16 +62,19 @@ export class MediaPorts {
 
   /** Opens the ports of streams that another dispatcher has served. */
   async takeOver(): Promise<void> {
-    for (const port of this.#inUse) {
+    for (const port of [...this.#inUse]) {
       if (this.#isClosed) return;
-      this.#openBlock(port);
+      if (this.#inUse.has(port)) this.keep(port);
       await setImmediate(); // a process that is busy for long would look like one that hangs
     }
   }
 
-  send(port: number, packet: Uint8Array, to: Address): void {
-    // What cannot be sent is lost, as in any network.
-    this.#sockets.get(port)?.send(packet, to.port, to.host, () => undefined);
+  /** Opens the ports of a stream unless they are open: the other dispatcher may bring one at any time. */
+  keep(first: number): void {
+    if (this.#isClosed || this.#sockets.has(first) || this.#openBlock(first)) return;
+    // A process that is ending may still have them.
+    this.#inUse.add(first);
+    setTimeout(() => this.#inUse.has(first) && this.keep(first), openAgainMs).unref();
   }
 
   close(first: number): void {
@@ -92,11 +103,18 @@ export class MediaPorts {
   }
 
   #open(port: number): void {
-    const { address: own, reuseAddress } = this.#options;
-    const socket = openSocket({ host: own.host, port }, reuseAddress);
+    const { address, innerHost, reuseAddress } = this.#options;
+    const socket = openSocket({ host: port % blockSize < 2 ? address.host : innerHost, port }, reuseAddress);
     this.#sockets.set(port, socket);
-    socket.on('message', (packet, { address, port: from }) =>
-      this.#onPacket(port, packet, { host: address, port: from }),
-    );
+    socket.on('message', (packet, from) => {
+      if (from.port === 0) return; // nothing can be sent there
+      const onward = this.#route(port, { host: from.address, port: from.port });
+      if (onward === undefined) return;
+      const { to, alsoTo } = onward;
+      const sender = this.#sockets.get(onward.port);
+      // What cannot be sent is lost, as in any network.
+      sender?.send(packet, to.port, to.host);
+      if (alsoTo !== undefined) sender?.send(packet, alsoTo.port, alsoTo.host);
+    });
   }
 }

@@ -1,4 +1,4 @@
-import { headerOf, writeMessage } from '../text-message.ts';
+import { headerOf, unescaped, writeMessage } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
 
 /** Whether a request was accepted; undefined for a request, and for an answer that says only that it will take time. */
@@ -17,6 +17,12 @@ export function refusalOf(request: TextMessage, status: string): Uint8Array {
 /** URL of a request. */
 export function urlOf({ start }: TextMessage): string {
   return start.split(' ', 2)[1] ?? '';
+}
+
+/** The path in the URL of a request, the same however it is written, and without the query, which may hold a password. */
+export function pathOf(request: TextMessage): string {
+  const path = /^rtsp[su]?:\/\/[^/?]*([^?]{0,1024})/i.exec(urlOf(request))?.[1] ?? '';
+  return unescaped(path).replace(/\/$/, '');
 }
 
 /** `host:port` of a URL; undefined if it names none. */

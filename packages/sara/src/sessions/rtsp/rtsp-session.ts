@@ -1,30 +1,20 @@
-import type { Host } from '@rserpool/core';
-import type { AdmissionControl, RefusalReason } from '../../admission/admission-control.ts';
-import type { Refusals } from '../../admission/refusals.ts';
-import { addressText } from '../address.ts';
+import type { RefusalReason } from '../../admission/admission-control.ts';
+import { addressText, isSameAddress } from '../address.ts';
 import type { Address } from '../address.ts';
-import type { SipServer } from '../call.ts';
-import type { CallTable } from '../call-table.ts';
+import { plainSession } from '../call.ts';
+import type { Call, EndReason, Side, SipServer } from '../call.ts';
 import { MessageReader } from '../message-reader.ts';
 import type { Part } from '../message-reader.ts';
-import type { DispatcherHost, DispatcherOptions } from '../sip/dispatcher.ts';
-import { parseMessage, writeMessage } from '../text-message.ts';
+import { hostFor } from '../protocol.ts';
+import type { Protocol } from '../protocol.ts';
+import { headerOf, parseMessage, writeMessage } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
-import { authorityOf, refusalOf, urlOf, withAuthority } from './rtsp-message.ts';
+import { authorityOf, isAccepted, pathOf, refusalOf, urlOf, withAuthority } from './rtsp-message.ts';
 import { RtspStreams } from './rtsp-streams.ts';
 
 /** Bytes that a client may send before its server has answered. */
 const maxEarlyBytes = 262_144;
 const rtspPort = 554;
-
-/** What all sessions share. */
-export interface RtspSurroundings {
-  readonly host: Host & Pick<DispatcherHost, 'takePorts' | 'findServers'>;
-  readonly options: DispatcherOptions;
-  readonly calls: CallTable;
-  readonly admission: AdmissionControl;
-  readonly refusals: Refusals;
-}
 
 /** The two connections of a session. */
 export interface RtspConnections {
@@ -38,7 +28,7 @@ export interface RtspConnections {
 
 /** What the connection of a client carries: requests and responses in both directions, and packets of streams between them. */
 export class RtspSession {
-  readonly #surroundings: RtspSurroundings;
+  readonly #protocol: Protocol;
   readonly #client: Address;
   readonly #connections: RtspConnections;
   readonly #fromClient = new MessageReader();
@@ -49,16 +39,23 @@ export class RtspSession {
   #first: TextMessage | undefined;
   /** Servers that have died before they said anything. */
   readonly #deadServers = new Set<number>();
+  /** Its server has state for it, so it cannot move to another one. */
+  #isBound = false;
+  /** The ANNOUNCE that waits for its answer. */
+  #announce: TextMessage | undefined;
   #isReading = false;
   #isOver = false;
   /** `host:port` by which the client calls us. */
   #ownName: string;
 
-  constructor(surroundings: RtspSurroundings, client: Address, connections: RtspConnections) {
-    this.#surroundings = surroundings;
+  constructor(protocol: Protocol, client: Address, connections: RtspConnections) {
+    this.#protocol = protocol;
     this.#client = client;
     this.#connections = connections;
-    this.#ownName = addressText(surroundings.options.address);
+    this.#ownName = addressText({
+      host: hostFor('client', protocol.options),
+      port: protocol.options.address.port,
+    });
   }
 
   /** Identifies it in the table of calls. */
@@ -75,15 +72,15 @@ export class RtspSession {
   onServerData(data: Uint8Array): void {
     this.#fromServer.push(data);
     for (let part = this.#next(this.#fromServer); part !== undefined; part = this.#next(this.#fromServer))
-      if (part.kind === 'frames') this.#connections.toClient(part.data);
+      if (part.kind === 'frames') this.#passFrames(part, 'server');
       else if (part.kind === 'message') this.#onServerMessage(part.data);
   }
 
   /** The connection to the server has ended, or the server is dead. */
-  onServerClosed(): void {
-    const { server } = this.#surroundings.calls.get(this.id) ?? {};
+  onServerClosed(reason: EndReason = 'closed'): void {
+    const { server } = this.#protocol.calls.get(this.id) ?? {};
     if (this.#first === undefined || server === undefined) {
-      this.end();
+      this.end(reason);
       return;
     }
     this.#deadServers.add(server.elementId);
@@ -91,17 +88,24 @@ export class RtspSession {
   }
 
   /** Both connections close. */
-  end(): void {
+  end(reason: EndReason = 'closed'): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#surroundings.calls.remove(this.id);
+    this.#protocol.calls.remove(this.id, reason);
     this.#connections.close();
+  }
+
+  #passFrames({ data, frames = 0 }: Part, from: Side): void {
+    this.#protocol.calls.countMedia(this.id, from, frames);
+    if (from === 'client') this.#connections.toServer(data);
+    else this.#connections.toClient(data);
   }
 
   #next(reader: MessageReader): Part | undefined {
     try {
       return this.#isOver ? undefined : reader.next();
     } catch {
+      this.#protocol.refusals.drop('malformed', this.#client);
       this.end(); // nobody can tell where the next message begins
       return undefined;
     }
@@ -119,7 +123,7 @@ export class RtspSession {
       const part = this.#next(this.#fromClient);
       if (part === undefined) break;
       if (part.kind === 'message') this.#onClientMessage(part.data);
-      else if (part.kind === 'frames' && this.#streams !== undefined) this.#connections.toServer(part.data);
+      else if (part.kind === 'frames' && this.#streams !== undefined) this.#passFrames(part, 'client');
     }
     this.#isReading = false;
   }
@@ -127,38 +131,60 @@ export class RtspSession {
   #onClientMessage(data: Uint8Array): void {
     const message = parseMessage(data);
     if (message === undefined) this.end();
-    else if (this.#streams === undefined) this.#findServer(message);
+    else if (this.#streams === undefined || this.#isAtWrongServer(message)) this.#findServer(message);
     else this.#toServer(message, this.#streams);
   }
 
-  /** @param request the first one */
+  /** The server to which somebody publishes what a request is about. */
+  #publisherOf(request: TextMessage): SipServer | undefined {
+    // The URL of a track continues that of its presentation.
+    for (let path = pathOf(request); path !== ''; path = path.slice(0, path.lastIndexOf('/'))) {
+      const server = this.#protocol.calls.about(path).at(-1)?.server;
+      if (server !== undefined && !this.#deadServers.has(server.elementId)) return server;
+      if (!request.start.startsWith('SETUP ')) break;
+    }
+    return undefined;
+  }
+
+  /** Many players name the path only after OPTIONS. */
+  #isAtWrongServer(request: TextMessage): boolean {
+    const publisher = this.#isBound ? undefined : this.#publisherOf(request);
+    return publisher !== undefined && !isSameAddress(publisher, this.#protocol.calls.get(this.id)?.server);
+  }
+
+  /** @param request the first one that the server gets */
   #findServer(request: TextMessage): void {
-    const { host, calls, admission } = this.#surroundings;
+    const { host, calls, admission } = this.#protocol;
     this.#first = request;
     calls.remove(this.id);
     host.findServers((servers) => {
       if (this.#isOver) return;
       const alive = servers.filter(({ elementId }) => !this.#deadServers.has(elementId));
-      const server = admission.choose(alive, (elementId) => calls.countOf(elementId));
+      const publisher = this.#publisherOf(request);
+      const server = admission.choose(publisher === undefined ? alive : [publisher], (elementId) =>
+        calls.countOf(elementId),
+      );
       if (typeof server === 'string') this.#refuse(request, server);
       else this.#begin(request, server);
     });
   }
 
   #begin(request: TextMessage, server: SipServer): void {
-    const { host, calls, options } = this.#surroundings;
-    calls.put({
-      ...{ id: this.id, state: 'established', server, client: this.#client, streams: [] },
-      ...{ clientTag: '', serverTag: '', serverUri: '', request: [] }, // only SIP has these
-    });
+    const { host, calls, options } = this.#protocol;
+    calls.put(plainSession(this.id, this.#client, server, host.dateMs()));
     this.#fromServer = new MessageReader();
-    this.#streams = new RtspStreams(calls, this.id, options.address.host, () => host.takePorts());
+    this.#streams = new RtspStreams(calls, this.id, options, () => host.takePorts());
     this.#connections.connect(server);
     this.#toServer(request, this.#streams);
   }
 
   #toServer(message: TextMessage, streams: RtspStreams): void {
     this.#ownName = authorityOf(urlOf(message)) ?? this.#ownName;
+    if (message.start.startsWith('ANNOUNCE ')) this.#announce = message;
+    if (!this.#isBound && /^(?:ANNOUNCE|SETUP) /.test(message.start)) {
+      this.#isBound = true;
+      this.#change({ uri: pathOf(message) });
+    }
     const request = streams.request(message);
     if (request === undefined) this.#refuse(message, 'no-port');
     else this.#connections.toServer(writeMessage(request));
@@ -166,11 +192,17 @@ export class RtspSession {
 
   #onServerMessage(data: Uint8Array): void {
     const message = parseMessage(data);
-    const { server } = this.#surroundings.calls.get(this.id) ?? {};
+    const { server } = this.#protocol.calls.get(this.id) ?? {};
     if (message === undefined || server === undefined) {
       this.end();
       return;
     }
+    if (
+      this.#announce !== undefined &&
+      headerOf(this.#announce, 'CSeq') === headerOf(message, 'CSeq') &&
+      isAccepted(message) === true
+    )
+      this.#change({ topics: [pathOf(this.#announce)] });
     const name = addressText(server);
     const names = server.port === rtspPort ? [name, name.replace(/:554$/, '')] : [name];
     const answer = this.#streams?.answer(message) ?? message;
@@ -179,9 +211,15 @@ export class RtspSession {
     this.#readClient();
   }
 
+  #change(change: Pick<Call, 'topics' | 'uri'>): void {
+    const { calls } = this.#protocol;
+    const call = calls.get(this.id);
+    if (call !== undefined) calls.put({ ...call, ...change });
+  }
+
   /** Answers a request ourselves. */
   #refuse(request: TextMessage, reason: RefusalReason): void {
-    this.#surroundings.refusals.counts[reason]++;
+    this.#protocol.refusals.counts[reason]++;
     const status = reason === 'no-server' ? '503 Service Unavailable' : '453 Not Enough Bandwidth';
     this.#connections.toClient(refusalOf(request, status));
     if (request === this.#first) this.#first = this.#streams = undefined;

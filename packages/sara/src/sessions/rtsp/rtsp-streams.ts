@@ -1,5 +1,7 @@
 import type { MediaAddresses, Stream } from '../call.ts';
 import type { CallTable } from '../call-table.ts';
+import { hostFor } from '../protocol.ts';
+import type { DispatcherOptions } from '../protocol.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
 import { isAccepted, portsIn, urlOf, withHost, withPorts } from './rtsp-message.ts';
@@ -13,18 +15,17 @@ export class RtspStreams {
   readonly #calls: CallTable;
   /** Of the session in the table. */
   readonly #id: string;
-  /** The dispatcher's. */
-  readonly #host: string;
+  readonly #options: DispatcherOptions;
   readonly #takePorts: () => number | undefined;
   /** What to do with the answers to requests, by CSeq. */
   readonly #onAnswer = new Map<string, (answer: TextMessage) => TextMessage>();
   /** URLs of the streams, by their first port. */
   readonly #urls = new Map<number, string>();
 
-  constructor(calls: CallTable, id: string, host: string, takePorts: () => number | undefined) {
+  constructor(calls: CallTable, id: string, options: DispatcherOptions, takePorts: () => number | undefined) {
     this.#calls = calls;
     this.#id = id;
-    this.#host = host;
+    this.#options = options;
     this.#takePorts = takePorts;
   }
 
@@ -45,7 +46,7 @@ export class RtspStreams {
     this.#urls.set(port, urlOf(message));
     this.#expect(message, (answer) => this.#onSetup(answer, stream, ports));
     const own = withPorts(transport, 'client_port', { rtp: port + 2, rtcp: port + 3 });
-    const value = withHost(own, client.host, this.#host);
+    const value = withHost(own, client.host, hostFor('server', this.#options));
     return { ...message, headers: withHeader(message.headers, 'Transport', value) };
   }
 
@@ -76,8 +77,12 @@ export class RtspStreams {
     const ports = portsIn(transport, 'server_port');
     this.#put(port, { ...stream, server: ports === undefined ? {} : mediaAt(source, ports) });
     const own = withPorts(transport, 'server_port', { rtp: port, rtcp: port + 1 });
-    const named = withHost(withPorts(own, 'client_port', clientPorts), this.#host, client.host);
-    const value = withHost(named, source, this.#host);
+    const named = withHost(
+      withPorts(own, 'client_port', clientPorts),
+      hostFor('server', this.#options),
+      client.host,
+    );
+    const value = withHost(named, source, hostFor('client', this.#options));
     return { ...answer, headers: withHeader(answer.headers, 'Transport', value) };
   }
 

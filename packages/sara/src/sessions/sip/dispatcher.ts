@@ -1,354 +1,355 @@
-import type { Host } from '@rserpool/core';
-import { AdmissionControl } from '../../admission/admission-control.ts';
-import type { AdmissionOptions, RefusalReason } from '../../admission/admission-control.ts';
-import { Refusals } from '../../admission/refusals.ts';
-import { addressText, isSameAddress, transportName } from '../address.ts';
-import type { Address, SipAddress } from '../address.ts';
-import { afterResponse, askerOf, isNewTry, isOver, withStream } from '../call.ts';
+import { isFrom, isNumeric, isSameAddress } from '../address.ts';
+import type { SipAddress } from '../address.ts';
+import { callKey, callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side, SipServer } from '../call.ts';
-import { CallTable } from '../call-table.ts';
-import type { CallTableEvents, Onward } from '../call-table.ts';
-import { headerOf, headersOf, withHeader, writeMessage } from '../text-message.ts';
-import type { TextMessage } from '../text-message.ts';
-import { OwnMessages, byeFor } from './own-messages.ts';
-import { descriptionIn, mediaTargets, withMediaPorts } from './session-description.ts';
-import { parseSip } from './sip-message.ts';
+import { retransmissionMs } from '../call-table.ts';
+import type { CallTableEvents } from '../call-table.ts';
+import { hostFor } from '../protocol.ts';
+import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
+import { headerOf, withHeader } from '../text-message.ts';
+import { Attempts } from './attempts.ts';
+import { relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-media.ts';
+import { afterBye, isOfFirstRequest } from './call-state.ts';
+import { dialogFor, dialogsOf, hopTo, mediaDialog } from './dialog.ts';
+import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
+import type { Match, Sender } from './legs.ts';
+import { legIn, outwardIn } from './own-addresses.ts';
+import { lastCseq, ownTag } from './own-messages.ts';
+import { registrationOf, returnTopic, withReturnTopic } from './registrations.ts';
+import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
+import { SipProtocol } from './sip-protocol.ts';
 import {
+  attemptIn,
   branchFrom,
-  recordRoutes,
-  tagOf,
-  uriOf,
+  branchOf,
+  sentBy,
+  topVia,
   viaAddress,
   withSource,
-  withoutOwnRoutes,
-  withoutVia,
-} from './sip-routing.ts';
-
-export interface DispatcherOptions extends AdmissionOptions {
-  /** Where clients and servers reach the dispatcher, and where calls have their media. */
-  readonly address: Address;
-  /** Calls without any packet for this long are forgotten. Default one hour. */
-  readonly silentCallMs?: number;
-}
-
-/** What the dispatcher needs from outside. */
-export interface DispatcherHost extends Host {
-  /** Whether this dispatcher serves; if not, it only has a copy of the calls. */
-  isActive(): boolean;
-  /** Sends from the dispatcher's address. Over TCP, an open connection with the same address is used again. */
-  sendSip(data: Uint8Array, to: SipAddress): void;
-  /** Opens four adjacent UDP ports, and returns the first; undefined if none are free. */
-  takePorts(): number | undefined;
-  /** The servers that work, in the order in which the pool's policy selects them. */
-  findServers(onFound: (servers: readonly SipServer[]) => void): void;
-}
-
-const methodsWithDialog = ['INVITE', 'SUBSCRIBE', 'REFER'];
-/** A call that nobody answers is forgotten after this time (RFC 3261 section 16.6, timer C). */
-const ringingLimitMs = 180_000;
-const sweepIntervalMs = 10_000;
-/** Streams of one call. */
-const maxStreams = 32;
+  withTopVia,
+} from './via.ts';
 
 /**
- * Gives each SIP call to a server of a pool, and all of its messages and streams to the same one. It is a proxy without transactions (RFC 3261 section
- * 16.11): clients and servers send again what is lost, and the table of calls is all that a standby needs to go on.
+ * A SIP proxy (RFC 3261 section 16) between clients and a pool, which keeps dialogs, and has all their media come through the
+ * dispatcher. Clients and servers send again what is lost, so the table of calls is all that a standby needs to go on.
  */
-export class Dispatcher {
-  readonly calls: CallTable;
-  readonly admission: AdmissionControl;
-  readonly refusals: Refusals;
-  readonly #host: DispatcherHost;
-  readonly #options: Required<Pick<DispatcherOptions, 'address' | 'silentCallMs'>>;
-  readonly #freePorts: (port: number) => void;
-  readonly #ownMessages: OwnMessages;
-  /** Calls for which a server is being looked for. */
-  readonly #new = new Set<string>();
-  /** When something was last heard of a call. */
-  readonly #heardAtMs = new Map<string, number>();
-  /** Calls that the other dispatcher has ended. If their servers had died, it may have had no time to tell both sides. */
-  readonly #endedElsewhere = new Set<string>();
+export class Dispatcher extends SipProtocol {
+  readonly #attempts = new Attempts(this, (call, request) => this.#forwardFirst(call, request));
+  readonly #events: CallTableEvents;
 
-  /** @param events tells the data plane and the standby what has changed */
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
-    this.#host = host;
-    this.#options = { silentCallMs: 3_600_000, ...options };
-    this.#freePorts = (port) => events.onPortsFree(port);
-    this.admission = new AdmissionControl(host, options);
-    this.refusals = new Refusals(host);
-    this.#ownMessages = new OwnMessages(host);
-    this.calls = new CallTable(host, {
-      onCall: (call) => {
-        if (isOver(call) && !host.isActive()) this.#endedElsewhere.add(call.id);
-        events.onCall(call);
-      },
-      onPortsFree: (port) => events.onPortsFree(port),
+    super(host, options, {
+      ...events,
       onCallGone: (call) => {
-        this.#heardAtMs.delete(call.id);
-        this.#endedElsewhere.delete(call.id);
+        this.#attempts.end(call);
         events.onCallGone(call);
       },
     });
-    this.#sweepLater();
-  }
-
-  /** A message has come to the dispatcher's address. */
-  onSip(data: Uint8Array, from: SipAddress): void {
-    const message = parseSip(data);
-    if (message === undefined) return; // nobody to answer, or a keep-alive
-    const id = headerOf(message, 'Call-ID');
-    if (this.calls.get(id) !== undefined) this.#heardAtMs.set(id, this.#host.nowMs());
-    if (message.status === undefined) this.#onRequest(message, from);
-    else this.#onResponse(message, from);
+    this.#events = events;
   }
 
   /**
-   * A packet of a stream has come to one of the ports.
-   * @returns undefined: drop it
+   * A message has come.
+   * @param at the side to whose address it has come, if each has its own
    */
-  onMedia(port: number, from: Address): Onward | undefined {
-    const found = this.calls.route(port, from);
-    if (found !== undefined) this.#heardAtMs.set(found.callId, this.#host.nowMs());
-    return found;
+  onSip(data: Uint8Array, from: SipAddress, at?: Side): void {
+    const message = this.read(data, from);
+    if (message === undefined) return;
+    if (message.status === undefined) this.#onRequest(message, from, at);
+    else this.#onResponse(message, from, at);
   }
 
-  /** Ends the calls of a dead server, so that its clients don't stay on a dead line. @returns how many */
-  onServerLost(elementId: number): number {
-    let count = 0;
-    for (const call of [...this.calls.values()]) {
-      if (call.server.elementId !== elementId || (isOver(call) && !this.#endedElsewhere.delete(call.id)))
-        continue;
-      const isAnswered = call.state === 'established' || call.state === 'ended';
-      if (isAnswered) {
-        // The server may only have slept.
-        for (const side of ['client', 'server'] as const) {
-          const bye = byeFor(call, side, this.#options.address);
-          this.#ownMessages.send(bye, () => this.#send(bye, call[side]));
-        }
-      } else {
-        // A client that has heard it ring does not ask again.
-        const refusal = answerTo({ headers: call.request }, '503 Service Unavailable');
-        this.#ownMessages.send(refusal, () => this.#send(refusal, call.client));
-      }
-      if (isOver(call)) continue;
-      this.calls.put({ ...call, state: isAnswered ? 'ended' : 'refused' });
-      count++;
-    }
-    return count;
+  override onActive(): void {
+    super.onActive();
+    this.#attempts.clear();
   }
 
-  #onRequest(received: SipMessage, source: SipAddress): void {
-    const request = { ...received, headers: withSource(received.headers, source) };
+  protected override endOrphan(call: Call): void {
+    this.#attempts.retry(call, (hasMoved) => {
+      if (hasMoved) return;
+      this.#attempts.end(call);
+      super.endOrphan(this.calls.get(callKey(call)) ?? call);
+    });
+  }
+
+  #onRequest(received: SipMessage, source: SipAddress, at: Side | undefined): void {
+    const { request, leg, flow } = this.own.takeRoutes({
+      ...received,
+      headers: withSource(received.headers, source),
+    });
     const from = viaAddress(request);
-    if (from === undefined || from.transport !== source.transport) return; // its answers would not find back
-    const { method } = request;
-    if (method === 'ACK' && this.#ownMessages.onAnswer(request)) return;
-    if (method === 'REGISTER' && from.transport === 'tcp') this.#onRegister(request, from);
+    if (from?.host !== source.host || from.transport !== source.transport) {
+      this.refusals.drop('bad-via', source, request); // its answers would not find back
+      return;
+    }
+    const { method, toTag } = request;
+    const mayBeServer = at !== 'client';
+    // A server may send from another port than it has registered, but so may a phone on its machine.
+    const servers = mayBeServer ? this.host.knownServers().filter(({ host }) => host === from.host) : [];
+    const server =
+      servers.find((known) => isFrom(known, from) || known.port === sentBy(topVia(request))?.port) ??
+      (at === 'server' || flow !== undefined ? servers[0] : undefined);
+    const sender = { from, server, mayBeServer };
+    if (method === 'ACK') this.outbox.onAnswer(request);
+    if ((method === 'ACK' && toTag === ownTag) || !this.#isValid(request, sender)) return;
+
+    const legs = this.calls.legs(request.callId);
+    const first =
+      toTag === '' || method === 'ACK'
+        ? legOfTransaction(legsBegunBy(legs, request, sender), request)
+        : undefined;
+    if (first !== undefined) this.#onFirstAgain(first, request, sender);
+    else if (toTag !== '') this.#onDialogRequest(legOfDialog(legs, request, sender, leg), request, sender);
+    else if (server === undefined && at === 'server') this.reject(request, sender, 'source-not-allowed');
+    else if (!this.mayBegin(request, sender)) return;
+    else if (server !== undefined) this.#callOut(request, sender, server, flow);
+    else {
+      if (method === 'REGISTER' && from.transport !== undefined) this.#onReconnected(request, from);
+      this.admit(request, from, (call) =>
+        this.#forwardFirst(withReturnTopic(call, uriOf(headerOf(request, 'Contact'))), request),
+      );
+    }
+  }
+
+  /** RFC 3261 section 16.3. */
+  #isValid(request: SipMessage, sender: Sender): boolean {
     const hops = headerOf(request, 'Max-Forwards');
-    const hasServerTag = tagOf(headerOf(request, 'To')) !== '';
-    const call = this.calls.get(headerOf(request, 'Call-ID'));
-    if (hops === '0') this.#answer(request, '483 Too Many Hops');
-    else if (call !== undefined && (!isOver(call) || method !== 'INVITE' || hasServerTag))
-      // The answer to the first one was lost, and the other side may be gone by now.
-      if (isOver(call) && (method === 'BYE' || method === 'CANCEL')) this.#answer(request, '200 OK');
-      else if (call.state === 'ended' && method !== 'ACK')
-        this.#answer(request, '481 Call/Transaction Does Not Exist');
-      else this.#forward(call, request, from);
-    // A client whose first try was refused because it has to say its password tries again at the same server.
-    else if (call !== undefined && isNewTry(call, request)) this.#begin(request, from, call.server);
-    else if (call?.state === 'refused') this.#forward(call, request, from);
-    else if (call !== undefined || method === 'ACK')
-      return; // late copies, and what is never answered
-    else if (hasServerTag || method === 'CANCEL')
-      this.#answer(request, '481 Call/Transaction Does Not Exist');
-    else this.#admit(request, from);
+    const mayRequire = request.method !== 'ACK' && request.method !== 'CANCEL';
+    if (!/^\d{0,10}$/.test(hops)) this.reject(request, sender, 'malformed');
+    else if (Number.parseInt(hops) === 0) this.reject(request, sender, 'loop');
+    else if (mayRequire && headerOf(request, 'Proxy-Require') !== '')
+      this.reject(request, sender, 'unknown-extension');
+    else return true;
+    return false;
+  }
+
+  /** The first request of a call has come again, or its CANCEL or ACK. */
+  #onFirstAgain(call: Call, request: SipMessage, { from }: Sender): void {
+    const caller = callerOf(call);
+    const { method } = request;
+    if (method === 'CANCEL') this.#attempts.end(call);
+    if (method === 'CANCEL' && isOver(call)) this.outbox.answer(request, '200 OK', caller);
+    else if (method === 'CANCEL' || method === 'ACK')
+      this.#forward(call, request, caller, call[otherSide(caller)]);
+    else if ((call.state === 'ended' && method === 'INVITE') || isGivenUp(call))
+      this.refusals.drop('late-copy', from, request);
+    else this.#forwardFirst(call, request);
+  }
+
+  #onDialogRequest(match: Match | undefined, request: SipMessage, sender: Sender): void {
+    if (match === undefined) {
+      this.reject(request, sender, 'unknown-dialog');
+      return;
+    }
+    const { call, asker } = match;
+    const { method } = request;
+    const dialog = dialogFor(call, request, asker);
+    const to = hopTo(call, dialog, otherSide(asker));
+    if (method === 'BYE' && isOver(call) && (dialog?.call !== 'confirmed' || isGivenUp(call)))
+      this.outbox.answer(request, '200 OK', asker); // the answer was lost, and the other side may be gone by now
+    else if (
+      method === 'BYE' &&
+      dialog !== undefined &&
+      to === call.server &&
+      this.host.isDead(call.server.elementId)
+    ) {
+      // The media has outlived its server, which cannot tell the other phone.
+      this.calls.put(afterBye(call, dialog, asker));
+      this.outbox.answer(request, '200 OK', asker);
+      for (const leg of this.calls.legs(call.id))
+        if (leg.server.elementId === call.server.elementId) this.endOrphan(leg);
+    } else if (
+      isOver(call) &&
+      (method === 'INVITE' || method === 'UPDATE' || (isGivenUp(call) && method !== 'ACK'))
+    )
+      this.reject(request, sender, 'unknown-dialog');
+    else {
+      const hasMoved =
+        asker === 'client' &&
+        dialog !== undefined &&
+        !isSameAddress(call.client, sender.from) &&
+        (dialog.client.hop === undefined || !isHostOf(call, asker, sender.from.host));
+      this.#forward(hasMoved ? { ...call, client: sender.from } : call, request, asker, to);
+    }
+  }
+
+  /** A server calls a phone or a trunk (RFC 3261 sections 16.5 and 16.6). */
+  #callOut(request: SipMessage, sender: Sender, server: SipServer, flow: SipAddress | undefined): void {
+    const { calls, host } = this;
+    const [route] = valuesOf(request, 'Route');
+    const phone =
+      flow ?? (route === undefined ? registrationOf(calls, request.uri, request)?.client : undefined);
+    const begin = (client: SipAddress | undefined): void => {
+      if (client === undefined) {
+        this.reject(request, sender, 'no-route');
+        return;
+      }
+      const ends = {
+        caller: 'server',
+        client,
+        server,
+        isFlow: phone !== undefined || this.own.has(client),
+        topics: [],
+      } as const;
+      this.#forwardFirst(
+        withReturnTopic(newLeg(request, ends, calls.legs(request.callId), host.dateMs()), request.uri),
+        request,
+      );
+    };
+    const next = parseUri(route === undefined ? request.uri : uriOf(route));
+    if (phone !== undefined || next === undefined) begin(phone);
+    else if (this.own.isNamedBy(next))
+      begin(this.options.address); // it calls the pool, as any client would
+    else if (isNumeric(next.host)) begin(uriAddress(next));
+    else this.waitFor<SipAddress | undefined>(request, (onFound) => host.lookUp(next, onFound), begin);
   }
 
   /** A client whose connection has ended, maybe with another dispatcher, registers over a new one, and gets the requests of its calls there. */
-  #onRegister(request: SipMessage, from: SipAddress): void {
-    const contactOf = (message: Pick<SipMessage, 'headers'>): string => uriOf(headerOf(message, 'Contact'));
-    for (const call of this.calls.values()) {
-      const { client } = call;
-      const isElsewhere =
-        client.transport === 'tcp' && client.host === from.host && client.port !== from.port;
-      if (isElsewhere && !isOver(call) && contactOf({ headers: call.request }) === contactOf(request))
-        this.calls.put({ ...call, client: from });
+  #onReconnected(request: SipMessage, client: SipAddress): void {
+    const contact = uriOf(headerOf(request, 'Contact'));
+    const topic = returnTopic(client, contact);
+    // Its Contact may name the port of the new connection. But of two phones of one user, each keeps its calls.
+    for (const call of this.calls.about(topic)) {
+      if (call.client.port === client.port || (isOver(call) && call.isByeOwed !== true)) continue;
+      const dialog = mediaDialog(call) ?? dialogsOf(call).at(-1);
+      const isSameContact = dialog === undefined || dialog.client.uri === contact;
+      if (!isSameContact && this.host.isConnected(call.client)) continue;
+      const moved = { ...call, client };
+      this.calls.put(isOver(call) ? { ...moved, isByeOwed: false, keptMs: retransmissionMs } : moved);
+      if (isOver(call) && dialog !== undefined) this.outbox.sendBye(moved, dialog, 'client');
     }
   }
 
-  /** Finds a server for a new call. */
-  #admit(request: SipMessage, from: SipAddress): void {
-    const id = headerOf(request, 'Call-ID');
-    if (this.#new.has(id)) return; // sent again
-    if (this.refusals.has(request)) {
-      this.#answer(request, '503 Service Unavailable');
+  #forwardFirst(call: Call, request: SipMessage): void {
+    const caller = callerOf(call);
+    this.#forward(call, request, caller, call[otherSide(caller)]);
+    if (caller === 'client') this.#attempts.watch(call, request);
+  }
+
+  /** RFC 3261 section 16.6. */
+  #forward(call: Call, request: SipMessage, asker: Side, to: SipAddress): void {
+    const side = otherSide(asker);
+    const body = this.#pass(call, request, asker, side);
+    if (body === undefined) {
+      this.refuse(request, asker, 'no-port');
       return;
     }
-    this.#new.add(id);
-    this.#host.findServers((servers) => {
-      this.#new.delete(id);
-      if (!this.#host.isActive()) return; // the client asks again, and another dispatcher answers
-      const server = this.admission.choose(servers, (elementId) => this.calls.countOf(elementId));
-      if (typeof server === 'string') this.#refuse(request, server);
-      else if (request.method === 'OPTIONS')
-        this.#answer(request, '200 OK'); // somebody asks whether we work
-      else this.#begin(request, from, server);
-    });
-  }
-
-  #refuse(request: SipMessage, reason: RefusalReason): void {
-    if (request.method !== 'OPTIONS') this.refusals.add(request, reason);
-    this.#answer(request, '503 Service Unavailable');
-  }
-
-  #begin(request: SipMessage, client: SipAddress, server: SipServer): void {
-    const call: Call = {
-      id: headerOf(request, 'Call-ID'),
-      state: 'open',
-      server,
-      client,
-      clientTag: tagOf(headerOf(request, 'From')),
-      serverTag: '',
-      serverUri: '',
-      streams: [],
-      request: headersOf(request, ['Via', 'From', 'To', 'Call-ID', 'CSeq', 'Contact', 'Record-Route']),
-    };
-    this.#forward(call, request, client);
-  }
-
-  #forward(known: Call, request: SipMessage, from: SipAddress): void {
-    const side = askerOf(known, request);
-    // Who comes from elsewhere has to know the dialog: somebody who moved does.
-    const isInDialog = known.serverTag !== '' && tagOf(headerOf(request, 'To')) === known.serverTag;
-    if (from.host !== known[side].host && !(side === 'client' && isInDialog)) {
-      this.#answer(request, '481 Call/Transaction Does Not Exist');
-      return;
+    const { method } = request;
+    const added = [this.own.via(call, side, to, branchFrom(request, call.tried?.length ?? 0))];
+    if (request.toTag === '' && kindFor(method) !== 'request') added.push(...this.own.recordRoutes(call));
+    // A NOTIFY may make the dialog, and comes the other way (RFC 6665 section 4.3).
+    if (method === 'NOTIFY' && call.kind === 'subscription')
+      added.push(...this.own.recordRoutes(call).toReversed());
+    if (method === 'REGISTER' && asker === 'client') {
+      added.push(this.own.path(call));
+      // Few phones say so, none needs to do anything for it, and registrars may insist (RFC 3327 section 5.3).
+      if (!valuesOf(request, 'Supported').includes('path')) added.push(['Supported', 'path']);
     }
-    const call = side === 'server' || isSameAddress(known.client, from) ? known : { ...known, client: from };
-    const translated = this.#translateMedia(call, request, side);
-    if (translated === undefined) {
-      this.#refuse(request, 'no-port');
-      return;
-    }
-    if (translated.call !== this.calls.get(call.id)) this.calls.put(translated.call);
-    const { address } = this.#options;
-    const to = side === 'client' ? call.server : call.client;
     const hops = headerOf(request, 'Max-Forwards');
-    const headers = withoutOwnRoutes(request.headers, address);
-    const isNew = tagOf(headerOf(request, 'To')) === '' && methodsWithDialog.includes(request.method);
-    this.#send(
-      {
-        start: request.start,
-        headers: [
-          ['Via', `SIP/2.0/${transportName(to)} ${addressText(address)};branch=${branchFrom(request)}`],
-          ...(isNew ? recordRoutes(address, from, to) : []),
-          ...(hops === '' ? [['Max-Forwards', '70'] as const] : []),
-          ...withHeader(headers, 'Max-Forwards', String(Number(hops) - 1)),
-        ],
-        body: translated.body,
-      },
-      to,
+    if (hops === '') added.push(['Max-Forwards', '70']);
+    const headers = added.concat(
+      withHeader(request.headers, 'Max-Forwards', hops === '' ? undefined : String(Number(hops) - 1)),
     );
+    const message = { start: request.start, headers, body };
+    // Whoever sends over a connection relies on it, and does not repeat what UDP loses behind us.
+    if (call[asker].transport !== undefined && to.transport === undefined && method !== 'ACK')
+      this.outbox.sendUntilAnswered(message, to, side);
+    else this.outbox.send(message, to, side);
   }
 
-  #onResponse(response: SipMessage, from: SipAddress): void {
-    const via = viaAddress(response);
-    if (via === undefined || addressText(via) !== addressText(this.#options.address)) return;
-    const headers = withoutVia(response.headers);
-    const to = viaAddress({ headers });
-    if (to === undefined) {
-      this.#ownMessages.onAnswer(response);
+  #onResponse(response: SipMessage, from: SipAddress, at: Side | undefined): void {
+    const via = topVia(response);
+    const named = sentBy(via);
+    const branch = branchOf(response);
+    const attempt = attemptIn(branch);
+    const key = callKey({ id: response.callId, leg: Number(legIn(via) ?? 0) });
+    const call = named !== undefined && this.own.has(named) ? this.calls.get(key) : undefined;
+    if (call === undefined || attempt === undefined) {
+      this.outbox.onAnswer(response);
+      if (response.cseq !== lastCseq) this.refusals.drop('stray-response', from, response);
       return;
     }
-    const known = this.calls.get(headerOf(response, 'Call-ID'));
-    if (known === undefined) return;
-    const side = askerOf(known, response) === 'client' ? 'server' : 'client';
-    if (from.host !== known[side].host) return;
-    const call = afterResponse(known, response);
-    const translated = this.#translateMedia(call, response, side);
-    if (translated === undefined) return; // there is no port for a stream; the answer will be sent again
-    if (translated.call !== known) this.calls.put(translated.call);
-    this.#send({ start: response.start, headers, body: translated.body }, to);
+    // The tags tell it for a request that an older release has forwarded.
+    const side =
+      outwardIn(via) !== undefined || (callerOf(call) === 'client' && response.fromTag !== call.clientTag)
+        ? 'client'
+        : 'server';
+    const former = side === 'server' ? call.tried?.[attempt] : undefined;
+    if ((at ?? side) !== side || (former?.host !== from.host && !isHostOf(call, side, from.host))) {
+      this.refusals.drop('wrong-source', from, response);
+      return;
+    }
+    this.outbox.onAnswer(response);
+    const isFirst = isOfFirstRequest(call, response, otherSide(side));
+    const dismiss = (): void => {
+      if (isFirst && response.method === 'INVITE')
+        this.outbox.dismiss({ ...call, server: former ?? call.server }, response, branch);
+    };
+    if (former !== undefined || (isFirst && call.state === 'refused' && isGivenUp(call))) dismiss();
+    else if (isFirst && response.status === 503)
+      this.#attempts.retry(call, (hasMoved) => {
+        if (hasMoved) dismiss();
+        else this.#respond(this.calls.get(key) ?? call, response, side, isFirst);
+      });
+    else this.#respond(call, response, side, isFirst);
+  }
+
+  /** RFC 3261 section 16.7. @param side that it comes from */
+  #respond(call: Call, response: SipMessage, side: Side, isFirst: boolean): void {
+    const asker = otherSide(side);
+    const headers = withTopVia(response.headers, undefined);
+    const to = viaAddress({ headers });
+    if (to === undefined && response.method === 'CANCEL') return; // our own
+    // Or a client could have us send responses anywhere.
+    if (
+      to === undefined ||
+      !(
+        asker === 'client' ||
+        isHostOf(call, asker, to.host) ||
+        this.host.knownServers().some(({ host }) => host === to.host)
+      )
+    ) {
+      this.refusals.drop('bad-via', call[side], response);
+      return;
+    }
+    if (isFirst && response.status === 100) this.#attempts.onTrying(call);
+    else if (isFirst) this.#attempts.end(call);
+    const body = this.#pass(call, response, asker, asker);
+    // The connection that the request came over may have been replaced since.
+    const isReplaced =
+      asker === 'client' &&
+      to.transport !== undefined &&
+      to.host === call.client.host &&
+      !this.host.isConnected(to);
+    if (body === undefined)
+      this.refusals.drop('no-port', call[side], response); // it will be sent again
+    else this.outbox.send({ start: response.start, headers, body }, isReplaced ? call.client : to, asker);
   }
 
   /**
-   * Notes where this side takes its streams, and tells the other side to send them to us.
-   * @returns undefined if there is no port for a stream
+   * Notes what a message does to its call. The standby learns that before the message goes on.
+   * @returns the body for the receiver; undefined if there is no port for a stream
    */
-  #translateMedia(
-    call: Call,
-    message: SipMessage,
-    side: Side,
-  ): { readonly call: Call; readonly body: string } | undefined {
-    const { body } = message;
-    const place = descriptionIn(message);
-    if (place === undefined || isOver(call)) return { call, body };
-    const description = body.slice(...place);
-    const targets = mediaTargets(description);
-    let moved = this.#withStreams(call, targets.length);
-    if (moved === undefined) return undefined;
-    const ports: (number | undefined)[] = [];
-    for (const [index, target] of targets.entries()) {
-      const stream = moved.streams[index];
-      if (stream === undefined) continue;
-      moved = withStream(moved, index, { ...stream, [side]: target ?? {} });
-      // The server sends to the third and fourth port, the client to the others.
-      ports.push(target && stream.port + (side === 'client' ? 2 : 0));
-    }
-    const ours = withMediaPorts(description, this.#options.address.host, ports);
-    return { call: moved, body: body.slice(0, place[0]) + ours + body.slice(place[1]) };
-  }
-
-  /** The call with at least `count` streams; undefined if there are no ports for them. */
-  #withStreams(call: Call, count: number): Call | undefined {
-    const streams = [...call.streams];
-    while (streams.length < count) {
-      const port = streams.length < maxStreams ? this.#host.takePorts() : undefined;
-      if (port === undefined) {
-        for (const taken of streams.slice(call.streams.length)) this.#freePorts(taken.port);
-        return undefined;
-      }
-      streams.push({ port, client: {}, server: {} });
-    }
-    return { ...call, streams };
-  }
-
-  /** Answers a request ourselves. */
-  #answer(request: Pick<SipMessage, 'headers'>, status: string): void {
-    const to = viaAddress(request);
-    if (to !== undefined) this.#send(answerTo(request, status), to);
-  }
-
-  #send(message: TextMessage, to: SipAddress): void {
-    this.#host.sendSip(writeMessage(message), to);
-  }
-
-  /** Forgets calls whose end nobody has told us. */
-  #sweepLater(): void {
-    this.#host.setTimer(sweepIntervalMs, () => {
-      const nowMs = this.#host.nowMs();
-      if (!this.#host.isActive()) this.#heardAtMs.clear(); // another dispatcher hears them
-      for (const call of this.#host.isActive() ? this.calls.values() : []) {
-        const limitMs = call.state === 'open' ? ringingLimitMs : this.#options.silentCallMs;
-        const heardAtMs = this.#heardAtMs.get(call.id);
-        if (heardAtMs === undefined) this.#heardAtMs.set(call.id, nowMs);
-        else if (!isOver(call) && nowMs - heardAtMs > limitMs) this.calls.put({ ...call, state: 'ended' });
-      }
-      this.#sweepLater();
-    });
+  #pass(known: Call, message: SipMessage, asker: Side, receiver: Side): string | undefined {
+    const { calls, host, options } = this;
+    const sdp = isLiveCall(known) ? sdpOf(message) : undefined;
+    const after = this.after(known, message, asker, sdp?.description);
+    const call = withStreams(
+      after,
+      sdp?.targets.length ?? 0,
+      () => host.takePorts(),
+      (port) => this.#events.onPortsFree(port),
+    );
+    if (call === undefined) return undefined;
+    if (call !== calls.get(callKey(call))) calls.put(withNegotiatedMedia(call, options));
+    return sdp === undefined
+      ? message.body
+      : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
   }
 }
 
-function answerTo(request: Pick<SipMessage, 'headers'>, status: string): TextMessage {
-  const called = headerOf(request, 'To');
-  return {
-    start: `SIP/2.0 ${status}`,
-    headers: [
-      ...headersOf(request, ['Via', 'From', 'Call-ID', 'CSeq']),
-      ['To', tagOf(called) === '' ? `${called};tag=sara` : called],
-      ...(status.startsWith('503') ? [['Retry-After', '5'] as const] : []),
-    ],
-    body: '',
-  };
+/** Whether the dispatcher itself has ended a call, and told both sides. */
+function isGivenUp({ endReason }: Call): boolean {
+  return endReason === 'server-lost' || endReason === 'no-answer';
 }

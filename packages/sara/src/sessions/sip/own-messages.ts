@@ -1,82 +1,79 @@
-import type { Host, Timer } from '@rserpool/core';
-import { addressText, transportName } from '../address.ts';
-import type { Address } from '../address.ts';
+import { hashOf } from '../../selection/affinity.ts';
+import { addressText } from '../address.ts';
+import { callKey, callerOf } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { headerOf, headersOf } from '../text-message.ts';
-import type { TextMessage } from '../text-message.ts';
+import type { HeaderField, TextMessage } from '../text-message.ts';
+import { firstRequestOf } from './call-state.ts';
+import { hopTo } from './dialog.ts';
+import type { Dialog } from './dialog.ts';
+import type { OwnAddresses } from './own-addresses.ts';
+import { tagOf, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
-import { uriOf } from './sip-routing.ts';
 
-/** RFC 3261 section 17: timers E and F for requests other than INVITE, G and H for refusals. */
-const firstWaitMs = 500;
-const longestWaitMs = 4_000;
-const giveUpAfterMs = 32_000;
+/** Above all that a side has sent. */
+export const lastCseq = 2_000_000_000;
+/** In responses that the dispatcher makes up. */
+export const ownTag = 'sara';
 
-/**
- * Ends a call for one of its sides, in the name of the other.
- * @param own address of the dispatcher
- */
-export function byeFor(call: Call, side: Side, own: Address): TextMessage {
-  const { id, request, serverTag, serverUri } = call;
-  const first = { headers: request };
-  const client = headerOf(first, 'From');
-  const server = `${headerOf(first, 'To')};tag=${serverTag}`;
-  const isForClient = side === 'client';
-  // Whatever is between us and the client wants to see it too (RFC 3261 section 12.2.1.1).
-  const routes = headersOf(first, isForClient ? ['Record-Route'] : []);
+/** A response of the dispatcher itself. */
+export function answerTo(request: Pick<TextMessage, 'headers'>, status: string): TextMessage {
+  const called = headerOf(request, 'To');
+  const headers: HeaderField[] = [
+    ...headersOf(request, ['Via', 'From', 'Call-ID', 'CSeq']),
+    ['To', tagOf(called) === '' ? `${called};tag=${ownTag}` : called],
+  ];
+  if (status.startsWith('503')) headers.push(['Retry-After', '5']);
+  if (status.startsWith('420')) headers.push(['Unsupported', valuesOf(request, 'Proxy-Require').join(', ')]);
+  return { start: `SIP/2.0 ${status}`, headers, body: '' };
+}
+
+/** A request to one side of a dialog, in the name of the other (RFC 3261 section 12.2.1.1). */
+export function dialogRequest(
+  method: 'ACK' | 'BYE',
+  call: Call,
+  dialog: Dialog,
+  side: Side,
+  own: OwnAddresses,
+): TextMessage {
+  const first = { headers: call.request };
+  const caller = headerOf(first, 'From');
+  const callee = `${headerOf(first, 'To')};tag=${dialog.tag}`;
+  const isForCaller = side === callerOf(call);
+  const hop = hopTo(call, dialog, side);
+  const { uri, routes } = dialog[side];
+  const branch = `z9hG4bK-${method}-${side}-${hashOf(callKey(call))}-${hashOf(caller + callee)}`;
   return {
-    start: `BYE ${isForClient ? uriOf(headerOf(first, 'Contact')) : serverUri} SIP/2.0`,
+    start: `${method} ${/^\S+$/.test(uri) ? uri : `sip:${addressText(hop)}`} SIP/2.0`,
     headers: [
-      ['Via', `SIP/2.0/${transportName(call[side])} ${addressText(own)};branch=z9hG4bK-sara-${side}-${id}`],
-      ...routes.map(([, value]) => ['Route', value] as const),
-      ['From', isForClient ? server : client],
-      ['To', isForClient ? client : server],
-      ['Call-ID', id],
-      ['CSeq', '2000000000 BYE'], // above all that the other side has sent
+      own.via(call, side, hop, branch),
+      ...routes.map((route) => ['Route', route] as const),
+      ['From', isForCaller ? callee : caller],
+      ['To', isForCaller ? caller : callee],
+      ['Call-ID', call.id],
+      ['CSeq', `${method === 'ACK' ? firstRequestOf(call).cseq : lastCseq} ${method}`],
       ['Max-Forwards', '70'],
     ],
     body: '',
   };
 }
 
-/** Requests that a dispatcher makes itself, and refusals of what has already begun to ring. Each is sent until it is answered. */
-export class OwnMessages {
-  readonly #host: Host;
-  readonly #timers = new Map<string, Timer>();
-
-  constructor(host: Host) {
-    this.#host = host;
-  }
-
-  /** @param transmit sends the message once */
-  send(message: TextMessage, transmit: () => void): void {
-    const key = keyOf(message);
-    const endMs = this.#host.nowMs() + giveUpAfterMs;
-    const sendAgain = (waitMs: number): void => {
-      transmit();
-      if (this.#host.nowMs() + waitMs > endMs) this.#timers.delete(key);
-      else
-        this.#timers.set(
-          key,
-          this.#host.setTimer(waitMs, () => sendAgain(Math.min(2 * waitMs, longestWaitMs))),
-        );
-    };
-    sendAgain(firstWaitMs);
-  }
-
-  /**
-   * @param answer a response, or an ACK
-   * @returns whether one of these messages waited for it
-   */
-  onAnswer(answer: SipMessage): boolean {
-    if (answer.status !== undefined && answer.status < 200) return false;
-    const key = keyOf(answer);
-    this.#timers.get(key)?.cancel();
-    return this.#timers.delete(key);
-  }
-}
-
-/** One for each side of a call. */
-function keyOf(message: Pick<SipMessage, 'headers'>): string {
-  return `${headerOf(message, 'Call-ID')} ${headerOf(message, 'To')}`;
+/**
+ * Cancels the INVITE of a call, or acknowledges its refusal (RFC 3261 sections 9.1 and 17.1.1.3).
+ * @param via ours in that INVITE
+ */
+export function transactionRequest(call: Call, via: HeaderField, refusal?: SipMessage): TextMessage {
+  const first = { headers: call.request };
+  const method = refusal === undefined ? 'CANCEL' : 'ACK';
+  return {
+    start: `${method} ${call.uri ?? uriOf(headerOf(first, 'To'))} SIP/2.0`,
+    headers: [
+      via,
+      ...headersOf(first, ['Route', 'From', 'Call-ID']),
+      ['To', headerOf(refusal ?? first, 'To')],
+      ['CSeq', `${firstRequestOf(call).cseq} ${method}`],
+      ['Max-Forwards', '70'],
+    ],
+    body: '',
+  };
 }

@@ -1,3 +1,4 @@
+import { isNumeric, isPort } from '../address.ts';
 import type { MediaAddresses } from '../call.ts';
 import { headerOf } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
@@ -30,11 +31,11 @@ export function mediaTargets(description: string): readonly (MediaAddresses | un
     const isOnHold = host === '0.0.0.0' || host === '::'; // as RFC 2543 had it
     const rtp = Number.parseInt(port);
     if (isOnHold || !(rtp > 0 && rtp < 0xffff) || /^TCP/i.test(protocol)) return undefined;
-    if (host === undefined || !/^[\d.]+$|:/.test(host)) return {}; // nobody looks a name up for each packet
+    if (host === undefined || !isNumeric(host)) return {}; // nobody looks a name up for each packet
     const [, rtcp = rtp + 1, other] = /^(\d{1,5})(.*)/.exec(valueOf(lines, 'a=rtcp:') ?? '') ?? []; // RFC 3605
     return {
       rtp: { host, port: rtp },
-      rtcp: { host: hostIn(other?.trim()) ?? host, port: Math.min(Number(rtcp), 0xffff) },
+      rtcp: { host: hostIn(other?.trim()) ?? host, port: isPort(Number(rtcp)) ? Number(rtcp) : rtp + 1 },
     };
   });
 }
@@ -93,8 +94,10 @@ function withConnection(lines: readonly string[], common: string | undefined): r
 export function descriptionIn(message: TextMessage): readonly [start: number, end: number] | undefined {
   const { body } = message;
   const type = headerOf(message, 'Content-Type');
-  if (body !== '' && /^application\/sdp\b/i.test(type)) return [0, body.length];
-  const part = /^multipart\//i.test(type) ? /^content-type\s*:\s*application\/sdp\b/im.exec(body) : null;
+  if (body !== '' && /^application\s*\/\s*sdp\b/i.test(type)) return [0, body.length];
+  const part = /^multipart\s*\//i.test(type)
+    ? /^content-type\s*:\s*application\s*\/\s*sdp\b/im.exec(body)
+    : null;
   const headEnd = part === null ? -1 : body.indexOf('\r\n\r\n', part.index);
   const end = body.indexOf('\r\n--', headEnd + 4);
   return headEnd < 0 || end < 0 ? undefined : [headEnd + 4, end];

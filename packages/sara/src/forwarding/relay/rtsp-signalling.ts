@@ -1,16 +1,60 @@
+import type { Socket as UdpSocket } from 'node:dgram';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
+import type { CallTableEvents } from '../../sessions/call-table.ts';
 import { MessageReader } from '../../sessions/message-reader.ts';
-import type { RtspDispatcher } from '../../sessions/rtsp/rtsp-dispatcher.ts';
+import { hostFor } from '../../sessions/protocol.ts';
+import { RtspDispatcher } from '../../sessions/rtsp/rtsp-dispatcher.ts';
 import { refusalOf } from '../../sessions/rtsp/rtsp-message.ts';
 import { parseMessage } from '../../sessions/text-message.ts';
-import { peerOf } from './tcp-listener.ts';
+import type { DataPlaneContext, Transmitter } from '../data-plane.ts';
+import { openWhenFree } from './open-socket.ts';
+import type { Signalling } from './relay-plane.ts';
+import { TcpListener, peerOf } from './tcp-listener.ts';
 
 /** How long a peer may take for the last bytes of a session. */
 const lingerMs = 5_000;
 
+/** RTSP over TCP. */
+export class RtspSignalling implements Signalling {
+  readonly protocol: RtspDispatcher;
+  readonly #listener: TcpListener;
+  readonly #sockets: UdpSocket[] = [];
+  readonly #reuseAddress: boolean | undefined;
+
+  constructor(context: DataPlaneContext, takePorts: Transmitter['takePorts'], events: CallTableEvents) {
+    const { options } = context;
+    const host = context.hostWith({ takePorts });
+    this.#reuseAddress = options.reuseAddress;
+    this.protocol = new RtspDispatcher(host, options, events);
+    this.#listener = new TcpListener(host, options.address, (socket) => {
+      if (host.isAllowed(peerOf(socket).host)) joinRtsp(socket, this.protocol, hostFor('server', options));
+      else {
+        this.protocol.refusals.drop('source-not-allowed', peerOf(socket));
+        socket.destroy();
+      }
+    });
+  }
+
+  async listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void> {
+    const { options } = this.protocol;
+    // Nothing comes to these. They show that the addresses are here, and that no other dispatcher has them.
+    const addresses = [options.address, { host: hostFor('server', options), port: 0 }];
+    const sockets = await openWhenFree(addresses, this.#reuseAddress, isWanted);
+    if (sockets.length === 0) return;
+    this.#sockets.push(...sockets);
+    await onBound();
+    if (isWanted()) await this.#listener.listen();
+  }
+
+  close(): void {
+    this.#listener.close();
+    for (const socket of this.#sockets.splice(0)) socket.close();
+  }
+}
+
 /** Joins a client's connection with that of its server. A slow reader slows the other side down. */
-export function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: string): void {
+function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: string): void {
   let server: Socket | undefined;
   const session = dispatcher.accept(peerOf(client), {
     toClient: (data) => {

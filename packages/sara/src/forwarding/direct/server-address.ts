@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { isIPv4 } from 'node:net';
 import { platform } from 'node:os';
-import { startHelper } from './helper-process.ts';
+import { startHelper } from '../linux/helper-process.ts';
 
 /**
  * Adds the address to the loopback interface, and keeps this machine from telling neighbours that it has it. It undoes that when its input ends, but leaves what

@@ -1,0 +1,271 @@
+import { isIP } from 'node:net';
+import { createSecureContext } from 'node:tls';
+import { admissionKinds, affinities, sourceTest, whyUnusable } from '@rserpool/sara';
+import type { PartnerOptions, SaraDispatcherOptions } from '@rserpool/sara';
+import { preSharedKeyTls } from 'rserpool';
+import type { Log } from 'rserpool';
+import { CommandError, ExitCode } from '../exit-code.ts';
+import { hostAndPortText, parseAddress } from '../settings/address.ts';
+import type { HostAndPort } from '../settings/address.ts';
+import { keyFileForm, readKeyFile, readOptionFile, wrongOption } from '../settings/option-file.ts';
+import {
+  choice,
+  duration,
+  flag,
+  identifier,
+  inGroup,
+  integer,
+  parsed,
+  percent,
+  text,
+  texts,
+  withDefault,
+} from '../settings/setting.ts';
+import type { SettingValues } from '../settings/setting.ts';
+import { clientOptions, clientSettings, given, untilStdinEnds } from '../settings/shared-settings.ts';
+import { defaultHttp } from './dispatcher-state.ts';
+
+const sipPort = 5060;
+const partnerPort = 7060;
+const rtspPort = 554;
+const addressOr = (port: number) => (text: string) => parseAddress(text, { host: '127.0.0.1', port });
+
+export const settings = {
+  address: parsed(
+    '<host:port>',
+    `where clients and servers reach it (default: 127.0.0.1, port ${sipPort}, or ${rtspPort} with --rtsp)`,
+    addressOr(0),
+  ),
+  rtsp: flag('balance RTSP, the protocol of cameras and video servers, instead of SIP'),
+  tcp: flag('balance any service over TCP, such as a web server; --data-plane direct comes with it'),
+  pool: withDefault(text('<pool>', 'pool of the servers'), 'SipServers'),
+  http: parsed(
+    '<host:port>',
+    'serve /metrics, /healthz, /readyz, /state, /calls and /records at this address (default: off)',
+    addressOr(defaultHttp.port),
+  ),
+  httpName: texts('<name>', 'a further host name under which /state, /calls and /records answer'),
+  callRecords: text('<file>', 'append a line of JSON for each call that ends'),
+  mediaPorts: withDefault(
+    parsed(
+      '<first-last>',
+      'UDP ports for the audio and video of calls, four for each stream',
+      readRange,
+      (range) => range.join('-'),
+    ),
+    [20_000, 59_999] as const,
+  ),
+  dataPlane: withDefault(
+    choice(
+      '<kind>',
+      'who relays audio and video: this process, or the kernel (Linux, as root); direct: direct server return, see docs/sara.md',
+      ['proxy', 'kernel', 'direct'],
+    ),
+    'proxy',
+  ),
+  json: flag('print one JSON object for each event'),
+  untilStdinEnds,
+  ...inGroup('Addresses and clients', {
+    advertise: parsed('<ip>', 'public address that clients are told, behind 1:1 NAT', readHost),
+    innerAddress: parsed('<ip>', 'address towards the servers, if they are on another network', readHost),
+    domain: texts('<name>', 'DNS name of the dispatcher; the first is that of its certificate'),
+    allow: texts('<network>', 'only clients from here may call or register, such as 192.0.2.0/24'),
+    sipTlsCertificate: text('<file>', 'PEM certificate chain: take SIP over TLS too'),
+    sipTlsKey: text('<file>', 'its PEM private key (default: in the same file)'),
+    sipTlsPort: withDefault(integer('<port>', 'port for SIP over TLS', { min: 1, max: 0xffff }), 5061),
+  }),
+  ...inGroup('Servers', {
+    affinity: choice(
+      '<kind>',
+      'give all that is for one user or number (callee), or from one (caller), to one server',
+      affinities,
+    ),
+    retryAfter: withDefault(
+      duration('<seconds>', 'give an INVITE or REGISTER without any response to the next server', {
+        minMs: 100,
+      }),
+      2_000,
+    ),
+    suspectAfter: withDefault(
+      duration('<seconds>', 'silence after which a server gets no new calls', { minMs: 200 }),
+      800,
+    ),
+    deadAfter: withDefault(
+      duration('<seconds>', 'silence after which its calls end, unless their media flows', { minMs: 200 }),
+      30_000,
+    ),
+  }),
+  ...inGroup('Second dispatcher', {
+    partner: parsed('<host:port>', 'where the other dispatcher listens for this one', addressOr(partnerPort)),
+    listen: parsed('<host:port>', 'where this one listens for the other', addressOr(partnerPort)),
+    id: identifier('of two that start together, the one with the lower number serves (default: 1)'),
+    partnerKeys: text('<file>', `keys that both dispatchers have; ${keyFileForm}`),
+    interface: text(
+      '<name>',
+      'network interface that gets the address while this dispatcher serves (Linux, as root)',
+    ),
+    innerInterface: text('<name>', 'the same for --inner-address'),
+    handoverLimit: withDefault(
+      duration('<seconds>', 'after SIGTERM, longest wait until the other dispatcher has all calls', {
+        minMs: 0,
+      }),
+      8_000,
+    ),
+    reuseAddress: flag('on one machine: take the address from the other dispatcher when that hangs'),
+  }),
+  ...inGroup('Overload', {
+    callsPerServer: integer('<n>', 'refuse new calls with 503 when all servers have this many', { min: 1 }),
+    admission: withDefault(
+      choice(
+        '<kind>',
+        "load: learn how much load a call causes, and keep servers below --load-limit; calls: only --calls-per-server counts; the others: the paper's",
+        admissionKinds,
+      ),
+      'load',
+    ),
+    loadLimit: withDefault(percent('of the capacity of a server, with calls that still ring'), 1.1),
+    thresholds: parsed('<t1,t2,t3>', 'of SA2C, in percent of load (default: 80,95,98)', readThresholds),
+    selection: withDefault(
+      choice('<kind>', "pool: the pool's policy chooses the server of a call; shell: the paper's algorithm", [
+        'pool',
+        'shell',
+      ]),
+      'pool',
+    ),
+  }),
+  ...clientSettings,
+};
+
+/** @throws CommandError usage for options that do not belong together, or that this system cannot follow */
+export function dispatcherOptions(values: SettingValues<typeof settings>, log: Log): SaraDispatcherOptions {
+  const partner = partnerOptions(values);
+  const { host, port } = values.address ?? { host: '127.0.0.1', port: 0 };
+  if (values.tcp && port === 0) throw wrongOption('--address', 'expected a port with --tcp');
+  const dataPlane = values.tcp ? 'direct' : values.dataPlane;
+  if (dataPlane === 'direct' && values.interface === undefined)
+    throw wrongOption('--interface', 'expected the one through which the servers are reached');
+  if (values.deadAfter < values.suspectAfter)
+    throw wrongOption('--dead-after', 'expected at least the time of --suspect-after');
+  if (values.affinity !== undefined && (values.rtsp || values.tcp))
+    throw wrongOption('--affinity', 'expected only with SIP');
+  if (values.thresholds !== undefined && !values.admission.startsWith('sa2c'))
+    throw wrongOption('--thresholds', 'expected only with --admission sa2c or sa2c-as-printed');
+  const options: SaraDispatcherOptions = {
+    address: { host, port: port === 0 ? (values.rtsp ? rtspPort : sipPort) : port },
+    protocol: values.tcp ? 'tcp' : values.rtsp ? 'rtsp' : 'sip',
+    dataPlane,
+    pool: values.pool,
+    mediaPorts: values.mediaPorts,
+    domains: values.domain,
+    tlsPort: values.sipTlsPort,
+    user: { log, ...clientOptions(values, 'connects') },
+    reuseAddress: values.reuseAddress,
+    admission: values.admission,
+    loadLimit: values.loadLimit,
+    selection: values.selection,
+    suspectAfterMs: values.suspectAfter,
+    deadAfterMs: values.deadAfter,
+    retryAfterMs: values.retryAfter,
+    ...given({
+      advertisedHost: values.advertise,
+      innerHost: values.innerAddress,
+      interface: values.interface,
+      innerInterface: values.innerInterface,
+      allow: allowedNetworks(values.allow),
+      sipTls: sipTls(values),
+      affinity: values.affinity,
+      callsPerServer: values.callsPerServer,
+      thresholds: values.thresholds,
+      partner: partner && { ...partner, network: { log, ...partner.network } },
+    }),
+  };
+  const obstacle = whyUnusable(options);
+  if (obstacle !== undefined) throw new CommandError(ExitCode.usage, obstacle);
+  return options;
+}
+
+/** @throws CommandError usage with what the check throws */
+function check(option: string, run: () => unknown): void {
+  try {
+    run();
+  } catch (error) {
+    throw wrongOption(option, error instanceof Error ? error.message : String(error), error);
+  }
+}
+
+function allowedNetworks(lists: readonly string[]): readonly string[] | undefined {
+  const networks = lists.flatMap((list) => list.split(','));
+  check('--allow', () => sourceTest(networks));
+  return networks.length === 0 ? undefined : networks;
+}
+
+function sipTls({
+  sipTlsCertificate,
+  sipTlsKey = sipTlsCertificate,
+}: SettingValues<typeof settings>): SaraDispatcherOptions['sipTls'] {
+  if (sipTlsKey === undefined) return undefined;
+  if (sipTlsCertificate === undefined)
+    throw wrongOption('--sip-tls-key', 'expected together with --sip-tls-certificate');
+  const tls = {
+    cert: readOptionFile('--sip-tls-certificate', sipTlsCertificate),
+    key: readOptionFile('--sip-tls-key', sipTlsKey),
+  };
+  if (!tls.cert.includes('BEGIN CERTIFICATE'))
+    throw wrongOption('--sip-tls-certificate', `expected a PEM certificate in ${sipTlsCertificate}`);
+  if (!tls.key.includes('PRIVATE KEY'))
+    throw wrongOption('--sip-tls-key', `expected a PEM private key in ${sipTlsKey}`);
+  check('--sip-tls-certificate', () => createSecureContext(tls));
+  return tls;
+}
+
+function readHost(given: string): string {
+  const host = given.replace(/^\[(.*)\]$/, '$1');
+  if (isIP(host) === 0) throw new Error(`expected an IP address without a port, got '${given}'`);
+  return host;
+}
+
+function readThresholds(given: string): Record<'first' | 'second' | 'third', number> {
+  const [first = NaN, second = NaN, third = NaN, ...more] = given
+    .split(',')
+    .map((part) => Number(part.replace('%', '')) / 100);
+  if (first >= 0.01 && first < second && second <= third && third < 1 && more.length === 0)
+    return { first, second, third };
+  throw new Error(`expected three rising percentages from 1 to 99, such as 80,95,98, got '${given}'`);
+}
+
+function readRange(given: string): readonly [number, number] {
+  const [, first = '', last = ''] = /^(\d{1,5})-(\d{1,5})$/.exec(given) ?? [];
+  if (Number(first) < 1 || Number(last) > 0xffff || Number(last) - Number(first) < 3)
+    throw new Error(`expected two ports, such as 20000-59999, got '${given}'`);
+  return [Number(first), Number(last)];
+}
+
+/** @throws CommandError usage for options that do not belong together */
+function partnerOptions({
+  partner,
+  listen,
+  id = 1,
+  partnerKeys,
+}: SettingValues<typeof settings>): PartnerOptions | undefined {
+  if (partner === undefined || listen === undefined) {
+    if (partner !== listen) throw wrongOption('--partner', 'expected together with --listen');
+    return undefined;
+  }
+  const isLocal = ({ host }: HostAndPort): boolean =>
+    host.startsWith('127.') || host === '::1' || host === 'localhost';
+  if (partnerKeys === undefined) {
+    if (!isLocal(listen))
+      throw wrongOption(
+        '--partner-keys',
+        'expected a file, or others on the network could end and redirect calls',
+      );
+    return { id, listen: `tcp://${hostAndPortText(listen)}`, address: `tcp://${hostAndPortText(partner)}` };
+  }
+  const keys = readKeyFile('--partner-keys', partnerKeys);
+  const [[identity, key] = ['', new Uint8Array()]] = keys;
+  const tls = preSharedKeyTls({ identity, key, keyOf: (name) => keys.get(name) });
+  return {
+    ...{ id, network: { tls } },
+    ...{ listen: `tls://${hostAndPortText(listen)}`, address: `tls://${hostAndPortText(partner)}` },
+  };
+}

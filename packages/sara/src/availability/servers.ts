@@ -1,0 +1,74 @@
+import { isSameAddress } from '../sessions/address.ts';
+import { isOver } from '../sessions/call.ts';
+import type { Call, SipServer } from '../sessions/call.ts';
+import type { Health } from './server-health.ts';
+import { withoutLoad } from './server-pool.ts';
+import type { ServerPool } from './server-pool.ts';
+import { ServerProbe } from './server-probes.ts';
+import type { ServerProbeOptions } from './server-probes.ts';
+
+/** The servers that a dispatcher deals with, and how they are. */
+export class Servers {
+  readonly pool: ServerPool;
+  readonly #options: ServerProbeOptions;
+  readonly #probes = new Map<number, ServerProbe>();
+  #known: readonly SipServer[] = [];
+
+  constructor(pool: ServerPool, options: ServerProbeOptions) {
+    this.pool = pool;
+    this.#options = options;
+  }
+
+  /** Those of the pool, then those that have left it and still have sessions. */
+  get known(): readonly SipServer[] {
+    return this.#known;
+  }
+
+  get probes(): readonly ServerProbe[] {
+    return [...this.#probes.values()];
+  }
+
+  healthOf(elementId: number): Health {
+    return this.#probes.get(elementId)?.health ?? 'up';
+  }
+
+  /** The servers for a new call, the best first. If none is up, one that is silent for a moment is better than none. */
+  async forCall(): Promise<readonly SipServer[]> {
+    const servers = await this.pool.select();
+    for (const server of servers) this.#watch(server); // it may have joined since the last update
+    const up = servers.filter(({ elementId }) => this.healthOf(elementId) === 'up');
+    return up.length > 0
+      ? up
+      : servers.filter(({ elementId }) => ['silent', 'refusing'].includes(this.healthOf(elementId)));
+  }
+
+  /** Call this each second. */
+  update(calls: readonly Call[]): void {
+    const inPool = new Map(this.pool.servers.map((server) => [server.elementId, withoutLoad(server)]));
+    const all = new Map(inPool);
+    for (const call of calls)
+      if (!all.has(call.server.elementId) && !isOver(call)) all.set(call.server.elementId, call.server);
+    for (const server of all.values()) this.#watch(server);
+    for (const [elementId, probe] of this.#probes) {
+      probe.state.isInPool = inPool.has(elementId);
+      if (all.has(elementId)) continue;
+      probe.close();
+      this.#probes.delete(elementId);
+    }
+    this.#known = [...all.values()];
+  }
+
+  async close(): Promise<void> {
+    await this.pool.close();
+    for (const probe of this.#probes.values()) probe.close();
+    this.#probes.clear();
+  }
+
+  #watch(server: SipServer): void {
+    const probe = this.#probes.get(server.elementId);
+    if (isSameAddress(probe?.server, server)) return;
+    probe?.close();
+    this.#probes.set(server.elementId, new ServerProbe(server, this.#options));
+    this.#known = [server, ...this.#known];
+  }
+}

@@ -1,0 +1,47 @@
+import { isIP } from 'node:net';
+import { platform } from 'node:os';
+import type { DataPlane, DataPlaneContext, DataPlaneOptions } from './data-plane.ts';
+import { DirectSipPlane } from './direct/direct-sip-plane.ts';
+import { DirectTcpPlane } from './direct/direct-tcp-plane.ts';
+import { RelayPlane } from './relay/relay-plane.ts';
+import { RtspSignalling } from './relay/rtsp-signalling.ts';
+import { SipSignalling } from './relay/sip-signalling.ts';
+
+/** The data plane, with its protocol, that the options ask for. */
+export function dataPlaneFor(context: DataPlaneContext): DataPlane {
+  const { protocol = 'sip', dataPlane } = context.options;
+  if (dataPlane === 'direct')
+    return protocol === 'sip' ? new DirectSipPlane(context) : new DirectTcpPlane(context);
+  return new RelayPlane(context, protocol === 'rtsp' ? RtspSignalling : SipSignalling);
+}
+
+/** Why a dispatcher cannot work with these options; undefined if it can. */
+export function whyUnusable(options: DataPlaneOptions, system = platform()): string | undefined {
+  const { address, advertisedHost, innerHost, protocol = 'sip', dataPlane = 'proxy', sipTls } = options;
+  for (const host of [address.host, advertisedHost, innerHost]) {
+    // RTSP names the dispatcher as the client does.
+    if (host === undefined || (host === address.host && protocol === 'rtsp' && dataPlane === 'proxy'))
+      continue;
+    if (isIP(host) === 0 || /^[0.:]+$/.test(host))
+      return `'${host}' cannot be written into SIP and SDP: expected one IP address of the dispatcher`;
+  }
+  if (system !== 'linux' && dataPlane !== 'proxy')
+    return `the data plane '${dataPlane}' needs nftables, which only Linux has`;
+  if (system !== 'linux' && (options.interface ?? options.innerInterface) !== undefined)
+    return 'a dispatcher can move its address to an interface on Linux only';
+  if (innerHost === address.host) return 'the inner address has to differ from the outer one';
+  if (options.innerInterface !== undefined && innerHost === undefined)
+    return 'an inner interface needs an inner address';
+  if (sipTls !== undefined && protocol !== 'sip') return 'TLS is for SIP only';
+  if (dataPlane === 'kernel' && isIP(innerHost ?? address.host) !== isIP(address.host))
+    return 'the kernel cannot relay between IPv4 and IPv6';
+  if (dataPlane !== 'direct')
+    return protocol === 'tcp' ? "plain TCP needs the data plane 'direct'" : undefined;
+  if (options.interface === undefined)
+    return 'servers can answer clients directly only if the dispatcher has an interface';
+  if (isIP(address.host) !== 4)
+    return `servers can answer clients directly from IPv4 addresses only, not ${address.host}`;
+  if ((advertisedHost ?? innerHost ?? sipTls) !== undefined)
+    return 'direct server return changes no packet, so it has no advertised or inner address, and no TLS';
+  return undefined;
+}

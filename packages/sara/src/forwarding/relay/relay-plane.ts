@@ -1,0 +1,108 @@
+import type { SipServer } from '../../sessions/call.ts';
+import type { CallTableEvents } from '../../sessions/call-table.ts';
+import { hostFor } from '../../sessions/protocol.ts';
+import type { Protocol } from '../../sessions/protocol.ts';
+import type { DataPlane, DataPlaneContext, DataPlaneOptions, Transmitter } from '../data-plane.ts';
+import { KernelFlows, sampleSeconds } from '../linux/kernel-flows.ts';
+import { MediaPorts } from './media-ports.ts';
+
+/** The sockets through which a relayed protocol gets its messages. */
+export interface Signalling {
+  readonly protocol: Protocol;
+  /** @param isWanted ends it early @param onBound called as soon as the addresses are this process's */
+  listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void>;
+  close(): void;
+}
+
+type SignallingClass = new (
+  context: DataPlaneContext,
+  takePorts: Transmitter['takePorts'],
+  events: CallTableEvents,
+) => Signalling;
+
+/** Relays signalling in this process, and streams too unless the kernel does. */
+export class RelayPlane implements DataPlane {
+  readonly protocol: Protocol;
+  readonly blindMs: number;
+  readonly returnHost: string;
+  readonly #options: DataPlaneOptions;
+  readonly #signalling: Signalling;
+  #kernel: KernelFlows | undefined;
+  /** While it serves. */
+  #media: MediaPorts | undefined;
+
+  constructor(context: DataPlaneContext, Sockets: SignallingClass) {
+    const { options } = context;
+    this.#options = options;
+    this.#signalling = new Sockets(context, () => this.#media?.take(), {
+      onCall: (call) => {
+        context.onCall(call);
+        this.#kernel?.update(call);
+        for (const { port } of call.streams) this.#media?.keep(port);
+      },
+      onCallGone: (call) => {
+        context.onCallGone(call);
+        this.#kernel?.counters.forget(call);
+      },
+      onPortsFree: (port) => {
+        this.#media?.close(port);
+        this.#kernel?.removeStream(port);
+      },
+      onCallEnded: (call, { packets }) => {
+        if (this.#kernel === undefined) context.onCallEnded(call, packets);
+        else
+          void this.#kernel.counters
+            .withForwarded(call, packets)
+            .then((all) => context.onCallEnded(call, all));
+      },
+    });
+    this.protocol = this.#signalling.protocol;
+    this.blindMs = options.dataPlane === 'kernel' ? 1_000 * sampleSeconds : 0;
+    this.returnHost = hostFor('server', options);
+  }
+
+  async open(): Promise<void> {
+    const { dataPlane, address } = this.#options;
+    const { host } = this.protocol;
+    if (dataPlane === 'kernel')
+      this.#kernel = await KernelFlows.open(address.host, this.returnHost, host.log.bind(host));
+  }
+
+  serve(isWanted: () => boolean): Promise<void> {
+    const { address, reuseAddress = false, mediaPorts: [first, last] = [20_000, 59_999] } = this.#options;
+    const { host, calls, refusals } = this.protocol;
+    return this.#signalling.listen(isWanted, () => {
+      const inUse = calls.values().flatMap(({ streams }) => streams.map(({ port }) => port));
+      const ports = {
+        address,
+        innerHost: this.returnHost,
+        first,
+        last,
+        reuseAddress,
+        inUse,
+        startsAnywhere: host.mayLackCalls(),
+      };
+      this.#media = new MediaPorts(ports, (port, from) => {
+        const onward = host.isActive() ? calls.route(port, from) : undefined;
+        if (onward === undefined) refusals.drop('stray-media', from);
+        return onward;
+      });
+      return this.#media.takeOver();
+    });
+  }
+
+  standBy(): void {
+    // First, since the other dispatcher opens them as soon as it gets the port for signalling.
+    this.#media?.closeAll();
+    this.#media = undefined;
+    this.#signalling.close();
+  }
+
+  close(): void {
+    this.#kernel?.close();
+  }
+
+  usable(servers: readonly SipServer[]): readonly SipServer[] {
+    return servers;
+  }
+}

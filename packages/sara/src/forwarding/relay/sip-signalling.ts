@@ -1,0 +1,110 @@
+import type { Socket } from 'node:dgram';
+import { createSecureContext, TLSSocket } from 'node:tls';
+import type { Address, SipAddress } from '../../sessions/address.ts';
+import type { Side } from '../../sessions/call.ts';
+import type { CallTableEvents } from '../../sessions/call-table.ts';
+import { Dispatcher } from '../../sessions/sip/dispatcher.ts';
+import type { DataPlaneContext, DataPlaneOptions, Transmitter } from '../data-plane.ts';
+import { openWhenFree } from './open-socket.ts';
+import type { Signalling } from './relay-plane.ts';
+import { SipConnections } from './sip-connections.ts';
+import { TcpListener } from './tcp-listener.ts';
+
+/** A client that has not finished its TLS handshake after this time is disconnected. */
+const handshakeLimitMs = 10_000;
+
+/** The sockets at one address. */
+interface Face {
+  readonly address: Address;
+  /** Undefined if both sides use it. */
+  readonly side: Side | undefined;
+  readonly connections: SipConnections;
+  udp: Socket | undefined;
+}
+
+/** SIP over UDP, TCP and TLS, at the outer and the inner address. */
+export class SipSignalling implements Signalling {
+  readonly protocol: Dispatcher;
+  readonly #options: DataPlaneOptions;
+  readonly #faces: Readonly<Record<Side, Face>>;
+  readonly #listeners: TcpListener[] = [];
+
+  constructor(context: DataPlaneContext, takePorts: Transmitter['takePorts'], events: CallTableEvents) {
+    const { address, innerHost, sipTls, tlsPort = 5061 } = (this.#options = context.options);
+    const host = context.hostWith({
+      takePorts,
+      isConnected: (peer) => this.#faces.client.connections.has(peer),
+      sendSip: (data, to, side) => {
+        // The connection to the partner sends at the end of this turn of the event loop. If this process hung between
+        // both, a server would have a call that the partner does not know, and gives to another one.
+        if (context.hasPartner) setImmediate(() => this.#send(data, to, side));
+        else this.#send(data, to, side);
+      },
+    });
+    this.protocol = new Dispatcher(host, context.options, events);
+    const client = this.#face(address, innerHost === undefined ? undefined : 'client');
+    this.#faces = {
+      client,
+      server: innerHost === undefined ? client : this.#face({ ...address, host: innerHost }, 'server'),
+    };
+    if (sipTls === undefined) return;
+    const secureContext = createSecureContext(sipTls);
+    this.#listeners.push(
+      new TcpListener(host, { ...address, port: tlsPort }, (plain) => {
+        const socket = new TLSSocket(plain, { isServer: true, secureContext });
+        const limit = setTimeout(() => socket.destroy(new Error('no TLS handshake')), handshakeLimitMs);
+        for (const event of ['secure', 'close']) socket.once(event, () => clearTimeout(limit));
+        client.connections.accept(socket, 'tls');
+      }),
+    );
+  }
+
+  async listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void> {
+    const faces = [...new Set(Object.values(this.#faces))];
+    const sockets = await openWhenFree(
+      faces.map(({ address }) => address),
+      this.#options.reuseAddress,
+      isWanted,
+    );
+    if (sockets.length === 0) return;
+    for (const [index, face] of faces.entries())
+      face.udp = sockets[index]?.on('message', (data, { address: host, port }) =>
+        this.#onSip(data, { host, port }, face.side),
+      );
+    await onBound();
+    if (isWanted()) await Promise.all(this.#listeners.map((listener) => listener.listen()));
+  }
+
+  close(): void {
+    for (const listener of this.#listeners) listener.close();
+    for (const face of Object.values(this.#faces)) {
+      face.connections.close();
+      face.udp?.close();
+      face.udp = undefined;
+    }
+  }
+
+  #face(address: Address, side: Side | undefined): Face {
+    const connections = new SipConnections(address.host, (data, from) => this.#onSip(data, from, side), {
+      tls: this.#options.sipTls ?? {},
+      onError: (peer, error) => this.protocol.refusals.drop('connection-failed', peer, error),
+    });
+    this.#listeners.push(new TcpListener(this.protocol.host, address, connections.accept));
+    return { address, side, connections, udp: undefined };
+  }
+
+  #onSip(data: Uint8Array, from: SipAddress, side: Side | undefined): void {
+    if (this.protocol.host.isActive()) this.protocol.onSip(data, from, side);
+  }
+
+  #send(data: Uint8Array, to: SipAddress, side: Side): void {
+    const { host, refusals } = this.protocol;
+    const face = this.#faces[side];
+    if (!host.isActive() || face.udp === undefined) return;
+    if (to.transport !== undefined) face.connections.sendSip(data, to);
+    else
+      face.udp.send(data, to.port, to.host, (error) => {
+        if (error !== null) refusals.drop('send-failed', to, error);
+      });
+  }
+}

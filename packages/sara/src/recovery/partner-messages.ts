@@ -1,0 +1,119 @@
+import * as z from 'zod';
+import { callKey, callerOf, endReasons, sides } from '../sessions/call.ts';
+import type { Call } from '../sessions/call.ts';
+import { retransmissionMs } from '../sessions/call-table.ts';
+import { firstRequestOf } from '../sessions/sip/call-state.ts';
+import { kindFor } from '../sessions/sip/legs.ts';
+
+/** Of the format, see docs/formats/sara.md. Each side sends only what the lower of both versions has. */
+export const replicationVersion = 2;
+
+export const roles = ['starting', 'standby', 'active'] as const;
+export type Role = (typeof roles)[number];
+
+const list = <T extends z.ZodType>(item: T): z.ZodReadonly<z.ZodArray<T>> => z.array(item).readonly();
+const maybeNumber = z.number().exactOptional();
+const address = z.object({ host: z.string(), port: z.number() });
+const sipAddress = address.extend({
+  transport: z.enum(['tcp', 'tls']).exactOptional(),
+  listeningPort: maybeNumber,
+  name: z.string().exactOptional(),
+});
+const server = sipAddress.extend({ elementId: z.number() });
+const media = z.object({ rtp: address.exactOptional(), rtcp: address.exactOptional() });
+const formerEnd = media.extend({ announced: media.exactOptional() });
+const mediaEnd = formerEnd.extend({ former: formerEnd.exactOptional() });
+const description = list(media).exactOptional();
+const agreed = z.object({ client: description, server: description });
+const party = z.object({ uri: z.string(), routes: list(z.string()), hop: sipAddress.exactOptional() });
+const dialog = z.object({
+  tag: z.string(),
+  client: party,
+  server: party,
+  call: z.enum(['early', 'confirmed', 'none']),
+  subscriptions: list(z.tuple([z.string(), z.number()])),
+  media: z.object({
+    agreed,
+    exchanges: list(
+      z.object({
+        asker: z.enum(sides),
+        cseq: z.number(),
+        offer: description,
+        before: agreed.exactOptional(),
+      }),
+    ),
+    latest: z.object({ client: maybeNumber, server: maybeNumber }),
+  }),
+});
+const call: z.ZodType<Call> = z.object({
+  id: z.string(),
+  leg: maybeNumber,
+  kind: z.enum(['subscription', 'registration', 'request']).exactOptional(),
+  caller: z.enum(sides).exactOptional(),
+  state: z.enum(['open', 'established', 'refused', 'ended']),
+  server,
+  client: sipAddress,
+  clientTag: z.string(),
+  serverTag: z.string(),
+  serverUri: z.string(),
+  streams: list(z.object({ port: z.number(), client: mediaEnd, server: mediaEnd })),
+  request: list(z.tuple([z.string(), z.string()])),
+  uri: z.string().exactOptional(),
+  offer: description,
+  dialogs: list(dialog).exactOptional(),
+  tried: list(server).exactOptional(),
+  isFlow: z.boolean().exactOptional(),
+  isByeOwed: z.boolean().exactOptional(),
+  topics: list(z.string()).exactOptional(),
+  keptMs: maybeNumber,
+  revision: maybeNumber,
+  startedAtMs: maybeNumber,
+  answeredAtMs: maybeNumber,
+  status: maybeNumber,
+  endReason: z.enum(endReasons).exactOptional(),
+} satisfies Record<keyof Call, unknown>);
+
+/** Fields that it does not know are ignored, as they were by version 1. */
+export const partnerMessages = z.discriminatedUnion('type', [
+  // Sent all the time. The highest epoch is that of the latest takeover. `list` is the one that it has last sent or got; 0 while it gets one.
+  z.object({
+    type: z.literal('alive'),
+    id: z.number(),
+    role: z.enum(roles),
+    epoch: z.number(),
+    version: maybeNumber,
+    list: maybeNumber,
+  }),
+  // All calls follow, then 'listed'.
+  z.object({ type: z.literal('list'), list: maybeNumber }),
+  z.object({ type: z.literal('listed'), list: maybeNumber }),
+  z.object({ type: z.literal('call'), call }),
+  z.object({ type: z.literal('gone'), id: z.string() }),
+  // The others are of version 2. The standby knows more of this call than the active one.
+  z.object({ type: z.literal('missed'), call }),
+  z.object({ type: z.literal('packets'), counts: list(z.tuple([z.string(), z.number(), z.number()])) }),
+  z.object({ type: z.literal('servers'), pool: list(server), reached: list(z.number()) }),
+  // The sender has stopped to serve, and has sent all that it knows.
+  z.object({ type: z.literal('handover') }),
+]);
+
+/** What one dispatcher tells the other. */
+export type PartnerMessage = z.infer<typeof partnerMessages>;
+
+/** Version 1 has one session for each Call-ID, which a client has begun over UDP or TCP. */
+export function fitsVersion1(session: Call): boolean {
+  return (
+    callKey(session) === session.id &&
+    callerOf(session) === 'client' &&
+    session.kind !== 'registration' &&
+    session.kind !== 'request' &&
+    session.client.transport !== 'tls'
+  );
+}
+
+/** A session as version 2 keeps it. Version 1 took every request for a call. */
+export function fromVersion1(session: Call): Call {
+  const kind = session.request.length === 0 ? undefined : kindFor(firstRequestOf(session).method);
+  if (kind === undefined) return session;
+  return { ...session, kind, keptMs: session.state === 'established' ? 3_600_000 : retransmissionMs };
+}

@@ -1,0 +1,91 @@
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { Network } from 'rserpool';
+import type { Log, NetworkOptions } from 'rserpool';
+import type { CallTable } from '../sessions/call-table.ts';
+import { PartnerLink } from './partner-link.ts';
+import { Partnership } from './partnership.ts';
+import type { PartnershipEvents } from './partnership.ts';
+
+/** How the two dispatchers find and trust each other. */
+export interface PartnerOptions {
+  /** Different for each. Of two that start together, the lower one serves. */
+  readonly id: number;
+  /** Where this dispatcher listens for the other one, such as `tls://10.0.0.2:7000`. */
+  readonly listen: string;
+  /** Where the other one listens. */
+  readonly address: string;
+  /** With keys, so that nobody else can tell it about calls. Without TLS, anybody who reaches `listen` can. */
+  readonly network?: Pick<NetworkOptions, 'transport' | 'tls' | 'log'>;
+}
+
+/** After a fault of the network, dispatchers have to find each other before either thinks that it is alone. */
+const partnerTiming = { connectTimeoutMs: 500, heartbeatIntervalMs: 100, heartbeatTimeoutMs: 500 };
+const lookAgainMs = 20;
+
+/**
+ * Runs a partnership over the network.
+ * @param onMade gets it before its first event
+ * @returns closes the connections
+ */
+export async function joinPartner(
+  options: PartnerOptions,
+  calls: CallTable,
+  events: Omit<PartnershipEvents, 'send'>,
+  onMade: (partnership: Partnership) => void,
+): Promise<() => void> {
+  const log = options.network?.log;
+  const network = await Network.open({
+    timing: partnerTiming,
+    ...options.network,
+    ...(log && { log: withoutRepeats(log) }),
+  });
+  const local = await network.resolve(options.listen, 'partner.listen', 'any port');
+  const remote = await network.resolve(options.address, 'partner.address', 'any port');
+  const partnership = new Partnership(network.host, { id: options.id }, calls, {
+    ...events,
+    send: (message) => link.send(message),
+  });
+  const link = new PartnerLink(network.host, network.transport, remote, partnership);
+  onMade(partnership);
+  const endpoint = await network.listen(local, link.accept).catch((error: unknown) => {
+    link.close();
+    throw error;
+  });
+  return () => {
+    link.close();
+    endpoint.close();
+  };
+}
+
+/** A partner that is away is tried ten times a second, with the same result. */
+function withoutRepeats(log: Log): Log {
+  let last = '';
+  return (level, event, fields) => {
+    const line = JSON.stringify([event, fields?.['text']]);
+    log(line === last ? 'debug' : level, event, fields);
+    if (level !== 'debug') last = line;
+  };
+}
+
+/**
+ * Waits until the partner serves, with all calls. Until it is ready for that, this one serves on.
+ * @param hasCalls whether there is anything to wait for
+ * @returns false if the time is over first
+ */
+export async function untilHandedOver(
+  partnership: Partnership,
+  hasCalls: () => boolean,
+  limitMs: number,
+): Promise<boolean> {
+  const endMs = performance.now() + limitMs;
+  do {
+    await nextTurn(); // what waits to be sent has left
+    const { state, version } = partnership.partner;
+    if (!partnership.isActive() && state === 'active' && partnership.isStandbyReady) return true;
+    const hasStopped = partnership.handOver('this dispatcher ends');
+    if (!hasStopped && !hasCalls()) return true;
+    await sleep(lookAgainMs);
+    if (hasStopped && version === 1) return true; // that takes over when the connection ends
+  } while (performance.now() < endMs);
+  return false;
+}

@@ -1,0 +1,105 @@
+import type { Host } from '@rserpool/core';
+import { AdmissionControl } from '../admission/admission-control.ts';
+import type { AdmissionOptions } from '../admission/admission-control.ts';
+import { Refusals } from '../admission/refusals.ts';
+import type { Affinity } from '../selection/affinity.ts';
+import type { Address, SipAddress } from './address.ts';
+import { callKey, isLiveCall } from './call.ts';
+import type { Call, Side, SipServer } from './call.ts';
+import { CallTable } from './call-table.ts';
+import type { CallTableEvents } from './call-table.ts';
+import type { SipUri } from './sip/sip-fields.ts';
+
+export interface DispatcherOptions extends AdmissionOptions {
+  /** Where the dispatcher takes signalling and media. */
+  readonly address: Address;
+  /** The IP address that clients are told instead, if 1:1 NAT leads from there to `address`. */
+  readonly advertisedHost?: string;
+  /** The IP address at which servers reach the dispatcher, with the same ports. Default: that of `address`. */
+  readonly innerHost?: string;
+  /** DNS names of the dispatcher. The first one is that of its TLS certificate. */
+  readonly domains?: readonly string[];
+  /** The port for SIP over TLS. Default 5061. */
+  readonly tlsPort?: number;
+  /** Gives all that is for one user or number ('callee'), or from one ('caller'), to one server. Default: off. */
+  readonly affinity?: Affinity;
+  /** An INVITE or REGISTER without any response for this long goes to the next server. Default 2,000. */
+  readonly retryAfterMs?: number;
+  /** Calls without any packet for this long are forgotten. Default one hour. */
+  readonly silentCallMs?: number;
+}
+
+/** What a protocol needs from outside. */
+export interface DispatcherHost extends Host {
+  /** Milliseconds since 1970, for records. */
+  dateMs(): number;
+  /** Whether this dispatcher serves; if not, it only has a copy of the calls. */
+  isActive(): boolean;
+  /** Whether it has taken over without a whole copy, so that the other one may still bring calls. */
+  mayLackCalls(): boolean;
+  /** Whether a client at this IP address may begin something. */
+  isAllowed(host: string): boolean;
+  /** Sends from the address that a side knows. An open connection with the same address is used again. */
+  sendSip(data: Uint8Array, to: SipAddress, side: Side): void;
+  /** Whether there is an open connection with a peer. */
+  isConnected(peer: SipAddress): boolean;
+  /** Opens four adjacent UDP ports, and returns the first; undefined if none are free. */
+  takePorts(): number | undefined;
+  /** The servers that may get a new call, in the order in which the pool's policy selects them. */
+  findServers(onFound: (servers: readonly SipServer[]) => void): void;
+  /** The servers of the pool, and those that have left it and still have sessions. */
+  knownServers(): readonly SipServer[];
+  isDead(elementId: number): boolean;
+  /** Asks DNS where a URI with a name leads. */
+  lookUp(uri: SipUri, onFound: (address: SipAddress | undefined) => void): void;
+}
+
+/** Knows which messages and packets make a session. It does no I/O: a data plane feeds it. */
+export abstract class Protocol {
+  readonly calls: CallTable;
+  readonly admission: AdmissionControl;
+  readonly refusals: Refusals;
+  /** Whether a standby can continue its sessions. */
+  readonly isReplicated: boolean = true;
+  readonly host: DispatcherHost;
+  readonly options: DispatcherOptions;
+
+  /** @param events tells the data plane and the standby what has changed */
+  constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
+    this.host = host;
+    this.options = options;
+    this.calls = new CallTable(host, events);
+    this.admission = new AdmissionControl(host, options);
+    this.refusals = new Refusals(host);
+  }
+
+  /** This dispatcher serves from now on. */
+  onActive(): void {
+    this.calls.restartClocks();
+  }
+
+  /**
+   * Ends the sessions of a dead server, so that its clients don't stay on a dead line. Call it again and again.
+   * @param isFlowing whether media still flows that last came from the server's side at this time. Such a call goes on
+   * @returns how many calls it has ended
+   */
+  onServerLost(elementId: number, isFlowing: (mediaAtMs: number) => boolean = () => false): number {
+    const { calls } = this;
+    const hasMedia = (leg: Call): boolean =>
+      leg.state === 'established' && isFlowing(calls.activity(callKey(leg))?.mediaAtMs.server ?? -Infinity);
+    // Between two phones, one of which is on hold, only one leg hears anything from the server's side.
+    const orphans = calls
+      .values()
+      .filter((call) => call.server.elementId === elementId && !calls.legs(call.id).some(hasMedia));
+    for (const call of orphans) this.endOrphan(call);
+    return orphans.filter(isLiveCall).length;
+  }
+
+  /** Ends a session in place of its dead server. */
+  protected abstract endOrphan(call: Call): void;
+}
+
+/** The dispatcher's IP address as a side knows it. */
+export function hostFor(side: Side, { address, advertisedHost, innerHost }: DispatcherOptions): string {
+  return (side === 'client' ? advertisedHost : innerHost) ?? address.host;
+}

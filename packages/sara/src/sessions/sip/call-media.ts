@@ -1,0 +1,118 @@
+import { isPrivate } from '../address.ts';
+import { isOver } from '../call.ts';
+import type { Call, MediaAddresses, MediaEnd, Side, Stream } from '../call.ts';
+import type { DispatcherOptions } from '../protocol.ts';
+import { movedEnd } from '../streams.ts';
+import { headerOf } from '../text-message.ts';
+import { firstNegotiation, mediaDialog } from './dialog.ts';
+import type { Dialog } from './dialog.ts';
+import { announcedBy, negotiates } from './offer-answer.ts';
+import type { Description } from './offer-answer.ts';
+import { descriptionIn, mediaTargets, withMediaPorts } from './session-description.ts';
+import { parseUri, uriOf } from './sip-fields.ts';
+import type { SipMessage } from './sip-message.ts';
+
+/** Streams of one call. */
+const maxStreams = 32;
+
+/** The offer or answer in a message. */
+export interface Sdp {
+  readonly place: readonly [start: number, end: number];
+  /** See {@link mediaTargets}. */
+  readonly targets: readonly (MediaAddresses | undefined)[];
+  readonly description: Description;
+}
+
+export function sdpOf(message: SipMessage): Sdp | undefined {
+  const place = message.body !== '' && negotiates(message) ? descriptionIn(message) : undefined;
+  if (place === undefined) return undefined;
+  const targets = mediaTargets(message.body.slice(place[0], place[1]));
+  return { place, targets, description: targets.map((target) => target ?? {}) };
+}
+
+/** The call with ports for at least `count` streams; undefined if there are none. */
+export function withStreams(
+  call: Call,
+  count: number,
+  take: () => number | undefined,
+  free: (port: number) => void,
+): Call | undefined {
+  if (count <= call.streams.length || isOver(call)) return call;
+  if (count > maxStreams) return undefined;
+  const streams = [...call.streams];
+  while (streams.length < count) {
+    const port = take();
+    if (port === undefined) {
+      for (const taken of streams.slice(call.streams.length)) free(taken.port);
+      return undefined;
+    }
+    streams.push({ port, client: {}, server: {} });
+  }
+  return { ...call, streams };
+}
+
+/** The call with its streams going where its offers and answers say. */
+export function withNegotiatedMedia(call: Call, { address, advertisedHost }: DispatcherOptions): Call {
+  if (call.streams.length === 0 || isOver(call)) return call;
+  const dialog = mediaDialog(call);
+  const media = dialog?.media ?? firstNegotiation(call);
+  const endOf = (stream: Stream, side: Side, index: number): MediaEnd => {
+    const announced = announcedBy(media, side, index);
+    const end = stream[side];
+    if (announced === undefined) return end;
+    // Many NATs keep the port, so a phone that has not sent yet may well hear us at its public address.
+    const reach = (host: string): string =>
+      host === advertisedHost
+        ? address.host
+        : side === 'client' && isBehindNat(call, dialog, host)
+          ? call.client.host
+          : host;
+    // Version 1 of the replication format does not say what was announced. Behind NAT, what was learned is the best guess.
+    const host = announced.rtp?.host;
+    const isLearned =
+      end.announced === undefined &&
+      host !== undefined &&
+      host !== end.rtp?.host &&
+      reach(host) === end.rtp?.host;
+    return isLearned ? { ...end, announced } : movedEnd(end, announced, reach);
+  };
+  const streams = call.streams.map((stream, index) => ({
+    port: stream.port,
+    client: endOf(stream, 'client', index),
+    server: endOf(stream, 'server', index),
+  }));
+  return { ...call, streams };
+}
+
+/** Whether a host in the SDP of a client is its own address behind NAT, and not that of a media gateway. */
+function isBehindNat({ client, isFlow, request }: Call, dialog: Dialog | undefined, host: string): boolean {
+  if (host === client.host || !isPrivate(host)) return false;
+  const contact = dialog?.client.uri ?? uriOf(headerOf({ headers: request }, 'Contact'));
+  return !isPrivate(client.host) || (isFlow === true && parseUri(contact)?.host === host);
+}
+
+/** The body of a message that tells its receiver to send the streams to the dispatcher at `host`. */
+export function relayedBody(
+  body: string,
+  { place, targets }: Sdp,
+  { streams }: Call,
+  receiver: Side,
+  host: string,
+): string {
+  const ports = targets.map((target, index) => {
+    const stream = streams[index];
+    // The server sends to the third and fourth port, the client to the others.
+    return target && stream && stream.port + (receiver === 'server' ? 2 : 0);
+  });
+  const [start, end] = place;
+  const ours = withMediaPorts(body.slice(start, end), host, ports);
+  if (start === 0) return ours;
+  const partStart = Math.max(0, body.lastIndexOf('\r\n--', start));
+  const head = body
+    .slice(partStart, start)
+    .replace(
+      /^(content-length\s*:\s*)(\d+)/im,
+      (_line, name: string, length: string) => `${name}${Number(length) + ours.length - (end - start)}`,
+    );
+  return body.slice(0, partStart) + head + ours + body.slice(end);
+}

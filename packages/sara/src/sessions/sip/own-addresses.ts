@@ -1,0 +1,139 @@
+import { addressText, isNumeric, isPort, transportName } from '../address.ts';
+import type { Address, SipAddress } from '../address.ts';
+import { callerOf, otherSide, sides } from '../call.ts';
+import type { Call, Side } from '../call.ts';
+import { hostFor } from '../protocol.ts';
+import type { DispatcherOptions } from '../protocol.ts';
+import type { HeaderField } from '../text-message.ts';
+import { parameterReader, parseUri, transportNamed, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
+import type { SipUri } from './sip-fields.ts';
+import type { SipMessage } from './sip-message.ts';
+
+/** In our Via and Record-Route: the leg, unless it is the first. */
+export const legIn = parameterReader('leg');
+/** In our Via: the request went to the client. */
+export const outwardIn = parameterReader('out');
+const looseIn = parameterReader('lr');
+
+/** A request without the routes that led to the dispatcher, and what they said. */
+export interface Routed {
+  readonly request: SipMessage;
+  /** From a Record-Route of ours. */
+  readonly leg: number;
+  /** From a Path of ours: the way to a phone. */
+  readonly flow: SipAddress | undefined;
+}
+
+/** How the dispatcher names itself in SIP messages, and knows itself again. */
+export class OwnAddresses {
+  readonly #options: DispatcherOptions;
+  readonly #hosts: ReadonlySet<string>;
+  readonly #tlsPort: number;
+
+  constructor(options: DispatcherOptions) {
+    const { address, domains = [], tlsPort = 5061 } = options;
+    const hosts = [address.host, ...sides.map((side) => hostFor(side, options)), ...domains];
+    this.#options = options;
+    this.#hosts = new Set(hosts.map((host) => host.toLowerCase()));
+    this.#tlsPort = tlsPort;
+  }
+
+  has({ host, port, transport }: SipAddress): boolean {
+    return (
+      this.#hosts.has(host) && port === (transport === 'tls' ? this.#tlsPort : this.#options.address.port)
+    );
+  }
+
+  /** Whether a URI leads here. For a name without a port, DNS may have told any. */
+  isNamedBy(uri: SipUri): boolean {
+    return uri.port === undefined && !isNumeric(uri.host)
+      ? this.#hosts.has(uri.host)
+      : this.has(uriAddress(uri));
+  }
+
+  /** The Via for a request to a side. */
+  via(call: Call, side: Side, to: SipAddress, branch: string): HeaderField {
+    const own = addressText(this.#addressFor(side, to));
+    return [
+      'Via',
+      `SIP/2.0/${transportName(to)} ${own};branch=${branch}${legParameter(call)}${side === 'client' ? ';out' : ''}`,
+    ];
+  }
+
+  /**
+   * Has further requests of a dialog come through us (RFC 3261 section 16.6). If its sides know us by different addresses or
+   * transports, each gets a route of its own (RFC 5658 section 3).
+   */
+  recordRoutes(call: Call): readonly HeaderField[] {
+    const routeFor = (side: Side): HeaderField => {
+      const scheme = call[side].transport === 'tls' && /^sips:/i.test(call.uri ?? '') ? 'sips' : 'sip';
+      return ['Record-Route', `<${scheme}:${this.#place(side, call[side])};lr${legParameter(call)}>`];
+    };
+    const ofCallee = routeFor(otherSide(callerOf(call)));
+    const ofCaller = routeFor(callerOf(call));
+    return ofCallee[1] === ofCaller[1] ? [ofCallee] : [ofCallee, ofCaller];
+  }
+
+  /**
+   * Has calls for a phone come through us (RFC 3327). Its user part says the way to the phone, so that it works at a dispatcher
+   * that has never heard of it. It needs no signature, since only servers may use it, and they may call anybody.
+   */
+  path({ client, server }: Call): HeaderField {
+    const { host, port, transport = 'udp', listeningPort = port } = client;
+    const flow = [transport, host.replaceAll(':', '_'), port, listeningPort].join('-');
+    return ['Path', `<sip:${flow}@${this.#place('server', server)};lr>`];
+  }
+
+  /** RFC 3261 section 16.4. */
+  takeRoutes(request: SipMessage): Routed {
+    const routes = [...valuesOf(request, 'Route')];
+    if (routes.length === 0) return { request, leg: 0, flow: undefined };
+    let { uri } = request;
+    const target = looseIn(uri) === undefined ? undefined : parseUri(uri);
+    if (target !== undefined && this.isNamedBy(target)) {
+      // A strict router has put our route in place of the target, and the target at the end.
+      routes.unshift(`<${uri}>`);
+      uri = uriOf(routes.pop() ?? '');
+    }
+    let leg: number | undefined;
+    let flow: SipAddress | undefined;
+    while (routes[0] !== undefined) {
+      const route = parseUri(uriOf(routes[0]));
+      if (route === undefined || !this.isNamedBy(route)) break;
+      leg ??= Number(legIn(route.parameters) ?? 0);
+      flow ??= flowIn(route.user);
+      routes.shift();
+    }
+    if (leg === undefined || !/^\S+$/.test(uri)) return { request, leg: 0, flow };
+    const headers = request.headers.filter((field) => field[0] !== 'Route');
+    for (const route of routes) headers.push(['Route', route]);
+    return { request: { ...request, start: `${request.method} ${uri} SIP/2.0`, uri, headers }, leg, flow };
+  }
+
+  #addressFor(side: Side, { transport }: SipAddress): Address {
+    const { address, domains } = this.#options;
+    const host = hostFor(side, this.#options);
+    return transport === 'tls'
+      ? { host: domains?.[0] ?? host, port: this.#tlsPort }
+      : { host, port: address.port };
+  }
+
+  #place(side: Side, peer: SipAddress): string {
+    const own = addressText(this.#addressFor(side, peer));
+    return peer.transport === undefined ? own : `${own};transport=${peer.transport}`;
+  }
+}
+
+function legParameter({ leg = 0 }: Call): string {
+  return leg === 0 ? '' : `;leg=${leg}`;
+}
+
+function flowIn(user: string): SipAddress | undefined {
+  const parts = /^(udp|tcp|tls)-([\da-f._]+)-(\d+)-(\d+)$/.exec(user);
+  if (parts === null) return undefined;
+  const transport = transportNamed(parts[1]);
+  const host = parts[2]?.replaceAll('_', ':') ?? '';
+  const [port, listeningPort] = [Number(parts[3]), Number(parts[4])];
+  if (!isPort(port) || !isPort(listeningPort)) return undefined;
+  return transport === undefined ? { host, port } : { host, port, transport, listeningPort };
+}

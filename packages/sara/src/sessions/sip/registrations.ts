@@ -1,0 +1,74 @@
+import { addressText, transportName } from '../address.ts';
+import type { SipAddress } from '../address.ts';
+import { plainSession } from '../call.ts';
+import type { Call } from '../call.ts';
+import type { CallTable } from '../call-table.ts';
+import { headerOf } from '../text-message.ts';
+import { expiresMs, parseUri, uriAddress, uriOf, userOf, valuesOf } from './sip-fields.ts';
+import type { SipMessage } from './sip-message.ts';
+
+/** RFC 3261 section 10.2.1.1. */
+const defaultExpiresMs = 3_600_000;
+
+export function userTopic(uri: string): string {
+  return `user ${userOf(uri)}`;
+}
+
+export function contactTopic(uri: string): string {
+  const parsed = parseUri(uri);
+  return `contact ${parsed === undefined ? uri : `${parsed.user}@${addressText(uriAddress(parsed))}`}`;
+}
+
+/**
+ * Notes which server a phone has registered at, and the way to the phone (RFC 3261 section 10.3).
+ * @param register the leg of the REGISTER that a server has accepted with this response
+ */
+export function noteRegistration(
+  calls: CallTable,
+  register: Call,
+  response: SipMessage,
+  dateMs: number,
+): void {
+  const request = { headers: register.request };
+  const addressOfRecord = uriOf(headerOf(request, 'To'));
+  const user = userTopic(addressOfRecord);
+  const granted = valuesOf(response, 'Contact');
+  for (const field of valuesOf(request, 'Contact')) {
+    if (field === '*') {
+      for (const { id } of calls.about(user)) if (id.startsWith(`${addressOfRecord}\n`)) calls.remove(id);
+      return;
+    }
+    const uri = uriOf(field);
+    const contact = contactTopic(uri);
+    const id = `${addressOfRecord}\n${contact}`;
+    const askedMs = expiresMs(request, field);
+    const answer = granted.find((each) => contactTopic(uriOf(each)) === contact) ?? '';
+    const keptMs = expiresMs(response, answer) ?? askedMs ?? defaultExpiresMs;
+    const session = plainSession(id, register.client, register.server, dateMs);
+    if (askedMs === 0 || keptMs === 0) calls.remove(id);
+    else calls.put({ ...session, kind: 'registration', uri, topics: [user, contact], keptMs });
+  }
+}
+
+/** The registration of a Contact. Phones behind different NATs may have the same one, so the user decides then. */
+export function registrationOf(calls: CallTable, contact: string, request: SipMessage): Call | undefined {
+  const found = calls.about(contactTopic(contact)).filter(({ kind }) => kind === 'registration');
+  const user = userTopic(uriOf(headerOf(request, 'To')));
+  return found.findLast(({ topics }) => topics?.includes(user)) ?? found.at(-1);
+}
+
+/** Whether the way to a registered phone closes unless something is sent now and then. */
+export function needsKeepAlive({ kind, client, uri = '' }: Call): boolean {
+  return kind === 'registration' && client.transport === undefined && parseUri(uri)?.host !== client.host;
+}
+
+/** By this, the calls of a phone are found when it registers over a new connection. */
+export function returnTopic(client: SipAddress, contact: string): string {
+  const uri = parseUri(contact);
+  return `${transportName(client)} ${client.host} ${uri?.user ?? ''}@${uri?.host ?? ''}`;
+}
+
+export function withReturnTopic(call: Call, contact: string): Call {
+  if (call.client.transport === undefined || call.kind === 'request') return call;
+  return { ...call, topics: [...(call.topics ?? []), returnTopic(call.client, contact)] };
+}

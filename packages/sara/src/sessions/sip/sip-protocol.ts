@@ -1,0 +1,228 @@
+import type { RefusalReason } from '../../admission/admission-control.ts';
+import type { DropReason } from '../../admission/refusals.ts';
+import type { SipAddress } from '../address.ts';
+import { callKey, callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
+import type { Call, EndReason, Side, SipServer } from '../call.ts';
+import { retransmissionMs } from '../call-table.ts';
+import type { CallTableEvents } from '../call-table.ts';
+import { Protocol } from '../protocol.ts';
+import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
+import { afterBye, afterRequest, afterResponse, firstRequestOf } from './call-state.ts';
+import { dialogsOf } from './dialog.ts';
+import { legsBegunBy, newLeg, senderSide } from './legs.ts';
+import type { Sender } from './legs.ts';
+import type { Description } from './offer-answer.ts';
+import { Outbox } from './outbox.ts';
+import { OwnAddresses } from './own-addresses.ts';
+import { needsKeepAlive, noteRegistration } from './registrations.ts';
+import { affinityTopic, chooseServer } from './server-choice.ts';
+import { userOf, valuesOf } from './sip-fields.ts';
+import { parseSip } from './sip-message.ts';
+import type { SipMessage } from './sip-message.ts';
+import { branchOf } from './via.ts';
+
+/** A call that nobody answers ends after this silence (RFC 3261 section 16.6, timer C). */
+const ringingLimitMs = 180_000;
+const sweepIntervalMs = 10_000;
+/** How long a BYE waits for a client that has no connection. */
+const owedByeMs = 3_600_000;
+/** Legs of one Call-ID. More are a loop. */
+const maxLegs = 256;
+/** Sessions of all kinds, with those that have ended a moment ago. More are refused. */
+const maxSessions = 500_000;
+export const unavailable = '503 Service Unavailable';
+
+/** How SIP sessions begin and end, whether the dispatcher is their proxy or only watches them. */
+export abstract class SipProtocol extends Protocol {
+  protected readonly own = new OwnAddresses(this.options);
+  protected readonly outbox = new Outbox(this.host, this.own);
+  /** Requests for which a server or an address is being looked for. */
+  readonly #waiting = new Set<string>();
+
+  constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
+    super(host, options, events);
+    this.#sweepLater(0);
+  }
+
+  override onActive(): void {
+    super.onActive();
+    // The other dispatcher may have had no time to tell both sides.
+    for (const call of this.calls.values())
+      if (call.endReason === 'server-lost') this.outbox.hangUp(call, unavailable);
+  }
+
+  protected endOrphan(call: Call): void {
+    // A subscriber then gets 481, and subscribes anew. A registration stays, since other servers may share it.
+    if (call.kind === 'subscription') this.calls.remove(callKey(call));
+    else if (isLiveCall(call)) this.#hangUp(call, 'server-lost', unavailable);
+  }
+
+  /** @returns undefined for a keep-alive, and for what is broken */
+  protected read(data: Uint8Array, from: SipAddress): SipMessage | undefined {
+    const message = parseSip(data);
+    if (message === undefined && data.some((byte) => byte > 0x20)) this.refusals.drop('malformed', from);
+    return message;
+  }
+
+  /** Counts a request that goes no further, and tells its sender. */
+  protected reject(request: SipMessage, sender: Sender, reason: keyof typeof rejections): void {
+    this.refusals.drop(reason, sender.from, request);
+    // A 481 would end a call that the other dispatcher may bring back in a moment.
+    if (reason !== 'unknown-dialog' || !this.host.mayLackCalls())
+      this.outbox.answer(request, rejections[reason], senderSide(sender));
+  }
+
+  protected refuse(request: SipMessage, side: Side, reason: RefusalReason): void {
+    if (request.method !== 'OPTIONS') this.refusals.add(request, reason);
+    this.outbox.answer(request, unavailable, side);
+  }
+
+  /** Whether a request may begin a leg. If not, it has been dealt with. */
+  protected mayBegin(request: SipMessage, sender: Sender): boolean {
+    const { from, server } = sender;
+    const legs = this.calls.legs(request.callId);
+    const isLate = (call: Call): boolean =>
+      call.kind === undefined && firstRequestOf(call).cseq > request.cseq;
+    if (server === undefined && !this.host.isAllowed(from.host) && !this.own.has(from))
+      this.reject(request, sender, 'source-not-allowed');
+    else if (request.method === 'ACK' || request.method === 'CANCEL') {
+      if (!this.#waiting.has(transactionKey(request))) this.reject(request, sender, 'unknown-dialog'); // or else it comes again
+    } else if (server === undefined && legsBegunBy(legs, request, sender).some(isLate))
+      this.refusals.drop('late-copy', from, request);
+    else if (legs.length >= maxLegs) this.reject(request, sender, 'loop');
+    else if (this.refusals.has(request)) this.outbox.answer(request, unavailable, senderSide(sender));
+    else if (this.calls.size >= maxSessions) this.refuse(request, senderSide(sender), 'overload');
+    else return true;
+    return false;
+  }
+
+  /** Looks something up once for a request, however often it comes meanwhile. */
+  protected waitFor<T>(
+    request: SipMessage,
+    ask: (onFound: (found: T) => void) => void,
+    go: (found: T) => void,
+  ): void {
+    const key = transactionKey(request);
+    if (this.#waiting.has(key)) return; // sent again
+    this.#waiting.add(key);
+    ask((found) => {
+      this.#waiting.delete(key);
+      if (this.host.isActive()) go(found); // or else it comes again, and another dispatcher answers
+    });
+  }
+
+  /** Finds a server for the request of a client, or refuses it. @param begin gets the new leg, which is not in the table yet */
+  protected admit(request: SipMessage, client: SipAddress, begin: (call: Call) => void): void {
+    const { host, calls, options } = this;
+    this.waitFor<readonly SipServer[]>(
+      request,
+      (onFound) => host.findServers(onFound),
+      (servers) => {
+        // Without a user, somebody asks whether we take calls.
+        const isPing = request.method === 'OPTIONS' && userOf(request.uri) === '';
+        const server = isPing
+          ? this.admission.choose(servers, (elementId) => calls.countOf(elementId))
+          : chooseServer(this, request, servers);
+        if (typeof server === 'string') this.refuse(request, 'client', server);
+        else if (isPing) this.outbox.answer(request, '200 OK', 'client');
+        else {
+          const topic = affinityTopic(request, options.affinity);
+          const topics = topic === undefined ? [] : [topic];
+          const isFlow = valuesOf(request, 'Via').length === 1;
+          begin(
+            newLeg(
+              request,
+              { caller: 'client', client, server, isFlow, topics },
+              calls.legs(request.callId),
+              host.dateMs(),
+            ),
+          );
+        }
+      },
+    );
+  }
+
+  /** The call after a message, of which the table does not know yet. */
+  protected after(call: Call, message: SipMessage, asker: Side, description: Description | undefined): Call {
+    const { calls, host, own } = this;
+    const { method, status, toTag, fromTag } = message;
+    const activity = calls.activity(callKey(call));
+    if (activity !== undefined) {
+      const atMs = (activity.signalledAtMs = host.nowMs());
+      const tag = asker === callerOf(call) ? toTag : fromTag;
+      if (method === 'BYE') activity.closing ??= { side: asker, tag, atMs };
+      else if (status === 481 && (method === 'INVITE' || method === 'UPDATE'))
+        activity.closing ??= { side: otherSide(asker), tag, atMs };
+      // A BYE without the password may be anybody's.
+      if (method === 'BYE' && (status === 401 || status === 403 || status === 407))
+        activity.closing = undefined;
+    }
+    const passing = { message, asker, description, own, dateMs: host.dateMs() };
+    if (status !== undefined) {
+      if (method === 'REGISTER' && asker === 'client' && status >= 200 && status < 300)
+        noteRegistration(calls, call, message, passing.dateMs);
+      return afterResponse(call, passing);
+    }
+    if (toTag !== '') return afterRequest(call, passing);
+    return description === undefined || call.offer !== undefined || call.state !== 'open'
+      ? call
+      : { ...call, offer: description };
+  }
+
+  #hangUp(call: Call, endReason: EndReason, status: string): void {
+    const end =
+      call.state === 'open'
+        ? ({ state: 'refused', status: Number.parseInt(status) } as const)
+        : ({ state: 'ended' } as const);
+    this.calls.put({ ...call, ...end, endReason });
+    this.outbox.hangUp(call, status);
+  }
+
+  #sweepLater(sweeps: number): void {
+    this.host.setTimer(sweepIntervalMs, () => {
+      for (const call of this.host.isActive() ? this.calls.values() : []) {
+        if (isLiveCall(call)) this.#sweep(call);
+        // Many NATs forget after 30 s.
+        else if (sweeps % 2 === 0 && needsKeepAlive(call))
+          this.host.sendSip(Buffer.from('\r\n\r\n'), call.client, 'client');
+      }
+      this.#sweepLater(sweeps + 1);
+    });
+  }
+
+  /** Ends a call whose end nobody has told us. */
+  #sweep(call: Call): void {
+    const activity = this.calls.activity(callKey(call));
+    if (activity === undefined) return;
+    const { closing, mediaAtMs, signalledAtMs } = activity;
+    const nowMs = this.host.nowMs();
+    const silenceMs = nowMs - Math.max(signalledAtMs, mediaAtMs.client, mediaAtMs.server);
+    const dialog = dialogsOf(call).find(({ tag, call: usage }) => tag === closing?.tag && usage !== 'none');
+    if (dialog === undefined) activity.closing = undefined;
+    if (
+      closing !== undefined &&
+      dialog !== undefined &&
+      nowMs - Math.max(closing.atMs, mediaAtMs[closing.side]) > retransmissionMs
+    ) {
+      const after = afterBye(call, dialog, closing.side);
+      const isByeOwed = isOver(after) && closing.side === 'server' && call.client.transport !== undefined;
+      this.calls.put(isByeOwed ? { ...after, isByeOwed, keptMs: owedByeMs } : after);
+    } else if (call.state === 'open') {
+      if (silenceMs > ringingLimitMs) this.#hangUp(call, 'no-answer', '408 Request Timeout');
+    } else if (silenceMs > (this.options.silentCallMs ?? 3_600_000))
+      this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
+  }
+}
+
+const rejections = {
+  malformed: '400 Bad Request',
+  'source-not-allowed': '403 Forbidden',
+  'no-route': '404 Not Found',
+  'unknown-extension': '420 Bad Extension',
+  'unknown-dialog': '481 Call/Transaction Does Not Exist',
+  loop: '483 Too Many Hops',
+} satisfies Partial<Record<DropReason, string>>;
+
+function transactionKey(request: SipMessage): string {
+  return `${request.callId} ${request.cseq} ${branchOf(request)}`;
+}

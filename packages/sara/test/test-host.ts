@@ -1,0 +1,27 @@
+import type { Host } from '@rserpool/core';
+import type { CallTableEvents } from '../src/sessions/call-table.ts';
+import type { DispatcherHost } from '../src/sessions/protocol.ts';
+
+/** What a protocol needs around it: an active dispatcher without any network, but for what is given. */
+export function testHost(base: Host, given: Partial<DispatcherHost>): DispatcherHost {
+  const defaults: Omit<DispatcherHost, keyof Host> = {
+    dateMs: () => base.nowMs(),
+    isActive: () => true,
+    mayLackCalls: () => false,
+    isAllowed: () => true,
+    sendSip: () => undefined,
+    isConnected: () => false,
+    takePorts: () => undefined,
+    findServers: (onFound) => onFound([]),
+    knownServers: () => [],
+    isDead: () => false,
+    lookUp: (_uri, onFound) => onFound(undefined),
+  };
+  return Object.assign(base, defaults, given);
+}
+
+export const noEvents: CallTableEvents = {
+  onCall: () => undefined,
+  onCallGone: () => undefined,
+  onPortsFree: () => undefined,
+};
