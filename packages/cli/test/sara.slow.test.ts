@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { CliProcess, endAll, runCli, startRegistrar } from './cli-process.ts';
 
 afterAll(endAll);
@@ -55,7 +55,7 @@ function sipp(options: string): {
   readonly finish: () => void;
   readonly result: Promise<readonly [unknown, string]>;
 } {
-  const child = spawn('sipp', [...options.split(' '), '-i', host, '-nostdin']);
+  const child = spawn('sipp', [...options.split(' '), '-i', host, '-nostdin', '-recv_timeout', '20s']);
   onTestFinished(() => void child.kill('SIGKILL'));
   let text = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (text += String(data)));
@@ -83,9 +83,11 @@ async function startPool() {
     call: (options: string) => sipp(`-sn uac -p ${caller} ${host}:${sip} ${options}`),
     dispatcher: (id: number, program?: string): CliProcess => {
       const [listen, partner] = id === 1 ? [first, second] : [second, first];
-      const line = `sara dispatcher --address ${host}:${sip} --reuse-address --registrar ${asap} --id ${id} --listen ${host}:${listen} --partner ${host}:${partner} --json`;
+      // With --reuse-address, media would take the ports of sipp if they were in its range.
+      const line = `sara dispatcher --address ${host}:${sip} --reuse-address --media-ports 61000-65000 --registrar ${asap} --id ${id} --listen ${host}:${listen} --partner ${host}:${partner} --json`;
       const started = new CliProcess(line.split(' '), program === undefined ? {} : { program });
       onTestFinished(() => started.kill('SIGKILL'));
+      onTestFailed(() => console.log(`dispatcher ${id}: ${started.stdout}\n${started.stderr}`));
       return started;
     },
   };
