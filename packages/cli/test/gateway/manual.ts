@@ -51,7 +51,8 @@ export class Shell {
   }
 
   local(text: string): string {
-    return text.replace(/\b\d{4}\b/g, (port) => this.#ports.get(port) ?? port);
+    const typed = text.replace(/\b\d{4}\b/g, (port) => this.#ports.get(port) ?? port);
+    return typed.replace(/^rserpool/, `node '${launcher}'`);
   }
 
   write(name: string, text: string): void {
@@ -65,7 +66,7 @@ export class Shell {
 
   /** Starts a server; waits for the first line of our own ones. */
   async start(command: string, options: Pick<SpawnOptions, 'uid'> = {}): Promise<ChildProcess> {
-    const typed = this.local(command).replace(/^rserpool/, `node '${launcher}'`);
+    const typed = this.local(command);
     const child = spawn('sh', ['-c', `exec ${typed}`], { ...this.#options, ...options, detached: true });
     let errors = '';
     child.stderr.on('data', (text) => (errors += String(text)));

@@ -75,6 +75,12 @@ export class Balancer {
     this.#isNewRegistrar = true;
   }
 
+  /** Gives up all servers, also as a last resort, until they are listed again. */
+  drainAll(): void {
+    for (const member of this.#members.values())
+      if (member.standing !== 'draining') this.#stand(member, 'draining');
+  }
+
   /** Takes a registrar's list. Servers that stay keep their turn. */
   update(servers: readonly Server[]): void {
     const addresses = new Set(servers.map(({ address }) => address));

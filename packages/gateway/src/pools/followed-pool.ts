@@ -20,6 +20,8 @@ export const followDefaults = { connectTimeoutMs: 2_000, drainMs: 30_000 };
 
 /** Nobody can subscribe to an empty pool, or at RSPLIB's registrars. Otherwise the cache answers. */
 const askIntervalMs = 500;
+/** Each denial is a warning in the registrar's log. */
+const deniedIntervalMs = 5_000;
 /** After this many connect timeouts a client gets an error, however many servers are left to try. */
 const maxTimeouts = 5;
 /** Node's timers fire at once beyond this. */
@@ -172,7 +174,8 @@ export class FollowedPool {
       this.balancer.update(servers);
     }
     clearTimeout(this.#next);
-    this.#next = setTimeout(() => void this.#refresh(), askIntervalMs);
+    const isDenied = this.#problem?.code === ErrorCode.accessDenied;
+    this.#next = setTimeout(() => void this.#refresh(), isDenied ? deniedIntervalMs : askIntervalMs);
   }
 
   async #ask(): Promise<Server[] | undefined> {
@@ -187,7 +190,7 @@ export class FollowedPool {
       if (error.code === ErrorCode.accessDenied && !this.#isClosed) {
         // Unlike silence, this is an answer: the last known servers are no longer ours to use.
         this.#isKnown = false;
-        this.balancer.update([]);
+        this.balancer.drainAll();
       }
       return undefined;
     }

@@ -1,0 +1,32 @@
+import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
+import { expect, onTestFinished, test } from 'vitest';
+import { eventually, Shell } from './manual.ts';
+
+test.skipIf(lacks(missingProgram('curl'), missingLinux('sed -i')))(
+  'the proxy obeys draining and roles',
+  async () => {
+    const shell = await Shell.open();
+    onTestFinished(() => shell.close());
+    const answers = (text: string): Promise<void> =>
+      eventually(async () => expect(await shell.run('curl 127.0.0.1:8000')).toContain(text));
+    await shell.run('rserpool keys');
+    await shell.start(
+      'rserpool registrar --asap 127.0.0.1:3863 --enrp 127.0.0.1:8001 --credential keys/registrar',
+    );
+    await shell.start(
+      `node -p "http.createServer((_, out) => out.end('hello')).listen(8081, '127.0.0.1') && 1"`,
+    );
+    await shell.start('rserpool register Web tcp:8081 --label zone=a --load memory --credential keys/server');
+    await shell.start('rserpool proxy Web --listen 8000 --mode http --credential keys/client');
+    await answers('hello');
+    const drain = 'rserpool drain 127.0.0.1:8001 --label zone=a --credential keys/operator';
+    await shell.run(`${drain} --force`);
+    await answers('has no server');
+    await shell.run(`${drain} --resume`);
+    await answers('hello');
+    await shell.run(`sed -i '/^client/s/[*]/Other/' keys/registrar/access.txt`);
+    await answers('access-denied');
+    await shell.run(`sed -i 's/Other/Web/' keys/registrar/access.txt`);
+    await answers('hello');
+  },
+);
