@@ -70,11 +70,18 @@ test('calls to an object are balanced, and have no token', async () => {
 
 test('results beyond JSON, idempotency keys and traces arrive', async () => {
   const { post } = await gatewayTo({
-    values: () => [2n ** 64n, NaN, new Date(0), new Map([[1, new Set([2])]]), Buffer.from('hi')],
+    values: () => [
+      2n ** 64n,
+      NaN,
+      new Date(0),
+      new Map([[1, new Set([2])]]),
+      Buffer.from('hi'),
+      new ArrayBuffer(1),
+    ],
     about: (_: unknown, { key, meta }: Call) => ({ key, meta }),
   });
   expect((await post('values')).lines).toEqual([
-    ['18446744073709551616', 'NaN', '1970-01-01T00:00:00.000Z', [[1, [2]]], 'aGk='],
+    ['18446744073709551616', 'NaN', '1970-01-01T00:00:00.000Z', [[1, [2]]], 'aGk=', 'AA=='],
   ]);
   const about = async (key: string) =>
     (await post('about', '', { 'idempotency-key': key, traceparent: 't' })).lines;

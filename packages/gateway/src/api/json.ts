@@ -46,6 +46,7 @@ export function jsonLine(value: unknown): string {
 function toJson(this: Readonly<Record<string, unknown>>, key: string, converted: unknown): unknown {
   const value = this[key]; // as it was before Buffer's toJSON
   if (value instanceof Uint8Array) return Buffer.from(value).toString('base64');
+  if (value instanceof ArrayBuffer) return Buffer.from(value).toString('base64');
   if (value instanceof Map || value instanceof Set) return [...value];
   const isBeyondJson = typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value));
   return isBeyondJson ? String(value) : converted;
