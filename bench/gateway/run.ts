@@ -13,7 +13,7 @@ import { cpuMsOf, median } from '../measures.ts';
 import { haproxy, host, listen, node, type Program, rserpool } from './programs.ts';
 
 const size = process.argv.includes('--short')
-  ? { rounds: 1, megabytes: 100, connections: 500, slowSeconds: 1 }
+  ? { rounds: 1, megabytes: 100, connections: 500, slowSeconds: 0.25 }
   : { rounds: 7, megabytes: 1_000, connections: 10_000, slowSeconds: 10 };
 const megabyte = Buffer.alloc(1e6);
 
