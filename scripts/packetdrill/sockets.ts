@@ -201,8 +201,11 @@ export class Sockets {
   #setOption(socket: Socket, option: string, value: Value | undefined): void {
     const group = groupOf(value);
     const field = (key: string): number => numberOf(fieldOf(group, key));
-    const changes: Partial<Record<keyof ProtocolParameters, number | boolean>> = {};
-    const set = (key: keyof ProtocolParameters, number: number): void => {
+    const changes: { -readonly [Key in keyof ProtocolParameters]?: ProtocolParameters[Key] } = {};
+    const set = (
+      key: Extract<keyof ProtocolParameters, `${string}${'Ms' | 'Retransmissions'}`>,
+      number: number,
+    ): void => {
       if (number > 0) changes[key] = number;
     };
     switch (option) {
@@ -250,8 +253,8 @@ export class Sockets {
       default:
         throw new Error(`unsupported option ${option}`);
     }
-    socket.parameters = { ...socket.parameters, ...(changes as Partial<ProtocolParameters>) };
-    socket.connection?.association.setParameters(changes as Partial<ProtocolParameters>);
+    socket.parameters = { ...socket.parameters, ...changes };
+    socket.connection?.association.setParameters(changes);
   }
 
   #getOption({ connection }: Socket, option: string, expected: Group, want: Want): void {
