@@ -9,9 +9,10 @@ import { PoolElement, PoolUser, Registrar } from 'rserpool';
 import type { NetworkOptions, PoolUserOptions } from 'rserpool';
 import { cpuMs, median } from '../measures.ts';
 
-const rounds = process.argv.includes('--short') ? 4 : 150;
-const resolutionsPerTurn = 200;
+const rounds = process.argv.includes('--short') ? 8 : 600;
+const resolutionsPerTurn = 25;
 const servers = 10;
+let poolCount = 0;
 
 const keys = mkdtempSync(join(tmpdir(), 'rserpool-bench-'));
 execFileSync(process.execPath, [
@@ -32,12 +33,14 @@ function withTlsOnly(identity: string): NetworkOptions {
 /** Every answer lists all servers, so that labels save nothing. */
 async function startPool(what: string, as: typeof withRoles, options: PoolUserOptions = {}) {
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...as('registrar') });
+  poolCount++;
   const registrars = [registrar.asapAddress];
   for (let index = 1; index <= servers; index++) {
     const labels = as === withRoles ? { track: 'stable', zone: index % 2 === 0 ? 'a' : 'b' } : {};
     await PoolElement.register({
       pool: 'orders',
       service: `tcp:${index}`,
+      elementId: index + servers * poolCount,
       labels,
       registrars,
       ...as('server'),
@@ -55,7 +58,11 @@ const pools = [
   await startPool('and a preferred label', withRoles, { preferLabels: { zone: 'a' } }),
 ];
 for (let round = 0; round < rounds; round++) {
-  for (const { user, turnsMs } of round % 2 === 0 ? pools : pools.toReversed()) {
+  // In a fixed order, garbage collections would keep hitting the same one.
+  const shuffled = pools
+    .map((pool) => ({ ...pool, place: Math.random() }))
+    .sort((one, other) => one.place - other.place);
+  for (const { user, turnsMs } of shuffled) {
     const startMs = cpuMs();
     for (let count = 0; count < resolutionsPerTurn; count++) await user.resolve('orders');
     if (round >= rounds / 4) turnsMs.push(cpuMs() - startMs);

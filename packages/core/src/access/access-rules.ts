@@ -64,6 +64,7 @@ export class AccessRules {
     if (identity === undefined) return undefined;
     if (identity === 'version' && /^\d+$/.test(roleText)) return roleText === '1' ? undefined : 'version 1';
     if (words.some((word) => /["“”]|^['‘]/.test(word))) return 'plain double quotes, in pairs';
+    if (words.some((word) => /[\p{Cc}\u200b]/u.test(word))) return 'no invisible characters';
     const role = roles.find((known) => known === roleText);
     const needsPools = role === 'serve' || role === 'use';
     if (role === undefined || needsPools === (patterns.length === 0) || identity.endsWith(':')) return form;

@@ -179,7 +179,7 @@ export class Registration {
       poolHandle: settings.poolHandle,
       element,
       wantsRegistrars: true,
-      ...hunt.named,
+      ...(settings.scope !== undefined && { scope: settings.scope }),
     });
   }
 

@@ -1,6 +1,7 @@
 import type {
   HandleResolutionResponse,
   IpAddress,
+  LabelSelector,
   Policy,
   PoolElementParameter,
   PoolHandle,
@@ -47,12 +48,16 @@ export class PoolCache {
   readonly #host: Host;
   readonly #settings: PoolUserSettings;
   readonly #handlespace: Handlespace;
+  /** The preferred labels, if there are any. Registrars have seen to the required ones. */
+  readonly #preference: LabelSelector | undefined;
   /** The pool that was resolved longest ago comes first. */
   readonly #pools = new Map<PoolHandle, CachedPool>();
 
   constructor(host: Host, settings: PoolUserSettings) {
     this.#host = host;
     this.#settings = settings;
+    const { preferred = {} } = settings.selector ?? {};
+    if (Object.keys(preferred).length > 0) this.#preference = { required: {}, preferred };
     const { maxCachedPools: maxPools, maxElementsPerPool, policies } = settings;
     this.#handlespace = new Handlespace({
       host,
@@ -181,7 +186,7 @@ export class PoolCache {
   }
 
   #inOrder(poolHandle: PoolHandle, items: number): readonly Element[] {
-    const { selector } = this.#settings;
+    const selector = this.#preference;
     if (selector === undefined) return this.#handlespace.select(poolHandle, items);
     return this.#handlespace.selectLabelled(poolHandle, items, selector)?.elements ?? [];
   }

@@ -20,7 +20,7 @@ import type { PoolUserEvent, PoolUserEngineOptions, PoolUserSettings } from './p
 import { poolUserDefaults } from './pool-user-options.ts';
 import { ResolutionRequests, failedResolution } from './resolution-requests.ts';
 import type { Resolution } from './resolution-requests.ts';
-import { withSelectedLabels } from './selected-labels.ts';
+import { ignoresRequiredLabels, withPreferredLabels } from './selected-labels.ts';
 
 /** A snapshot of a pool user. */
 export interface PoolUserState {
@@ -273,8 +273,8 @@ export class PoolUserEngine implements ElementSelector {
 
   #onResponse(received: HandleResolutionResponse): void {
     const { selector } = this.#settings;
-    const response = selector === undefined ? received : withSelectedLabels(received, selector);
-    if (response === undefined) {
+    const response = selector === undefined ? received : withPreferredLabels(received, selector);
+    if (selector !== undefined && ignoresRequiredLabels(response, selector)) {
       const text = 'labels are required, so another registrar is needed';
       this.#host.log('warn', 'the registrar knows no labels', { text, registrar: this.#hunt.home?.remote });
       this.#hunt.seekAnother();

@@ -1,4 +1,4 @@
-import type { ErrorCause, PoolElementParameter, PoolHandle } from '@rserpool/wire';
+import type { ErrorCause, HandleResolution, PoolElementParameter, PoolHandle } from '@rserpool/wire';
 import type { Host, Timer } from '../port/host.ts';
 import type { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';
@@ -108,17 +108,19 @@ export class ResolutionRequests {
 
   /** Without a home registrar nothing is sent, but T1 runs, so every request ends. */
   #send({ poolHandle, items }: Request): void {
-    const { subscribe, selector, withLabels } = this.#settings;
-    this.#hunt.home?.send({
+    const { subscribe, scope, selector, withLabels } = this.#settings;
+    // Spreads would cost more than encoding it.
+    const request: { -readonly [Name in keyof HandleResolution]: HandleResolution[Name] } = {
       type: 'handle-resolution',
       poolHandle,
       subscribe,
       wantsRegistrars: true,
-      ...(items === undefined ? {} : { items }),
-      ...this.#hunt.named,
-      ...(selector && { selector }),
-      ...(withLabels === true && { wantsLabels: true }),
-    });
+    };
+    if (items !== undefined) request.items = items;
+    if (scope !== undefined) request.scope = scope;
+    if (selector !== undefined) request.selector = selector;
+    if (withLabels === true) request.wantsLabels = true;
+    this.#hunt.home?.send(request);
   }
 
   #startTimer(poolHandle: PoolHandle): Timer {

@@ -1,22 +1,28 @@
 import type { HandleResolutionResponse, LabelSelector } from '@rserpool/wire';
 
 /**
- * Gives the elements of a response the labels that the registrar has selected them by, so that the cache can tell them apart too.
- * Responses do not carry them, which keeps them as small as those without labels.
- * @returns undefined if labels are required, and the registrar is one that ignores them
+ * Gives the preferred elements of a response those labels, so that the cache and callers can tell them from the others. Responses only
+ * count them, which keeps them as small as those without labels.
  */
-export function withSelectedLabels(
+export function withPreferredLabels(
   response: HandleResolutionResponse,
-  { required, preferred }: LabelSelector,
-): HandleResolutionResponse | undefined {
-  const { preferredCount, causes } = response;
-  if (preferredCount === undefined)
-    return causes.length === 0 && Object.keys(required).length > 0 ? undefined : response;
-  const first = { labels: { ...preferred, ...required } };
-  const others = { labels: required };
-  const elements = response.elements.map((element, index) => ({
-    description: index < preferredCount ? first : others,
-    ...element,
-  }));
+  { preferred }: LabelSelector,
+): HandleResolutionResponse {
+  const { preferredCount = 0 } = response;
+  if (preferredCount === 0 || Object.keys(preferred).length === 0) return response;
+  const description = { labels: preferred };
+  const elements = response.elements.map((element, index) => {
+    if (index >= preferredCount || element.description !== undefined) return element;
+    const { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy } = element; // a spread is much slower
+    return { elementId, homeRegistrarId, registrationLifeMs, userTransport, policy, description };
+  });
   return { ...response, elements };
+}
+
+/** Registrars that know no labels skip the selector, and list any element. */
+export function ignoresRequiredLabels(
+  { preferredCount, elements }: HandleResolutionResponse,
+  { required }: LabelSelector,
+): boolean {
+  return preferredCount === undefined && elements.length > 0 && Object.keys(required).length > 0;
 }

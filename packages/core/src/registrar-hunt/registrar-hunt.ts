@@ -63,12 +63,6 @@ export class RegistrarHunt {
     return this.#home;
   }
 
-  /** The field for messages that name the operation scope. */
-  get named(): { readonly scope?: string } {
-    const { scope } = this.#options;
-    return scope === undefined ? {} : { scope };
-  }
-
   start(): void {
     if (this.#phase === 'stopped') this.#beginRound();
   }

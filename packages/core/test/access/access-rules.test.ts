@@ -39,6 +39,7 @@ test.each([
   ['a: serve orders', 'line 1: expected IDENTITY'],
   ['a operate orders', 'line 1: expected IDENTITY'],
   ['* use orders', 'not *'],
+  ['a use orders\0', 'invisible'],
   ['a use *-eu', '* only at the end'],
   ['a use "my pool', 'double quotes'],
   ['a use “my pool”', 'double quotes'],

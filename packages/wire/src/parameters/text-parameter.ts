@@ -18,8 +18,10 @@ export class TextParameter<Value> {
   readonly #parse: (text: string) => Value | undefined;
   readonly #format: (value: Value) => string;
   /** Bytes are kept as strings with one character for each. */
-  readonly #values = new Map<string, Value>();
+
   readonly #bytes = new Map<Value, string>();
+  /** By a hash of the bytes, which costs less than making a string of them. */
+  readonly #values = new Map<number, { readonly bytes: Uint8Array; readonly value: Value }>();
 
   /** @param parse returns undefined for a malformed text */
   constructor(type: number, parse: (text: string) => Value | undefined, format: (value: Value) => string) {
@@ -32,12 +34,18 @@ export class TextParameter<Value> {
     const { data, offset, remaining } = reader;
     if (remaining > maxParameterTextBytes)
       return reader.fail(`expected at most ${maxParameterTextBytes} bytes, got ${remaining}`);
-    const bytes = reader.characters(remaining);
-    const known = this.#values.get(bytes);
-    if (known !== undefined) return known;
-    const text = textFromBytes(data.subarray(offset, offset + remaining))?.replace(/\0{1,3}$/, '');
+    reader.skip(remaining);
+    let hash = 0;
+    for (let at = offset; at < offset + remaining; at++)
+      hash = (Math.imul(hash, 31) + (data[at] ?? 0)) & 0x3fff_ffff;
+    const known = this.#values.get(hash);
+    if (known?.bytes.length === remaining && standsAt(known.bytes, data, offset)) return known.value;
+    const bytes = new Uint8Array(data.subarray(offset, offset + remaining));
+    const text = textFromBytes(bytes)?.replace(/\0{1,3}$/, '');
     const value = text === undefined || /[^\P{Cc}\n]/u.test(text) ? undefined : this.#parse(text);
-    return value === undefined ? reader.fail('is malformed') : remember(this.#values, bytes, value);
+    return value === undefined
+      ? reader.fail('is malformed')
+      : remember(this.#values, hash, { bytes, value }).value;
   };
 
   /** Writes nothing for undefined. */
@@ -59,6 +67,11 @@ export class TextParameter<Value> {
     const bytes = textBytes(this.#format(value));
     return remember(this.#bytes, value, new ByteReader(bytes).characters(bytes.length));
   }
+}
+
+function standsAt(bytes: Uint8Array, data: Uint8Array, offset: number): boolean {
+  for (let index = 0; index < bytes.length; index++) if (bytes[index] !== data[offset + index]) return false;
+  return true;
 }
 
 function remember<Key, Value>(known: Map<Key, Value>, key: Key, value: Value): Value {

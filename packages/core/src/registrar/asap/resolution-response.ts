@@ -35,13 +35,16 @@ export function resolutionResponse(
     elements.push(parameter);
   }
   const policy = elements[0]?.policy;
-  const response: HandleResolutionResponse =
-    policy === undefined
-      ? negativeResponse(poolHandle, CauseCode.unknownPoolHandle)
-      : { type: 'handle-resolution-response', subscribed: false, poolHandle, policy, elements, causes: [] };
-  return labelled === undefined
-    ? response
-    : Object.assign(response, { preferredCount: labelled.preferredCount });
+  if (policy === undefined)
+    return {
+      ...negativeResponse(poolHandle, CauseCode.unknownPoolHandle),
+      ...(labelled && { preferredCount: 0 }),
+    };
+  const type = 'handle-resolution-response';
+  const preferredCount = labelled?.preferredCount;
+  return preferredCount === undefined
+    ? { type, subscribed: false, poolHandle, policy, elements, causes: [] }
+    : { type, subscribed: false, poolHandle, policy, elements, causes: [], preferredCount };
 }
 
 /** The selection with the others in it, without making it longer. */
