@@ -153,6 +153,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /** Where pool users connect to, as registered, for example `sctp://10.0.0.7:40123`. */
   get address(): string {
     const { userTransport } = this.state;
+    // Our TLS does not cover a server that was already there.
+    if (userTransport.protocol === 'tcp' && userTransport.use === 'data')
+      return `tcp://${addressText(userTransport)}`;
     if (userTransport.protocol === 'sctp' || userTransport.protocol === 'tcp')
       return this.#network.addressOf(userTransport);
     return userTransport.protocol === 'udp' ? `udp://${addressText(userTransport)}` : '';

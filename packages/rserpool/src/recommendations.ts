@@ -2,6 +2,7 @@ import { pick } from './check-options.ts';
 import type { OrUndefined } from './check-options.ts';
 import type { ClientOptions } from './client-options.ts';
 import { networkOptionsOf } from './client-options.ts';
+import { withClientEnvironment, elementVariables } from './environment.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { PoolUser } from './pool-user.ts';
 import type { PoolUserOptions } from './pool-user.ts';
@@ -23,6 +24,13 @@ export function userLike(element: OrUndefined<ClientOptions>, options: PoolUserO
     ...pick(element, ['huntTimeoutMs', 'retryDelayMs', 'maxRetryDelayMs', 'lossJitterMs']),
     ...options,
   });
+}
+
+/** One that finds only servers with the labels that the element was given: its clients may have chosen it for its zone or version. */
+export function userOfEquals(element: PoolElementOptions): PoolUser {
+  const { labels = {} } = withClientEnvironment(element, elementVariables);
+  const shared = Object.entries(labels).filter(([name]) => name !== 'host');
+  return userLike(element, { requireLabels: Object.fromEntries(shared) });
 }
 
 /**
