@@ -25,12 +25,14 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
   const foot = events.map(({ atMs, who, text }) => [agoText(view.nowMs - atMs), who, text]);
   const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', '', ''], foot)];
   const space = rows - head.length - last.length - 2; // an empty line and the head of the table
-  const about = components.some(({ server }) => Boolean(server?.host)) ? ['HOST', 'VERSION', 'LABELS'] : [];
-  const titles = ['POOL', 'SERVER', 'LOAD', 'SESSIONS', 'HOME', 'STATE', ...about];
-  const pools = tableLines(
-    titles,
-    poolRows(components, space).map((row) => titles.map((_, index) => row[index] ?? '')),
+  const titles = ['POOL', 'SERVER', 'LOAD', 'SESSIONS', 'HOME', 'HOST', 'VERSION', 'STATE', 'LABELS'];
+  const servers = poolRows(components, space);
+  // Empty columns would push the others out of a narrow terminal.
+  const used = [...titles.keys()].filter(
+    (column) => column < 2 || servers.some((row) => Boolean(row[column])),
   );
+  const cellsOf = (row: readonly string[]): string[] => used.map((column) => row[column] ?? '');
+  const pools = tableLines(cellsOf(titles), servers.map(cellsOf));
   const shown = pools.slice(0, Math.max(0, space + 1));
   return [...head, '', ...shown, ...last].slice(0, rows).map((line) => line.slice(0, columns));
 }
@@ -60,8 +62,10 @@ function poolRows(components: readonly ComponentView[], space: number): readonly
         loadText(own),
         sessionsText(sessions.get(name) ?? 0),
         home ?? '',
+        server?.host ?? '',
+        server?.version ?? '',
         detail,
-        ...(server === undefined ? [] : [server.host, server.version, server.labels]),
+        server?.labels ?? '',
       ]),
     ];
   }).flat();

@@ -41,7 +41,7 @@ const httpRefusal =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nThis port speaks RSerPool, not HTTP.\n';
 
 /**
- * An association over one TCP or TLS connection with the framing of `@rserpool/wire`. docs/tcp-framing.md explains the rules.
+ * An association over one TCP or TLS connection with the framing of `@rserpool/wire`. docs/formats/tcp.md explains the rules.
  *
  * Phases: `opening` until the peer's hello; `up`; `ended` after both sides have closed gracefully, while the connection is still closing; `down`.
  * If a handler throws, its association is aborted, and Node.js gets the exception as uncaught.

@@ -44,7 +44,7 @@ export function SelectedControls({ selected, onDeeds }: SelectedProperties): JSX
         </button>
       ))}
       <span>{selected.detail}</span>
-      {selected.server !== undefined && <span>{aboutText(selected)}</span>}
+      {selected.server !== undefined && <small>{aboutText(selected)}</small>}
     </div>
   );
 }
