@@ -2,6 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { readOptions } from './command-line.ts';
 import { commandSurface } from './surface/command.ts';
+import { environmentSurface } from './surface/environment.ts';
 import { parseReport, reportText, without } from './surface/report.ts';
 import { typeSurface } from './surface/types.ts';
 
@@ -28,7 +29,7 @@ const { add, tree } = readOptions(help, {
 const report = new URL('surface/promised.txt', import.meta.url);
 const promised = parseReport(readFileSync(report, 'utf8'));
 const withdrawn = parseReport(readFileSync(new URL('surface/withdrawn.txt', import.meta.url), 'utf8'));
-const present = [...typeSurface(tree), ...(await commandSurface(tree))];
+const present = [...typeSurface(tree), ...(await commandSurface(tree)), ...(await environmentSurface(tree))];
 
 if (add) writeFileSync(report, heading + reportText(without([...promised, ...present], withdrawn)));
 else {

@@ -25,8 +25,7 @@ async function tryWorld(seed) {
     return { seed, invariant: '', what: '' };
   } catch (error) {
     // An exception says nothing about the invariants: the mutation may only name something that is gone.
-    if (error instanceof WorldViolation)
-      return { seed, invariant: error.invariant, what: error.message };
+    if (error instanceof WorldViolation) return { seed, invariant: error.invariant, what: error.message };
     return { seed, invariant: '', what: String(error?.stack ?? error) };
   }
 }

@@ -1,0 +1,32 @@
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type * as Library from 'rserpool';
+import type { Entry } from './report.ts';
+
+/** The environment variables that the library of a built work tree reads while a small pool starts. */
+export async function environmentSurface(root: string): Promise<Entry[]> {
+  const file = pathToFileURL(join(root, 'packages/rserpool/dist/index.js'));
+  const { PoolElement, PoolUser, Registrar } = (await import(file.href)) as typeof Library;
+  const entries: Entry[] = [];
+  const ours: Record<string, string> = {};
+  const { env } = process;
+  process.env = new Proxy(env, {
+    get(_, name): unknown {
+      if (typeof name !== 'string' || !name.startsWith('RSERPOOL_')) return Reflect.get(env, name);
+      entries.push(['environment', name]);
+      return ours[name];
+    },
+  });
+  try {
+    const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+    const registrars = [registrar.asapAddress];
+    const element = await PoolElement.register({ pool: 'Pool', registrars, serve: () => undefined });
+    ours['RSERPOOL_REGISTRAR'] = registrar.asapAddress;
+    await new PoolUser({}).close();
+    await element.deregister();
+    await registrar.stop();
+    return entries;
+  } finally {
+    process.env = env;
+  }
+}
