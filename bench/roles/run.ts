@@ -49,6 +49,10 @@ async function startPool(what: string, as: typeof withRoles, options: PoolUserOp
   return { what, user: new PoolUser({ registrars, ...as('client'), ...options }), turnsMs: [] as number[] };
 }
 
+function sum(values: readonly number[]): number {
+  return values.reduce((total, value) => total + value, 0);
+}
+
 const baseline = await startPool('TLS', withTlsOnly);
 const pools = [
   baseline,
@@ -71,7 +75,17 @@ for (let round = 0; round < rounds; round++) {
 for (const { what, turnsMs } of pools) {
   const cpuMicroseconds = Math.round((1_000 * median(turnsMs)) / resolutionsPerTurn);
   const ratio = median(turnsMs.map((ms, turn) => ms / (baseline.turnsMs[turn] ?? NaN)));
-  console.log(JSON.stringify({ bench: 'roles', what, cpuMicroseconds, ratio: Number(ratio.toFixed(3)) }));
+  // The median leaves out garbage collections. The sum has them, and more noise.
+  const ratioOfSums = sum(turnsMs) / sum(baseline.turnsMs);
+  console.log(
+    JSON.stringify({
+      bench: 'roles',
+      what,
+      cpuMicroseconds,
+      ratio: Number(ratio.toFixed(3)),
+      ratioOfSums: Number(ratioOfSums.toFixed(3)),
+    }),
+  );
 }
 rmSync(keys, { recursive: true });
 process.exit(0);
