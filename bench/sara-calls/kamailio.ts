@@ -2,9 +2,18 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
-/** A stateful proxy that gives each call to a server by its Call-ID, and stays on the way of its other requests, as SARA does. It relays no media. */
-const configuration = (port: number, directory: string): string => `
+const control = '127.0.0.1:25090';
+const mediaSettings = `
+loadmodule "rtpengine.so"
+modparam("rtpengine", "rtpengine_sock", "udp:${control}")
+onreply_route { if (has_body("application/sdp")) rtpengine_answer(); }`;
+/** In user space, and with no log line for each call. */
+const rtpengineOptions = `-f -E -L 3 --config-file=none --table=-1 --delete-delay=0 -i 127.0.0.1 -n ${control}`;
+
+/** A stateful proxy that gives each call to a server by its Call-ID, and stays on the way of its other requests, as SARA does. With rtpengine, it relays media too. */
+const configuration = (port: number, directory: string, hasMedia: boolean): string => `
 debug=0
 log_stderror=yes
 children=1
@@ -19,7 +28,9 @@ loadmodule "siputils.so"
 loadmodule "textops.so"
 loadmodule "dispatcher.so"
 modparam("dispatcher", "list_file", "${directory}/servers")
+${hasMedia ? mediaSettings : ''}
 request_route {
+  ${hasMedia ? 'if (is_method("INVITE|BYE")) rtpengine_manage();' : ''}
   if (!mf_process_maxfwd_header("70")) { sl_send_reply("483", "Too Many Hops"); exit; }
   if (has_totag()) { if (loose_route() || t_check_trans()) t_relay(); exit; }
   if (is_method("CANCEL")) { if (t_check_trans()) t_relay(); exit; }
@@ -36,20 +47,31 @@ export interface Kamailio {
   stop(): Promise<void>;
 }
 
-export function startKamailio(port: number, servers: readonly number[], directory: string): Kamailio {
+export async function startKamailio(
+  port: number,
+  servers: readonly number[],
+  directory: string,
+  hasMedia: boolean,
+): Promise<Kamailio> {
+  const engines = hasMedia ? [spawn('rtpengine', rtpengineOptions.split(' '), { stdio: 'ignore' })] : [];
+  if (hasMedia) await sleep(1_500); // Kamailio gives up one that does not answer at its start
   writeFileSync(join(directory, 'servers'), servers.map((server) => `1 sip:127.0.0.1:${server}\n`).join(''));
-  writeFileSync(join(directory, 'kamailio.cfg'), configuration(port, directory));
+  writeFileSync(join(directory, 'kamailio.cfg'), configuration(port, directory, hasMedia));
   const options = ['-f', join(directory, 'kamailio.cfg'), '-DD', '-E', '-m', '512', '-w', directory];
   const child = spawn('kamailio', [...options, '-Y', directory], { stdio: 'ignore' });
   return {
     cpuMs: () => {
       const pid = String(child.pid);
       const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').trim().split(' ');
-      return [pid, ...children].reduce((sum, each) => sum + cpuMsOf(each), 0);
+      return [pid, ...children, ...engines.map((engine) => String(engine.pid))].reduce(
+        (sum, each) => sum + cpuMsOf(each),
+        0,
+      );
     },
     stop: async () => {
       const exit = once(child, 'exit');
       child.kill();
+      for (const engine of engines) engine.kill('SIGKILL');
       await exit;
     },
   };

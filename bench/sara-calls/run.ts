@@ -1,6 +1,6 @@
 // What the signalling of a call costs. First in the engine alone, while other calls go on: `us` is its processor time, and `ratio` how much less that is with 1,000 others.
-// Then in a whole process beside Kamailio, with sipp: `ms` is the processor time of one more call, and `ratio` how much less that is with Kamailio, which keeps transactions, but
-// leaves session descriptions and media alone. So SARA is measured without audio too; with it, each call also opens and closes four sockets.
+// Then in a whole process, with sipp: `ms` is the CPU time of one more call. Calls without SDP are compared with Kamailio, and calls with SDP with Kamailio and
+// rtpengine, which together do the same job. `share` is SARA's time divided by theirs, and `ratio` the reverse. No RTP is sent.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,9 +25,9 @@ function print(figures: Readonly<Record<string, unknown>>): void {
 
 function measureEngine(): void {
   const engine = new Engine();
-  engine.measure(5_000); // compiles the code
+  engine.measure(isShort ? 500 : 5_000); // compiles the code
   let firstUs: number | undefined;
-  for (const sessions of isShort ? [1_000, 10_000] : [1_000, 10_000, 100_000]) {
+  for (const sessions of isShort ? [1_000] : [1_000, 10_000, 100_000]) {
     engine.fill(sessions);
     const us = median(Array.from({ length: isShort ? 3 : 9 }, () => engine.measure(2_000)));
     firstUs ??= us;
@@ -44,7 +44,7 @@ async function measureProxy(
   hasAudio: boolean,
   directory: string,
 ): Promise<number> {
-  const seconds = isShort ? 3 : 10;
+  const seconds = isShort ? 1 : 10;
   const [few, many] = [10, 110];
   const stopServers = startServers(serverPorts, hasAudio, directory);
   const costMs = async (callsPerSecond: number): Promise<number> => {
@@ -54,7 +54,7 @@ async function measureProxy(
   };
   try {
     await sleep(500);
-    await costMs(many); // compiles the code
+    if (!isShort) await costMs(5 * many); // compiles the code
     const fixedMs = await costMs(few);
     return ((await costMs(many)) - fixedMs) / ((many - few) * seconds);
   } finally {
@@ -88,27 +88,29 @@ async function measureSara(hasAudio: boolean, directory: string): Promise<number
   }
 }
 
-async function measureKamailio(directory: string): Promise<number> {
-  const kamailio = startKamailio(proxyPort, serverPorts, directory);
+async function measureKamailio(hasAudio: boolean, directory: string): Promise<number> {
+  const kamailio = await startKamailio(proxyPort, serverPorts, directory, hasAudio);
   try {
     await sleep(1_000);
-    return await measureProxy(() => kamailio.cpuMs(), false, directory);
+    return await measureProxy(() => kamailio.cpuMs(), hasAudio, directory);
   } finally {
     await kamailio.stop();
   }
 }
 
-measureEngine();
-const missing = ['sipp', 'kamailio'].filter((program) => spawnSync(program, ['-v']).error !== undefined);
+if (!process.argv.includes('--audio')) measureEngine();
+const missing = ['sipp', 'kamailio', 'rtpengine'].filter(
+  (program) => spawnSync(program, ['-v']).error !== undefined,
+);
 if (missing.length > 0) print({ proxy: 'kamailio', skipped: `needs ${missing.join(' and ')}` });
 else {
   const directory = mkdtempSync(join(tmpdir(), 'rserpool-sara-calls-'));
   try {
-    const kamailioMs = await measureKamailio(directory);
-    print({ proxy: 'kamailio', ms: kamailioMs });
-    for (const hasAudio of [false, true]) {
+    for (const hasAudio of isShort || process.argv.includes('--audio') ? [true] : [false, true]) {
+      const kamailioMs = await measureKamailio(hasAudio, directory);
+      print({ proxy: hasAudio ? 'kamailio with rtpengine' : 'kamailio', ms: kamailioMs });
       const ms = await measureSara(hasAudio, directory);
-      print({ proxy: 'sara', hasAudio, ms, ratio: kamailioMs / ms });
+      print({ proxy: 'sara', hasAudio, ms, share: ms / kamailioMs, ratio: kamailioMs / ms });
     }
   } finally {
     rmSync(directory, { recursive: true });

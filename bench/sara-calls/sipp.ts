@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 
 function message(lines: readonly string[], hasAudio: boolean): string {
   const description = ['v=0', 'o=- 1 1 IN IP4 [local_ip]', 's=-', 'c=IN IP4 [local_ip]', 't=0 0'];
-  const body = hasAudio ? [...description, 'm=audio [media_port] RTP/AVP 0'] : [];
+  const body = hasAudio ? [...description, 'm=audio 6000 RTP/AVP 0'] : [];
   const type = hasAudio ? ['Content-Type: application/sdp'] : [];
   return `<![CDATA[\n${[...lines, ...type, 'Content-Length: [len]', '', ...body, ''].join('\n')}\n]]>`;
 }
@@ -37,12 +37,16 @@ function accept(method: 'INVITE' | 'BYE', hasAudio = false): string {
   return `<send${method === 'INVITE' ? ' retrans="500"' : ''}>${message(lines, hasAudio)}</send>`;
 }
 
+/** Fails a call whose SDP still has the server's port, since nobody would relay its audio. */
+const relayCheck =
+  '<action><ereg regexp="m=audio [0-9]{5} " search_in="body" check_it="true" assign_to="port"/><log message="[$port]"/></action>';
+
 /** Unlike those of sipp itself, these follow Record-Route, so that all requests of a call go through the proxy. */
 const scenarios = {
   caller: (hasAudio: boolean): string => `
     ${request('INVITE', hasAudio)}
     <recv response="100" optional="true"/>
-    <recv response="200" rrs="true"/>
+    <recv response="200" rrs="true">${hasAudio ? relayCheck : ''}</recv>
     ${request('ACK')}
     <pause milliseconds="200"/>
     ${request('BYE')}

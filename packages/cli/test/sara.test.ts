@@ -49,6 +49,9 @@ test('a SIP server joins the pool, tells its load, and leaves when its calls are
   expect(await node.event('draining')).toMatchObject({ calls: 1 });
   await call.hangUp();
   expect((await node.end()).code).toBe(0);
+  expect((await runHere(['sara', 'status', http, '--ended'])).stdout).toMatch(
+    / in +sip:phone@.* client-bye +\d+\/\d+/,
+  );
   server.close();
 });
 
@@ -70,4 +73,17 @@ test('a dispatcher that does not answer is part of the status', async () => {
   const { code, stdout } = await runHere(['sara', 'status', `${host}:9`]);
   expect(stdout).toContain('127.0.0.1:9 does not answer');
   expect(code).toBe(1);
+});
+
+test.each([
+  ['--address 0.0.0.0', 'expected one IP address'],
+  ['--advertise pbx.example', 'expected an IP address'],
+  ['--allow 10.0.0.0/33', "got '10.0.0.0/33'"],
+  ['--admission sa2c --thresholds 0.8,0.9,0.95', 'three rising percentages'],
+  ['--dead-after 300ms', '--suspect-after'],
+  ['--sip-tls-certificate package.json', 'expected a PEM certificate'],
+])('a dispatcher does not start with %s', async (options, reason) => {
+  const { code, stderr } = await runHere(['sara', 'dispatcher', ...options.split(' ')]);
+  expect(stderr).toContain(reason);
+  expect(code).toBe(2);
 });

@@ -83,6 +83,7 @@ test('what belongs to a request goes the same way: sent again, cancelled, refuse
   const invite = request({ method: 'INVITE', from: phone });
   const [first] = test.take(invite, phone);
   test.servers = servers.toReversed();
+  test.clock.runFor(1_500);
   const [again] = test.take(invite, phone);
   const [cancel] = test.take(request({ method: 'CANCEL', from: phone }), phone);
   expect([again?.to, cancel?.to]).toEqual([first?.to, first?.to]);
@@ -168,6 +169,7 @@ test('new calls are refused when all servers are full, or none is there, and old
   expect(call('two')?.to).toEqual(servers[1]);
   expect(call('three')?.message.start).toBe('SIP/2.0 503 Service Unavailable');
   expect(headerOf(call('four')?.message ?? { headers: [] }, 'Retry-After')).toBe('5');
+  test.clock.runFor(1_500);
   expect(call('one')?.to).toEqual(servers[0]);
   test.servers = [];
   expect(call('five')?.message.status).toBe(503);

@@ -4,6 +4,7 @@ import type { Health } from '../src/availability/server-health.ts';
 import { valuesOf } from '../src/sessions/sip/sip-fields.ts';
 import { branchOf } from '../src/sessions/sip/via.ts';
 import { first, linesOf, one, outside, Scene, two, voice } from './scene.ts';
+import { phone, request } from './signalling.ts';
 
 test('after a 503 the next server gets the INVITE, and the caller hears only the last refusal', () => {
   const scene = new Scene();
@@ -120,4 +121,17 @@ test.each([one, two])('with affinity, a call goes to where its callee has regist
   scene.reply(scene.ask('REGISTER', { callId: 'r', uri: 'sip:example.org' }), 200);
   scene.servers = [one, two];
   expect(scene.ask('INVITE').to).toEqual(home);
+});
+
+test('after a takeover, a server may repeat a lost answer before it gets the INVITE again', () => {
+  const scene = new Scene();
+  const invite = scene.ask('INVITE');
+  const again = (): unknown => scene.take(request({ method: 'INVITE', from: phone }), phone);
+  scene.dispatcher.onActive();
+  scene.wait(500);
+  expect(again()).toEqual([]);
+  scene.wait(1_000);
+  expect(again()).toEqual([invite]);
+  scene.reply(invite, 200);
+  expect(again()).toEqual([]);
 });

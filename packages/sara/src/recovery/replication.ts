@@ -67,7 +67,11 @@ export class Replication {
     this.#coming = undefined;
     const list = (this.list = 1 + this.#host.randomUint32());
     if (this.version === undefined) return;
-    const keys = this.#calls.values().map(callKey);
+    // Calls that go on come first, in case that the copy is cut short.
+    const keys = this.#calls
+      .values()
+      .toSorted((one, other) => Number(isLiveCall(other)) - Number(isLiveCall(one)))
+      .map(callKey);
     const sendFrom = (first: number): void => {
       if (this.list !== list || !this.#isActive()) return;
       this.#listedAtMs = this.#host.nowMs();

@@ -39,7 +39,9 @@ export class DirectSipPlane implements DataPlane {
     this.#address = address;
     // A server would take what comes from the shared address for its own.
     const host = context.hostWith({
-      sendSip: (data, to, side) => void (side === 'client' && this.#sip?.send(data, to.port, to.host)),
+      sendSip: (data, to, side) => {
+        if (side === 'client') this.#sip?.send(data, to.port, to.host);
+      },
     });
     this.#link = new DirectLink({
       address,

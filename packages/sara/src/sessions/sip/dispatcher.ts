@@ -132,7 +132,7 @@ export class Dispatcher extends SipProtocol {
     if (method === 'CANCEL' && isOver(call)) this.outbox.answer(request, '200 OK', caller);
     else if (method === 'CANCEL' || method === 'ACK')
       this.#forward(call, request, caller, call[otherSide(caller)]);
-    else if ((call.state === 'ended' && method === 'INVITE') || isGivenUp(call))
+    else if (this.#attempts.isCopyHarmful(call) || isGivenUp(call))
       this.refusals.drop('late-copy', from, request);
     else this.#forwardFirst(call, request);
   }
