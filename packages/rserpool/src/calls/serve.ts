@@ -7,7 +7,7 @@ import { NodeHost } from '../node-host.ts';
 import { PoolElement } from '../pool-element.ts';
 import { poolElementChecks } from '../pool-element-options.ts';
 import type { PoolElementOptions } from '../pool-element-options.ts';
-import { userLike } from '../recommendations.ts';
+import { userOfEquals } from '../recommendations.ts';
 import type { ServedSession } from '../served-session.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import type { Checked, ContextOf } from './call-types.ts';
@@ -89,7 +89,7 @@ export async function startServer(
     void shareSessions({
       element,
       pool,
-      user: userLike(elementOptions),
+      user: userOfEquals(elementOptions),
       sessions: scheduler.sessions,
       intervalMs,
       log,
