@@ -139,7 +139,7 @@ export const sctpAssociationMutations: readonly Mutation[] = [
     name: 'no-heartbeats',
     broken: 'heartbeats are sent to unconfirmed paths only',
     file: 'association/heartbeats.ts',
-    from: "path.state === 'active' && this.#isBusy(path)",
+    from: 'path.works && this.#isBusy(path)',
     to: "path.state === 'active'",
   },
   {

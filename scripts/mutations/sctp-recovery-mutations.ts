@@ -48,7 +48,7 @@ export const sctpRecoveryMutations: readonly Mutation[] = [
     name: 'window-grows-by-all',
     broken: 'in slow start the congestion window grows by all that is acknowledged',
     file: 'association/congestion-window.ts',
-    from: 'this.#windowBytes += Math.min(ackedBytes, this.#maxDataBytes);',
+    from: 'this.#windowBytes += share * Math.min(ackedBytes, this.#maxDataBytes);',
     to: 'this.#windowBytes += ackedBytes;',
   },
   {
@@ -72,6 +72,10 @@ export const sctpRecoveryMutations: readonly Mutation[] = [
     from: '      if (chunk.missed < missThreshold) continue;\n',
     to: '      if (chunk.missed >= 0) continue;\n',
   },
+{ name: 'fast-retransmit-not-split', broken: 'with multipath, data of other paths counts as a sign of loss', file: 'association/sack-reader.ts',
+from: 'this.#recovery.reportOvertaken(path);', to: 'this.#recovery.reportMissing(path.ackedBytes > 0 ? lastGapEnd : 0);' },
+{ name: 'no-split-fast-retransmit', broken: 'with multipath, losses are found by timeouts alone', file: 'association/loss-recovery.ts',
+from: '      if (!this.#wasOvertaken(chunk)) return;', to: '      if (chunk.missed >= 0) return;' },
   {
     name: 'fast-retransmit-too-soon',
     broken: 'a chunk that arrives a little late is sent again',

@@ -14,6 +14,12 @@ export function oldestInFlight(path: Path): OutboundChunk | undefined {
   return undefined;
 }
 
+/** T3-rtx may run for a chunk that has moved to another path since. @returns how long those that are still here may take */
+export function remainingTimeoutMs(path: Path, nowMs: number): number {
+  const oldest = oldestInFlight(path);
+  return oldest === undefined ? 0 : oldest.sentAtMs + path.timeout.timeoutMs - nowMs;
+}
+
 export function isInFastRecovery(path: Path): boolean {
   return path.highestAckedPacket <= path.recoveryPacket;
 }
