@@ -9,8 +9,8 @@ const sizes = [
   { messageBytes: 1_000, count: 96_000 },
   { messageBytes: 60_000, count: 1_920 },
 ];
-/** Those with which usrsctp is fastest here; with its own 128 KiB it falls to half now and then. */
-const usrsctpOptions = ['--buffer-bytes', '262144'];
+/** Those with which usrsctp is fastest here; with its own 128 KiB it falls to half now and then. Its MTU does not count the headers of IP, UDP and SCTP. */
+const usrsctpOptions = ['--buffer-bytes', '262144', '--path-mtu', '1460'];
 /** Above it, a datagram for each message is not what any transport here sends. */
 const longestDatagramBytes = 1_400;
 

@@ -25,9 +25,9 @@ const text = (x: number, y: number, content: string | number): string =>
 const box = (x: number, y: number, width: number, height: number, colour: string): string =>
   `<rect x="${x}" y="${y}" width="${width}" height="${height}" fill="${colour}"/>`;
 
-/** Writes docs/multipath.svg: medians of three seeds. */
+/** Writes docs/images/multipath.svg, from one seed. */
 export function plotMultipath(): void {
-  const medians = new Medians(3);
+  const medians = new Medians(1);
   const bars = seconds.flatMap((second, group) => [
     ...modes.map(([mode, colour], index) => {
       const y = yOf(
@@ -53,5 +53,5 @@ export function plotMultipath(): void {
     ...bars,
     '</svg>\n',
   ];
-  writeFileSync(new URL('../../docs/multipath.svg', import.meta.url), svg.join('\n'));
+  writeFileSync(new URL('../../docs/images/multipath.svg', import.meta.url), svg.join('\n'));
 }
