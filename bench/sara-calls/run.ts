@@ -54,7 +54,7 @@ async function measureProxy(
   };
   try {
     await sleep(500);
-    if (!isShort) await costMs(5 * many); // compiles the code
+    for (let round = 0; round < (isShort ? 0 : 3); round++) await costMs(many); // compiles the code
     const fixedMs = await costMs(few);
     return ((await costMs(many)) - fixedMs) / ((many - few) * seconds);
   } finally {

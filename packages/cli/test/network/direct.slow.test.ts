@@ -98,7 +98,17 @@ class ServiceLan {
   startDispatcher(port: number, machine: Machine, partner?: Machine): CliProcess {
     const protocol = port === rtspPort ? ['--rtsp', '--data-plane', 'direct'] : ['--tcp'];
     return machine.run(
-      ...['sara', 'dispatcher', ...protocol, '--pool', `Pool${port}`, '--address', `${address}:${port}`],
+      ...[
+        'sara',
+        'dispatcher',
+        '--admission',
+        'calls',
+        ...protocol,
+        '--pool',
+        `Pool${port}`,
+        '--address',
+        `${address}:${port}`,
+      ],
       ...['--interface', 'eth0', '--id', machine.address.split('.').at(-1) ?? '', ...this.#shared],
       ...(partner === undefined
         ? []

@@ -2,7 +2,7 @@ import { virtualHeaderBytes } from '@rserpool/transport';
 import type { Address } from '../../sessions/address.ts';
 
 /** Where IPv4 begins in what a FrameSocket carries. */
-export const packetAt = virtualHeaderBytes + 14;
+const packetAt = virtualHeaderBytes + 14;
 export const tcpProtocol = 6;
 export const udpProtocol = 17;
 export const tcpFlag = { fin: 1, syn: 2, rst: 4, ack: 16 } as const;

@@ -14,7 +14,7 @@ export function userTopic(uri: string): string {
   return `user ${userOf(uri)}`;
 }
 
-export function contactTopic(uri: string): string {
+function contactTopic(uri: string): string {
   const parsed = parseUri(uri);
   return `contact ${parsed === undefined ? uri : `${parsed.user}@${addressText(uriAddress(parsed))}`}`;
 }

@@ -30,7 +30,7 @@ const owedByeMs = 3_600_000;
 const maxLegs = 256;
 /** Sessions of all kinds, with those that have ended a moment ago. More are refused. */
 const maxSessions = 500_000;
-export const unavailable = '503 Service Unavailable';
+const unavailable = '503 Service Unavailable';
 
 /** How SIP sessions begin and end, whether the dispatcher is their proxy or only watches them. */
 export abstract class SipProtocol extends Protocol {
