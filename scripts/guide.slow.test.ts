@@ -22,15 +22,16 @@ interface Program {
   output: string;
 }
 
+const running: Program[] = [];
+/** Those that are alive. */
+let servers: Program[] = [];
+let serverCommand = '';
+const exported: string[] = [];
+
 describe.skipIf(lacks(hasPlace ? undefined : 'following the guide takes Linux, root and iproute2'))(
   'a reader who follows the instructions',
   () => {
     const directory = mkdtempSync(join(tmpdir(), 'rserpool-guide-'));
-    const running: Program[] = [];
-    /** Those that are alive. */
-    let servers: Program[] = [];
-    let serverCommand = '';
-    const exported: string[] = [];
 
     beforeAll(() => {
       ip('-n', place, 'link', 'set', 'lo', 'up');

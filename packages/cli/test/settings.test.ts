@@ -258,3 +258,8 @@ describe('the error for a wrong setting says where it is, what was expected and 
     expect(String(error)).toMatch(/--config: expected a readable file, got '.*none\.yaml': ENOENT/);
   });
 });
+
+test('a file from a template may have quoted values, empty entries and any line ends', async () => {
+  const file = '# generated\rcount: "7"\rjson: "true"\rregistrar:\rpool: ""\rtimer: { lifeMs: "5" }\r';
+  expect(await read([], file)).toEqual({ ...defaults, count: 7, json: true, timer: { lifeMs: 5 } });
+});

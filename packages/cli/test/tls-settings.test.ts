@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lacks } from '@rserpool/testkit/needs';
 import { Command } from 'commander';
-import { readTlsFiles } from 'rserpool';
+import { readTlsFiles, silent } from 'rserpool';
 import { afterAll, describe, expect, test } from 'vitest';
-import { cookieOptions, cookieSettings } from '../src/settings/cookie-settings.ts';
+import { cookieOptions, cookieSettings, renewedCookieOptions } from '../src/settings/cookie-settings.ts';
 import { addSettings, givenSettings, settingValues } from '../src/settings/read-settings.ts';
 import { associationOptions, associationSettings } from '../src/settings/shared-settings.ts';
 import { tlsOptions, tlsSettings } from '../src/settings/tls-settings.ts';
@@ -45,6 +45,12 @@ const other = authority?.certify('other', 'IP:127.0.0.1') ?? { certificate: '', 
 const withCertificates = test.skipIf(lacks(noOpenssl));
 
 describe('TLS', () => {
+  test('an empty credential in a configuration file is an error, not an open process', async () => {
+    await expect(tls('listens', '--config', fileWith('empty.yaml', 'credential:\n'))).rejects.toThrow(
+      'credential: expected',
+    );
+  });
+
   test('is off without a TLS option', async () => {
     expect(await tls('listens')).toBeUndefined();
   });
@@ -129,6 +135,13 @@ describe('key files', () => {
 
 describe('cookie keys', () => {
   const pool = fileWith('pool.txt', `7:${'ab'.repeat(32)}\n8:${'cd'.repeat(32)}\n`);
+
+  test('the file is read again when it changes', async () => {
+    const path = fileWith('renewed.txt', `1:${'ab'.repeat(32)}`);
+    const keysNow = renewedCookieOptions(await valuesOf(cookieSettings, ['--cookie-keys', path]), silent);
+    writeFileSync(path, `2:${'cd'.repeat(32)}`);
+    await expect.poll(() => keysNow?.().sealingKeyId, { timeout: 20_000 }).toBe(2);
+  });
 
   test('without keys, cookies are plain', async () => {
     expect(await cookies()).toBeUndefined();

@@ -14,7 +14,7 @@ import { defaultTimeoutMs } from './waiting.ts';
 const staleCacheMs = 1_000;
 
 /** A pool user that finds registrars as the element does. */
-export function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions = {}): PoolUser {
+function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions = {}): PoolUser {
   return new PoolUser({
     ...networkOptionsOf(element),
     ...pick(element, ['registrars', 'announce']),

@@ -99,6 +99,7 @@ export const registrarChecks: Checks<RegistrarOptions> = {
   defaultResolutionItems: number(1),
   distanceStepMs: number(1, ' of milliseconds'),
   takeoverSuggestions: flag,
+  // eslint-disable-next-line @typescript-eslint/no-deprecated -- old programs still pass it
   maxBadElementReports: (value, what) => retired(number(0)(value, what), what),
 };
 

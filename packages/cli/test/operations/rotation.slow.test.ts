@@ -7,7 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { CliProcess, endAll, runCli, startRegistrar } from '../cli-process.ts';
 import { TestKeys } from './test-keys.ts';
 
-declare class Basket {
+interface Basket {
   add(): { items: number; pid: number; caller: string };
 }
 
@@ -49,7 +49,7 @@ test(
     const servers = [0, 1, 2].map(start);
     await Promise.all(servers.map((server) => server.line('ready')));
 
-    const pool = connect<typeof Basket>('baskets', {
+    const pool = connect<new () => Basket>('baskets', {
       credential: mount('client', 0),
       registrars: [first.asap, second.asap],
       log: silent,
