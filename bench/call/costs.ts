@@ -74,7 +74,7 @@ export async function compareCosts(
     const [program] = systems[name].daemon ?? [];
     const isMissing = program !== undefined && spawnSync(program, ['--version']).error !== undefined;
     if (isMissing) print({ skipped: `not installed: ${program}` });
-    return only.test(name) && !isMissing && !(isShort && name === 'rserpool 0.1');
+    return only.test(name) && !isMissing;
   });
   const subjects = await Promise.all(names.map(start));
   for (const atOnce of [50, 1]) {

@@ -12,10 +12,10 @@ const { values, positionals } = parseArgs({
   options: {
     short: { type: 'boolean', default: false },
     sessions: { type: 'string' },
-    only: { type: 'string', default: '' },
+    only: { type: 'string' },
   },
 });
-const { short: isShort, sessions = isShort ? 2_000 : 100_000 } = values;
+const { short: isShort, sessions = isShort ? 400 : 100_000, only = isShort ? 'resume|Redis' : '' } = values;
 const wants = (part: string): boolean => positionals.length === 0 || positionals.includes(part);
 const print = (result: object): void => console.log(JSON.stringify({ bench: 'call', ...result }));
 
@@ -27,4 +27,4 @@ if (wants('overload')) {
   for (const result of await Promise.all(results)) print(result);
 }
 await registrar.stop();
-if (wants('costs')) await compareCosts(new RegExp(values.only), isShort, print);
+if (wants('costs')) await compareCosts(new RegExp(only), isShort, print);
