@@ -92,7 +92,7 @@ class Run {
         this.#clock.runBefore(this.#eventMs);
         if (event.action.kind === 'inject') this.#inject(event);
         else if (event.action.kind === 'call') this.#sockets.call(event.action.call, event.action.result);
-        else if (event.action.kind === 'command') this.#sockets.command(event.action.command);
+        else this.#sockets.command(event.action.command);
         this.#clock.runUntil(this.#clock.nowMs);
       }
       if (any) this.#eventMs = this.#clock.nowMs;

@@ -50,7 +50,9 @@ async function registrarPair(...options: readonly string[]) {
   return { registrars, asap, flags: [...asap.flatMap((address) => ['--registrar', address]), ...options] };
 }
 
-describe.skipIf(lacks(missingLinux('signals and jobs')))('a rolling upgrade under load', () => {
+const onLinux = describe.skipIf(lacks(missingLinux('signals and jobs')));
+
+onLinux('a rolling upgrade under load', () => {
   test('of serve and connect, and back: every call of old and new clients counts once', async () => {
     const { registrars, asap } = await registrarPair();
     const start = (version: Version, file: string, ...args: readonly string[]): CliProcess =>
@@ -103,9 +105,11 @@ describe.skipIf(lacks(missingLinux('signals and jobs')))('a rolling upgrade unde
     writeFileSync(upgraded, '');
 
     for (const client of clients)
-      expect(await client.end()).toMatchObject({ code: 0, stdout: values.join('\n') });
+      expect(await client.end(), client.stderr).toMatchObject({ code: 0, stdout: values.join('\n') });
   });
+});
 
+onLinux('a rolling upgrade that skips a release', () => {
   test.each(['SCTP', 'TLS'])(
     'from the first release and its key files, over %s: no ping is lost',
     async (transport) => {
