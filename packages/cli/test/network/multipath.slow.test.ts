@@ -68,9 +68,9 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', { timeout: 180
 
   test.skipIf(lacks(missingProgram('povray', 'ssh-keygen')))(
     'POV-Ray jobs get large inputs over two links, one of which is cut halfway',
-    async ({ lan, folder }) => {
+    async ({ lan, folder, onTestFinished }) => {
       const [server, client] = [lan.machine(1), lan.machine(2)];
-      addSecondNetwork(lan, [server, client], '20mbit');
+      addSecondNetwork(lan, [server, client], '6mbit'); // so that the links are the bottleneck, and not a busy CPU
       const textures = ['a.ppm', 'b.ppm'];
       for (const name of textures)
         writeFileSync(
@@ -96,6 +96,7 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', { timeout: 180
         ':::',
         ...textures,
       );
+      onTestFinished(() => jobs.kill('SIGKILL'));
       await vi.waitFor(() => expect(sentBytes(client, 'eth0')).toBeGreaterThan(3e6), whenever);
       expect(sentBytes(client, 'eth1')).toBeGreaterThan(1e6);
       server.plug('down');
