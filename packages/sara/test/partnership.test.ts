@@ -206,6 +206,7 @@ test('whoever served last takes over first, since it knows the calls', () => {
   const events = { onActive: onRole, onStandby: onRole, send: () => undefined };
   const partnership = new Partnership(new VirtualHost(clock, 'one'), { id: 1 }, none, events);
   partnership.onMessage({ type: 'alive', id: 2, role: 'active', epoch: 1 });
+  for (const type of ['list', 'listed'] as const) partnership.onMessage({ type });
   for (let heard = 0; heard < 20; heard++) {
     clock.runFor(50);
     partnership.onMessage({ type: 'alive', id: 2, role: 'standby', epoch: 2 });
@@ -239,7 +240,7 @@ test('a dispatcher hands over only when the copy is complete, with its packet co
   for (let count = 0; count < 500; count++) first.calls.put({ ...call(String(count)), streams: [] });
   first.calls.countMedia('7', 'client', 42);
   const second = (pair.halves[1] = pair.start(1));
-  for (let passedMs = 0; passedMs < 500 && !first.partnership.handOver('it ends'); passedMs++)
+  for (let passedMs = 0; passedMs < 1_000 && !first.partnership.handOver('it ends'); passedMs++)
     await pair.runFor(1);
   expect(second.calls.size).toBe(500);
   await pair.runFor(20);

@@ -172,6 +172,7 @@ export class Partnership {
     if (!this.isActive() || !this.isStandbyReady) return false;
     this.replication.sendPackets();
     this.#follow(reason);
+    this.#heardAtMs += this.#options.startMs; // the partner has much to open now
     this.replication.sendExtended({ type: 'handover' });
     return true;
   }
@@ -201,6 +202,8 @@ export class Partnership {
     this.#checkSleep();
     this.#hasPartner = true;
     this.#toldAtMs = this.#host.nowMs();
+    // Its next 'alive' may wait behind a long list.
+    if (message.type === 'call' && this.#partnerRole === 'active') this.#heardAtMs = this.#toldAtMs;
     if (message.type === 'alive') {
       const { version } = this.replication;
       this.#partnerRole = message.role;
@@ -214,7 +217,7 @@ export class Partnership {
     } else if (message.type !== 'handover') this.replication.onMessage(message);
     // If this one was stopped meanwhile, the partner has given up waiting, and serves again.
     else if (this.#role === 'standby' && this.#toldAtMs - this.#wokeAtMs >= wakeMs)
-      this.#serve('the other dispatcher has handed over');
+      this.#serve('the other dispatcher has handed over', true);
   }
 
   /**
@@ -249,9 +252,11 @@ export class Partnership {
     this.#checkNetwork();
     const silenceMs = this.#host.nowMs() - this.#heardAtMs;
     const isProven = this.#answeredAtMs === undefined || this.#answeredAtMs > this.#heardAtMs + provenMs;
+    // Without a whole copy, a needless takeover costs calls, and copying keeps both busy.
+    const patienceMs = this.replication.list > 0 ? this.#options.takeoverMs : this.#options.startMs;
     if (this.#role === 'starting' && silenceMs >= this.#options.startMs)
       this.#serve('there is no other dispatcher');
-    else if (this.#role === 'standby' && silenceMs >= this.#options.takeoverMs && isProven)
+    else if (this.#role === 'standby' && silenceMs >= patienceMs && isProven)
       this.#serve('the other dispatcher does not answer');
     this.#tell();
     if (this.#role === 'active' && ++this.#beats % beatsPerCount === 0) this.replication.sendPackets();
@@ -308,13 +313,14 @@ export class Partnership {
     if (wasActive) this.#events.onStandby('neither a server nor the other dispatcher answers');
   }
 
-  #serve(reason: string): void {
+  #serve(reason: string, isCopied = false): void {
     this.#role = 'active';
     this.#epoch++;
     this.#servesSinceMs = this.#host.nowMs();
     this.#isProven = false;
     this.#events.onActive(reason);
-    this.onConnected();
+    if (isCopied) this.#tell();
+    else this.onConnected();
   }
 
   #follow(reason: string): void {

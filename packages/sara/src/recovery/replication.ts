@@ -6,7 +6,8 @@ import { fitsVersion1, fromVersion1, replicationVersion } from './partner-messag
 import type { PartnerMessage } from './partner-messages.ts';
 
 /** Calls that are sent at once. A process that is busy for long would look like one that hangs. */
-const batchSize = 200;
+const batchSize = 25;
+const batchPauseMs = 4;
 /** A standby that has not begun with a list after this time has missed it. One of version 1, which does not say, has it by then. */
 const listedMs = 1_000;
 /** Calls whose end is remembered for a standby that is away. It may bring older ones back, which then end by their silence. */
@@ -79,7 +80,8 @@ export class Replication {
         const call = this.#calls.get(key);
         if (call !== undefined) this.onCall(call);
       }
-      if (first + batchSize < keys.length) this.#host.setTimer(1, () => sendFrom(first + batchSize));
+      if (first + batchSize < keys.length)
+        this.#host.setTimer(batchPauseMs, () => sendFrom(first + batchSize));
       else this.#send({ type: 'listed', list });
     };
     this.#send({ type: 'list', list });
