@@ -95,7 +95,7 @@ onLinux('a rolling upgrade under load', () => {
     const values = Array.from({ length: 150 }, (_, index) => String(index));
     const job = [`test -e ${upgraded} || sleep 1; echo {}`, ':::', ...values];
     const clients = [previous, current].map((version) =>
-      rserpool(version, 'run', ...flags, '-k', '-j', '3', '--keep', '1s', ...job),
+      rserpool(version, 'run', ...flags, '-k', '-j', '3', ...job),
     );
     for (const client of clients) await client.line('0');
 
