@@ -215,6 +215,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     await this.#plane.serve(isWanted);
     if (!isWanted()) return; // the other dispatcher serves again
     this.#isServing = true;
+    this.#measureLoad();
     this.emit('active', reason, this.calls.length);
   }
 
@@ -267,7 +268,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     this.#servers.update(sessions);
     admission.observe(
       this.#serverStatus(sessions).filter(({ state }) => state !== 'left'),
-      this.#load,
+      this.#isServing ? this.#load : 0, // starting and copying are no reason to refuse calls afterwards
     );
     void this.#servers.pool.refresh().then((hasChanged) => {
       if (hasChanged && !this.#isStopped) this.#servers.update(calls.values());
