@@ -5,6 +5,7 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { lacks } from '@rserpool/testkit/needs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -19,7 +20,6 @@ const commands = [...page.matchAll(/```sh\n([\s\S]*?)```/g)].flatMap(([, code = 
 const place = `rserpool-run-${process.pid}`;
 const ip = (...args: string[]): string => execFileSync('ip', args, { encoding: 'utf8' });
 const hasPlace = spawnSync('ip', ['netns', 'add', place]).status === 0;
-if (!hasPlace) console.log('docs/run.md is not tried: that takes Linux, root and iproute2');
 
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-run-page-'));
 const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
@@ -70,8 +70,8 @@ function prepareFolder(): void {
   // Slurm runs the script on several nodes, and ends it with SIGTERM.
   program(
     'sbatch',
-    'echo "$@" > sbatch-options; cat > script',
-    'for node in 1 2; do sh script > /dev/null & echo $! >> nodes; done',
+    'echo "$@" > sbatch-options; cat > script; echo 7',
+    'for node in 1 2; do sh script > /dev/null 2>&1 & echo $! >> nodes; done',
   );
   program(
     'scancel',
@@ -81,67 +81,73 @@ function prepareFolder(): void {
   );
 }
 
-describe.skipIf(!hasPlace)('a reader of docs/run.md', () => {
-  let shell: ChildProcessWithoutNullStreams;
-  let output = '';
+describe.skipIf(lacks(hasPlace ? undefined : 'needs Linux, root and iproute2'))(
+  'a reader of docs/run.md',
+  () => {
+    let shell: ChildProcessWithoutNullStreams;
+    let output = '';
 
-  beforeAll(() => {
-    const programs = { povray: 'povray', cwebp: 'webp', ffmpeg: 'ffmpeg' };
-    const missing = Object.entries(programs).filter(([name]) => spawnSync('which', [name]).status !== 0);
-    if (missing.length > 0)
-      throw new Error(`missing: apt-get install ${missing.map(([, name]) => name).join(' ')}`);
-    ip('-n', place, 'link', 'set', 'lo', 'up');
-    ip('-n', place, 'addr', 'add', '10.0.0.1/32', 'dev', 'lo');
-    prepareFolder();
-    const env = {
-      ...process.env,
-      HOME: folder,
-      PATH: `${folder}:${root}node_modules/.bin:${process.env['PATH'] ?? ''}`,
-    };
-    // Commands come from another descriptor, so that no program takes them for its input.
-    const loop = `set -m; exec 3<&0 </dev/null; while read -r -d '' -u 3; do eval "$REPLY"; done`;
-    shell = spawn('ip', ['netns', 'exec', place, 'bash', '-c', loop], { cwd: folder, env });
-    for (const stream of [shell.stdout, shell.stderr]) stream.on('data', (data) => (output += String(data)));
-  });
+    beforeAll(() => {
+      const programs = { povray: 'povray', cwebp: 'webp', ffmpeg: 'ffmpeg' };
+      const missing = Object.entries(programs).filter(([name]) => spawnSync('which', [name]).status !== 0);
+      if (missing.length > 0)
+        throw new Error(`missing: apt-get install ${missing.map(([, name]) => name).join(' ')}`);
+      ip('-n', place, 'link', 'set', 'lo', 'up');
+      ip('-n', place, 'addr', 'add', '10.0.0.1/32', 'dev', 'lo');
+      prepareFolder();
+      const env = {
+        ...process.env,
+        HOME: folder,
+        PATH: `${folder}:${root}node_modules/.bin:${process.env['PATH'] ?? ''}`,
+      };
+      // Commands come from another descriptor, so that no program takes them for its input.
+      const loop = `set -m; exec 3<&0 </dev/null; while read -r -d '' -u 3; do eval "$REPLY"; done`;
+      shell = spawn('ip', ['netns', 'exec', place, 'bash', '-c', loop], { cwd: folder, env });
+      for (const stream of [shell.stdout, shell.stderr])
+        stream.on('data', (data) => (output += String(data)));
+    });
 
-  afterAll(() => {
-    for (const pid of ip('netns', 'pids', place).split('\n').filter(Boolean))
-      process.kill(Number(pid), 'SIGKILL');
-    ip('netns', 'del', place);
-    rmSync(folder, { recursive: true });
-  });
+    afterAll(() => {
+      for (const pid of ip('netns', 'pids', place).split('\n').filter(Boolean))
+        process.kill(Number(pid), 'SIGKILL');
+      ip('netns', 'del', place);
+      rmSync(folder, { recursive: true });
+    });
 
-  /** @returns what it prints until it has ended, or is ready if it stays in the background */
-  async function type(command: string): Promise<string> {
-    output = '';
-    const isService = /&( *#.*)?$/.test(command);
-    shell.stdin.write(`${command}\n${isService ? '' : 'echo "exit code $?"'}\0`);
-    await expect.poll(() => output, { timeout: 60_000 }).toMatch(isService ? / ready: / : /^exit code \d+$/m);
-    return output;
-  }
-
-  test('gets what it promises', { timeout: 300_000 }, async () => {
-    // POV-Ray sleeps most of the time, so that a small machine can do more at once.
-    await type('npx() { [ "$2" != serve ] || set -- "$@" --jobs 6; "$@"; }');
-    await type('mkdir .ssh; ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/*.pub .');
-    const left = new Map(Object.entries(results));
-    for (const command of commands) {
-      if (command.includes('sim.log')) {
-        const slowly = command.replace('--joblog', '-j1 --joblog');
-        await type(
-          `${slowly} & until grep -c . sim.log | grep '..'; do sleep 0.1; done; kill -INT %%; wait %%`,
-        );
-        expect(output).toMatch(/^exit code 130$/m);
-      }
-      const printed = await type(command);
-      expect(printed, command).not.toMatch(/^exit code [^0]/m);
-      for (const [text, check] of left)
-        if (command.includes(text)) {
-          check(printed);
-          left.delete(text);
-          break;
-        }
+    /** @returns what it prints until it has ended, or is ready if it stays in the background */
+    async function type(command: string): Promise<string> {
+      output = '';
+      const isService = /&( *#.*)?$/.test(command);
+      shell.stdin.write(`${command}\n${isService ? '' : 'echo "exit code $?"'}\0`);
+      await expect
+        .poll(() => output, { timeout: 60_000 })
+        .toMatch(isService ? / ready: / : /^exit code \d+$/m);
+      return output;
     }
-    expect([...left.keys()]).toEqual([]);
-  });
-});
+
+    test('gets what it promises', { timeout: 300_000 }, async () => {
+      // POV-Ray sleeps most of the time, so that a small machine can do more at once.
+      await type('npx() { [ "$2" != serve ] || set -- "$@" --jobs 6; "$@"; }');
+      await type('mkdir .ssh; ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/*.pub .');
+      const left = new Map(Object.entries(results));
+      for (const command of commands) {
+        if (command.includes('sim.log')) {
+          const slowly = command.replace('--joblog', '-j1 --joblog');
+          await type(
+            `${slowly} & until grep -c . sim.log | grep '..'; do sleep 0.1; done; kill -INT %%; wait %%`,
+          );
+          expect(output).toMatch(/^exit code 130$/m);
+        }
+        const printed = await type(command);
+        expect(printed, command).not.toMatch(/^exit code [^0]/m);
+        for (const [text, check] of left)
+          if (command.includes(text)) {
+            check(printed);
+            left.delete(text);
+            break;
+          }
+      }
+      expect([...left.keys()]).toEqual([]);
+    });
+  },
+);

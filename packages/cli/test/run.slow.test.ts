@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { lacks } from '@rserpool/testkit/needs';
 import { afterAll, expect, test } from 'vitest';
 import { CliProcess, endAll, startRegistrar } from './cli-process.ts';
 import { Lan, whyNoNetworks } from './network/lan.ts';
@@ -23,7 +24,7 @@ const [command, file] =
     ? [`povray +Iscene.pov +Oframe.bmp +FB +W160 +H100 -D +KFI1 +KFF${frameCount} +SF{} +EF{}`, 'frame{}.bmp']
     : ['ffmpeg -v error -f lavfi -i color=0x{}0000:size=160x100 -frames:v 1 frame{}.bmp', 'frame{}.bmp'];
 
-test.skipIf(whyNoNetworks() !== undefined)('a job goes on while the network is gone', async () => {
+test.skipIf(lacks(whyNoNetworks()))('a job goes on while the network is gone', async () => {
   const lan = new Lan();
   try {
     const [cluster, laptop] = [lan.machine(1), lan.machine(2)];

@@ -4,7 +4,7 @@ import type { ApplicationMessage, SendOptions } from 'rserpool';
 import * as z from 'zod';
 
 /*
- * What `rserpool run` and an element of the scripting service tell each other. A session is a place for one job at a time, and runs one after
+ * What `rserpool run` and an element of the scripting service tell each other. A session is a slot for one job at a time, and runs one after
  * the other:
  *
  *     element: ready                    user: job
@@ -14,6 +14,12 @@ import * as z from 'zod';
  *
  * Elements and users of RSPLIB have a protocol of their own with another payload protocol identifier: see the folder `rsplib`.
  */
+
+/**
+ * Each side names its version in its first message, and uses only what the other knows; no version means 1. Unknown members are ignored, so a
+ * job that depends on a newer one must not go to an older element. See docs/formats/jobs.md.
+ */
+export const formatVersion = 2;
 
 /** A job ends if its element cannot reach the user for this time, so that a user whose machine is gone keeps no place for ever. */
 export const maxKeepMs = 600_000;
@@ -29,7 +35,7 @@ export const timingThatKeeps = (keepMs: number): { readonly heartbeatTimeoutMs: 
 /** Payload protocol identifier. */
 export const runPpid = 0x52_75_6e_31; // "Run1"
 /** Content of a part of a file or output. */
-export const partBytes = 32_768;
+export const partBytes = 60_000;
 /** A control message with more is refused. The list of a job's files is the only one that grows. */
 const maxControlBytes = 16_777_216;
 
@@ -44,8 +50,22 @@ export function isBelow(path: string): boolean {
 }
 
 const count = z.int().min(0);
-const fileSchema = z.object({ path: relativePath, sizeBytes: count, mode: z.int().min(0).max(0o777) });
+const version = z.int().min(1).default(1);
+const mode = z.int().min(0).max(0o777);
+const fileSchema = z.object({
+  path: relativePath,
+  sizeBytes: count,
+  mode,
+  modifiedAtMs: z.number().optional(),
+});
 export type FileEntry = z.infer<typeof fileSchema>;
+
+const layoutSchema = z.object({
+  folders: z.array(z.object({ path: relativePath, mode })),
+  links: z.array(z.object({ path: relativePath, target: z.string() })),
+});
+/** What folders have besides files. For version 1, which ignores it, lists of files also have what the links lead to. */
+export type Layout = z.infer<typeof layoutSchema>;
 
 const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/);
 const inputFileSchema = fileSchema.extend({ sha256: sha256Schema });
@@ -55,6 +75,7 @@ export type InputFile = z.infer<typeof inputFileSchema>;
 /** What the folders of jobs begin with. It travels as a file, because it can be long, and is the same for all jobs. */
 export const environmentSchema = z.object({
   files: z.array(inputFileSchema),
+  layout: layoutSchema.optional(),
   /** Runs in a folder with these files, once for all jobs that have the same environment. */
   setup: z.string(),
 });
@@ -65,6 +86,9 @@ export const jobRequestSchema = z.object({
   /** The file that describes the environment. */
   environment: inputFileSchema.optional(),
   files: z.array(inputFileSchema),
+  layout: layoutSchema.optional(),
+  /** A folder on a shared file system, and its inode number as the user sees it. */
+  workdir: z.object({ path: z.string(), inode: z.number().optional() }).optional(),
   returns: z.array(relativePath),
   /** Standard input. */
   stdin: inputFileSchema.optional(),
@@ -92,13 +116,31 @@ const jobEndSchema = z.object({
   files: z.array(fileSchema),
   /** Files that the job should have left. */
   missing: z.array(z.string()),
+  layout: layoutSchema.optional(),
+  /** Why the results are not whole, although the program has succeeded. */
+  problem: z.string().optional(),
+  /** Some of the files that the job has made or changed, and nobody has asked for. */
+  unasked: z.array(z.string()).optional(),
 });
 export type JobEnd = z.infer<typeof jobEndSchema>;
 
 export const elementMessage = z.discriminatedUnion('type', [
-  z.object({ type: z.literal('ready'), host: z.string(), challenge: z.string() }),
+  z.object({
+    type: z.literal('ready'),
+    host: z.string(),
+    challenge: z.string(),
+    version,
+    keyFile: z.string().optional(),
+    pid: count.optional(),
+  }),
+  /** Answers a claim that has to wait. `ready` follows when it is this user's turn. */
+  z.object({ type: z.literal('queued') }),
+  /** For people, about the job that runs. */
+  z.object({ type: z.literal('notice'), text: z.string() }),
+  /** Instead of `ended`: the machine has failed, not the program. */
+  z.object({ type: z.literal('broken'), reason: z.string() }),
   /** The element runs the job. It says so for the first job of a session only, since it takes the others as well. */
-  z.object({ type: z.literal('taken') }),
+  z.object({ type: z.literal('taken'), slots: count.optional() }),
   /** The element will not run the job, and sends the session to another one. */
   z.object({ type: z.literal('refused'), reason: z.string() }),
   /** Hashes of the job's files whose contents must be sent, in this order. */
@@ -108,13 +150,28 @@ export const elementMessage = z.discriminatedUnion('type', [
 
 export type ElementMessage = z.infer<typeof elementMessage>;
 
-export const userMessage = z.object({
+/** The same in all sessions of a run, so that an element can share its slots between runs. */
+const runId = z.string().max(64);
+
+const jobMessage = z.object({
   type: z.literal('job'),
+  version,
+  run: runId.optional(),
   /** A {@link JobRequest}. */
   text: z.string(),
   permit: permitSchema.optional(),
   signature: z.string().optional(),
+  /** Shows that the user can read the element's `keyFile`. */
+  proof: z.string().optional(),
 });
+export type JobMessage = z.infer<typeof jobMessage>;
+
+export const userMessage = z.discriminatedUnion('type', [
+  jobMessage,
+  /** Asks for slots, instead of those that the session has. */
+  z.object({ type: z.literal('claim'), version, run: runId, slots: z.int().min(1) }),
+]);
+export type UserMessage = z.infer<typeof userMessage>;
 
 /** The first byte of each message. */
 const kinds = { control: 0, controlPart: 1, file: 2, stdout: 3, stderr: 4, alive: 5 } as const;
@@ -125,7 +182,7 @@ const kindNames = new Map<number, keyof typeof kinds>(
 
 export type Received<Control> =
   | { readonly kind: 'control'; readonly message: Control }
-  | { readonly kind: 'rsplib'; readonly message: ScriptingMessage }
+  | { readonly kind: 'rsplib'; readonly message: ScriptingMessage; readonly flags: number }
   | { readonly kind: DataKind; readonly data: Uint8Array };
 
 /** The other side is gone, or has broken the protocol. */
@@ -171,8 +228,17 @@ export class Conversation<Control> {
     return this.#send('alive', new Uint8Array(0));
   }
 
-  sendRsplib(message: ScriptingMessage): Promise<void> {
-    return this.#transmit(encodeScripting(message), scriptingPpid);
+  /** Sends a part of a file without copying it. @param message its first byte is free, and the content follows */
+  sendFilePart(message: Uint8Array): Promise<void> {
+    message[0] = kinds.file;
+    return this.#transmit(message, runPpid);
+  }
+
+  /** @param flags for a greeting, where RSPLIB has none */
+  sendRsplib(message: ScriptingMessage, flags?: number): Promise<void> {
+    const data = encodeScripting(message);
+    if (flags !== undefined) data[1] = flags;
+    return this.#transmit(data, scriptingPpid);
   }
 
   async receive(): Promise<Received<Control>> {
@@ -180,7 +246,7 @@ export class Conversation<Control> {
     for (let sizeBytes = 0; sizeBytes <= maxControlBytes;) {
       const { kind, data } = await this.#next();
       if (kind === 'alive') continue;
-      if (kind === 'rsplib') return { kind, message: parseRsplib(data) };
+      if (kind === 'rsplib') return { kind, message: parseRsplib(data), flags: data[1] ?? 0 };
       if (kind !== 'control' && kind !== 'controlPart') return { kind, data };
       parts.push(data);
       sizeBytes += data.length;
@@ -197,7 +263,7 @@ export class Conversation<Control> {
   }
 
   #send(kind: keyof typeof kinds, data: Uint8Array): Promise<void> {
-    const message = new Uint8Array(1 + data.length);
+    const message = Buffer.allocUnsafe(1 + data.length);
     message[0] = kinds[kind];
     message.set(data, 1);
     return this.#transmit(message, runPpid);

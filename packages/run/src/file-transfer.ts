@@ -1,45 +1,14 @@
 import { createHash } from 'node:crypto';
-import { createReadStream, readFileSync, writeFileSync } from 'node:fs';
-import { open, readdir, stat } from 'node:fs/promises';
-import { join, normalize } from 'node:path';
+import type { Hash } from 'node:crypto';
+import { createReadStream, createWriteStream, readFileSync, writeFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { posix, sep } from 'node:path';
+import { pipeline } from 'node:stream/promises';
 import { ConversationEnd, isBelow, partBytes } from './conversation.ts';
 import type { Conversation, FileEntry } from './conversation.ts';
 
-/** A folder with more files and folders is an error. With links, a few folders can contain each other very often. */
-const maxListedFiles = 100_000;
-
-/**
- * A file, or all files below a folder, in a fixed order. Links count as what they lead to, but those that lead nowhere, or to a folder around
- * them, are left out.
- * @throws an Error of Node if there is no such path; an Error if it is a device or the like
- */
-export async function listFiles(
-  root: string,
-  path: string,
-  maxFiles = maxListedFiles,
-): Promise<readonly FileEntry[]> {
-  let listed = 0;
-  const list = async (path: string, around: readonly string[]): Promise<readonly FileEntry[]> => {
-    if (++listed > maxFiles) throw new Error(`${path} is one of more than ${maxFiles} files`);
-    const found = await stat(join(root, path)).catch((thrown: unknown) => {
-      if (around.length === 0 || !leadsNowhere(thrown)) throw thrown;
-    });
-    if (found?.isFile()) return [{ path, sizeBytes: found.size, mode: found.mode & 0o777 }];
-    if (found?.isDirectory()) {
-      const folder = `${found.dev}:${found.ino}`;
-      if (around.includes(folder)) return [];
-      const names = (await readdir(join(root, path))).sort();
-      return (await Promise.all(names.map((name) => list(join(path, name), [...around, folder])))).flat();
-    }
-    if (around.length === 0) throw new Error(`${path} is neither a file nor a folder`);
-    return [];
-  };
-  return list(path, []);
-}
-
-function leadsNowhere(thrown: unknown): boolean {
-  return thrown instanceof Error && 'code' in thrown && (thrown.code === 'ENOENT' || thrown.code === 'ELOOP');
-}
+/** Read or written with one system call. */
+const batchBytes = 16 * partBytes;
 
 /** Small files are read and written at once: for them, waiting for another thread takes ten times as long. */
 const isSmall = (sizeBytes: number): boolean => sizeBytes <= partBytes;
@@ -47,7 +16,7 @@ const isSmall = (sizeBytes: number): boolean => sizeBytes <= partBytes;
 /** The first part of a file. */
 function read(path: string, sizeBytes: number): AsyncIterable<Buffer> | Iterable<Buffer> {
   if (isSmall(sizeBytes)) return [readFileSync(path).subarray(0, sizeBytes)];
-  return createReadStream(path, { end: sizeBytes - 1, highWaterMark: partBytes });
+  return createReadStream(path, { end: sizeBytes - 1, highWaterMark: batchBytes });
 }
 
 export async function hashFile(path: string, sizeBytes: number, algorithm = 'sha256'): Promise<string> {
@@ -72,7 +41,26 @@ export async function sendFile(
   path: string,
   sizeBytes: number,
 ): Promise<void> {
-  for await (const part of readWhole(path, sizeBytes)) await conversation.sendData('file', part);
+  if (isSmall(sizeBytes)) {
+    for await (const part of readWhole(path, sizeBytes)) await conversation.sendData('file', part);
+    return;
+  }
+  const file = await open(path);
+  try {
+    for (let leftBytes = sizeBytes; leftBytes > 0;) {
+      // The kernel writes straight into the messages.
+      const messages: Buffer[] = [];
+      for (let room = Math.min(leftBytes, batchBytes); room > 0; room -= partBytes)
+        messages.push(Buffer.allocUnsafe(1 + Math.min(room, partBytes)));
+      const { bytesRead } = await file.readv(messages.map((message) => message.subarray(1)));
+      if (bytesRead === 0) throw new Error(`${path} has become shorter while it was sent`);
+      leftBytes -= bytesRead;
+      for (const [index, message] of messages.slice(0, Math.ceil(bytesRead / partBytes)).entries())
+        await conversation.sendFilePart(message.subarray(0, 1 + bytesRead - index * partBytes));
+    }
+  } finally {
+    await file.close();
+  }
 }
 
 /**
@@ -80,39 +68,43 @@ export async function sendFile(
  * @throws ConversationEnd if it belongs to none that the job should leave
  */
 export function wantedPath(path: string, returns: readonly string[]): string {
-  const wanted = normalize(path);
+  const wanted = plainPath(path);
+  // Windows would take these for a folder, a drive or a hidden stream.
+  if (sep === '\\' && /[\\:]/.test(path)) throw new Error(`Windows cannot store ${path}`);
   if (isBelow(path) && returns.some((name) => isIn(wanted, name))) return wanted;
   throw new ConversationEnd(`unexpected file ${path}`);
 }
 
+/** The one spelling of a relative path: `./a//b/` is `a/b`. */
+export const plainPath = (path: string): string => posix.normalize(path).replace(/\/$/, '');
+
 /** Whether a path is that of a file or folder, or below it. */
 export function isIn(path: string, folder: string): boolean {
-  const name = normalize(folder).replace(/\/$/, '');
-  return path === name || path.startsWith(`${name}/`);
+  const name = plainPath(folder);
+  return name === '.' ? isBelow(path) : path === name || path.startsWith(`${name}/`);
 }
 
-/** @returns the SHA-256 of the file */
+/** The file is private until somebody gives it its mode. @param hash gets the content */
 export async function receiveFile(
   conversation: Conversation<unknown>,
   path: string,
-  { sizeBytes, mode }: FileEntry,
-): Promise<string> {
-  const hash = createHash('sha256');
-  const small: Uint8Array[] = [];
-  const file = isSmall(sizeBytes) ? undefined : await open(path, 'w', mode);
-  try {
+  { sizeBytes }: FileEntry,
+  hash?: Hash,
+): Promise<void> {
+  async function* parts(): AsyncGenerator<Uint8Array> {
     for (let leftBytes = sizeBytes; leftBytes > 0;) {
       const part = await conversation.receive();
       if (part.kind !== 'file' || part.data.length > leftBytes)
         throw new ConversationEnd(`expected ${leftBytes} more bytes of a file`);
-      hash.update(part.data);
-      if (file === undefined) small.push(part.data);
-      else await file.appendFile(part.data);
+      hash?.update(part.data);
       leftBytes -= part.data.length;
+      yield part.data;
     }
-  } finally {
-    await file?.close();
   }
-  if (file === undefined) writeFileSync(path, Buffer.concat(small), { mode });
-  return hash.digest('hex');
+  const mode = 0o600;
+  if (!isSmall(sizeBytes))
+    return pipeline(parts, createWriteStream(path, { mode, highWaterMark: batchBytes }));
+  const small: Uint8Array[] = [];
+  for await (const part of parts()) small.push(part);
+  writeFileSync(path, Buffer.concat(small), { mode });
 }

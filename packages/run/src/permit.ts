@@ -1,13 +1,16 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { createHash, createPublicKey, generateKeyPairSync, sign, verify } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { existsSync, readFileSync } from 'node:fs';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ErrorCode, RSerPoolError } from 'rserpool';
+import { ErrorCode, RSerPoolError, silent } from 'rserpool';
+import type { Log } from 'rserpool';
 import * as z from 'zod';
 import type { Permit } from './conversation.ts';
+import { messageOf } from './errors.ts';
+import { allowedSigners } from './jobs/allowed-keys.ts';
 
 /*
  * The owner of an SSH key signs once per run, with `ssh-keygen -Y sign`, that a new key may send jobs to a pool for some days. That key signs
@@ -30,6 +33,9 @@ export interface SignedJob {
   readonly permit?: Permit | undefined;
   readonly signature?: string | undefined;
 }
+
+/** Who has sent a job, or why it must not run. */
+export type Admission = { readonly user: string } | { readonly refusal: string };
 
 /** Signs the jobs of a run. */
 export class JobSigner {
@@ -63,47 +69,55 @@ export class JobGuard {
   readonly #allowedSigners: string;
   readonly #pool: string;
   /** Permits whose SSH signature was checked, by the hash of everything that this depends on. */
-  readonly #checked = new Map<string, Promise<void>>();
-  #lastRefusal = '';
+  readonly #checked = new Map<string, Promise<string>>();
+  readonly #log: Log;
+  #file = { text: '', signers: '' };
 
   /**
    * @param allowedSigners a file of public keys, as `ssh-keygen` or `authorized_keys` have them. It is read again when it changes.
    * @throws RSerPoolError invalid-argument if it could not check any signature
    */
-  constructor(allowedSigners: string, pool: string) {
+  constructor(allowedSigners: string, pool: string, log: Log = silent) {
     const missing = existsSync(allowedSigners) ? whyNoSshKeygen() : `there is no file ${allowedSigners}`;
     if (missing !== undefined) throw new RSerPoolError(ErrorCode.invalidArgument, `allow: ${missing}`);
     this.#allowedSigners = allowedSigners;
     this.#pool = pool;
+    this.#log = log;
+    this.#readSigners();
   }
 
-  /** @returns why the job must not run; undefined if it may */
-  async refusalOf({ text, permit, signature }: SignedJob, challenge: string): Promise<string | undefined> {
+  async admit({ text, permit, signature }: SignedJob, challenge: string): Promise<Admission> {
     if (permit === undefined || signature === undefined)
-      return 'it runs only signed jobs: use --sign with the SSH key that it knows';
+      return { refusal: 'it runs only signed jobs: use --sign with the SSH key that it knows' };
     const allowed = permitText.safeParse(parseJson(permit.text));
-    if (!allowed.success) return 'the permit is malformed';
+    if (!allowed.success) return { refusal: 'the permit is malformed' };
     const { pool, publicKey, expiresAtMs } = allowed.data;
-    if (pool !== this.#pool) return `the jobs are signed for pool '${pool}'`;
-    if (expiresAtMs < Date.now()) return 'the signature has expired: start the run again, and it continues';
+    if (pool !== this.#pool) return { refusal: `the jobs are signed for pool '${pool}'` };
+    if (expiresAtMs < Date.now())
+      return { refusal: 'the signature has expired: start the run again, and it continues' };
     try {
-      await this.#checkPermit(permit);
-    } catch {
-      return 'it does not know the key that signed the jobs';
+      const user = await this.#checkPermit(permit);
+      if (isSigned(challenge + text, signature, publicKey)) return { user };
+      return { refusal: 'the job was changed on its way' };
+    } catch (thrown) {
+      if (isUnknownKey(thrown)) return { refusal: 'it does not know the key that signed the jobs' };
+      return { refusal: `it cannot check the signature: ${messageOf(thrown)}` };
     }
-    return isSigned(challenge + text, signature, publicKey) ? undefined : 'the job was changed on its way';
   }
 
-  /** A user that is refused tries again several times a second, for which one line in the log is enough. */
-  isNews(user: string, refusal: string): boolean {
-    const last = `${user.replace(/:\d+$/, '')} ${refusal}`;
-    const isNews = last !== this.#lastRefusal;
-    this.#lastRefusal = last;
-    return isNews;
+  #readSigners(): string {
+    const text = readFileSync(this.#allowedSigners, 'utf8');
+    if (text !== this.#file.text) {
+      const { signers, skipped } = allowedSigners(text);
+      for (const why of skipped)
+        this.#log('warn', 'key skipped', { text: `${this.#allowedSigners}, ${why}` });
+      this.#file = { text, signers };
+    }
+    return this.#file.signers;
   }
 
-  async #checkPermit({ text, signature }: Permit): Promise<void> {
-    const signers = allowedSigners(await readFile(this.#allowedSigners, 'utf8'));
+  async #checkPermit({ text, signature }: Permit): Promise<string> {
+    const signers = this.#readSigners();
     const key = createHash('sha256')
       .update(JSON.stringify([signers, text, signature]))
       .digest('hex');
@@ -112,17 +126,16 @@ export class JobGuard {
     setTimeout(() => this.#checked.delete(key), checkedForMs).unref(); // keys in the file can expire
     const check = verifyPermit(signers, text, signature);
     this.#checked.set(key, check);
+    check.catch((thrown: unknown) => isUnknownKey(thrown) || this.#checked.delete(key)); // a full disk may pass
     return check;
   }
 }
 
-/** Lines that begin with the key, as in `authorized_keys` and .pub files, get the name that `allowed_signers` wants. */
-function allowedSigners(text: string): string {
-  return text.replaceAll(/^(?=(ssh|ecdsa|sk)-\S+ )/gm, '* ');
-}
+const isUnknownKey = (thrown: unknown): boolean =>
+  /No principal matched|verification failed/.test(messageOf(thrown));
 
-/** @throws if nobody of the list has signed it */
-async function verifyPermit(signers: string, text: string, signature: string): Promise<void> {
+/** @returns the signer's name and the fingerprint of the key @throws if nobody of the list has signed it */
+async function verifyPermit(signers: string, text: string, signature: string): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'rserpool-permit-'));
   try {
     const [list, file] = [join(folder, 'allowed_signers'), join(folder, 'signature')];
@@ -130,7 +143,11 @@ async function verifyPermit(signers: string, text: string, signature: string): P
     const [signer = ''] = (await sshKeygen(['-Y', 'find-principals', '-f', list, '-s', file], '')).split(
       '\n',
     );
-    await sshKeygen(['-Y', 'verify', '-f', list, '-I', signer, '-n', namespace, '-s', file], text);
+    const good = await sshKeygen(
+      ['-Y', 'verify', '-f', list, '-I', signer, '-n', namespace, '-s', file],
+      text,
+    );
+    return `${signer} ${/SHA256:\S+/.exec(good)?.[0] ?? ''}`;
   } finally {
     await rm(folder, { recursive: true });
   }
@@ -154,8 +171,11 @@ function parseJson(text: string): unknown {
 }
 
 function whyNoSshKeygen(): string | undefined {
-  if (spawnSync('ssh-keygen', ['-?']).error === undefined) return undefined;
-  return 'this takes ssh-keygen, which is missing: install OpenSSH (openssh-client on Debian)';
+  const { error, stderr } = spawnSync('ssh-keygen', ['-?'], { encoding: 'utf8' });
+  if (error !== undefined)
+    return 'this takes ssh-keygen, which is missing: install OpenSSH (openssh-client on Debian)';
+  if (!stderr.includes('usage:')) return `ssh-keygen does not work: ${stderr.trim()}`;
+  return stderr.includes('find-principals') ? undefined : 'this takes ssh-keygen of OpenSSH 8.2 or later';
 }
 
 /** @throws with what it has written to standard error */

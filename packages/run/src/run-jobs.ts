@@ -1,48 +1,254 @@
 import { resolve } from 'node:path';
-import { PoolUser } from 'rserpool';
+import { ErrorCode, PoolUser, RSerPoolError } from 'rserpool';
 import type { PoolUserOptions } from 'rserpool';
-import { defaultKeepMs, PoolRun } from './client/pool-run.ts';
+import { CommandLineJobs } from './client/command-line.ts';
+import type { CommandLine } from './client/command-line.ts';
+import { defaultKeepMs } from './client/element-session.ts';
+import { readEnvironment } from './client/environment.ts';
+import { JobPlan } from './client/job-plan.ts';
+import type { PlanOptions } from './client/job-plan.ts';
+import { commandLine, JobReporter, tagOf } from './client/job-reporter.ts';
+import type { ReporterOptions } from './client/job-reporter.ts';
+import { PoolRun } from './client/pool-run.ts';
 import type { RunOptions } from './client/pool-run.ts';
+import { runOnAll } from './client/run-on-all.ts';
 import { startInSlurm } from './client/slurm.ts';
 import type { SlurmOptions } from './client/slurm.ts';
 import { timingThatKeeps } from './conversation.ts';
 import { scriptingPool } from './element/serve-scripting.ts';
-import type { Job } from './jobs/job-queue.ts';
+import { wrongInput } from './errors.ts';
+import type { HaltRule, Job } from './jobs/job-queue.ts';
+import { tableFormat } from './jobs/job-results.ts';
+import { pipeBlocks } from './jobs/line-blocks.ts';
 import { JobSigner } from './permit.ts';
 
-export interface RunJobsOptions extends Partial<Omit<RunOptions, 'signer'>> {
+/** Of each output of a job, if that has to become a string of JSON or a cell of a table. */
+const maxTextBytes = 32 * 2 ** 20;
+
+export interface RunJobsOptions extends Partial<
+  Omit<RunOptions, 'signer' | 'environment' | 'pipe' | 'more' | 'names'> & ReporterOptions & PlanOptions
+> {
   readonly client?: PoolUserOptions | undefined;
+  /** Path of the SSH key that signs the jobs. */
   readonly sign?: string | undefined;
-  readonly slurm?: Omit<SlurmOptions, 'isBusy'> | undefined;
+  /** Each job begins with a copy of this folder. */
+  readonly env?: string | undefined;
+  /** Runs in that folder once on each machine. */
+  readonly setup?: string | undefined;
+  readonly slurm?: Pick<SlurmOptions, 'elements' | 'options' | 'command' | 'checkIntervalMs'> | undefined;
+  /** Write the commands, and run nothing. */
+  readonly isDryRun?: boolean | undefined;
+  /** Jobs that are read from a stream before their turn. Default 1,000. */
+  readonly readAhead?: number | undefined;
+  /** The jobs begin. @returns called when they are over */
+  readonly watch?: ((progress: () => RunProgress, user: PoolUser) => () => Promise<void>) | undefined;
 }
 
-/** Runs jobs in a pool, from the connection to the last result. */
+/** `skipped` jobs were done by an earlier run, and are not in the other numbers. */
+export type RunProgress = PoolRun['state'] & { readonly skipped: number };
+
+/** `exitCode` is that of GNU parallel. */
+export type RunSummary = Readonly<Record<'total' | 'succeeded' | 'failed' | 'repeated' | 'exitCode', number>>;
+
+type Settings = RunJobsOptions &
+  PlanOptions &
+  ReporterOptions &
+  Pick<RunOptions, 'pool' | 'retries' | 'tell'>;
+
+/**
+ * Runs jobs in a pool: plans them, leaves out what the log knows as done, gets machines, and stores and prints the results.
+ * @throws RSerPoolError invalid-argument, aborted, no-element; an Error if results cannot be written
+ */
 export async function runJobs(
-  jobs: readonly Job[],
-  { client, sign, slurm, pool = scriptingPool, ...options }: RunJobsOptions,
-): Promise<Record<'total' | 'succeeded' | 'failed' | 'repeated', number>> {
-  const signer = sign === undefined ? undefined : await JobSigner.create(sign, pool);
-  const timing = { ...timingThatKeeps(options.keepMs ?? defaultKeepMs), ...client?.timing };
-  const user = new PoolUser({ ...client, timing });
-  const run = new PoolRun(user, jobs, {
-    pool,
-    signer,
+  work: Iterable<Job> | AsyncIterable<Job> | CommandLine,
+  options: RunJobsOptions = {},
+): Promise<RunSummary> {
+  const settings: Settings = {
+    pool: scriptingPool,
     retries: 1,
     directory: resolve(),
     basefiles: [],
+    keepOrder: false,
+    tag: false,
     signal: new AbortController().signal,
     tell: () => undefined,
-    onStart: () => undefined,
-    onRepeat: () => undefined,
-    onEnd: () => Promise.resolve(),
+    write: () => Promise.resolve(),
     ...options,
+  };
+  const source = await sourceOf(work, settings);
+  if (settings.isDryRun === true) return printCommands(source, settings);
+  const { client, keepMs = defaultKeepMs } = settings;
+  const luggage = await luggageOf(settings);
+  const user = new PoolUser({
+    items: Infinity,
+    multipath: true,
+    ...client,
+    timing: { ...timingThatKeeps(keepMs), ...client?.timing },
   });
-  const leave = slurm && startInSlurm({ ...slurm, isBusy: () => run.state.waiting > 0 });
+  const reporter = new JobReporter([], settings);
   try {
-    await run.run();
-    return run.state;
+    return await runFrom(source, user, reporter, {
+      ...settings,
+      ...luggage,
+      ...reporting(reporter, settings),
+    });
   } finally {
-    leave?.();
-    await user.close();
+    await reporter.close().finally(() => user.close());
   }
+}
+
+/** Where the jobs of a run come from. */
+interface Source {
+  readonly plan: JobPlan;
+  readonly count?: number | undefined;
+  /** Instead of the plan's jobs: one for each block of `pipe`, or without that for each machine. */
+  readonly newJob?: (stdin?: string) => Job;
+  readonly pipe?: Omit<NonNullable<RunOptions['pipe']>, 'newJob'>;
+}
+
+async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings): Promise<Source> {
+  if (!('words' in work)) {
+    const plan = new JobPlan(work, [], settings);
+    return { plan, count: Array.isArray(work) ? await plan.preview() : undefined };
+  }
+  const told = new Set<string>(); // files are read twice
+  const tell = (text: string): void => {
+    if (!told.has(text)) settings.tell(text);
+    told.add(text);
+  };
+  const jobs = new CommandLineJobs(work, { ...settings, tell });
+  const { each, returns = [], grouping, hasHeader } = work;
+  const plan = new JobPlan(jobs, returns, settings);
+  if (each === undefined) return { plan, count: jobs.canRepeat ? await plan.preview() : undefined };
+  const jobAt = (seq: number): Job => jobs.job({ seq, values: [], names: [] });
+  // Only `{#}` can tell their results apart.
+  for (const seq of [1, 2]) plan.checkResults({ ...jobAt(seq), command: String(seq) });
+  let seq = 0;
+  const newJob = (stdin?: string): Job => ({ ...jobAt(++seq), stdin });
+  if (each === 'machine') return { plan, newJob };
+  return { plan, newJob, pipe: { ...each, stream: process.stdin, lines: grouping?.rows, hasHeader } };
+}
+
+async function printCommands(
+  { plan, newJob, pipe }: Source,
+  { write, tag, maxJobs = Infinity }: Settings,
+): Promise<RunSummary> {
+  let total = 0;
+  const print = (job: Job): Promise<void> => {
+    const slot = (total++ % maxJobs) + 1;
+    return write(
+      'stdout',
+      Buffer.from(commandLine(job.commandAt?.(slot) ?? job.command, tagOf(job, tag, ''))),
+    );
+  };
+  if (newJob === undefined) for await (const job of plan) await print(job);
+  else if (pipe === undefined) await print(newJob());
+  else
+    for (const blocks = pipeBlocks(pipe.stream, pipe); (await blocks.next()).done !== true;)
+      await print(newJob());
+  return { total, succeeded: 0, failed: 0, repeated: 0, exitCode: 0 };
+}
+
+/** What travels with each job. */
+async function luggageOf({
+  env,
+  setup,
+  sign,
+  pool,
+  directory,
+}: Settings): Promise<Pick<RunOptions, 'environment' | 'signer'>> {
+  const folder = env === undefined ? undefined : resolve(directory, env);
+  const reading = (env ?? setup) === undefined ? undefined : readEnvironment(folder, setup ?? '');
+  const environment = await reading?.catch((thrown: unknown) => Promise.reject(wrongInput(thrown)));
+  return { environment, signer: sign === undefined ? undefined : await JobSigner.create(sign, pool) };
+}
+
+function reporting(
+  reporter: JobReporter,
+  settings: Settings,
+): Pick<RunOptions, 'onStart' | 'onRepeat' | 'onEnd' | 'maxOutputBytes'> {
+  const { json = false, results, maxOutputBytes } = settings;
+  const isText = results === undefined ? json : tableFormat(results) !== undefined;
+  return {
+    maxOutputBytes: isText ? Math.min(maxOutputBytes ?? Infinity, maxTextBytes) : maxOutputBytes,
+    onStart: (job, host) => {
+      settings.onStart?.(job, host);
+      reporter.started(job, host);
+    },
+    onRepeat: (job, attempt) => {
+      settings.onRepeat?.(job, attempt);
+      reporter.repeated(job, attempt);
+    },
+    onEnd: async (job, attempt) => {
+      await settings.onEnd?.(job, attempt);
+      await reporter.ended(job, attempt);
+    },
+  };
+}
+
+async function runFrom(
+  { plan, count, newJob, pipe }: Source,
+  user: PoolUser,
+  reporter: JobReporter,
+  settings: Settings & RunOptions,
+): Promise<RunSummary> {
+  const { halt, readAhead = 1_000 } = settings;
+  const announced = (job: Job): Job => {
+    reporter.add(job);
+    return job;
+  };
+  if (newJob !== undefined && pipe === undefined) {
+    const failed = await runOnAll(user, () => announced(newJob()), settings);
+    return { ...reporter.counts, failed, exitCode: Math.min(failed, 101) };
+  }
+  async function* jobs(): AsyncGenerator<Job> {
+    for await (const job of plan) yield announced(job);
+  }
+  // A percentage needs the number of all jobs.
+  const ahead = halt?.isPercent === true && count === undefined ? Infinity : readAhead;
+  const run = new PoolRun(user, [], {
+    ...settings,
+    names: plan.names,
+    more: { jobs: jobs(), ahead, count },
+    pipe: pipe && newJob && { ...pipe, newJob: (stdin) => announced(newJob(stdin)) },
+  });
+  const leaveSlurm = count === 0 ? undefined : machinesFromSlurm(run, settings);
+  const unwatch = settings.watch?.(() => ({ ...run.state, skipped: plan.skipped }), user);
+  try {
+    await run.run(() => reporter.flush());
+    const { total, succeeded, failed, repeated } = run.state;
+    if (succeeded + failed < total)
+      settings.tell(`--halt has stopped the run after ${succeeded + failed} jobs`);
+    return { total, succeeded, failed, repeated, exitCode: exitCodeOf(run, halt) };
+  } finally {
+    leaveSlurm?.();
+    await unwatch?.();
+  }
+}
+
+/** @returns gives them back */
+function machinesFromSlurm(run: PoolRun, { slurm, tell }: Settings): (() => void) | undefined {
+  if (slurm === undefined) return undefined;
+  return startInSlurm({
+    ...slurm,
+    tell,
+    isBusy: () => run.state.waiting > 0,
+    progress: () => run.state.succeeded + run.state.failed,
+    onGiveUp: (reason) => {
+      if (run.state.running > 0)
+        tell(reason); // the pool has other machines
+      else run.fail(new RSerPoolError(ErrorCode.noElement, reason));
+    },
+  });
+}
+
+function exitCodeOf({ state: { failed, total }, haltedBy }: PoolRun, halt: HaltRule | undefined): number {
+  if (haltedBy === undefined || halt === undefined) return Math.min(failed, 101);
+  if (halt.counts === 'success') return 0;
+  const count = halt.isPercent ? (halt.failures * total) / 100 : halt.failures;
+  const failedThen = Math.min(failed, Math.ceil(count));
+  if (count !== 1) return halt.isPercent ? Math.ceil((100 * failedThen) / total) : Math.min(failedThen, 101);
+  if (haltedBy.outcome === 'succeeded') return 0;
+  const { exitCode = 0, signal = 0 } = haltedBy.end ?? {};
+  return signal > 0 ? 128 + signal : Math.max(exitCode, 1);
 }

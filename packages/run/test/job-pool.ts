@@ -14,15 +14,20 @@ import { remainingJobs } from '../src/jobs/job-log.ts';
 import { planJob } from '../src/jobs/plan-jobs.ts';
 
 let registrar: Registrar;
-/** Removed after the tests. */
-export const root = mkdtempSync(join(tmpdir(), 'rserpool-run-test-'));
-beforeAll(async () => {
-  registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
-});
-afterAll(async () => {
-  await registrar.stop();
-  rmSync(root, { recursive: true });
-});
+let root: string;
+
+/** Each test file calls this, because files can share this module. @returns a folder that is removed after the tests */
+export function useJobPool(): string {
+  root = mkdtempSync(join(tmpdir(), 'rserpool-run-test-'));
+  beforeAll(async () => {
+    registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+  });
+  afterAll(async () => {
+    await registrar.stop();
+    rmSync(root, { recursive: true });
+  });
+  return root;
+}
 
 let pools = 0;
 export const newPool = (): string => `Run${++pools}`;

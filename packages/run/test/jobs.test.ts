@@ -165,7 +165,7 @@ describe('whose fault it was', () => {
       return queue.counts.failed;
     };
     expect(['soon,fail=2', '1', '2', 'now,fail=7%', 'soon,fail=1%'].map(failuresUntilHalt)).toEqual([
-      2, 1, 1, 7, 3,
+      2, 1, 1, 7, 1,
     ]);
     expect(() => parseHalt('soon')).toThrow('expected soon,fail=N');
   });

@@ -5,7 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { readEnvironment } from '../src/client/environment.ts';
 import { JobProcesses } from '../src/element/job-processes.ts';
-import { element, newPool, root, run } from './job-pool.ts';
+import { element, newPool, run, useJobPool } from './job-pool.ts';
+
+const root = useJobPool();
 
 test('everything is printed, however slow the reader is', async () => {
   const pool = newPool();
@@ -75,11 +77,9 @@ test('a job that starts itself again and again ends with all its processes', asy
   const folder = mkdtempSync(join(root, 'processes-'));
   const command = 'again() { sleep 60 & again; }; again';
   const noOutput = (): Promise<void> => Promise.resolve();
-  const end = new JobProcesses(folder, 50).run(
+  const end = new JobProcesses(folder, { processes: 50 }).run(
     { command, variables: {} },
-    folder,
-    new AbortController().signal,
-    noOutput,
+    { folder, signal: new AbortController().signal, onOutput: noOutput },
   );
   expect(await end).toMatchObject({ exceeded: 'processes' });
 });

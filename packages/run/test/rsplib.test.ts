@@ -99,7 +99,11 @@ async function run(
 }
 
 test('scriptingclient gets from our element what it gets from rspserver', async () => {
-  const element = await serveScripting({ pool: 'Client', registrars: [registrar.asapAddress] });
+  const element = await serveScripting({
+    pool: 'Client',
+    allowLocal: true,
+    registrars: [registrar.asapAddress],
+  });
   onTestFinished(() => element.abort());
   for (const uploadNeeded of [true, false]) {
     const session = await user.openSession('Client');
@@ -143,7 +147,7 @@ test('the package of a job brings files there and back, and tells what has faile
   const processes = new JobProcesses(folder);
   await rsplibElement('Package', async (conversation, session) =>
     runPackage(await conversation.receiveRsplib(), conversation, session, {
-      ...{ folder, processes, files: new FileStore(folder), guard: undefined, log: () => undefined },
+      ...{ folder, processes, files: new FileStore(folder), log: () => undefined },
     }),
   );
   const directory = mkdtempSync(join(root, 'files-'));

@@ -5,9 +5,12 @@ import { join } from 'node:path';
 import { PoolElement, PoolUser } from 'rserpool';
 import { beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Conversation, elementMessage, userMessage } from '../src/conversation.ts';
+import { Access } from '../src/element/access.ts';
 import { serveScripting } from '../src/element/serve-scripting.ts';
 import { JobGuard, JobSigner } from '../src/permit.ts';
-import { element, newPool, registrars, root, run } from './job-pool.ts';
+import { element, newPool, registrars, run, useJobPool } from './job-pool.ts';
+
+const root = useJobPool();
 
 describe('only signed jobs run', () => {
   const key = join(root, 'key');
@@ -45,13 +48,17 @@ describe('only signed jobs run', () => {
 
   test('unsigned, changed, repeated and expired jobs, and those for other pools, are refused', async () => {
     const guard = new JobGuard(allow, 'Pool');
+    const refusalOf = async (...args: Parameters<JobGuard['admit']>): Promise<string | undefined> => {
+      const admission = await guard.admit(...args);
+      return 'refusal' in admission ? admission.refusal : undefined;
+    };
     const signed = (await JobSigner.create(key, 'Pool')).sign('job', 'challenge');
-    expect(await guard.refusalOf(signed, 'challenge')).toBeUndefined();
-    expect(await guard.refusalOf({ text: 'job' }, 'challenge')).toContain('only signed jobs');
-    expect(await guard.refusalOf({ ...signed, text: 'another' }, 'challenge')).toContain('changed');
-    expect(await guard.refusalOf(signed, 'later')).toContain('changed');
+    expect(await refusalOf(signed, 'challenge')).toBeUndefined();
+    expect(await refusalOf({ text: 'job' }, 'challenge')).toContain('only signed jobs');
+    expect(await refusalOf({ ...signed, text: 'another' }, 'challenge')).toContain('changed');
+    expect(await refusalOf(signed, 'later')).toContain('changed');
     const refusalFor = async (keyFile: string, pool: string, lifeMs?: number): Promise<string | undefined> =>
-      guard.refusalOf((await JobSigner.create(keyFile, pool, lifeMs)).sign('job', ''), '');
+      refusalOf((await JobSigner.create(keyFile, pool, lifeMs)).sign('job', ''), '');
     expect(await refusalFor(key, 'Pool', -1)).toContain('expired');
     expect(await refusalFor(key, 'Other')).toContain("for pool 'Other'");
     expect(await refusalFor(join(root, 'other'), 'Pool')).toContain('does not know the key');
@@ -63,9 +70,11 @@ describe('only signed jobs run', () => {
         signature: signed.permit?.signature ?? '',
       },
     };
-    expect(await guard.refusalOf(forged, 'challenge')).toContain('does not know the key');
-    const refused = ['10.1.1.1:7', '10.1.1.1:8', '10.1.1.2:8'].map((user) => guard.isNews(user, 'no'));
-    expect(refused).toEqual([true, false, true]);
+    expect(await refusalOf(forged, 'challenge')).toContain('does not know the key');
+    const log = vi.fn();
+    const access = new Access(guard, new Uint8Array(), log);
+    for (const user of ['10.1.1.1:7', '10.1.1.1:8', '10.1.1.2:8']) access.logRefusal(user, 'no');
+    expect(log).toHaveBeenCalledTimes(2);
   });
 });
 
@@ -84,7 +93,7 @@ describe('whatever the other side sends', () => {
 
   test('an element runs only jobs that stay in their folder, and keeps no wrong content', async () => {
     const pool = newPool();
-    await element(pool, { jobs: 1 });
+    await element(pool, { jobs: 20, allowLocal: true, log: () => undefined });
     const user = new PoolUser({ registrars: registrars() });
     onTestFinished(() => user.close());
     for (const messages of [
@@ -113,12 +122,31 @@ describe('whatever the other side sends', () => {
     expect((await run(pool, 'cat', ['x'], { directory, inputs: ['x'] })).stdout).toBe('x');
   });
 
-  test('of links that a job leaves, a user gets the content', async () => {
+  test.each([undefined, 'wrong'])(
+    'an element refuses a job whose proof of ownership is %s',
+    async (proof) => {
+      const pool = newPool();
+      await element(pool, { log: () => undefined });
+      const user = new PoolUser({ registrars: registrars() });
+      onTestFinished(() => user.close());
+      const conversation = new Conversation(await user.openSession(pool), elementMessage);
+      await conversation.sendControl({ type: 'claim', version: 2, run: 'a', slots: 1 });
+      await conversation.sendControl({ ...job({}), proof });
+      const answers = [
+        await conversation.receive(),
+        await conversation.receive(),
+        await conversation.receive(),
+      ];
+      expect(answers).toMatchObject(['not-ready', 'ready', 'refused'].map((type) => ({ message: { type } })));
+    },
+  );
+
+  test('of links that leave their folder, a user gets the content', async () => {
     const pool = newPool();
     await element(pool);
     const leave = 'mkdir result; echo 1 >a; ln -s ../a result/b; ln -s . result/c; ln -s /missing result/d';
     const { directory } = await run(pool, `${leave}; :`, ['1'], { returns: ['result'] });
-    expect(readdirSync(join(directory, 'result'))).toEqual(['b']);
+    expect(readdirSync(join(directory, 'result'))).toEqual(['b', 'c']);
     expect(lstatSync(join(directory, 'result/b')).isFile()).toBe(true);
   });
 

@@ -1,47 +1,79 @@
-import type { PoolRun } from '@rserpool/run';
+import { writeFileSync } from 'node:fs';
+import { Socket } from 'node:net';
+import type { RunProgress } from '@rserpool/run';
 
 const intervalMs = 500;
 const logIntervalMs = 10_000;
+const barWidth = 20;
 
-/** A line at the bottom of the terminal that says how far a run is. Without a terminal it is a new line each time, and only on request. */
-export class RunProgress {
-  readonly #doneBefore: number;
-  readonly #isAlwaysShown: boolean;
+type Stream = 'stdout' | 'stderr';
+
+/** The descriptor of a stream that is neither a pipe nor a terminal. */
+const fileOf = (stream: { readonly fd?: number }): number | undefined =>
+  stream instanceof Socket ? undefined : stream.fd;
+
+/** The output of a run, and a line below it that says how far the run is. Without a terminal that is a new line each time, and only on request. */
+export class RunTerminal {
+  readonly files = { stdout: fileOf(process.stdout), stderr: fileOf(process.stderr) };
+  readonly #hasBar: boolean;
+  readonly #isRequested: boolean;
   readonly #startedAtMs = performance.now();
-  #timer: NodeJS.Timeout | undefined;
   #isShown = false;
+  /** Output has not ended its line, which progress would erase. */
+  #isInLine = false;
 
-  /** @param doneBefore jobs that an earlier run has done */
-  constructor(doneBefore: number, isAlwaysShown: boolean) {
-    this.#doneBefore = doneBefore;
-    this.#isAlwaysShown = isAlwaysShown;
+  constructor({ eta, bar }: { readonly eta: boolean; readonly bar: boolean }) {
+    this.#hasBar = bar;
+    this.#isRequested = eta || bar;
   }
 
-  follow(run: PoolRun): void {
+  /** @returns stops it */
+  follow(progress: () => RunProgress): () => void {
     const { isTTY } = process.stderr;
-    if (!isTTY && !this.#isAlwaysShown) return;
+    const line = (): string => (this.#hasBar ? barText(progress()) : '') + this.text(progress());
     const show = (): void => {
-      const text = this.text(run);
-      process.stderr.write(isTTY ? `\r\x1b[K${text}` : `${text}\n`);
+      if (this.#isInLine) return;
+      process.stderr.write(
+        isTTY ? `\r\x1b[K${line().slice(0, (process.stderr.columns || 80) - 1)}` : `${line()}\n`,
+      );
       this.#isShown = isTTY;
     };
-    this.#timer = setInterval(show, isTTY ? intervalMs : logIntervalMs);
+    const timer =
+      isTTY || this.#isRequested ? setInterval(show, isTTY ? intervalMs : logIntervalMs) : undefined;
+    return () => {
+      clearInterval(timer);
+      this.hide();
+      if (this.#isRequested) process.stderr.write(`${line()}\n`);
+    };
   }
 
   /** How far the run is. */
-  text(run: PoolRun): string {
-    return progressText(run.state, this.#doneBefore, performance.now() - this.#startedAtMs);
+  text(progress: RunProgress): string {
+    return progressText(progress, progress.skipped, performance.now() - this.#startedAtMs);
   }
 
-  stop(): void {
-    clearInterval(this.#timer);
+  tell(text: string): void {
     this.hide();
+    process.stderr.write(`rserpool: ${text}\n`);
   }
 
-  /** Writes output of a job in place of the line, which comes back below it. */
-  write(to: 'stdout' | 'stderr', data: Uint8Array): Promise<void> {
+  /** Writes output of a job in place of the line, which comes back below it. @throws Error unless everything was written */
+  async write(to: Stream, data: Uint8Array): Promise<void> {
     this.hide();
-    return new Promise((resolve) => process[to].write(data, () => resolve()));
+    if (process[to].isTTY) this.#isInLine = data.at(-1) !== 10;
+    const file = this.files[to];
+    try {
+      // For a file, Node's stream does not notice that only a part was written.
+      if (file !== undefined) writeFileSync(file, data);
+      else
+        await new Promise<void>((resolve, reject) => {
+          process[to].write(data, (error) => (error && to === 'stdout' ? reject(error) : resolve()));
+        });
+    } catch (cause) {
+      throw new Error(`cannot write to ${to}: ${cause instanceof Error ? cause.message : String(cause)}`, {
+        cause,
+      });
+    }
   }
 
   /** Makes room for other lines. */
@@ -53,21 +85,35 @@ export class RunProgress {
 
 /** @param elapsedMs since the first job could begin */
 export function progressText(
-  { total, succeeded, failed, running, repeated, machines, mayGrow }: Omit<PoolRun['state'], 'waiting'>,
+  {
+    total,
+    succeeded,
+    failed,
+    running,
+    repeated,
+    machines,
+    mayGrow,
+  }: Omit<RunProgress, 'waiting' | 'skipped'>,
   doneBefore: number,
   elapsedMs: number,
 ): string {
   const over = succeeded + failed;
-  const leftMs = over === 0 || mayGrow ? Infinity : (elapsedMs / over) * (total - over);
+  const isOver = over === total && !mayGrow;
+  const working = `${running} running on ${machines} ${machines === 1 ? 'machine' : 'machines'}`;
+  const leftMs = over === 0 || isOver || mayGrow ? Infinity : (elapsedMs / over) * (total - over);
   return [
     `${doneBefore + succeeded}${mayGrow ? '' : `/${doneBefore + total}`} done`,
-    machines === 0
-      ? 'waiting for a machine that runs `rserpool serve scripting`'
-      : `${running} running on ${machines} ${machines === 1 ? 'machine' : 'machines'}`,
+    ...(isOver ? [] : [machines === 0 ? `waiting for ${over === total ? 'values' : 'a slot'}` : working]),
     ...(failed > 0 ? [`${failed} failed`] : []),
     ...(repeated > 0 ? [`${repeated} repeated`] : []),
     ...(leftMs < Infinity ? [`${leftText(leftMs)} left`] : []),
   ].join(', ');
+}
+
+function barText({ total, succeeded, failed, skipped, mayGrow }: RunProgress): string {
+  if (mayGrow || skipped + total === 0) return '';
+  const share = (skipped + succeeded + failed) / (skipped + total);
+  return `[${'#'.repeat(share * barWidth).padEnd(barWidth)}] ${Math.floor(100 * share)}% `;
 }
 
 function leftText(ms: number): string {

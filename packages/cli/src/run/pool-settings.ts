@@ -4,7 +4,7 @@ import type { RunJobsOptions } from '@rserpool/run';
 import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
 import { inGroup, integer, type SettingValues, text } from '../settings/setting.ts';
-import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
+import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
 
 /** How a command that sends jobs gets its machines. */
 export const poolSettings = {
@@ -14,6 +14,7 @@ export const poolSettings = {
       min: 1,
     }),
     slurmOptions: text('<options>', "options for sbatch: '-p short -t 2:00:00 -c 8'"),
+    slurmCredential: text('<folder>', 'with --credential: one for the machines, with the role serve'),
   }),
   ...clientSettings,
 };
@@ -36,10 +37,22 @@ function slurmOf(values: PoolValues, pool: string): RunJobsOptions['slurm'] {
     throw wrongOption('--slurm', 'expected also --sign with an SSH key that has its .pub file beside it');
   if (values.registrar.length === 0 && !values.announce)
     throw wrongOption('--slurm', 'expected also --registrar with an address that the cluster can reach');
+  if (values.credential !== undefined && values.slurmCredential === undefined)
+    throw wrongOption('--slurm', 'expected also --slurm-credential, because machines need the role serve');
   const shared = Object.fromEntries(
-    Object.entries(values).filter(([name]) => Object.hasOwn(clientSettings, name)),
+    Object.entries(values).filter(
+      ([name]) => Object.hasOwn(clientSettings, name) && Object.hasOwn(elementSettings, name),
+    ),
   );
   const command = [process.execPath, resolve(process.argv[1] ?? ''), 'serve', 'scripting'];
-  command.push(...optionTexts({ ...shared, pool, allow }));
+  command.push(
+    ...optionTexts({
+      ...shared,
+      pool,
+      allow,
+      credential: values.slurmCredential,
+      label: values.requireLabel,
+    }),
+  );
   return { elements: slurm, options: slurmOptions, command };
 }

@@ -7,18 +7,21 @@ import { flag, inGroup, integer, type SettingValues, text } from '../settings/se
 export const scriptingSettings = inGroup('Scripting', {
   allow: text(
     '<file>',
-    'SSH keys whose jobs may run here, one in each line as in authorized_keys (default: only programs on this machine can send jobs)',
+    'SSH keys whose jobs may run here, one in each line as in authorized_keys (default: only your account on this machine can send jobs)',
   ),
+  allowLocal: flag('let every account on this machine run programs as you'),
   allowUnsigned: flag(
     "run the jobs of everybody who can reach this machine, also of RSPLIB's scriptingclient, which cannot sign",
   ),
-  jobs: integer('<n>', 'jobs at the same time (default: the number of cores)', { min: 1 }),
+  jobs: integer('<n>', 'job slots (default: the number of CPUs, within the quota of a container)', {
+    min: 1,
+  }),
 });
 
 export function scriptingService(
   options: ServiceOptions,
-  { allow, allowUnsigned, jobs }: SettingValues<typeof scriptingSettings>,
+  { allow, allowLocal, allowUnsigned, jobs }: SettingValues<typeof scriptingSettings>,
 ): Promise<PoolElement> {
   // Its limit is the number of jobs.
-  return serveScripting({ ...options, maxSessions: undefined, allow, allowUnsigned, jobs });
+  return serveScripting({ ...options, maxSessions: undefined, allow, allowLocal, allowUnsigned, jobs });
 }

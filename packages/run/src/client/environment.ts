@@ -1,10 +1,11 @@
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
-import type { FileEntry, InputFile } from '../conversation.ts';
-import { hashFile, listFiles } from '../file-transfer.ts';
+import type { InputFile } from '../conversation.ts';
+import { hashFile } from '../file-transfer.ts';
+import { listTree } from '../file-tree.ts';
+import type { FileTree } from '../file-tree.ts';
+import { gitFilter, isRepository } from './git-filter.ts';
 
 /** What the folder of each job has from the beginning. */
 export interface Environment {
@@ -24,10 +25,11 @@ export interface Environment {
  */
 export async function readEnvironment(directory: string | undefined, setup: string): Promise<Environment> {
   const files: InputFile[] = [];
-  if (directory !== undefined)
-    for (const file of await listEnvironment(directory))
-      files.push({ ...file, sha256: await hashFile(join(directory, file.path), file.sizeBytes) });
-  const text = Buffer.from(JSON.stringify({ files, setup }));
+  const tree = directory === undefined ? undefined : await listEnvironment(directory);
+  // Without times, or each `touch` would repeat the set-up.
+  for (const { path, sizeBytes, mode } of tree?.files ?? [])
+    files.push({ path, sizeBytes, mode, sha256: await hashFile(join(directory ?? '', path), sizeBytes) });
+  const text = Buffer.from(JSON.stringify({ files, layout: tree?.layout, setup }));
   const sha256 = createHash('sha256').update(text).digest('hex');
   return {
     directory: directory ?? '',
@@ -37,18 +39,9 @@ export async function readEnvironment(directory: string | undefined, setup: stri
   };
 }
 
-async function listEnvironment(directory: string): Promise<readonly FileEntry[]> {
-  const names = (await namesInGit(directory)).filter((name) => existsSync(join(directory, name)));
-  const lists = (names.length > 0 ? names : ['.']).map((name) => listFiles(directory, name));
-  return (await Promise.all(lists)).flat();
-}
-
-/** @returns nothing if the folder does not belong to a repository, or git is missing */
-async function namesInGit(directory: string): Promise<readonly string[]> {
-  const options = ['--cached', '--others', '--exclude-standard', '-z'];
-  const listed = promisify(execFile)('git', ['-C', directory, 'ls-files', ...options], {
-    maxBuffer: 2 ** 28,
-  });
-  const { stdout } = await listed.catch(() => ({ stdout: '' }));
-  return [...new Set(stdout.split('\0').filter((name) => name !== ''))];
+function listEnvironment(directory: string): Promise<FileTree> {
+  const isWanted = gitFilter();
+  if (!isRepository(directory) && !isWanted(realpathSync.native(directory)))
+    throw new Error(`${directory} has nothing that git does not ignore; --basefile sends a folder as it is`);
+  return listTree(directory, ['.'], { isWanted });
 }

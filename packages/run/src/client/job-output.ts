@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { appendFileSync, createReadStream, rmSync } from 'node:fs';
 
 /** Output of one job that stays in memory; the rest waits in a file. */
@@ -6,19 +7,37 @@ const maxHeldBytes = 65_536;
 /** What a job has written to one of its outputs. It is printed as a whole when the job has ended. */
 export class JobOutput {
   readonly #newPath: () => string;
+  readonly #maxBytes: number;
+  #sizeBytes = 0;
   #held: Uint8Array[] = [];
   #heldBytes = 0;
   #file: string | undefined;
+  /** {@link text} had to replace bytes that are not UTF-8. */
+  wasAltered = false;
 
-  constructor(newPath: () => string) {
+  constructor(newPath: () => string, maxBytes: number) {
     this.#newPath = newPath;
+    this.#maxBytes = maxBytes;
   }
 
   get isEmpty(): boolean {
     return this.#heldBytes === 0 && this.#file === undefined;
   }
 
+  /** For a message; empty if it is no longer in memory. */
+  get lastLine(): string {
+    return Buffer.concat(this.#held).subarray(-300).toString().trim().split('\n').at(-1) ?? '';
+  }
+
+  /** @throws Error if it is too much. Then nothing is kept, because a part could be taken for the whole. */
   append(data: Uint8Array): void {
+    this.#sizeBytes += data.length;
+    if (this.#sizeBytes > this.#maxBytes) {
+      this.discard();
+      throw new Error(
+        `more output than the limit of ${this.#maxBytes} bytes; see --max-output, or --return a file`,
+      );
+    }
     this.#held.push(data);
     this.#heldBytes += data.length;
     if (this.#heldBytes <= maxHeldBytes) return;
@@ -45,7 +64,9 @@ export class JobOutput {
   async text(): Promise<string> {
     const parts: Uint8Array[] = [];
     await this.print((data) => Promise.resolve(void parts.push(data)), undefined);
-    return Buffer.concat(parts).toString();
+    const data = Buffer.concat(parts);
+    this.wasAltered ||= !isUtf8(data);
+    return data.toString();
   }
 
   discard(): void {

@@ -1,8 +1,10 @@
-import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
-import { jobLogHeader, jobLogLine } from '../jobs/job-log.ts';
+import { jobLogLine } from '../jobs/job-log.ts';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job, Outcome } from '../jobs/job-queue.ts';
-import type { Attempt } from './job-attempt.ts';
+import type { Attempt } from './attempt.ts';
+import { openJobLog } from './job-log-file.ts';
+import { markEnd } from './line-file.ts';
+import type { RecordFile } from './line-file.ts';
 import { ResultFiles } from './result-files.ts';
 
 export interface ReporterOptions {
@@ -15,6 +17,11 @@ export interface ReporterOptions {
   readonly results?: string | undefined;
   /** Print events as lines of JSON, with the output of jobs in them unless it goes to `results`. */
   readonly json?: boolean | undefined;
+  /** Print the command of a job before its output. */
+  readonly verbose?: boolean | undefined;
+  /** The descriptor of standard output, if that is a file. When the disk fills up, the part of a job's output that was written is removed. */
+  readonly stdoutFile?: number | undefined;
+  /** Rejects unless it has written everything. */
   readonly write: (to: 'stdout' | 'stderr', data: Uint8Array) => Promise<void>;
 }
 
@@ -33,102 +40,154 @@ const faults: Readonly<Record<Outcome, 'program' | 'machine' | 'nobody' | undefi
   returned: 'nobody',
 };
 
+/** Jobs that are named because they have left files that nobody has asked for. The others are counted. */
+const maxNamedLeavers = 3;
+
 /** Prints the output of jobs and writes their log. */
 export class JobReporter {
   readonly #options: ReporterOptions;
-  readonly #log: number | undefined;
+  readonly #log: RecordFile | undefined;
   readonly #results: ResultFiles | undefined;
-  /** The jobs in their order, and with `keepOrder` whose turn it is. */
-  readonly #order: Job[];
-  #turn = 0;
-  /** Jobs that are over before their turn; undefined if there was nothing to print. */
-  readonly #early = new Map<Job, Result | undefined>();
+  /** With `keepOrder`, the jobs that are not printed yet, in their order. */
+  readonly #order = new Set<Job>();
+  /** Jobs that are over before their turn. */
+  readonly #early = new Map<Job, Result>();
   #printing = Promise.resolve();
-  readonly #counts = { succeeded: 0, failed: 0, repeated: 0 };
+  readonly #counts = { total: 0, succeeded: 0, failed: 0, repeated: 0 };
+  #leavers = 0;
 
   constructor(jobs: readonly Job[], options: ReporterOptions) {
     const { jobLog, results, write } = options;
     this.#options = options;
-    this.#order = [...jobs];
-    const old = jobLog !== undefined && existsSync(jobLog) ? readFileSync(jobLog, 'utf8') : '';
+    for (const job of jobs) this.add(job);
+    const log = jobLog === undefined ? undefined : openJobLog(jobLog);
+    this.#log = log?.file;
     if (results !== undefined)
-      this.#results = new ResultFiles(results, old !== '', (data) => write('stdout', data));
-    if (jobLog === undefined) return;
-    this.#log = openSync(jobLog, 'a');
-    if (old === '') writeSync(this.#log, jobLogHeader);
-    else if (!old.endsWith('\n')) writeSync(this.#log, '\n'); // a crash has cut off the last line
+      this.#results = new ResultFiles(results, log?.isContinued ?? false, {
+        print: (data) => write('stdout', data),
+        tell: (text) => this.#later(() => this.#tell(text)),
+      });
+  }
+
+  get counts(): Readonly<Record<'total' | 'succeeded' | 'failed' | 'repeated', number>> {
+    return this.#counts;
   }
 
   /** One more job, the last one for now. */
   add(job: Job): void {
-    this.#order.push(job);
+    this.#counts.total++;
+    if (this.#options.keepOrder) this.#order.add(job);
   }
 
   started({ seq, command }: Job, host: string): void {
-    void this.#event('started', { job: seq, host, command });
+    if (this.#options.json === true) this.#later(() => this.#event('started', { job: seq, host, command }));
   }
 
   repeated(job: Job, attempt: Attempt): void {
-    const { json = false, write } = this.#options;
+    const { json = false } = this.#options;
     const { outcome, text } = attempt;
     if (outcome !== 'returned') this.#counts.repeated++;
-    if (json) void this.#event('repeated', endOf({ job, attempt }));
+    if (json) this.#later(() => this.#event('repeated', endOf({ job, attempt })));
     else if (outcome !== 'returned') {
       const again = `runs again${outcome.startsWith('exceeded') ? ' with more' : ''}`;
-      void write('stderr', Buffer.from(`rserpool: job ${job.seq} ${text}, and ${again}: ${job.command}\n`));
+      const where = outcome === 'failed' ? ` on ${attempt.host}` : '';
+      this.#later(() => this.#tell(`job ${job.seq} ${text}${where}, and ${again}: ${job.command}`));
     }
   }
 
   /** Resolves when everything is printed that can be printed now, so that a slow reader slows down the jobs. */
   ended(job: Job, attempt: Attempt): Promise<void> {
     const result = { job, attempt };
-    const { keepOrder, json = false } = this.#options;
+    const { keepOrder, json = false, verbose = false } = this.#options;
     const hasSucceeded = attempt.outcome === 'succeeded';
     this.#counts[hasSucceeded ? 'succeeded' : 'failed']++;
-    if (!keepOrder) return this.#print(result);
     const isPrinted =
-      json || this.#results !== undefined || !attempt.stdout.isEmpty || !attempt.stderr.isEmpty;
-    const isSilent = hasSucceeded && !isPrinted;
-    if (isSilent) void this.#print(result); // it need not wait to be logged
-    this.#early.set(job, isSilent ? undefined : result);
-    for (let next = this.#order[this.#turn]; next !== undefined; next = this.#order[++this.#turn]) {
-      if (!this.#early.has(next)) break;
+      json || verbose || this.#results !== undefined || !attempt.stdout.isEmpty || !attempt.stderr.isEmpty;
+    // A job without output need not wait to be logged.
+    if (keepOrder && (isPrinted || !hasSucceeded)) this.#early.set(job, result);
+    else this.#print(result);
+    for (const next of this.#order) {
       const early = this.#early.get(next);
-      this.#early.delete(next);
-      if (early !== undefined) void this.#print(early);
+      if (early === undefined) break;
+      this.#print(early);
     }
     return this.#printing;
   }
 
+  /** Prints the jobs that wait for earlier ones, which will never end. */
+  flush(): Promise<void> {
+    for (const early of [...this.#early.values()].sort((a, b) => a.job.seq - b.job.seq)) this.#print(early);
+    return this.#printing;
+  }
+
+  /** After an error of printing, which {@link ended} has reported, there is no summary. */
   async close(): Promise<void> {
-    await this.#event('summary', { total: this.#order.length, ...this.#counts });
-    if (this.#log !== undefined) closeSync(this.#log);
+    const hasPrinted = await this.#printing.then(
+      () => true,
+      () => false,
+    );
+    this.#log?.close();
+    this.#results?.close();
+    if (!hasPrinted) return;
+    if (this.#leavers > maxNamedLeavers)
+      await this.#tell(`${this.#leavers} jobs in all wrote files that were discarded`);
+    await this.#event('summary', this.#counts);
   }
 
-  #print(result: Result): Promise<void> {
-    this.#printing = this.#printing.then(() => this.#printNow(result));
-    return this.#printing;
+  #later(print: () => Promise<void>): void {
+    this.#printing = this.#printing.then(print);
+    this.#printing.catch(() => undefined); // the next job that ends gets the error
   }
 
-  /** The log comes last: what it has is done, and everything else runs again. */
-  async #printNow({ job, attempt }: Result): Promise<void> {
-    const { tag, write, json } = this.#options;
-    const { outcome, text, stdout, stderr, host } = attempt;
-    const record = recordOf({ job, attempt });
-    if (this.#results !== undefined) await this.#results.save(job, record, attempt);
-    if (json === true) {
-      const outputs = this.#results ? {} : { stdout: await stdout.text(), stderr: await stderr.text() };
-      const { startedAtMs, runtimeMs, exitCode, signal } = record;
-      const numbers = { exitCode, signal, startedAtMs, runtimeMs: Math.round(runtimeMs) };
-      await this.#event('done', { ...endOf({ job, attempt }), ...numbers, ...outputs });
-    } else {
-      const shownTag = tag ? (job.values.length > 0 ? job.values.join(' ') : host) : undefined;
-      await stdout.print((data) => write('stdout', data), shownTag);
-      await stderr.print((data) => write('stderr', data), shownTag);
-      if (outcome !== 'succeeded')
-        await write('stderr', Buffer.from(`rserpool: job ${job.seq} ${text}: ${job.command}\n`));
+  #print(result: Result): void {
+    this.#order.delete(result.job);
+    this.#early.delete(result.job);
+    this.#later(() => this.#record(result));
+  }
+
+  /** The log comes last: what it has is done. Everything else runs again, and so must leave no part of its result. */
+  async #record(result: Result): Promise<void> {
+    const { job, attempt } = result;
+    const { stdoutFile, json = false } = this.#options;
+    const record = recordOf(result);
+    const undo = [stdoutFile === undefined ? undefined : markEnd(stdoutFile)];
+    try {
+      undo.push(await this.#results?.save(job, record, attempt));
+      await (json ? this.#printEvent(result, record) : this.#printOutput(result));
+      this.#log?.append(jobLogLine(record));
+    } catch (thrown) {
+      for (const takeBack of undo) takeBack?.();
+      throw thrown;
     }
-    if (this.#log !== undefined) writeSync(this.#log, jobLogLine(record));
+    const { unasked = [] } = attempt.end ?? {};
+    if (unasked.length > 0 && ++this.#leavers <= maxNamedLeavers)
+      await this.#tell(
+        `job ${job.seq} wrote files that were discarded: ${unasked.join(', ')}. Name them with --return, or use --wd . on a shared file system`,
+      );
+    if (attempt.stdout.wasAltered || attempt.stderr.wasAltered)
+      await this.#tell(
+        `job ${job.seq} printed bytes that are not UTF-8, which were replaced; --results FOLDER keeps them`,
+      );
+  }
+
+  async #printEvent(result: Result, { startedAtMs, runtimeMs, exitCode, signal }: JobRecord): Promise<void> {
+    const { stdout, stderr } = result.attempt;
+    const outputs = this.#results ? {} : { stdout: await stdout.text(), stderr: await stderr.text() };
+    const numbers = { exitCode, signal, startedAtMs, runtimeMs: Math.round(runtimeMs) };
+    await this.#event('done', { ...endOf(result), ...numbers, ...outputs });
+  }
+
+  async #printOutput({ job, attempt: { outcome, text, stdout, stderr, host } }: Result): Promise<void> {
+    const { write, verbose = false } = this.#options;
+    const tag = tagOf(job, this.#options.tag, host);
+    if (verbose) await write('stdout', Buffer.from(commandLine(job.command, tag)));
+    await stdout.print((data) => write('stdout', data), tag);
+    await stderr.print((data) => write('stderr', data), tag);
+    if (outcome !== 'succeeded') await this.#tell(`job ${job.seq} ${text}: ${job.command}`);
+  }
+
+  #tell(text: string): Promise<void> {
+    return this.#options.write('stderr', Buffer.from(`rserpool: ${text}\n`));
   }
 
   async #event(event: string, fields: object): Promise<void> {
@@ -136,6 +195,13 @@ export class JobReporter {
     if (json) await write('stdout', Buffer.from(`${JSON.stringify({ event, ...fields })}\n`));
   }
 }
+
+export function tagOf({ tag, values }: Job, isTagged: boolean, host: string): string | undefined {
+  return tag ?? (isTagged ? (values.length > 0 ? values.join(' ') : host) : undefined);
+}
+
+export const commandLine = (command: string, tag: string | undefined): string =>
+  `${tag === undefined ? '' : `${tag}\t`}${command}\n`;
 
 /** What both `repeated` and `done` say. */
 function endOf({ job, attempt: { host, outcome, text } }: Result): object {
@@ -145,7 +211,10 @@ function endOf({ job, attempt: { host, outcome, text } }: Result): object {
 function recordOf({ job, attempt }: Result): JobRecord {
   const { outcome, end } = attempt;
   const hasOwnEnd =
-    end !== undefined && end.exceeded === undefined && end.missing.length === 0 && end.isSetup !== true;
+    end !== undefined &&
+    end.exceeded === undefined &&
+    end.isSetup !== true &&
+    (outcome === 'succeeded' || end.exitCode + end.signal > 0);
   return {
     ...{ seq: job.seq, host: attempt.host, command: job.command, startedAtMs: attempt.startedAtMs },
     runtimeMs: end?.runtimeMs ?? Date.now() - attempt.startedAtMs,

@@ -1,36 +1,45 @@
 import { setMaxListeners } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
-import { join, relative } from 'node:path';
+import { relative, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, RSerPoolError } from 'rserpool';
-import type { FailoverReason, PoolUser, Session } from 'rserpool';
-import { Conversation, ConversationEnd, elementMessage } from '../conversation.ts';
+import type { PoolUser } from 'rserpool';
 import { JobQueue } from '../jobs/job-queue.ts';
-import type { Job, QueueOptions } from '../jobs/job-queue.ts';
-import { lineBlocks } from '../jobs/line-blocks.ts';
-import { JobSender } from './job-attempt.ts';
-import type { Attempt, AttemptOptions } from './job-attempt.ts';
-import { receiveGreeting } from '../rsplib/greeting.ts';
+import type { Job, QueueOptions, Scene } from '../jobs/job-queue.ts';
+import { pipeBlocks } from '../jobs/line-blocks.ts';
+import type { BlockOptions } from '../jobs/line-blocks.ts';
+import { MachineHealth } from '../jobs/machine-health.ts';
+import type { Machine } from '../jobs/machine-health.ts';
+import type { Attempt } from './attempt.ts';
+import type { ElementSession, SessionOptions, Turn } from './element-session.ts';
+import { JobSender } from './job-sender.ts';
+import type { AttemptOptions } from './job-sender.ts';
+import { ResultNames } from './result-names.ts';
 import { ScratchFolder } from './scratch-folder.ts';
+import { SlotSearch } from './slot-search.ts';
+import { Wakeup } from './wakeup.ts';
 
 /** A stream that becomes the standard input of many jobs. */
-export interface PipeOptions {
+interface PipeOptions extends BlockOptions {
   readonly stream: AsyncIterable<Uint8Array>;
-  /** Each job gets whole lines of at most this size, or one that is longer. */
-  readonly blockBytes: number;
   /** @param stdin the file with the block of the job */
   readonly newJob: (stdin: string) => Job;
 }
 
-export interface RunOptions extends AttemptOptions, QueueOptions {
-  readonly pool: string;
+export interface RunOptions extends AttemptOptions, QueueOptions, SessionOptions {
   /** Jobs at the same time. Default: as many as the pool has room for. */
   readonly maxJobs?: number | undefined;
-  /** An element that sends nothing for this time is lost, and its job runs elsewhere. Default {@link defaultKeepMs}. */
-  readonly keepMs?: number | undefined;
+  /** Jobs at the same time on a machine with this many slots; one is always allowed. */
+  readonly jobsPerMachine?: ((slots: number) => number) | undefined;
+  /** Least time between the starts of two jobs. */
+  readonly delayMs?: number | undefined;
   readonly pipe?: PipeOptions | undefined;
-  readonly signal: AbortSignal;
-  /** Says what people may want to know meanwhile: a machine refuses the jobs, or is busy. */
-  readonly tell: (text: string) => void;
+  /** Further jobs, of which only `ahead` are read before their turn. `count` is the number of all jobs, if that is known. */
+  readonly more?:
+    | { readonly jobs: AsyncIterable<Job>; readonly ahead: number; readonly count: number | undefined }
+    | undefined;
+  /** Knows the results of earlier runs. */
+  readonly names?: ResultNames | undefined;
   /** An element runs the job. */
   readonly onStart: (job: Job, host: string) => void;
   /** An attempt has given no result, and the job runs again. */
@@ -39,41 +48,49 @@ export interface RunOptions extends AttemptOptions, QueueOptions {
   readonly onEnd: (job: Job, attempt: Attempt) => Promise<void>;
 }
 
-export const defaultKeepMs = 10_000;
-/** How long to wait for another element when the first ones refuse the jobs of this user. */
-const refusedForMs = 5_000;
-/** When all elements are full, or there are none. */
-const retryDelayMs = { min: 100, max: 1_000 };
-/** Ends of a session for which an element is not to blame, nor is its job. */
-const inOrder: ReadonlySet<FailoverReason | undefined> = new Set(['closed', 'rejected', 'requested']);
+/** A job that is returned sooner has only met an element that was leaving. */
+const cutShortAfterMs = 1_000;
 
 /** Runs jobs in a pool. */
 export class PoolRun {
-  readonly #user: PoolUser;
   readonly #options: RunOptions;
+  readonly #health = new MachineHealth();
   readonly #queue: JobQueue;
   readonly #scratch: ScratchFolder;
   readonly #sender: JobSender;
+  readonly #search: SlotSearch;
+  readonly #names: ResultNames;
   readonly #stop = new AbortController();
-  /** Sessions with elements that have taken jobs, by the host of their element. */
-  readonly #places = new Map<Session, string>();
-  readonly #refusing = new Set<string>();
+  /** The hosts of the sessions that run jobs, by the number for `{%}`. */
+  readonly #slots = new Map<number, string>();
+  /** A job has begun, so that there is room for another one in the queue. */
+  readonly #room = new Wakeup();
   /** Calls of `onEnd` that have not resolved. */
   #reporting = 0;
-  #isSearching = false;
-  #hasWorked = false;
-  #finish: (error?: Error) => void = () => undefined;
-  /** A job has begun, so that there is room for another block of the pipe. */
-  #readOn: () => void = () => undefined;
+  #nextStartAtMs = 0;
+  /** Why no further jobs could be read. Those before still run. */
+  #inputError: unknown;
+  #haltedBy: Attempt | undefined;
+  #finish: (error?: unknown) => void = () => undefined;
 
   constructor(user: PoolUser, jobs: readonly Job[], options: RunOptions) {
-    this.#user = user;
+    const { signal } = this.#stop;
+    setMaxListeners(0, signal); // each session has some
     this.#options = options;
-    this.#queue = new JobQueue(jobs, options);
-    this.#queue.isOpen = options.pipe !== undefined;
-    this.#scratch = new ScratchFolder(options.directory);
+    this.#queue = new JobQueue(jobs, options, () =>
+      this.#health.usable(performance.now()).map(({ id }) => id),
+    );
+    this.#queue.isOpen = options.pipe !== undefined || options.more !== undefined;
+    this.#queue.expected = options.more?.count;
+    this.#names = options.names ?? new ResultNames();
+    this.#scratch = new ScratchFolder(options);
     this.#sender = new JobSender(options, this.#scratch);
-    setMaxListeners(0, this.#stop.signal); // each session has some
+    this.#search = new SlotSearch(user, { ...options, signal }, this.#health, {
+      wants: (machine) => this.#wants(machine),
+      use: (session, machine, onTaken) => this.#use(session, machine, onTaken),
+      tell: options.tell,
+      fail: (thrown) => this.#finish(thrown),
+    });
   }
 
   /** For progress. */
@@ -83,154 +100,188 @@ export class PoolRun {
     /** Further jobs may come from standard input. */
     readonly mayGrow: boolean;
   } {
-    const { counts, waiting, isOpen } = this.#queue;
-    return { ...counts, waiting, mayGrow: isOpen, machines: new Set(this.#places.values()).size };
+    const { counts, waiting, isOpen, expected } = this.#queue;
+    const total = Math.max(counts.total, expected ?? 0);
+    return {
+      ...counts,
+      total,
+      waiting,
+      mayGrow: isOpen && expected === undefined,
+      machines: new Set(this.#slots.values()).size,
+    };
+  }
+
+  /** The attempt after which `halt` has stopped the run. */
+  get haltedBy(): Attempt | undefined {
+    return this.#haltedBy;
   }
 
   /**
    * Resolves when every job is over, whatever became of it.
-   * @throws RSerPoolError aborted; no-element if all elements refuse the jobs; an error of the disk or of `onEnd`
+   * @param onHalt prints what still waits for its turn, before that is removed
+   * @throws RSerPoolError aborted; no-element if all elements refuse the jobs; an error of the disk, of the input or of `onEnd`
    */
-  async run(): Promise<void> {
-    const { signal } = this.#options;
+  async run(onHalt?: () => Promise<void>): Promise<void> {
+    const { signal, pipe, more } = this.#options;
     const abort = (): void =>
       this.#finish(new RSerPoolError(ErrorCode.aborted, 'the run was aborted', { cause: signal.reason }));
     signal.addEventListener('abort', abort);
     try {
-      await new Promise<void>((resolve, reject) => {
+      await new Promise<void>((resolve, reject: (error: unknown) => void) => {
         this.#finish = (error) => (error === undefined ? resolve() : reject(error));
         if (signal.aborted) abort();
-        else if (this.#queue.isDone) resolve();
-        else this.#search();
-        if (this.#options.pipe !== undefined) this.#readPipe(this.#options.pipe).catch(reject);
+        this.#finishIfDone();
+        this.#search.run().catch(reject);
+        // Only a few blocks are read ahead, so that the stream can be longer than the disk is large.
+        if (pipe !== undefined) void this.#read(this.#blockJobs(pipe), 0);
+        else if (more !== undefined) void this.#read(more.jobs, more.ahead);
       });
+      this.#stop.abort();
+      if (this.#queue.isHalted) await onHalt?.();
     } finally {
       signal.removeEventListener('abort', abort);
       this.#stop.abort();
+      this.#room.wake();
       this.#scratch.remove();
     }
   }
 
-  /** Reads only a few blocks ahead, so that the stream can be longer than the disk is large. */
-  async #readPipe({ stream, blockBytes, newJob }: PipeOptions): Promise<void> {
-    for await (const block of lineBlocks(stream, blockBytes)) {
+  /** Ends the run with this error. */
+  fail(error: Error): void {
+    this.#finish(error);
+  }
+
+  async *#blockJobs(pipe: PipeOptions): AsyncGenerator<Job> {
+    for await (const block of pipeBlocks(pipe.stream, pipe)) {
       const path = this.#scratch.newPath();
       await writeFile(path, block);
-      if (this.#stop.signal.aborted || this.#queue.isHalted) return;
-      this.#queue.add(newJob(relative(this.#options.directory, path)));
-      this.#search();
-      while (this.#queue.waiting > this.#queue.counts.running)
-        await new Promise<void>((resolve) => (this.#readOn = resolve));
+      yield pipe.newJob(relative(this.#options.directory, path));
     }
-    this.#queue.isOpen = false;
+  }
+
+  async #read(jobs: AsyncIterable<Job>, ahead: number): Promise<void> {
+    const queue = this.#queue;
+    try {
+      for await (const job of jobs) {
+        queue.add(job);
+        this.#search.resume();
+        while (queue.waiting > ahead + queue.counts.running && !this.#stop.signal.aborted)
+          await this.#room.wait();
+        if (this.#stop.signal.aborted || queue.isHalted) return;
+      }
+    } catch (thrown) {
+      this.#inputError = thrown;
+    }
+    queue.isOpen = false;
     this.#finishIfDone();
   }
 
-  /** Looks for one more place while jobs wait. One search at a time is enough, because the next begins as soon as it has found a place. */
-  #search(): void {
-    const { maxJobs = Infinity } = this.#options;
-    if (this.#isSearching || this.#queue.waiting === 0 || this.#places.size >= maxJobs) return;
-    if (this.#stop.signal.aborted) return;
-    this.#isSearching = true;
-    this.#usePlace().then(
-      () => this.#search(),
-      (thrown: unknown) => this.#finish(thrown instanceof Error ? thrown : new Error(String(thrown))),
+  #wants(machine: Machine | undefined): boolean {
+    const { maxJobs = Infinity, jobsPerMachine = () => Infinity } = this.#options;
+    if (this.#queue.waiting === 0 || this.#slots.size >= maxJobs || this.#stop.signal.aborted) return false;
+    if (machine === undefined) return true;
+    const hasRoom = machine.sessions === 0 || machine.sessions + 1 <= jobsPerMachine(machine.slots);
+    return (
+      hasRoom && !this.#health.isResting(machine, performance.now()) && this.#queue.hasJobFor(machine.id)
     );
   }
 
-  async #usePlace(): Promise<void> {
-    const { pool, keepMs: silenceTimeoutMs = defaultKeepMs } = this.#options;
-    const session = await this.#user.openSession(pool, {
-      ...{ waitForPool: true, timeoutMs: Infinity, silenceTimeoutMs, retryDelayMs },
-      signal: this.#stop.signal,
-    });
-    session.awaitReply(true);
-    let reason: FailoverReason | undefined;
-    session.on('disconnect', (event) => {
-      // A full element says nothing and rejects the session, which looks further. It leaves one of RSPLIB that does not know its options.
-      if (event.reason === 'rejected' || event.reason === 'requested' || session.state.messagesReceived === 0)
-        return;
-      reason = event.reason;
-      session.abort();
-    });
+  async #use(session: ElementSession, machine: Machine, onTaken: () => void): Promise<Turn | undefined> {
+    if (!this.#wants(machine)) return undefined;
+    let slot = 1;
+    while (this.#slots.has(slot)) slot++;
+    this.#slots.set(slot, session.host);
+    machine.sessions++;
     try {
-      await this.#runJobs(session, () => reason);
-    } catch (thrown) {
-      if (!(thrown instanceof ConversationEnd)) throw thrown; // the element is gone while it had no job
+      return await this.#runJobs(session, machine, slot, onTaken);
     } finally {
-      if (this.#places.delete(session)) await session.close();
-      else {
-        this.#isSearching = false;
-        session.abort();
-      }
+      this.#slots.delete(slot);
+      machine.sessions--;
     }
   }
 
   /** Runs one job after the other at the same element. */
-  async #runJobs(session: Session, reason: () => FailoverReason | undefined): Promise<void> {
-    const conversation = new Conversation(session, elementMessage);
-    for (;;) {
-      const greeting = await receiveGreeting(session, conversation);
-      if (greeting === undefined) return;
-      const job = this.#queue.next();
-      if (job === undefined) return;
-      this.#readOn();
-      const { host } = greeting;
-      const onTaken = (): void => {
-        this.#found(session, host);
-        this.#options.onStart(job, host);
+  async #runJobs(
+    session: ElementSession,
+    machine: Machine,
+    slot: number,
+    onFirstTaken: () => void,
+  ): Promise<Turn | undefined> {
+    for (let isFirst = true; !this.#health.isResting(machine, performance.now()); isFirst = false) {
+      await this.#awaitDelay();
+      const job = this.#queue.next(machine.id);
+      if (job === undefined) break;
+      this.#room.wake();
+      const onTaken = (slots = machine.slots): void => {
+        machine.slots = slots;
+        if (isFirst) onFirstTaken();
+        this.#options.onStart(job, session.host);
       };
-      if (this.#places.has(session)) onTaken(); // an element says it only once
-      const limited = { ...job, ...this.#queue.limitsOf(job) };
-      const attempt = await this.#sender.attempt(limited, conversation, greeting, onTaken, () => ({
-        outcome: inOrder.has(reason()) ? 'returned' : 'lost',
-        text: `lost its machine ${host} (${reason() ?? 'misbehaved'})`,
-      }));
-      if (attempt.refusal !== undefined) this.#refused(host, attempt.refusal);
-      await this.#ended(job, attempt);
-      // After a refusal, the session goes on to other elements.
-      if (attempt.end === undefined && (attempt.refusal === undefined || this.#places.has(session))) return;
+      if (!isFirst) onTaken(); // an element says it only once
+      const attempt = await this.#sender.attempt(
+        { ...job, ...this.#queue.limitsOf(job) },
+        session,
+        slot,
+        onTaken,
+      );
+      await this.#ended(job, attempt, machine);
+      if (attempt.refusal !== undefined) return { refusal: attempt.refusal };
+      if (attempt.end === undefined || session.version === 0) break; // RSPLIB runs one job in a session
+      const turn = await session.nextTurn();
+      if (turn !== 'ready') return turn;
     }
+    return undefined;
   }
 
-  #found(session: Session, host: string): void {
-    if (this.#places.has(session)) return;
-    this.#places.set(session, host);
-    this.#isSearching = false;
-    this.#hasWorked = true;
-    this.#search();
+  async #awaitDelay(): Promise<void> {
+    while (performance.now() < this.#nextStartAtMs)
+      await sleep(this.#nextStartAtMs - performance.now(), undefined, { signal: this.#stop.signal });
+    this.#nextStartAtMs = performance.now() + (this.#options.delayMs ?? 0);
   }
 
-  async #ended(job: Job, attempt: Attempt): Promise<void> {
+  async #ended(job: Job, received: Attempt, machine: Machine): Promise<void> {
     if (this.#stop.signal.aborted) return;
-    if (attempt.outcome === 'succeeded') await this.#scratch.accept(attempt.files);
-    const verdict = this.#queue.ended(job, attempt.outcome);
-    if (verdict === 'again') {
+    const scene = this.#sceneOf(received, machine);
+    const problem =
+      received.outcome === 'succeeded'
+        ? await this.#scratch.accept(received.files, received.end?.layout, this.#names)
+        : undefined;
+    const attempt: Attempt =
+      problem === undefined ? received : { ...received, outcome: 'failed', text: problem };
+    if (this.#queue.ended(job, attempt.outcome, scene) === 'again') {
       attempt.stdout.discard();
       attempt.stderr.discard();
       this.#options.onRepeat(job, attempt);
-      this.#search();
+      this.#search.resume();
     } else {
-      if (job.stdin !== undefined) await rm(join(this.#options.directory, job.stdin));
+      if (this.#queue.isHalted) this.#haltedBy ??= attempt;
       this.#reporting++;
+      if (job.stdin !== undefined) await rm(resolve(this.#options.directory, job.stdin));
       await this.#options.onEnd(job, attempt);
       this.#reporting--;
     }
     this.#finishIfDone();
   }
 
-  #finishIfDone(): void {
-    if (this.#reporting === 0 && this.#queue.isDone) this.#finish();
+  #sceneOf(
+    { outcome, end, host, text, stderr, startedAtMs, isBroken = false }: Attempt,
+    machine: Machine,
+  ): Scene {
+    const { rests, id } = machine;
+    if (outcome === 'succeeded') this.#health.succeeded(machine);
+    // Without an end, a job has failed here: its input has vanished, for example.
+    if (outcome !== 'lost' && (outcome !== 'failed' || end === undefined))
+      return { machine: id, isSuspect: false, wasCutShort: Date.now() - startedAtMs > cutShortAfterMs };
+    const hasBegun = end?.isSetup !== true && end?.exitCode !== 126 && end?.exitCode !== 127;
+    const isSuspect = this.#health.failed(machine, hasBegun, performance.now()) || isBroken;
+    if (rests === 0 && machine.rests > 0)
+      this.#options.tell(
+        `${host} rests, because ${machine.streak} jobs in a row have failed there: ${stderr.lastLine || `the last one ${text}`}`,
+      );
+    return { machine: id, isSuspect };
   }
 
-  /** An element that does not trust this user is of no use, but others may be. */
-  #refused(host: string, reason: string): void {
-    if (!this.#refusing.has(host)) this.#options.tell(`${host} refuses the jobs: ${reason}`);
-    this.#refusing.add(host);
-    if (this.#hasWorked || this.#refusing.size > 1) return;
-    setTimeout(() => {
-      const text = `no machine takes the jobs. ${host} says: ${reason}`;
-      if (!this.#hasWorked) this.#finish(new RSerPoolError(ErrorCode.noElement, text));
-    }, refusedForMs).unref();
+  #finishIfDone(): void {
+    if (this.#reporting === 0 && this.#queue.isDone) this.#finish(this.#inputError);
   }
 }

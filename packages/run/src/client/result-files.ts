@@ -1,58 +1,143 @@
-import { appendFileSync, existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { open } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
+import { parse } from 'csv-parse/sync';
+import { wrongInput } from '../errors.ts';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat, tableHeader, tableLine } from '../jobs/job-results.ts';
 import type { TableFormat } from '../jobs/job-results.ts';
 import type { JobOutput } from './job-output.ts';
+import { isWhole, linesOf, RecordFile } from './line-file.ts';
 
 type Outputs = Readonly<Record<'stdout' | 'stderr', JobOutput>>;
+
+interface Console {
+  /** For tables that go to standard output. */
+  readonly print: (data: Uint8Array) => Promise<void>;
+  readonly tell: (text: string) => void;
+}
 
 /** Keeps the output of jobs where `--results` says. */
 export class ResultFiles {
   readonly #results: string;
   readonly #format: TableFormat | undefined;
-  /** For tables that go to standard output. */
-  readonly #print: (data: Uint8Array) => Promise<void>;
-  #hasHeader = false;
+  readonly #console: Console;
+  readonly #isContinued: boolean;
+  readonly #table: RecordFile | undefined;
+  /** The first row of the table. */
+  #header: string | undefined;
+  #isHeaderChecked = false;
+  #isSorted: boolean | undefined;
 
-  /** @param isContinued the run adds to the table of an earlier one */
-  constructor(results: string, isContinued: boolean, print: (data: Uint8Array) => Promise<void>) {
+  /** @param isContinued the run adds to the results of an earlier one */
+  constructor(results: string, isContinued: boolean, console: Console) {
     this.#results = results;
     this.#format = tableFormat(results);
-    this.#print = print;
-    if (this.#format === undefined || this.#isPrinted) return;
-    if (isContinued && existsSync(results)) this.#hasHeader = statSync(results).size > 0;
+    this.#console = console;
+    this.#isContinued = isContinued;
+    if (this.#format === undefined || results === `-.${this.#format}`) return; // standard output, as in GNU parallel
+    mkdirSync(dirname(results), { recursive: true });
+    if (isContinued) this.#mendTable();
     else writeFileSync(results, '');
+    this.#table = new RecordFile(results);
   }
 
-  async save(job: Job, record: JobRecord, outputs: Outputs): Promise<void> {
-    if (this.#format !== undefined) return this.#addLine(this.#format, job, record, outputs);
-    const paths = resultPaths(this.#results, job);
+  /** @returns takes a row back */
+  async save(job: Job, record: JobRecord, outputs: Outputs): Promise<(() => void) | undefined> {
+    if (this.#format !== undefined) return this.#addRow(this.#format, job, record, outputs);
+    this.#isSorted ??= !this.#continuesUnsorted(job);
+    const paths = resultPaths(this.#results, job, this.#isSorted);
     mkdirSync(dirname(paths.stdout), { recursive: true });
-    for (const kind of ['stdout', 'stderr'] as const) {
-      const file = await open(paths[kind], 'w');
-      await outputs[kind].print((data) => file.appendFile(data), undefined).finally(() => file.close());
+    const part = join(dirname(paths.stdout), '.rserpool-part');
+    try {
+      for (const kind of ['stdout', 'stderr'] as const) {
+        const file = await open(part, 'w');
+        await outputs[kind].print((data) => file.appendFile(data), undefined).finally(() => file.close());
+        renameSync(part, paths[kind]);
+      }
+    } finally {
+      rmSync(part, { force: true });
     }
     writeFileSync(paths.seq, String(job.seq));
+    return undefined;
   }
 
-  async #addLine(
+  close(): void {
+    this.#table?.close();
+  }
+
+  /** A tree that version 0.1 has begun keeps the order of its columns. */
+  #continuesUnsorted({ names }: Job): boolean {
+    const has = (folder: string, [name, ...others]: readonly string[]): boolean =>
+      name === undefined ||
+      (existsSync(join(folder, name)) &&
+        readdirSync(join(folder, name)).some((value) => has(join(folder, name, value), others)));
+    return this.#isContinued && has(this.#results, names);
+  }
+
+  async #addRow(
     format: TableFormat,
     job: Job,
     record: JobRecord,
     { stdout, stderr }: Outputs,
-  ): Promise<void> {
-    const header = this.#hasHeader ? '' : tableHeader(format, job);
-    this.#hasHeader = true;
-    const line = tableLine(format, job, record, [await stdout.text(), await stderr.text()]);
-    if (this.#isPrinted) await this.#print(Buffer.from(header + line));
-    else appendFileSync(this.#results, header + line);
+  ): Promise<(() => void) | undefined> {
+    const header = this.#isHeaderChecked ? '' : this.#missingHeader(tableHeader(format, job));
+    this.#isHeaderChecked = true;
+    const text = header + tableLine(format, job, record, [await stdout.text(), await stderr.text()]);
+    if (this.#table === undefined) await this.#console.print(Buffer.from(text));
+    return this.#table?.append(text);
   }
 
-  /** As in GNU parallel, `-.csv` is standard output. */
-  get #isPrinted(): boolean {
-    return this.#results === `-.${this.#format ?? ''}`;
+  #missingHeader(header: string): string {
+    if (this.#header === undefined) return header;
+    const names = (row: string): string =>
+      this.#cells(row)
+        .filter((name) => !/^V\d+$/.test(name))
+        .join();
+    if (header === '' || names(header) === names(this.#header)) return '';
+    throw wrongInput(`--results: ${this.#results} has other columns than this run; use a new file`);
+  }
+
+  /** A crash can cut off the last row, which would swallow the next one. */
+  #mendTable(): void {
+    let [wholeBytes, isInQuotes] = [0, false];
+    const row: Buffer[] = [];
+    for (const line of linesOf(this.#results)) {
+      row.push(line);
+      if (this.#format !== 'json') for (const byte of line) if (byte === 0x22) isInQuotes = !isInQuotes;
+      if (isInQuotes || !isWhole(line)) continue;
+      this.#header ??= Buffer.concat(row).toString();
+      for (const part of row.splice(0)) wholeBytes += part.length;
+    }
+    const rest = Buffer.concat(row);
+    if (rest.length === 0) return;
+    const width = this.#cells(rest.toString()).length;
+    if (width > 0 && (this.#format === 'json' || width === this.#cells(this.#header ?? '').length)) {
+      appendFileSync(this.#results, '\n'); // an editor has only dropped the last line break
+      return;
+    }
+    appendFileSync(`${this.#results}.cut`, rest);
+    truncateSync(this.#results, wholeBytes);
+    this.#console.tell(`the last row of ${this.#results} was cut off, and is now in ${this.#results}.cut`);
+  }
+
+  /** Empty if it is malformed. */
+  #cells(row: string): readonly string[] {
+    try {
+      if (this.#format === 'json') return [JSON.stringify(JSON.parse(row))];
+      return parse(row, { bom: true, delimiter: this.#format === 'csv' ? ',' : '\t' })[0] ?? [];
+    } catch {
+      return [];
+    }
   }
 }

@@ -1,19 +1,15 @@
+import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, RSerPoolError } from 'rserpool';
-import type { FailoverReason, PoolElementParameter, PoolUser } from 'rserpool';
-import { Conversation, ConversationEnd, elementMessage } from '../conversation.ts';
+import type { PoolElementParameter, PoolUser } from 'rserpool';
 import { JobQueue } from '../jobs/job-queue.ts';
-import type { Job, JobLimits } from '../jobs/job-queue.ts';
-import { JobSender } from './job-attempt.ts';
-import type { Attempt } from './job-attempt.ts';
-import { defaultKeepMs } from './pool-run.ts';
+import type { Job } from '../jobs/job-queue.ts';
+import { JobSender } from './job-sender.ts';
+import { ElementSession } from './element-session.ts';
 import type { RunOptions } from './pool-run.ts';
-import { receiveGreeting } from '../rsplib/greeting.ts';
 import { ScratchFolder } from './scratch-folder.ts';
 
-/** An element that cannot be reached for this time is gone. */
-const deadlineMs = 10_000;
-/** Time between two questions whether a busy element has a place. */
+/** Time between two questions whether a busy element has a slot. */
 const busyRetryMs = 1_000;
 
 /**
@@ -22,29 +18,41 @@ const busyRetryMs = 1_000;
  * @throws RSerPoolError no-element, aborted
  */
 export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOptions): Promise<number> {
-  const { pool, directory, signal, tell, onRepeat, onEnd } = options;
+  const { pool, signal, tell, onRepeat, onEnd } = options;
   const elements = await membersOf(user, pool, signal);
   if (elements.length === 0)
     throw new RSerPoolError(
       ErrorCode.noElement,
       `no machine runs 'rserpool serve scripting' (pool '${pool}')`,
     );
-  const scratch = new ScratchFolder(directory);
+  const scratch = new ScratchFolder(options);
   const sender = new JobSender(options, scratch);
 
   const runAt = async (element: PoolElementParameter, job: Job): Promise<boolean> => {
     const queue = new JobQueue([job], options);
-    const [address = 'an element'] =
-      'addresses' in element.userTransport ? element.userTransport.addresses : [];
-    for (let isFirst = true; queue.next() !== undefined; isFirst = false) {
-      const attempt = await attemptAt(user, element, sender, { ...job, ...queue.limitsOf(job) }, options);
+    let hasTold = false;
+    while (queue.next() !== undefined) {
+      const session = await ElementSession.open(user, element, randomUUID(), options);
+      const tellBusy = (): void => {
+        if (!hasTold) tell(`${session.host} is busy, and runs job ${job.seq} when it has a free slot`);
+        hasTold = true;
+      };
+      const turn = await session.nextTurn(tellBusy);
+      const onTaken = (): void => options.onStart(job, session.host);
+      const attempt =
+        turn === 'ready'
+          ? await sender.attempt({ ...job, ...queue.limitsOf(job) }, session, 1, onTaken)
+          : turn;
+      session.session.abort();
       if (signal.aborted) throw new RSerPoolError(ErrorCode.aborted, 'the run was aborted');
       if (attempt === 'busy') {
-        if (isFirst) tell(`${address} is busy, and runs job ${job.seq} when it has a free place`);
+        tellBusy();
         queue.ended(job, 'returned');
         await sleep(busyRetryMs, undefined, { signal });
-      } else if (attempt === 'gone' || attempt.refusal !== undefined) {
-        tell(`${address} ${attempt === 'gone' ? 'cannot be reached' : `refuses the job: ${attempt.text}`}`);
+      } else if (attempt === 'gone' || !('outcome' in attempt) || attempt.refusal !== undefined) {
+        tell(
+          `${session.host} ${attempt === 'gone' ? 'cannot be reached' : `refuses the job: ${attempt.refusal ?? ''}`}`,
+        );
         return false;
       } else {
         const verdict = queue.ended(job, attempt.outcome);
@@ -73,41 +81,4 @@ async function membersOf(
 ): Promise<readonly PoolElementParameter[]> {
   for await (const members of user.watch(pool, { signal })) return members;
   return [];
-}
-
-async function attemptAt(
-  user: PoolUser,
-  element: PoolElementParameter,
-  sender: JobSender,
-  job: Job & JobLimits,
-  { pool, signal, onStart, keepMs: silenceTimeoutMs = defaultKeepMs }: RunOptions,
-): Promise<Attempt | 'busy' | 'gone'> {
-  const session = await user.newSession(pool, { silenceTimeoutMs, deadlineMs, signal }, { first: element });
-  let reason: FailoverReason | undefined;
-  session.on('open', ({ elementId }) => {
-    if (elementId !== element.elementId) session.abort(); // ours is gone, and this is another one
-  });
-  session.on('disconnect', (event) => {
-    reason = event.reason;
-    session.abort();
-  });
-  session.awaitReply(true);
-  try {
-    const conversation = new Conversation(session, elementMessage);
-    const greeting = await receiveGreeting(session, conversation);
-    if (greeting === undefined) return 'busy';
-    const loss = { outcome: 'lost', text: `lost its machine ${greeting.host}` } as const;
-    return await sender.attempt(
-      job,
-      conversation,
-      greeting,
-      () => onStart(job, greeting.host),
-      () => loss,
-    );
-  } catch (thrown) {
-    if (!(thrown instanceof ConversationEnd)) throw thrown;
-    return reason === 'rejected' ? 'busy' : 'gone';
-  } finally {
-    session.abort();
-  }
 }

@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ConversationEnd, environmentSchema, parseText } from '../conversation.ts';
 import type { InputFile } from '../conversation.ts';
+import { restoreLayout, withoutLinked } from '../file-tree.ts';
+import { removeFolder } from './scratch-space.ts';
 import type { FileStore } from './file-store.ts';
 import type { JobProcesses, ProcessEnd } from './job-processes.ts';
 
@@ -76,7 +78,7 @@ export class Environments {
         // The user of another job was lost, so this one has to send the files.
       } finally {
         kept.users--;
-        this.#makeRoom();
+        this.#makeRoom(maxKeptBytes);
         clearTimeout(kept.timer);
         if (this.#kept.get(key) === kept)
           kept.timer = setTimeout(() => this.#remove(key, kept), keptForMs).unref();
@@ -96,16 +98,19 @@ export class Environments {
       folder = await mkdtemp(join(this.#folder, 'environment-'));
       await this.#files.place([description], folder, receive);
       const list = join(folder, description.path);
-      const { files, setup } = parseText(environmentSchema, await readFile(list, 'utf8'));
+      const { files, layout, setup } = parseText(environmentSchema, await readFile(list, 'utf8'));
       await rm(list);
-      await this.#files.place(files, folder, receive);
+      restoreLayout(folder, layout);
+      await this.#files.place(withoutLinked(files, layout), folder, receive);
       const end = await this.#processes.run(
         { command: setup, variables: {} },
-        folder,
-        signal,
-        async (_, stream) => {
-          for await (const part of stream)
-            output = Buffer.concat([output, part as Buffer]).subarray(-maxSetupOutputBytes); // there is no encoding
+        {
+          folder,
+          signal,
+          onOutput: async (_, stream) => {
+            for await (const part of stream)
+              output = Buffer.concat([output, part as Buffer]).subarray(-maxSetupOutputBytes); // there is no encoding
+          },
         },
       );
       if (signal.aborted) throw new ConversationEnd('the user was lost during the set-up');
@@ -115,16 +120,21 @@ export class Environments {
     } finally {
       if (!isGood) {
         this.#kept.delete(description.sha256);
-        if (folder !== '') await rm(folder, { recursive: true, force: true });
+        if (folder !== '') await removeFolder(folder);
       }
     }
   }
 
-  #makeRoom(): void {
+  /** Removes those that no job is using. */
+  clear(): void {
+    this.#makeRoom(-1);
+  }
+
+  #makeRoom(mostBytes: number): void {
     let keptBytes = 0;
     for (const { sizeBytes } of this.#kept.values()) keptBytes += sizeBytes;
     for (const [key, kept] of this.#kept) {
-      if (keptBytes <= maxKeptBytes) return;
+      if (keptBytes <= mostBytes) return;
       if (kept.users > 0) continue;
       keptBytes -= kept.sizeBytes;
       this.#remove(key, kept);
@@ -135,7 +145,7 @@ export class Environments {
     if (this.#kept.get(key) !== kept) return;
     this.#kept.delete(key);
     clearTimeout(kept.timer);
-    void kept.made.then(({ folder }) => rm(folder, { recursive: true, force: true }));
+    void kept.made.then(({ folder }) => removeFolder(folder));
   }
 }
 

@@ -1,7 +1,8 @@
-import { constants, mkdirSync, rmSync } from 'node:fs';
-import { chmod, copyFile, mkdir } from 'node:fs/promises';
+import { constants, existsSync, rmSync } from 'node:fs';
+import { copyFile, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { InputFile } from '../conversation.ts';
+import { restoreAttributes } from '../file-tree.ts';
 
 /** Input files that an element keeps for further jobs. With more, those go first that were not used for the longest time. */
 const maxStoredBytes = 8_589_934_592;
@@ -23,7 +24,6 @@ export class FileStore {
 
   constructor(folder: string) {
     this.#folder = folder;
-    mkdirSync(folder, { recursive: true });
   }
 
   pathOf({ sha256 }: InputFile): string {
@@ -39,6 +39,7 @@ export class FileStore {
     folder: string,
     receive: (missing: readonly InputFile[]) => Promise<void>,
   ): Promise<void> {
+    if (files.length === 0) return;
     this.#placing++;
     try {
       for (let left = files; left.length > 0;) {
@@ -47,15 +48,29 @@ export class FileStore {
         );
         if (missing.size > 0) await this.#receive([...missing.values()], receive);
         // Others may be sending the rest. If one of them is lost, this user has to send its files.
-        const arrived = await Promise.all(
-          left.map(async ({ sha256 }) => this.#files.get(sha256)?.hasArrived),
-        );
+        const arrived = await Promise.all(left.map((file) => this.#has(file)));
         left = left.filter((_, index) => arrived[index] !== true);
       }
-      await Promise.all(files.map((file) => this.#copy(file, join(folder, file.path))));
+      // All copies must be over before anybody removes the folder.
+      const copies = await Promise.allSettled(files.map((file) => this.#copy(file, join(folder, file.path))));
+      for (const copy of copies) if (copy.status === 'rejected') throw copy.reason;
     } finally {
-      if (--this.#placing === 0) this.#makeRoom();
+      if (--this.#placing === 0) this.#makeRoom(maxStoredBytes);
     }
+  }
+
+  /** Frees the disk, unless a job is getting its files. */
+  clear(): void {
+    if (this.#placing === 0) this.#makeRoom(0);
+  }
+
+  /** Systems remove old files from the temporary folder. */
+  async #has(file: InputFile): Promise<boolean> {
+    const stored = this.#files.get(file.sha256);
+    if ((await stored?.hasArrived) !== true || this.#files.get(file.sha256) !== stored) return false;
+    if (existsSync(this.pathOf(file))) return true;
+    this.#files.delete(file.sha256);
+    return false;
   }
 
   async #receive(
@@ -71,7 +86,10 @@ export class FileStore {
     try {
       await receiving;
     } catch (thrown) {
-      for (const { sha256 } of missing) this.#files.delete(sha256);
+      for (const file of missing) {
+        this.#files.delete(file.sha256);
+        rmSync(this.pathOf(file), { force: true });
+      }
       throw thrown;
     }
   }
@@ -79,18 +97,18 @@ export class FileStore {
   async #copy(file: InputFile, path: string): Promise<void> {
     await mkdir(dirname(path), { recursive: true });
     await copyFile(this.pathOf(file), path, constants.COPYFILE_FICLONE);
-    await chmod(path, file.mode);
+    restoreAttributes(path, file);
     const stored = this.#files.get(file.sha256);
     if (stored === undefined) return;
     this.#files.delete(file.sha256);
     this.#files.set(file.sha256, stored); // now the most recently used
   }
 
-  #makeRoom(): void {
+  #makeRoom(keptBytes: number): void {
     let storedBytes = 0;
     for (const { file } of this.#files.values()) storedBytes += file.sizeBytes;
     for (const [sha256, { file }] of this.#files) {
-      if (storedBytes <= maxStoredBytes) return;
+      if (storedBytes <= keptBytes) return;
       storedBytes -= file.sizeBytes;
       this.#files.delete(sha256);
       rmSync(join(this.#folder, sha256), { force: true });

@@ -1,206 +1,211 @@
-import { spawn } from 'node:child_process';
-import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobEnd, JobRequest } from '../conversation.ts';
+import { startKeeper } from './keeper.ts';
+import { newLauncher } from './launcher.ts';
+import {
+  environmentOf,
+  filesWrittenBy,
+  hasProcessTable,
+  kill,
+  processIds,
+  stateOf,
+  usesMoreThan,
+} from './process-table.ts';
 
-/** Processes of one job. With more it is killed, because a program that starts itself again and again would take the whole machine. */
-const maxProcesses = 1_000;
+const defaultLimits = {
+  /** Of one job. With more it is killed, because a program that starts itself again and again would take the whole machine. */
+  processes: 1_000,
+  /** Background processes that do next to nothing for this time, after the job's shell has ended, are taken for servers and stopped. */
+  idleMs: 10_000,
+};
 /** Time between two looks at the processes of jobs. */
 const watchIntervalMs = 250;
+/** Time between SIGTERM and SIGKILL. */
+const graceMs = 2_000;
 /** Every process of a job has this in its environment, also those that have left its process group. */
 const marker = 'RSERPOOL_JOB';
 
-/**
- * Waits until the element is gone, however that happened, and then ends all of its jobs and removes its folder. It is a process of its own,
- * because nobody can catch SIGKILL. A job can start processes while they are killed, so it looks again.
- */
-const keeperScript = `
-read -r _
-for _ in 1 2 3 4 5; do
-  pids=$(grep -slaF "$1" /proc/[0-9]*/environ | cut -d/ -f3)
-  [ -n "$pids" ] || break
-  kill -KILL $pids 2>/dev/null
-done
-rm -rf "$2"`;
-
 interface RunningJob {
   readonly mark: string;
-  readonly process: ChildProcess;
   readonly memoryBytes: number;
+  /** Not a timer, because those end at 24.8 days. */
+  readonly endAtMs: number;
+  group?: number;
+  /** Set once it has got SIGTERM. */
+  killAtMs?: number;
   exceeded?: JobEnd['exceeded'];
 }
 
-export type ProcessEnd = Pick<JobEnd, 'exitCode' | 'signal' | 'runtimeMs' | 'exceeded'>;
+export interface ProcessEnd extends Pick<JobEnd, 'exitCode' | 'signal' | 'runtimeMs' | 'exceeded'> {
+  /** Files that idle background processes had open for writing when they were stopped. */
+  readonly unfinished?: readonly string[] | undefined;
+}
+
+interface Surroundings {
+  readonly folder: string;
+  readonly signal: AbortSignal;
+  /** Path of a file. */
+  readonly stdin?: string | undefined;
+  /** Reads the job's output, as fast as it likes. */
+  readonly onOutput: (kind: 'stdout' | 'stderr', output: Readable) => Promise<void>;
+  readonly tell?: (text: string) => void;
+}
 
 /** The processes of an element's jobs. Nothing is left of them when a job ends, or when the element dies. */
 export class JobProcesses {
-  readonly #folder: string;
-  readonly #maxProcesses: number;
+  readonly #limits: typeof defaultLimits;
   readonly #mark = `${marker}=${randomBytes(12).toString('hex')}`;
   readonly #jobs = new Map<string, RunningJob>();
-  /** A copy, because each look at `process.env` asks the system. */
-  readonly #variables = { ...process.env };
-  /** The mark of each process that was seen; undefined if it belongs to no job. */
-  readonly #seen = new Map<number, string | undefined>();
+  readonly #launch = newLauncher();
+  readonly #tellKeeper: (groups: readonly number[]) => void;
+  /** The mark of each process that was seen. For others, how often none was found: during `exec` the environment is empty. */
+  #seen = new Map<number, string | number>();
   #count = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /**
-   * @param folder removed when this process is gone
-   * @param most processes of one job
-   */
-  constructor(folder: string, most = maxProcesses) {
-    this.#folder = folder;
-    this.#maxProcesses = most;
-    this.#startKeeper();
+  /** @param folder removed when this process is gone */
+  constructor(folder: string, limits: Partial<typeof defaultLimits> = {}) {
+    this.#limits = { ...defaultLimits, ...limits };
+    this.#tellKeeper = startKeeper(this.#mark, folder);
   }
 
-  /**
-   * Runs a command in a shell.
-   * @param onOutput reads the job's output, as fast as it likes
-   * @param stdin descriptor of an open file; undefined if there is nothing to read
-   */
+  /** Runs a command in a shell. */
   async run(
-    {
-      command,
-      variables,
-      timeMs,
-      memoryBytes = Infinity,
-    }: Pick<JobRequest, 'command' | 'variables' | 'timeMs' | 'memoryBytes'>,
-    folder: string,
-    signal: AbortSignal,
-    onOutput: (kind: 'stdout' | 'stderr', output: Readable) => Promise<void>,
-    stdin?: number,
+    request: Pick<JobRequest, 'command' | 'variables' | 'timeMs' | 'memoryBytes'>,
+    { folder, signal, stdin = '/dev/null', onOutput, tell = () => undefined }: Surroundings,
   ): Promise<ProcessEnd> {
+    const { command, timeMs = Infinity, memoryBytes = Infinity } = request;
     const mark = `${this.#mark}.${++this.#count}`;
+    const variables = { ...request.variables, PWD: folder, [marker]: mark.slice(marker.length + 1) };
+    if ([command, folder, ...Object.entries(variables).flat()].some((text) => text.includes('\0')))
+      throw new Error('no command or variable can contain a NUL byte');
     const startedAtMs = performance.now();
-    const process = spawn(shell, ['-c', command], {
-      cwd: folder,
-      env: { ...this.#variables, ...variables, [marker]: mark.slice(marker.length + 1) },
-      stdio: [stdin ?? 'ignore', 'pipe', 'pipe'],
-      detached: true, // a process group of its own
-    });
-    const job: RunningJob = { mark, process, memoryBytes };
-    const abort = (): void => killGroup(process);
-    const timer = timeMs === undefined ? undefined : setTimeout(() => exceed(job, 'time'), timeMs);
+    const job: RunningJob = { mark, memoryBytes, endAtMs: startedAtMs + timeMs };
+    const stop = (): void => this.#stop(job);
+    this.#jobs.set(mark, job);
+    this.#timer ??= setInterval(() => this.#watch(), watchIntervalMs);
     try {
-      const exit = new Promise<{ exitCode: number; signal: number }>((resolve, reject) => {
-        process.on('error', reject);
-        process.on('exit', (code, name) => {
-          killGroup(process);
-          resolve({ exitCode: code ?? 0, signal: name === null ? 0 : constants.signals[name] });
-        });
-      });
-      this.#jobs.set(mark, job);
-      if (process.pid !== undefined) this.#seen.set(process.pid, mark);
-      this.#timer ??= setInterval(() => this.#watch(), watchIntervalMs);
-      signal.addEventListener('abort', abort);
-      if (signal.aborted) abort();
-      const { stdout, stderr } = process; // both are pipes, never null
-      const output = Promise.all([
-        stdout && onOutput('stdout', stdout),
-        stderr && onOutput('stderr', stderr),
-      ]);
+      const { pid, stdout, stderr, exit } = await this.#launch({ command, folder, stdin, variables });
+      job.group = pid;
+      this.#seen.set(pid, mark);
+      signal.addEventListener('abort', stop);
+      if (signal.aborted) stop();
+      const output = Promise.all([onOutput('stdout', stdout), onOutput('stderr', stderr)]);
       output.catch(() => undefined); // it may fail before the job ends
       const end = await exit;
-      this.#jobs.delete(mark); // from now on, the watch kills what has left the group and keeps the output open
+      const traffic = (): boolean => stdout.readableLength + stderr.readableLength > 0;
+      const unfinished = await this.#awaitBackground(job, end.exitCode + end.signal === 0, traffic, tell);
+      this.#jobs.delete(mark); // a slow reader does not count against the limit of time
       await output;
-      const runtimeMs = performance.now() - startedAtMs;
-      return { ...end, runtimeMs, ...(job.exceeded === undefined ? {} : { exceeded: job.exceeded }) };
+      return { ...end, runtimeMs: performance.now() - startedAtMs, exceeded: job.exceeded, unfinished };
     } finally {
-      this.#jobs.delete(mark);
-      clearTimeout(timer);
-      signal.removeEventListener('abort', abort);
+      this.#jobs.delete(mark); // from now on, the watch kills what is left
+      signal.removeEventListener('abort', stop);
     }
   }
 
-  /** Kills processes whose job is over, and jobs that use too much memory or have too many processes. */
-  #watch(): void {
-    const used = new Map<string, { processes: number; bytes: number }>();
-    let isAnyLeft = this.#jobs.size > 0;
-    const pids = processIds();
-    for (const pid of pids) {
-      if (!this.#seen.has(pid)) this.#seen.set(pid, this.#markOf(pid));
-      const mark = this.#seen.get(pid);
-      if (mark === undefined) continue;
-      const job = this.#jobs.get(mark);
-      if (job === undefined) {
-        isAnyLeft = true; // look again whether it is gone
-        kill(pid);
-      } else {
-        const { processes, bytes } = used.get(mark) ?? { processes: 0, bytes: 0 };
-        const now = {
-          processes: processes + 1,
-          bytes: bytes + (job.memoryBytes < Infinity ? memoryOf(pid) : 0),
-        };
-        used.set(mark, now);
-        if (now.bytes > job.memoryBytes) exceed(job, 'memory');
-        if (now.processes > this.#maxProcesses) exceed(job, 'processes');
+  /**
+   * The shell does not wait for `>(sort > file)` or `gzip file &`, but their work belongs to the result.
+   * @param hasOutput output waits to be sent, so that its writer may be blocked
+   * @returns what processes were writing, if they had to be stopped
+   */
+  async #awaitBackground(
+    job: RunningJob,
+    hasSucceeded: boolean,
+    hasOutput: () => boolean,
+    tell: (text: string) => void,
+  ): Promise<ProcessEnd['unfinished']> {
+    const { idleMs } = this.#limits;
+    const sinceMs = performance.now();
+    let work = { atMs: sinceMs, ticks: 0 };
+    let unfinished: ProcessEnd['unfinished'];
+    let hasTold = false;
+    for (let pauseMs = 1; ; pauseMs = Math.min(2 * pauseMs, watchIntervalMs)) {
+      const pids = this.#processesOf(job);
+      if (pids.length === 0) return unfinished;
+      const nowMs = performance.now();
+      const states = pids.map(stateOf);
+      const ticks = states.reduce((sum, state) => sum + state.ticks, 0);
+      if (Math.abs(ticks - work.ticks) >= 20 || hasOutput()) work = { atMs: nowMs, ticks };
+      if (job.killAtMs !== undefined) {
+        if (nowMs > job.killAtMs + graceMs) return unfinished; // it hangs in the kernel, or is not ours to kill
+      } else if (!hasSucceeded) {
+        if (nowMs > sinceMs + graceMs) this.#stop(job); // time enough for `2> >(tee log)` to pass the error on
+      } else if (nowMs > work.atMs + idleMs && !states.some(({ isActive }) => isActive)) {
+        unfinished = pids.flatMap(filesWrittenBy);
+        tell(
+          `left processes in the background, which were stopped after ${idleMs / 1_000} idle seconds; end the command with 'wait' if they matter`,
+        );
+        this.#stop(job);
+      } else if (!hasTold && nowMs > sinceMs + 2 * idleMs) {
+        tell('waits for its processes in the background');
+        hasTold = true;
       }
+      await sleep(pauseMs);
     }
-    const living = new Set(pids);
-    for (const pid of this.#seen.keys()) if (!living.has(pid)) this.#seen.delete(pid);
-    if (isAnyLeft) return;
+  }
+
+  /** Without a process table, the group stands for all. */
+  #processesOf({ mark, group }: RunningJob): readonly number[] {
+    if (!hasProcessTable) return group !== undefined && kill(-group, 0) ? [group] : [];
+    return (this.#scan().get(mark) ?? []).filter((pid) => stateOf(pid).isAlive);
+  }
+
+  #stop(job: RunningJob): void {
+    if (job.killAtMs !== undefined) return;
+    job.killAtMs = performance.now() + graceMs;
+    signalJob(job, this.#processesOf(job), 'SIGTERM');
+  }
+
+  /** Kills processes whose job is over, and jobs that exceed their limits. */
+  #watch(): void {
+    const found = this.#scan();
+    for (const [mark, pids] of found) if (!this.#jobs.has(mark)) for (const pid of pids) kill(pid, 'SIGKILL');
+    const nowMs = performance.now();
+    for (const job of this.#jobs.values()) {
+      const pids = found.get(job.mark) ?? [];
+      const isTooMany = pids.length > this.#limits.processes;
+      if (isTooMany || (job.memoryBytes < Infinity && usesMoreThan(pids, job.memoryBytes))) {
+        job.exceeded ??= isTooMany ? 'processes' : 'memory';
+        job.killAtMs = nowMs; // it would go on growing
+      } else if (nowMs >= job.endAtMs) {
+        job.exceeded ??= 'time';
+        this.#stop(job);
+      }
+      if (nowMs >= (job.killAtMs ?? Infinity)) signalJob(job, pids, 'SIGKILL');
+    }
+    this.#tellKeeper([...this.#jobs.values()].flatMap(({ group }) => group ?? []));
+    if (this.#jobs.size > 0 || [...found.values()].flat().some((pid) => stateOf(pid).isAlive)) return;
     clearInterval(this.#timer);
     this.#timer = undefined;
+    this.#seen.clear(); // their numbers will be used again
+  }
+
+  /** @returns processes by the mark of their job */
+  #scan(): ReadonlyMap<string, readonly number[]> {
+    const found = new Map<string, number[]>();
+    const before = this.#seen;
+    this.#seen = new Map();
+    for (const pid of processIds()) {
+      let mark = before.get(pid) ?? 0;
+      if (typeof mark === 'number' && mark < 3) mark = this.#markOf(pid) ?? mark + 1;
+      this.#seen.set(pid, mark);
+      if (typeof mark === 'string') found.set(mark, [...(found.get(mark) ?? []), pid]);
+    }
+    return found;
   }
 
   #markOf(pid: number): string | undefined {
-    const variables = readProcess(pid, 'environ').split('\0');
-    return variables.find((variable) => variable.startsWith(`${this.#mark}.`));
-  }
-
-  #startKeeper(): void {
-    const keeper = spawn('/bin/sh', ['-c', keeperScript, 'rserpool-keeper', this.#mark, this.#folder], {
-      stdio: ['pipe', 'ignore', 'ignore'],
-      detached: true, // Ctrl-C must not reach it
-    });
-    keeper.unref();
-    keeper.stdin.on('error', () => undefined); // it was killed
-    keeper.on('error', () => undefined); // the element runs without one, and only SIGKILL leaves jobs behind
-    keeper.on('exit', () => setTimeout(() => this.#startKeeper(), 1_000).unref());
+    const { group } = stateOf(pid);
+    for (const job of this.#jobs.values()) if (job.group === group) return job.mark;
+    return environmentOf(pid).find((variable) => variable.startsWith(`${this.#mark}.`));
   }
 }
 
-const shell = existsSync('/bin/bash') ? '/bin/bash' : '/bin/sh';
-export const canLimitMemory = existsSync('/proc/self/statm');
-const pageBytes = 4_096;
-
-function exceed(job: RunningJob, limit: NonNullable<JobEnd['exceeded']>): void {
-  job.exceeded ??= limit;
-  killGroup(job.process);
-}
-
-function killGroup({ pid }: ChildProcess): void {
-  if (pid !== undefined) kill(-pid);
-}
-
-function kill(pid: number): void {
-  try {
-    process.kill(pid, 'SIGKILL');
-  } catch {
-    // it is gone already
-  }
-}
-
-function processIds(): readonly number[] {
-  if (!canLimitMemory) return [];
-  return readdirSync('/proc').map(Number).filter(Number.isInteger);
-}
-
-/** Resident memory. */
-function memoryOf(pid: number): number {
-  return Number(readProcess(pid, 'statm').split(' ')[1] ?? 0) * pageBytes;
-}
-
-/** Empty if the process is gone or belongs to somebody else. */
-function readProcess(pid: number, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'latin1');
-  } catch {
-    return '';
-  }
+/** Each process gets the signal once. */
+function signalJob({ group }: RunningJob, pids: readonly number[], signal: NodeJS.Signals): void {
+  if (group !== undefined) kill(-group, signal);
+  if (hasProcessTable) for (const pid of pids) if (stateOf(pid).group !== group) kill(pid, signal);
 }

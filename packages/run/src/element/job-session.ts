@@ -1,48 +1,65 @@
-import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmdirSync } from 'node:fs';
-import { open, rm } from 'node:fs/promises';
-import type { FileHandle } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { stat } from 'node:fs/promises';
 import { hostname } from 'node:os';
-import { join } from 'node:path';
-import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ScriptingMessage } from '@rserpool/wire';
 import type { Log, ServedSession } from 'rserpool';
-import { Conversation, ConversationEnd, jobRequestSchema, parseText, userMessage } from '../conversation.ts';
-import type { DataKind, FileEntry, InputFile, JobRequest } from '../conversation.ts';
-import { listFiles, receiveFile, sendFile } from '../file-transfer.ts';
-import type { JobGuard, SignedJob } from '../permit.ts';
-import type { Environments } from './environments.ts';
-import type { FileStore } from './file-store.ts';
-import { canLimitMemory } from './job-processes.ts';
-import type { JobProcesses } from './job-processes.ts';
+import {
+  Conversation,
+  ConversationEnd,
+  formatVersion,
+  jobRequestSchema,
+  parseText,
+  userMessage,
+} from '../conversation.ts';
+import type { JobMessage, JobRequest, Received, UserMessage } from '../conversation.ts';
+import { messageOf } from '../errors.ts';
+import type { Claim, FairSlots } from '../jobs/fair-slots.ts';
 import { greet } from '../rsplib/greeting.ts';
 import { runPackage } from '../rsplib/work-package.ts';
+import type { Access } from './access.ts';
+import type { JobRunner } from './job-runner.ts';
+import type { OwnerDoor } from './owner-door.ts';
+import { hasProcessTable } from './process-table.ts';
+import type { ScratchSpace } from './scratch-space.ts';
 
 /** What the sessions of an element share. */
 export interface JobWorkshop {
-  /** Each job gets a folder in it. */
-  readonly folder: string;
-  readonly files: FileStore;
-  readonly environments: Environments;
-  readonly processes: JobProcesses;
-  /** Undefined if only programs on this machine can send jobs. */
-  readonly guard: JobGuard | undefined;
+  readonly scratch: ScratchSpace;
+  readonly runner: JobRunner;
+  readonly slots: FairSlots;
+  readonly access: Access;
+  readonly door: OwnerDoor;
   readonly log: Log;
+  /** The number of taken slots may have changed. */
+  readonly reportLoad: () => void;
 }
 
 /** Time between two signs of life to a user. */
 const aliveIntervalMs = 2_000;
-/** A user that has a place, but sends no job for this time, loses it. */
+/** A user that has a slot, but sends no job for this time, loses it. */
 const idleTimeoutMs = 60_000;
+/** A user that sends no claim within this time is treated as one of version 1. */
+const claimWithinMs = 500;
+/** Those wait only so long for a slot, because they try no other element meanwhile. */
+const version1WaitMs = 1_000;
 
-/** The element's side of a session: runs one job after the other. */
+/** The element's side of a session: gets slots, and runs one job after the other. Steps return false when the session is over. */
 export class JobSession {
   readonly #session: ServedSession;
   readonly #workshop: JobWorkshop;
-  readonly #conversation: Conversation<SignedJob>;
-  #hasGreeted = false;
-  /** Jobs that it has taken. */
-  #count = 0;
-  #isWaiting = false;
+  readonly #conversation: Conversation<UserMessage>;
+  /** Users of version 1 do not name their run, and count as one. */
+  #claim: Claim = { run: '', slots: 1 };
+  #version = 1;
+  /** Never empty: a signature for an element without a challenge must be of no use here. */
+  #challenge = randomUUID();
+  /** The next message, if somebody has begun to wait for it. */
+  #next: Promise<Received<UserMessage>> | undefined;
+  #alive: NodeJS.Timeout | undefined;
+  #isOwner = false;
+  #hasTaken = false;
+  #isWorking = false;
   #isLeaving = false;
 
   constructor(session: ServedSession, workshop: JobWorkshop) {
@@ -51,139 +68,179 @@ export class JobSession {
     this.#conversation = new Conversation(session, userMessage);
   }
 
-  /** Ends when the user has no more jobs, or is gone. */
+  /** Ends when the user has no more jobs, or is gone, or it is the turn of another one. */
   async run(): Promise<void> {
     this.#session.once('drain', () => {
       this.#isLeaving = true; // a job that runs may end
-      if (this.#isWaiting) this.#session.close();
+      if (!this.#isWorking) this.#session.close();
     });
-    const alive = setInterval(() => {
+    this.#alive = setInterval(() => {
       this.#conversation.sendAlive().catch(() => undefined); // the session is over
     }, aliveIntervalMs);
     try {
-      while (!this.#isLeaving) {
-        const challenge = randomBytes(16).toString('base64');
-        if (this.#hasGreeted)
-          await this.#conversation.sendControl({ type: 'ready', host: hostname(), challenge });
-        else await greet(this.#conversation, this.#workshop.guard && challenge);
-        this.#hasGreeted = true;
-        this.#isWaiting = true;
-        const idle = setTimeout(() => this.#session.close(), idleTimeoutMs);
-        const received = await this.#conversation.receive().finally(() => clearTimeout(idle));
-        this.#isWaiting = false;
-        if (received.kind === 'rsplib') {
-          clearInterval(alive);
-          await runPackage(received.message, this.#conversation, this.#session, this.#workshop);
-          break;
-        }
-        if (received.kind !== 'control') throw new ConversationEnd(`expected a job, got ${received.kind}`);
-        const job = received.message;
-        const request = parseText(jobRequestSchema, job.text);
-        const reason = await this.#refusalOf(job, challenge, request);
-        if (reason !== undefined) {
-          await this.#conversation.sendControl({ type: 'refused', reason });
-          this.#session.reject();
-          return;
-        }
-        if (this.#count++ === 0) await this.#conversation.sendControl({ type: 'taken' });
-        await this.#runJob(request);
-      }
-      this.#session.close();
+      for (let goesOn = await this.#open(); goesOn;) goesOn = await this.#answer();
     } catch (thrown) {
       if (!(thrown instanceof ConversationEnd)) throw thrown; // its user runs the job elsewhere
-      this.#session.close();
     } finally {
-      clearInterval(alive);
+      clearInterval(this.#alive);
+      this.#workshop.slots.release(this.#claim);
+      this.#workshop.reportLoad();
     }
+    this.#session.close();
   }
 
-  async #refusalOf(
-    job: SignedJob,
-    challenge: string,
-    { memoryBytes }: JobRequest,
-  ): Promise<string | undefined> {
-    const { guard, log } = this.#workshop;
-    const refusal = await guard?.refusalOf(job, challenge);
-    if (refusal === undefined && memoryBytes !== undefined && !canLimitMemory)
-      return 'it can limit memory only on Linux';
-    const user = this.#session.peer;
-    if (refusal !== undefined && guard?.isNews(user, refusal) === true)
-      log('warn', 'job refused', { user, text: refusal });
-    return refusal;
+  async #open(): Promise<boolean> {
+    const { access, slots, door } = this.#workshop;
+    if (access.rule !== 'owner' && slots.take(this.#claim)) {
+      await greet(this.#conversation, access.rule === 'everybody' ? 'ready' : 'signed');
+      return access.rule === 'everybody' || this.#sendReady();
+    }
+    await greet(this.#conversation, 'claim');
+    if ((await Promise.race([this.#peek(), sleep(claimWithinMs)])) !== undefined) return true;
+    if (access.rule === 'owner') {
+      const who = await door.identify(this.#session);
+      if (who === 'sent') return false;
+      if (who === 'other') return this.#sendReady(); // to hear why its job is refused
+      this.#isOwner = true;
+    }
+    const turn = await Promise.race([this.#awaitTurn(), sleep(version1WaitMs)]);
+    if (turn === undefined) return this.#reject();
+    return turn === 'message' || this.#sendReady();
+  }
+
+  async #answer(): Promise<boolean> {
+    this.#workshop.reportLoad();
+    const idle = setTimeout(() => this.#session.close(), idleTimeoutMs);
+    const received = await this.#peek().finally(() => clearTimeout(idle));
+    this.#next = undefined;
+    if (received.kind === 'rsplib') return this.#runPackage(received.message);
+    if (received.kind !== 'control') throw new ConversationEnd(`expected a job, got ${received.kind}`);
+    const { message } = received;
+    this.#version = message.version;
+    return message.type === 'claim' ? this.#claimSlots(message) : this.#takeJob(message);
+  }
+
+  async #claimSlots(claim: Claim): Promise<boolean> {
+    const { slots } = this.#workshop;
+    if (claim.slots > slots.total)
+      return this.#refuse(`a job takes ${claim.slots} slots (--cpus), and it has ${slots.total}`);
+    slots.release(this.#claim);
+    this.#claim = claim;
+    if (!slots.take(claim)) {
+      await this.#conversation.sendControl({ type: 'queued' });
+      if ((await this.#awaitTurn()) === 'message') return this.#reject();
+    }
+    return this.#sendReady();
+  }
+
+  #awaitTurn(): Promise<'granted' | 'message'> {
+    return new Promise((resolve, reject) => {
+      this.#workshop.slots.wait(this.#claim, () => resolve('granted'));
+      this.#peek().then(() => resolve('message'), reject);
+    });
+  }
+
+  async #takeJob(job: JobMessage): Promise<boolean> {
+    const { access, slots } = this.#workshop;
+    this.#isWorking = true;
+    const request = parseText(jobRequestSchema, job.text);
+    const admission = await access.admit(job, this.#challenge, this.#isOwner);
+    if ('refusal' in admission) return this.#refuse(admission.refusal);
+    if (!slots.holds(this.#claim)) return this.#reject();
+    const obstacle = await this.#obstacleTo(request);
+    if (obstacle !== undefined) return this.#refuse(obstacle);
+    this.#claim.run = job.run ?? '';
+    if (!this.#hasTaken) await this.#conversation.sendControl({ type: 'taken', slots: slots.total });
+    this.#hasTaken = true;
+    access.logJob(admission.user, this.#session.peer, request.command);
+    const startedAtMs = performance.now();
+    await this.#runJob(request);
+    this.#isWorking = false;
+    return !this.#isLeaving && slots.renew(this.#claim, performance.now() - startedAtMs) && this.#sendReady();
+  }
+
+  async #obstacleTo({ memoryBytes, workdir }: JobRequest): Promise<string | undefined> {
+    if (memoryBytes !== undefined && !hasProcessTable) return 'it can limit memory only on Linux';
+    if (workdir === undefined) return undefined;
+    const found = await stat(workdir.path).catch(() => undefined);
+    if (found?.isDirectory() !== true)
+      return `it has no folder ${workdir.path}, and --wd needs a shared file system`;
+    if (!this.#hasTaken && found.ino !== (workdir.inode ?? found.ino))
+      this.#tell(
+        `runs in a ${workdir.path} that may not be yours: if it is not shared, files stay on ${hostname()}`,
+      );
+    return undefined;
   }
 
   async #runJob(request: JobRequest): Promise<void> {
-    const { environments, files, processes } = this.#workshop;
-    const receive = (missing: readonly InputFile[]): Promise<void> =>
-      this.#receive(missing, (file) => files.pathOf(file));
-    const folder = mkdtempSync(join(this.#workshop.folder, 'job-')); // faster than to wait for another thread
+    const { runner, scratch, log } = this.#workshop;
+    const conversation = this.#conversation;
     try {
-      const failure =
-        request.environment &&
-        (await environments.place(request.environment, folder, this.#session.signal, receive));
-      if (failure !== undefined) {
-        await this.#conversation.sendData('stderr', failure.output);
-        const nothing = { files: [], missing: [] };
-        await this.#conversation.sendControl({ type: 'ended', ...failure.end, isSetup: true, ...nothing });
-        return;
-      }
-      await files.place(request.files, folder, receive);
-      const stdin = request.stdin && (await this.#receiveStdin(request.stdin, `${folder}.stdin`));
-      const send = (kind: DataKind, output: Readable): Promise<void> => this.#sendOutput(kind, output);
-      const end = await processes
-        .run(request, folder, this.#session.signal, send, stdin?.fd)
-        .finally(() => stdin?.close());
-      const hasSucceeded = end.exitCode === 0 && end.signal === 0 && end.exceeded === undefined;
-      const results = await findResults(folder, hasSucceeded ? request.returns : []);
-      await this.#conversation.sendControl({ type: 'ended', ...end, ...results });
-      for (const { path, sizeBytes } of results.files)
-        await sendFile(this.#conversation, join(folder, path), sizeBytes);
-    } finally {
-      // Most folders are empty. Then the next greeting leaves in the same packet as the end of this job.
-      if (!removeEmpty(folder)) await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+      await runner.run(request, {
+        conversation,
+        signal: this.#session.signal,
+        tell: (text) => this.#tell(text),
+      });
+    } catch (thrown) {
+      if (thrown instanceof ConversationEnd) throw thrown;
+      scratch.clearCaches(); // they may be damaged, or fill the disk
+      if (this.#version < 2) throw thrown;
+      log('warn', 'cannot run a job', { text: messageOf(thrown) });
+      await conversation.sendControl({ type: 'broken', reason: messageOf(thrown) });
+      for (;;) await conversation.receive(); // the user reads it once it has sent its files, and leaves
     }
   }
 
-  async #receive(missing: readonly InputFile[], pathOf: (file: InputFile) => string): Promise<void> {
-    await this.#conversation.sendControl({ type: 'need', files: missing.map(({ sha256 }) => sha256) });
-    for (const file of missing) {
-      const sha256 = await receiveFile(this.#conversation, pathOf(file), file);
-      if (sha256 !== file.sha256)
-        throw new ConversationEnd(`${file.path} has changed since its job was sent`);
-    }
-  }
-
-  /** No other job needs the same, so it is not kept: its name is gone at once, and its content with the job. */
-  async #receiveStdin(file: InputFile, path: string): Promise<FileHandle> {
-    try {
-      await this.#receive([file], () => path);
-      return await open(path);
-    } finally {
-      await rm(path, { force: true });
-    }
-  }
-
-  async #sendOutput(kind: DataKind, output: Readable): Promise<void> {
-    for await (const part of output) await this.#conversation.sendData(kind, part as Buffer); // there is no encoding
-  }
-}
-
-/** @returns false if there is something in the folder */
-function removeEmpty(folder: string): boolean {
-  try {
-    rmdirSync(folder);
-    return true;
-  } catch {
+  async #runPackage(first: ScriptingMessage): Promise<false> {
+    const { access, slots, scratch, runner, log } = this.#workshop;
+    if (access.rule !== 'everybody' || !slots.holds(this.#claim)) return false;
+    clearInterval(this.#alive);
+    this.#isWorking = true;
+    access.logJob('anonymous', this.#session.peer, 'a package of RSPLIB');
+    scratch.repair();
+    const { files, processes } = runner;
+    await runPackage(first, this.#conversation, this.#session, {
+      folder: scratch.folder,
+      files,
+      processes,
+      log,
+    });
     return false;
   }
-}
 
-/** The files that a job should have left: all, or none if one is missing. */
-async function findResults(
-  folder: string,
-  returns: readonly string[],
-): Promise<{ readonly files: readonly FileEntry[]; readonly missing: readonly string[] }> {
-  const found = await Promise.all(returns.map((path) => listFiles(folder, path).catch(() => undefined)));
-  const missing = returns.filter((_, index) => found[index] === undefined);
-  return { files: missing.length > 0 ? [] : found.flatMap((files) => files ?? []), missing };
+  async #sendReady(): Promise<true> {
+    const { access, scratch } = this.#workshop;
+    const keyFile = access.rule === 'owner' && !this.#hasTaken ? scratch.keyFile : undefined;
+    if (keyFile !== undefined) scratch.repair();
+    const challenge = (this.#challenge = randomUUID());
+    await this.#conversation.sendControl({
+      type: 'ready',
+      version: formatVersion,
+      host: hostname(),
+      challenge,
+      keyFile,
+      pid: keyFile === undefined ? undefined : process.pid,
+    });
+    return true;
+  }
+
+  async #refuse(reason: string): Promise<false> {
+    this.#workshop.access.logRefusal(this.#session.peer, reason);
+    await this.#conversation.sendControl({ type: 'refused', reason });
+    return this.#reject();
+  }
+
+  #reject(): false {
+    this.#session.reject();
+    return false;
+  }
+
+  #tell(text: string): void {
+    if (this.#version >= 2) this.#conversation.sendControl({ type: 'notice', text }).catch(() => undefined); // the session is over
+  }
+
+  #peek(): Promise<Received<UserMessage>> {
+    this.#next ??= this.#conversation.receive();
+    return this.#next;
+  }
 }

@@ -1,15 +1,16 @@
-import { mkdtempSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { ErrorCode, PoolElement, RSerPoolError, silent } from 'rserpool';
-import type { Policy, PoolElementOptions, ServedSession } from 'rserpool';
+import type { Log, Policy, PoolElementOptions } from 'rserpool';
 import { maxKeepMs, timingThatKeeps } from '../conversation.ts';
+import { wrongInput } from '../errors.ts';
+import { FairSlots } from '../jobs/fair-slots.ts';
 import { JobGuard } from '../permit.ts';
-import { Environments } from './environments.ts';
-import { FileStore } from './file-store.ts';
-import { JobProcesses } from './job-processes.ts';
+import { Access } from './access.ts';
+import { JobRunner } from './job-runner.ts';
 import { JobSession } from './job-session.ts';
 import type { JobWorkshop } from './job-session.ts';
+import { OwnerDoor } from './owner-door.ts';
+import { ScratchSpace } from './scratch-space.ts';
+import { usableCpus } from './usable-cpus.ts';
 
 /** The pool of the scripting service, as in RSPLIB. */
 export const scriptingPool = 'ScriptingPool';
@@ -17,10 +18,12 @@ export const scriptingPool = 'ScriptingPool';
 export interface ScriptingServiceOptions extends Omit<PoolElementOptions, 'pool' | 'serve' | 'service'> {
   /** Default {@link scriptingPool}. */
   readonly pool?: string;
-  /** Jobs at the same time. Default: the number of cores. */
+  /** Job slots. Default: the number of CPUs, within the quota of a container. */
   readonly jobs?: number | undefined;
-  /** A file with the SSH keys whose jobs may run. Without it, only programs on this machine can send jobs. */
+  /** A file with the SSH keys whose jobs may run. Without it, only this account on this machine can send jobs. */
   readonly allow?: string | undefined;
+  /** Instead of `allow`: every account on this machine can run programs as this one. */
+  readonly allowLocal?: boolean | undefined;
   /** Instead of `allow`: whoever can reach the element can run programs here. Users of RSPLIB need this, because they cannot sign. */
   readonly allowUnsigned?: boolean | undefined;
 }
@@ -30,30 +33,67 @@ export interface ScriptingServiceOptions extends Omit<PoolElementOptions, 'pool'
  * @throws RSerPoolError as `PoolElement.register`; invalid-argument if others could send jobs, and there is no `allow`
  */
 export async function serveScripting({
-  jobs = availableParallelism(),
+  jobs = usableCpus(),
   allow,
+  allowLocal = false,
   allowUnsigned = false,
   pool = scriptingPool,
   ...options
 }: ScriptingServiceOptions): Promise<PoolElement> {
-  if (allow !== undefined && allowUnsigned)
-    throw new RSerPoolError(ErrorCode.invalidArgument, 'allowUnsigned: expected no `allow` beside it');
+  if (process.platform === 'win32')
+    throw wrongInput(
+      'jobs need a POSIX shell and process groups, which Windows lacks: serve them in WSL. `rserpool run` works here',
+    );
+  if ([allow !== undefined, allowLocal, allowUnsigned].filter(Boolean).length > 1)
+    throw wrongInput('expected only one of allow, allowLocal and allowUnsigned');
+  const { log = silent } = options;
   const listen = allow === undefined && !allowUnsigned ? { listen: onlyHere(options) } : {};
-  const guard = allow === undefined ? undefined : new JobGuard(allow, pool);
-  const folder = mkdtempSync(join(tmpdir(), 'rserpool-'));
-  const files = new FileStore(join(folder, 'files'));
-  const processes = new JobProcesses(folder);
-  const places = new JobPlaces(options.policy, jobs, {
-    ...{ folder, files, processes, environments: new Environments(folder, files, processes) },
-    guard,
-    log: options.log ?? silent,
+  const guard = allow === undefined ? undefined : new JobGuard(allow, pool, log);
+  const scratch = new ScratchSpace();
+  const access = new Access(guard ?? (allowLocal || allowUnsigned ? 'everybody' : 'owner'), scratch.key, log);
+  const runner = new JobRunner(scratch);
+  const slots = new FairSlots(jobs);
+  // With degradation, users that select at the same time do not all take the same element.
+  const policy = options.policy ?? { name: 'least-used-degradation', load: 0, degradation: 1 / jobs };
+  const hasScratch = scratchCheck(scratch, log);
+  const registered = PoolElement.register({
+    multipath: true,
+    ...options,
+    ...listen,
+    pool,
+    policy,
+    timing: { ...timingThatKeeps(maxKeepMs), ...options.timing },
+    cookies: 'plain', // jobs have no state, and the tickets of the door are random
+    healthy: () => hasScratch() && (options.healthy?.() ?? true),
+    serve: async (session) => new JobSession(session, await workshop).run(),
   });
-  const { policy } = places;
-  const serve = (session: ServedSession): Promise<void> => places.serve(session);
-  const timing = { ...timingThatKeeps(maxKeepMs), ...options.timing };
-  const element = await PoolElement.register({ ...options, ...listen, timing, pool, policy, serve });
-  places.reportTo(element);
-  return element;
+  const workshop: Promise<JobWorkshop> = registered.then((element) => {
+    const reportLoad = loadReporter(element, policy, slots);
+    return { scratch, runner, slots, access, log, reportLoad, door: new OwnerDoor(element, pool) };
+  });
+  await workshop;
+  return registered;
+}
+
+/** An element without usable scratch space leaves the pool, and says why. */
+function scratchCheck(scratch: ScratchSpace, log: Log): () => boolean {
+  let last: string | undefined;
+  return () => {
+    const text = scratch.problem();
+    if (text !== undefined && last === undefined) log('error', 'no scratch space', { text });
+    if (text !== undefined) scratch.clearCaches();
+    last = text;
+    return text === undefined;
+  };
+}
+
+function loadReporter(element: PoolElement, policy: Policy, slots: FairSlots): () => void {
+  let reported = 0;
+  return () => {
+    const load = slots.taken / slots.total;
+    if (load !== reported && 'load' in policy) element.updatePolicy({ ...policy, load });
+    reported = load;
+  };
 }
 
 /** @returns where to listen, so that programs on other machines cannot send jobs */
@@ -64,49 +104,4 @@ function onlyHere({ listen = '127.0.0.1:0', registrars = [], announce }: Scripti
     ErrorCode.invalidArgument,
     'allow: expected a file with the SSH keys whose jobs may run here, because other machines could send some',
   );
-}
-
-/** An element has as many places as it runs jobs at the same time. Each belongs to one session. */
-class JobPlaces {
-  readonly #places: number;
-  readonly #workshop: JobWorkshop;
-  readonly #policy: Policy;
-  #element: PoolElement | undefined;
-  #taken = 0;
-
-  constructor(policy: Policy | undefined, places: number, workshop: JobWorkshop) {
-    this.#places = places;
-    this.#workshop = workshop;
-    // With degradation, users that select at the same time do not all take the same element.
-    this.#policy = policy ?? { name: 'least-used-degradation', load: 0, degradation: 1 / places };
-  }
-
-  /** With the current load. */
-  get policy(): Policy {
-    if (!('load' in this.#policy)) return this.#policy;
-    return { ...this.#policy, load: this.#taken / this.#places };
-  }
-
-  reportTo(element: PoolElement): void {
-    this.#element = element;
-    if (this.#taken > 0) this.#take(0);
-  }
-
-  async serve(session: ServedSession): Promise<void> {
-    if (this.#taken >= this.#places) {
-      session.reject();
-      return;
-    }
-    this.#take(1);
-    try {
-      await new JobSession(session, this.#workshop).run();
-    } finally {
-      this.#take(-1);
-    }
-  }
-
-  #take(places: number): void {
-    this.#taken += places;
-    if ('load' in this.#policy) this.#element?.updatePolicy(this.policy);
-  }
 }

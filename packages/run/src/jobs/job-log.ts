@@ -39,33 +39,61 @@ export function jobLogLine(record: JobRecord): string {
   return `${Object.values(columns).join('\t')}\n`;
 }
 
-/**
- * The commands that have succeeded, and how often. They count, not their numbers: those change when somebody inserts a value. A line that was
- * cut off by a crash has no end, and does not count.
- */
-export function succeededCommands(log: string): Map<string, number> {
-  const commands = new Map<string, number>();
-  for (const line of log.split('\n').slice(0, -1)) {
-    const [, , , , , , exitCode, signal, ...command] = line.split('\t');
-    if (exitCode !== '0' || signal !== '0') continue;
-    const text = command.join('\t');
-    commands.set(text, (commands.get(text) ?? 0) + 1);
-  }
-  return commands;
+interface Logged {
+  readonly command: string;
+  readonly seq?: number;
+  readonly formerCommand?: string | undefined;
 }
 
-/** The jobs that the log does not know as succeeded. */
+export interface ResumeOptions {
+  /** Jobs that have failed count as done too (`--resume`). */
+  readonly skipsFailed?: boolean | undefined;
+  /** Results are named by `{#}`, so a job with another number has to run again. */
+  readonly isNumbered?: boolean | undefined;
+}
+
+type Counts = Pick<Map<string, number>, 'get'> & { set(key: string, count: number): void };
+
+/**
+ * Tells which jobs a log knows as done. Their commands count, not their numbers: those change when somebody inserts a value.
+ * @returns true as often for a command as the log has it
+ */
+export function doneJobs(
+  lines: Iterable<string>,
+  { skipsFailed = false, isNumbered = false }: ResumeOptions = {},
+  counts: Counts = new Map<string, number>(),
+): (job: Logged) => boolean {
+  const add = (key: string): void => counts.set(key, (counts.get(key) ?? 0) + 1);
+  const take = (key: string): boolean => {
+    const count = counts.get(key) ?? 0;
+    if (count > 0) counts.set(key, count - 1);
+    return count > 0;
+  };
+  for (const line of lines) {
+    const [seq = '', , , , , , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
+    if (!/^\d+$/.test(seq) || (!skipsFailed && (exitCode !== '0' || signal !== '0'))) continue;
+    const command = rest.join('\t');
+    add(command);
+    add(`${seq}\n${command}`);
+  }
+  return ({ seq, command, formerCommand = command }) => {
+    const isSameJob = (text: string): boolean => seq === undefined || take(`${seq}\n${text}`);
+    if ([command, formerCommand].map(oneLine).some((text) => (!isNumbered || isSameJob(text)) && take(text)))
+      return true;
+    // Version 0.1 wrote a space for a line break, which could be another job.
+    const former = formerCommand.replaceAll('\n', ' ');
+    return former !== formerCommand && isSameJob(former) && take(former);
+  };
+}
+
+/** The jobs that the log does not know as succeeded. A line that was cut off by a crash has no end, and does not count. */
 export function remainingJobs<T extends { readonly command: string }>(
   jobs: readonly T[],
   log: string,
 ): readonly T[] {
-  const succeeded = succeededCommands(log);
-  return jobs.filter(({ command }) => {
-    const text = oneLine(command);
-    const times = succeeded.get(text) ?? 0;
-    if (times > 0) succeeded.set(text, times - 1);
-    return times === 0;
-  });
+  const isDone = doneJobs(log.split('\n').slice(0, -1));
+  return jobs.filter((job) => !isDone(job));
 }
 
-const oneLine = (command: string): string => command.replaceAll('\n', ' ');
+/** As in GNU parallel. No command contains a NUL byte. */
+const oneLine = (command: string): string => command.replaceAll('\n', '\0');

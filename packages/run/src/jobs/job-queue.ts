@@ -4,6 +4,14 @@ import type { JobValues } from './command-template.ts';
 export interface Job extends JobValues {
   /** For the shell. */
   readonly command: string;
+  /** The command with a number for `{%}`, if it has that. */
+  readonly commandAt?: ((slot: number) => string) | undefined;
+  /** How version 0.1 wrote the command into job logs, if that can differ. */
+  readonly formerCommand?: string | undefined;
+  /** For its environment. */
+  readonly variables?: Readonly<Record<string, string>> | undefined;
+  /** What to print before each line of its output, instead of its values. */
+  readonly tag?: string | undefined;
   /** Files or folders to send, relative to the working directory. */
   readonly inputs: readonly string[];
   /** Files that the job leaves and the user gets. */
@@ -50,21 +58,23 @@ export interface HaltRule {
   readonly isPercent: boolean;
   /** End the jobs that run, instead of waiting for them. */
   readonly isNow: boolean;
+  /** Counts other jobs than those that have failed. */
+  readonly counts?: 'success' | 'done';
 }
-
-/** With a percentage, this many must have failed: the first failures say little. The same as in GNU parallel. */
-const leastFailures = 3;
 
 /** @param text as in GNU parallel: `soon,fail=10%` or `now,fail=1`; 1 and 2 are short for one failure */
 export function parseHalt(text: string): HaltRule {
+  if (text === 'never' || text === '0') return { failures: Infinity, isPercent: false, isNow: false };
   const long = { '1': 'soon,fail=1', '2': 'now,fail=1' }[text] ?? text;
-  const [, when, count = '', percent] = /^(soon|now),fail=(\d+)(%?)$/.exec(long) ?? [];
-  const failures = Number(count);
-  if (failures > 0) return { failures, isPercent: percent === '%', isNow: when === 'now' };
-  throw new Error(`expected soon,fail=N, now,fail=N or a percentage such as soon,fail=10%, got '${text}'`);
+  const [, when, what, count = '', percent] = /^(soon|now),(fail|success|done)=(\d+)(%?)$/.exec(long) ?? [];
+  const rule = { failures: Number(count), isPercent: percent === '%', isNow: when === 'now' };
+  if (rule.failures > 0) return what === 'success' || what === 'done' ? { ...rule, counts: what } : rule;
+  throw new Error(
+    `expected soon,fail=N or now,fail=N, also with success=, done= or a percentage, got '${text}'`,
+  );
 }
 
-/** A job that was lost with this many machines is no longer tried: perhaps it kills them. The same number as for calls. */
+/** A job that was lost this often is no longer tried: perhaps it kills them. The same number as for calls. */
 const maxLosses = 5;
 
 export interface QueueOptions {
@@ -83,22 +93,42 @@ interface Troubles {
   losses: number;
   time: number;
   memory: number;
+  /** The machines that it has tried: 1 if it went wrong there, 2 if that was probably the machine's fault. */
+  readonly dislikes: Map<number, 1 | 2>;
+}
+
+/** Where an attempt has ended. */
+export interface Scene {
+  readonly machine: number;
+  /** The machine is probably to blame, although it looks like the program's fault. */
+  readonly isSuspect: boolean;
+  /** A job that was returned had run for a while: perhaps no machine stays long enough. */
+  readonly wasCutShort?: boolean;
 }
 
 /** Decides which job runs next, and what happens to it afterwards. */
 export class JobQueue {
   readonly #options: QueueOptions;
-  #waiting: Job[];
+  readonly #machines: () => readonly number[];
+  /** The next one is taken from the end. */
+  #waiting: Job[] = [];
+  /** These come after them, in order. */
+  #added: Job[];
   /** Jobs that were given out and came back: they run before all others. */
-  #again: Job[] = [];
+  readonly #again: Job[] = [];
   readonly #troubles = new Map<Job, Troubles>();
   readonly #counts = { total: 0, running: 0, succeeded: 0, failed: 0, repeated: 0 };
   /** Further jobs may be added. */
   isOpen = false;
 
-  constructor(jobs: readonly Job[], options: QueueOptions) {
+  /** The number of all jobs, if that is known while further ones are added. */
+  expected: number | undefined;
+
+  /** @param machines those that could take a job */
+  constructor(jobs: readonly Job[], options: QueueOptions, machines: () => readonly number[] = () => []) {
     this.#options = options;
-    this.#waiting = [...jobs].reverse(); // the next one is taken from the end
+    this.#machines = machines;
+    this.#added = [...jobs];
     this.#counts.total = jobs.length;
   }
 
@@ -107,20 +137,22 @@ export class JobQueue {
   }
 
   get waiting(): number {
-    return this.#waiting.length + this.#again.length;
+    return this.isHalted ? 0 : this.#added.length + this.#waiting.length + this.#again.length;
   }
 
   add(job: Job): void {
-    this.#waiting.unshift(job);
+    this.#added.push(job);
     this.#counts.total++;
   }
 
   /** Too many jobs have failed, and no further one begins. */
   get isHalted(): boolean {
     if (this.#options.halt === undefined) return false;
-    const { failures, isPercent } = this.#options.halt;
-    const { failed, total } = this.#counts;
-    return isPercent ? failed >= leastFailures && 100 * failed >= failures * total : failed >= failures;
+    const { failures: most, isPercent, counts = 'fail' } = this.#options.halt;
+    const { failed, succeeded, total } = this.#counts;
+    const count = { fail: failed, success: succeeded, done: failed + succeeded }[counts];
+    const all = this.isOpen ? (this.expected ?? Infinity) : total;
+    return isPercent ? count > 0 && 100 * count >= most * all : count >= most;
   }
 
   get isDone(): boolean {
@@ -128,8 +160,15 @@ export class JobQueue {
     return this.waiting === 0 && !mustWait && (!this.isOpen || this.isHalted);
   }
 
-  next(): Job | undefined {
-    const job = this.#again.shift() ?? this.#waiting.pop();
+  hasJobFor(machine: number): boolean {
+    return this.waiting > this.#again.length || (!this.isHalted && this.#repeatFor(machine) >= 0);
+  }
+
+  next(machine = 0): Job | undefined {
+    if (this.isHalted) return undefined;
+    if (this.#waiting.length === 0) [this.#waiting, this.#added] = [this.#added.reverse(), []];
+    const repeat = this.#repeatFor(machine);
+    const job = repeat < 0 ? this.#waiting.pop() : this.#again.splice(repeat, 1)[0];
     if (job !== undefined) this.#counts.running++;
     return job;
   }
@@ -139,33 +178,57 @@ export class JobQueue {
   }
 
   /** Each job that {@link next} has given out must end here once. */
-  ended(job: Job, outcome: Outcome): Verdict {
+  ended(job: Job, outcome: Outcome, scene: Scene = { machine: 0, isSuspect: false }): Verdict {
     this.#counts.running--;
     if (outcome === 'succeeded') {
       this.#counts.succeeded++;
       this.#troubles.delete(job);
       return 'accepted';
     }
-    if (this.#mayRunAgain(job, outcome)) {
+    if (this.#mayRunAgain(job, outcome, scene)) {
       if (outcome !== 'returned') this.#counts.repeated++;
-      if (!this.isHalted) this.#again.push(job);
+      this.#again.push(job);
       return 'again';
     }
     this.#counts.failed++;
-    if (this.isHalted) this.#waiting = this.#again = [];
+    this.#troubles.delete(job);
     return 'given-up';
   }
 
-  #mayRunAgain(job: Job, outcome: Exclude<Outcome, 'succeeded'>): boolean {
-    const troubles = this.#troubles.get(job) ?? { failures: 0, losses: 0, time: 0, memory: 0 };
+  /** A job waits for a machine that it has had less trouble with, if there is one. */
+  #repeatFor(machine: number): number {
+    const machines = this.#again.length === 0 ? [] : this.#machines();
+    return this.#again.findIndex((job) => {
+      const dislike = (id: number): number => this.#troubles.get(job)?.dislikes.get(id) ?? 0;
+      return machines.every((other) => dislike(machine) <= dislike(other));
+    });
+  }
+
+  #mayRunAgain(
+    job: Job,
+    outcome: Exclude<Outcome, 'succeeded'>,
+    { machine, isSuspect, wasCutShort = false }: Scene,
+  ): boolean {
+    const troubles: Troubles = this.#troubles.get(job) ?? {
+      failures: 0,
+      losses: 0,
+      time: 0,
+      memory: 0,
+      dislikes: new Map(),
+    };
     this.#troubles.set(job, troubles);
+    const { dislikes } = troubles;
     switch (outcome) {
       case 'returned':
-        return true;
+        return !wasCutShort || ++troubles.losses < maxLosses;
       case 'lost':
+        dislikes.set(machine, isSuspect ? 2 : 1);
         return ++troubles.losses < maxLosses;
-      case 'failed':
-        return ++troubles.failures < this.#options.retries;
+      case 'failed': {
+        dislikes.set(machine, isSuspect ? 2 : 1);
+        const isFree = isSuspect && this.#machines().some((other) => dislikes.get(other) !== 2);
+        return (isFree && ++troubles.losses < maxLosses) || ++troubles.failures < this.#options.retries;
+      }
       case 'exceeded-time':
         return this.#grow(job, troubles, 'time');
       case 'exceeded-memory':

@@ -15,13 +15,17 @@ const fileNameBytes = 255;
 /**
  * Where GNU parallel puts the output of a job.
  * @param results `DIR` for a tree of folders that the values name, or a path with placeholders
+ * @param isSorted by the names of the columns. Version 0.1 kept their order.
  * @throws Error if there is no such place
  */
-export function resultPaths(results: string, job: JobValues): ResultPaths {
+export function resultPaths(results: string, job: JobValues, isSorted = true): ResultPaths {
   const filled = fill(results, job);
   if (filled !== results && !filled.endsWith('/'))
     return { stdout: filled, stderr: `${filled}.err`, seq: `${filled}.seq` };
-  const names = job.values.flatMap((value, index) => [job.names[index] ?? String(index + 1), value]);
+  const columns = job.values.map((value, index) => [job.names[index] ?? String(index + 1), value] as const);
+  const number = (name: string): number => Number.parseFloat(name) || 0;
+  if (isSorted) columns.sort(([a], [b]) => number(a) - number(b) || (a < b ? -1 : 1));
+  const names = columns.flat();
   if (filled === results && names.length === 0)
     throw new Error(`expected --results with {#}, because no value names the jobs, got '${results}'`);
   const tree = filled === results ? names.map(folderName) : [];
@@ -66,9 +70,13 @@ export function tableLine(
   return row(format, [...Object.values(columns), ...values, stdout, stderr]);
 }
 
+/** A spreadsheet would run it. A number with a sign is harmless. */
+const isFormula = (cell: string): boolean => /^\s*[=+@-]/.test(cell) && Number.isNaN(Number(cell));
+
 function row(format: 'csv' | 'tsv', cells: readonly (string | number)[]): string {
-  const quoted = cells.map((cell) =>
-    /^[^\s",]*$/.test(String(cell)) ? cell : `"${String(cell).replaceAll('"', '""')}"`,
-  );
+  const quoted = cells
+    .map(String)
+    .map((cell) => (isFormula(cell) ? `'${cell}` : cell))
+    .map((cell) => (/[\s",;]/.test(cell) ? `"${cell.replaceAll('"', '""')}"` : cell));
   return `${quoted.join(format === 'csv' ? ',' : '\t')}\n`;
 }

@@ -12,12 +12,13 @@ export interface ValueSource {
 /** Splits the words after the options into the command and its sources. */
 export function splitCommandLine(words: readonly string[]): {
   readonly command: string;
+  readonly words: readonly string[];
   readonly sources: readonly ValueSource[];
 } {
   const isMark = (word: string): boolean => /^:::(:?)(\+?)$/.test(word);
   const end = words.findIndex(isMark);
   const command = (end < 0 ? words : words.slice(0, end)).join(' ');
-  if (end < 0) return { command, sources: [] };
+  if (end < 0) return { command, words, sources: [] };
   const sources: { type: ValueSource['type']; items: string[]; isLinked: boolean }[] = [];
   for (const word of words.slice(end)) {
     if (isMark(word))
@@ -30,6 +31,7 @@ export function splitCommandLine(words: readonly string[]): {
   }
   return {
     command,
+    words: words.slice(0, end),
     // Each file is a source of its own.
     sources: sources.flatMap((source) =>
       source.type === 'values' ? [source] : source.items.map((path) => ({ ...source, items: [path] })),
@@ -50,19 +52,77 @@ export function combineValues(
   { colsep, hasHeader = false }: ColumnOptions = {},
 ): readonly JobValues[] {
   const names: string[] = [];
-  let rows: (readonly string[])[] = [[]];
-  let last: readonly (readonly string[])[] = [];
-  for (const { lines, isLinked } of sources) {
-    const table = lines.map((line) => (colsep === undefined ? [line] : line.split(colsep)));
-    if (hasHeader) names.push(...(table.shift() ?? []));
-    if (isLinked && last.length > 0 && table.length > 0) {
-      // The previous source was combined already, and its values repeat with its length.
-      const length = last.length;
-      rows = rows.map((row, index) => [...row, ...(table[(index % length) % table.length] ?? [])]);
-    } else {
-      rows = rows.flatMap((row) => table.map((columns) => [...row, ...columns]));
-      last = table;
-    }
-  }
+  const [first, ...others] = sources.map(({ lines, isLinked }) => {
+    const rows = lines.map((line) => (colsep === undefined ? [line] : line.split(colsep)));
+    if (hasHeader) names.push(...(rows.shift() ?? []));
+    return { rows, isLinked };
+  });
+  const rows = (first?.rows ?? [[]]).flatMap((row, index) => [...combinations(row, index, others)]);
   return rows.map((values, index) => ({ seq: index + 1, values, names }));
+}
+
+export type Row = readonly string[];
+
+export interface Table {
+  readonly rows: readonly Row[];
+  readonly isLinked: boolean;
+}
+
+/**
+ * A row with all rows of the sources after it. Linked sources end with the shortest one.
+ * @param index of the row in its source
+ */
+export function* combinations(row: Row, index: number, [next, ...others]: readonly Table[]): Generator<Row> {
+  if (next === undefined) yield row;
+  else if (next.isLinked) {
+    const partner = next.rows[index];
+    if (partner !== undefined) yield* combinations([...row, ...partner], index, others);
+  } else
+    for (const [at, columns] of next.rows.entries()) yield* combinations([...row, ...columns], at, others);
+}
+
+/** `--link`: all sources side by side. Shorter ones begin again until the longest has ended. */
+export async function* sideBySide(first: AsyncIterable<Row>, others: readonly Table[]): AsyncGenerator<Row> {
+  const longest = Math.max(...others.map(({ rows }) => rows.length));
+  const at = (rows: readonly Row[], index: number): Row => rows[index % rows.length] ?? [];
+  const partners = (index: number): Row => others.flatMap(({ rows }) => at(rows, index));
+  const kept: Row[] = [];
+  let index = 0;
+  for await (const row of first) {
+    if (index < longest) kept.push(row);
+    yield [...row, ...partners(index++)];
+  }
+  for (; index > 0 && index < longest; index++) yield [...at(kept, index), ...partners(index)];
+}
+
+/** How many rows a job gets. */
+export interface Grouping {
+  /** 0 takes a row, but passes no value. Undefined: as many as fit into a command. */
+  readonly rows?: number | undefined;
+  /** The rows of the last command are spread over this many jobs (`-X`, `-m`). */
+  readonly spread?: number | undefined;
+}
+
+/** @param shareOf the part of the longest command that a row takes */
+export async function* grouped(
+  source: AsyncIterable<Row>,
+  { rows: most, spread = 1 }: Grouping,
+  shareOf: (row: Row) => number,
+): AsyncGenerator<Row> {
+  let rows: Row[] = [];
+  let share = 0;
+  for await (const row of source) {
+    const added = most === undefined ? shareOf(row) : 0;
+    if (rows.length > 0 && (share + added > 1 || rows.length === most)) {
+      yield rows.flat();
+      [rows, share] = [[], 0];
+    }
+    share += added;
+    // A full group is spread too if it turns out to be the last.
+    if (rows.push(row) < (most ?? Infinity) || (spread > 1 && most !== 0)) continue;
+    yield most === 0 ? [] : rows.flat();
+    rows = [];
+  }
+  const each = Math.max(1, Math.ceil(rows.length / spread));
+  for (let start = 0; start < rows.length; start += each) yield rows.slice(start, start + each).flat();
 }

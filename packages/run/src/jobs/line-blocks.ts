@@ -31,3 +31,51 @@ function* fullBlocks(data: Buffer, blockBytes: number): Generator<Uint8Array, Bu
   }
   return rest;
 }
+
+export interface BlockOptions {
+  /** Each job gets whole lines of at most this size, or one that is longer. */
+  readonly blockBytes: number;
+  /** Each job gets this many lines instead. */
+  readonly lines?: number | undefined;
+  /** Each job gets the first line as well. */
+  readonly hasHeader?: boolean | undefined;
+}
+
+/** The standard input of each job of `--pipe`, in parts. */
+export async function* pipeBlocks(
+  stream: AsyncIterable<Uint8Array>,
+  { blockBytes, lines, hasHeader = false }: BlockOptions,
+): AsyncGenerator<readonly Uint8Array[]> {
+  const header: Uint8Array[] = [];
+  const body = hasHeader ? afterFirstLine(stream, header) : stream;
+  for await (const block of lines === undefined ? lineBlocks(body, blockBytes) : countedLines(body, lines))
+    yield [...header, block];
+}
+
+const lineFeed = 10;
+
+async function* afterFirstLine(
+  stream: AsyncIterable<Uint8Array>,
+  line: Uint8Array[],
+): AsyncGenerator<Uint8Array> {
+  for await (const part of stream) {
+    const end = line.at(-1)?.at(-1) === lineFeed ? 0 : part.indexOf(lineFeed) + 1 || part.length;
+    if (end > 0) line.push(part.subarray(0, end));
+    yield part.subarray(end);
+  }
+}
+
+async function* countedLines(stream: AsyncIterable<Uint8Array>, lines: number): AsyncGenerator<Uint8Array> {
+  const parts: Uint8Array[] = [];
+  let count = 0;
+  for await (const part of stream) {
+    let start = 0;
+    for (let end = part.indexOf(lineFeed); end >= 0; end = part.indexOf(lineFeed, end + 1)) {
+      if (++count % lines !== 0) continue;
+      yield Buffer.concat([...parts.splice(0), part.subarray(start, end + 1)]);
+      start = end + 1;
+    }
+    if (start < part.length) parts.push(part.subarray(start));
+  }
+  if (parts.length > 0) yield Buffer.concat(parts);
+}

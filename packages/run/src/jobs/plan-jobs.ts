@@ -1,29 +1,65 @@
 import { isBelow } from '../conversation.ts';
-import { fill, fillCommand } from './command-template.ts';
-import type { JobValues } from './command-template.ts';
+import { fill, fillCommand, placeholdersIn, shellQuoted } from './command-template.ts';
+import type { FillOptions, JobValues } from './command-template.ts';
 import type { Job } from './job-queue.ts';
 
 /** What all jobs have in common, with placeholders for the values of each. */
-export interface JobTemplate {
+export interface JobTemplate extends FillOptions {
   readonly command: string;
+  /** The words of the command, if the shell is to take each as it is. */
+  readonly words?: readonly string[] | undefined;
+  /** A job has several lines, each with files of its own. */
+  readonly isGrouped?: boolean | undefined;
   readonly inputs: readonly string[];
   readonly returns: readonly string[];
 }
 
-/** @throws Error if a file would be outside of the folder that a job has */
+/** Linux takes no longer argument, and the shell gets the command as one. */
+export const maxCommandBytes = 131_071;
+
+/** @throws Error if a file would be outside of the folder that a job has, or no shell could get the command */
 export function planJob(template: JobTemplate, row: JobValues): Job {
-  const paths = (texts: readonly string[]): readonly string[] =>
-    texts.map((text) => checkedPath(fill(text, row)));
+  const command = fillCommand(template.command, row, template);
+  if (Buffer.byteLength(command) > maxCommandBytes)
+    throw new Error(
+      `the command of job ${row.seq} is too long: at most ${maxCommandBytes} bytes. Send long values as files, or with --pipe`,
+    );
   return {
-    ...{ seq: row.seq, values: row.values, names: row.names },
-    command: fillCommand(template.command, row),
-    inputs: paths(template.inputs),
-    returns: paths(template.returns),
+    seq: row.seq,
+    values: row.values,
+    names: row.names,
+    command,
+    commandAt: template.command.includes('{%}')
+      ? (slot) => fillCommand(template.command, { ...row, slot }, template)
+      : undefined,
+    formerCommand: command.includes(`"'`)
+      ? fillCommand(template.command, row, template, formerlyQuoted)
+      : undefined,
+    inputs: template.inputs.flatMap((text) => pathsOf(text, template, row)),
+    returns: template.returns.flatMap((text) => pathsOf(text, template, row)),
   };
+}
+
+/** As job logs of version 0.1 have it. */
+const formerlyQuoted = (value: string): string =>
+  value.includes("'") ? `'${value.replaceAll("'", `'"'"'`)}'` : shellQuoted(value);
+
+function pathsOf(
+  text: string,
+  { replace, isGrouped = false }: JobTemplate,
+  row: JobValues,
+): readonly string[] {
+  const isForEach = isGrouped && placeholdersIn(text, { replace }).some(({ key }) => key === '');
+  const rows = isForEach ? row.values.map((value) => ({ ...row, values: [value] })) : [row];
+  return rows.map((each) => checkedPath(fill(text, each, { replace })));
 }
 
 /** @throws Error */
 export function checkedPath(path: string): string {
+  if (process.platform === 'win32' && /[\\:]/.test(path))
+    throw new Error(
+      `expected a relative path with / instead of \\, because the job runs on another system, got '${path}'`,
+    );
   if (path !== '' && isBelow(path)) return path;
   throw new Error(
     `expected a file below the working directory, because a job has it at the same place, got '${path}'`,

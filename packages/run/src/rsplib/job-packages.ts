@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream } from 'node:fs';
-import { join } from 'node:path';
+import { posix, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { extract, pack } from 'tar-stream';
-import type { Attempt } from '../client/job-attempt.ts';
+import type { Attempt } from '../client/attempt.ts';
 import type { ReceivedFile } from '../client/scratch-folder.ts';
 import { ConversationEnd } from '../conversation.ts';
 import type { InputFile, JobEnd, JobRequest } from '../conversation.ts';
@@ -63,8 +63,8 @@ export class JobPackages {
     return { content, environment: { hash: await hash, content: newArchive() } };
   }
 
-  #entry({ path, sizeBytes, mode }: InputFile, name = join('job', path)): PackedFile {
-    return { name, sizeBytes, mode, content: readWhole(join(this.#directory, path), sizeBytes) };
+  #entry({ path, sizeBytes, mode }: InputFile, name = posix.join('job', path)): PackedFile {
+    return { name, sizeBytes, mode, content: readWhole(resolve(this.#directory, path), sizeBytes) };
   }
 }
 
@@ -95,8 +95,8 @@ async function sha1(content: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
 
 /** The job has a folder of its own, so that no name can be that of a file of RSPLIB or of this script. */
 function scriptFor({ command, variables, returns, stdin }: JobRequest): string {
-  const settings = Object.entries(variables).map(([name, value]) => `${name}=${shellQuoted(value)}`);
-  const paths = returns.map((path) => shellQuoted(join('job', path)));
+  const settings = Object.entries(variables).map(([name, value]) => shellQuoted(`${name}=${value}`));
+  const paths = returns.map((path) => shellQuoted(posix.join('job', path)));
   return `#!/bin/sh
 shell=/bin/bash
 [ -x $shell ] || shell=/bin/sh
@@ -140,8 +140,8 @@ export async function unpack(
         found.push(path);
         if (type === 'file') {
           const receivedAt = newPath();
-          await pipeline(entry, createWriteStream(receivedAt, { mode: mode & 0o777 }));
-          files.push({ path, receivedAt });
+          await pipeline(entry, createWriteStream(receivedAt, { mode: 0o600 }));
+          files.push({ path, receivedAt, mode: mode & 0o777 });
         }
       }
       entry.resume();

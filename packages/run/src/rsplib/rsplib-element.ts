@@ -4,7 +4,7 @@ import { pipeline } from 'node:stream/promises';
 import { scriptingMaxDataBytes } from '@rserpool/wire';
 import type { ScriptingMessage } from '@rserpool/wire';
 import type { Session } from 'rserpool';
-import type { Attempt } from '../client/job-attempt.ts';
+import type { Attempt } from '../client/attempt.ts';
 import type { ReceivedFile } from '../client/scratch-folder.ts';
 import { ConversationEnd } from '../conversation.ts';
 import type { Conversation, ElementMessage, JobEnd, JobRequest } from '../conversation.ts';
@@ -17,8 +17,7 @@ const transmitTimeoutMs = 59_500;
 const keepAliveIntervalMs = 4_000;
 
 type PackageResult =
-  | { readonly end: JobEnd; readonly files: readonly ReceivedFile[] }
-  | Pick<Attempt, 'outcome' | 'text' | 'refusal'>;
+  { readonly end: JobEnd; readonly files: readonly ReceivedFile[] } | Pick<Attempt, 'outcome' | 'text'>;
 
 /** Runs a job at an element of RSPLIB, which gets a program that does what our elements do by themselves. */
 export class RsplibElement {
@@ -40,12 +39,6 @@ export class RsplibElement {
     newPath: () => string,
     onTaken: () => void,
   ): Promise<PackageResult> {
-    const option = packages.unknownOption(request);
-    if (option !== undefined) {
-      this.#session.failover(); // to an element that may know it
-      const refusal = `it runs RSPLIB, which does not know ${option}`;
-      return { outcome: 'returned', text: refusal, refusal };
-    }
     await this.#uploadPackage(await packages.pack(request));
     onTaken();
     const startedAtMs = performance.now();

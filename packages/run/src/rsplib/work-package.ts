@@ -1,14 +1,15 @@
 import { createReadStream } from 'node:fs';
-import { mkdtemp, open, rm, stat } from 'node:fs/promises';
+import { mkdtemp, open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { scriptingMaxDataBytes } from '@rserpool/wire';
 import type { ScriptingMessage } from '@rserpool/wire';
-import type { ServedSession } from 'rserpool';
+import type { Log, ServedSession } from 'rserpool';
 import { ConversationEnd } from '../conversation.ts';
 import type { Conversation } from '../conversation.ts';
 import { hashFile } from '../file-transfer.ts';
 import type { FileStore } from '../element/file-store.ts';
-import type { JobWorkshop } from '../element/job-session.ts';
+import type { JobProcesses } from '../element/job-processes.ts';
+import { removeFolder } from '../element/scratch-space.ts';
 
 /*
  * What RSPLIB's `scriptingclient` and an element tell each other:
@@ -23,14 +24,20 @@ import type { JobWorkshop } from '../element/job-session.ts';
 
 const [packageFile, resultFile, environmentFile] = ['input.data', 'output.data', 'environment.data'];
 
+interface PackageWorkshop {
+  readonly folder: string;
+  readonly files: FileStore;
+  readonly processes: JobProcesses;
+  readonly log: Log;
+}
+
 /** Runs the package of a user of RSPLIB, whose first message has arrived. */
 export async function runPackage(
   first: ScriptingMessage,
   conversation: Conversation<unknown>,
   { signal, peer }: ServedSession,
-  { folder, files, guard, processes, log }: Omit<JobWorkshop, 'environments'>,
+  { folder, files, processes, log }: PackageWorkshop,
 ): Promise<void> {
-  if (guard !== undefined) throw new ConversationEnd('a user of RSPLIB has sent a job without a signature');
   const directory = await mkdtemp(join(folder, 'package-'));
   try {
     const hasEnvironment = first.type === 'environment';
@@ -42,10 +49,17 @@ export async function runPackage(
     // The archive may put files wherever its program could write them too, so it needs no check of its own.
     const args = `${resultFile} '${hasEnvironment ? environmentFile : ''}' '' ''`;
     const command = `tar -xf ${packageFile} && chmod u+x ssrun && exec ./ssrun ${args}`;
-    const end = await processes.run({ command, variables: {} }, directory, signal, async (kind, output) => {
-      for await (const part of output)
-        log('debug', 'output of a job', { user: peer, kind, text: String(part) });
-    });
+    const end = await processes.run(
+      { command, variables: {} },
+      {
+        folder: directory,
+        signal,
+        onOutput: async (kind, output) => {
+          for await (const part of output)
+            log('debug', 'output of a job', { user: peer, kind, text: String(part) });
+        },
+      },
+    );
     const result = join(directory, resultFile);
     const hasResult = await stat(result).then(
       ({ size }) => size > 0,
@@ -59,7 +73,7 @@ export async function runPackage(
         await conversation.sendRsplib({ type: 'download', data: part as Buffer }); // there is no encoding
     await conversation.sendRsplib({ type: 'download', data: new Uint8Array(0) });
   } finally {
-    await rm(directory, { recursive: true, force: true, maxRetries: 5 });
+    await removeFolder(directory);
   }
 }
 

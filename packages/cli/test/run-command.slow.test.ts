@@ -108,10 +108,8 @@ test('--pipe gives each job a block of standard input, and --on-all runs once on
   expect(await runCli([...run, '--pipe', 'wc'])).toMatchObject({ code: 0, stdout: '' });
 
   const busy = new CliProcess([...run, '-j1', 'sleep 1; echo', ':::', '1']); // takes a place, but not the last one
-  const everywhere = await runHere([...run, '--on-all', '--tag', 'echo $PPID {#}']);
-  expect(everywhere.stdout.split('\n').sort()).toEqual(
-    [1, 2].map((seq) => `${hostname()}\t${process.pid} ${seq}`),
-  );
+  const everywhere = await runHere([...run, '--on-all', '--tag', 'echo {#}']);
+  expect(everywhere.stdout.split('\n').sort()).toEqual([1, 2].map((seq) => `${hostname()}\t${seq}`));
   expect(await busy.end()).toMatchObject({ code: 0 });
   expect(await runHere([...run, '--on-all', 'exit 3'])).toMatchObject({ code: 2 });
   for (const wrong of [

@@ -1,0 +1,195 @@
+import { statSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { sep } from 'node:path';
+import { type CommandLine, isExported, type RunJobsOptions, splitCommandLine } from '@rserpool/run';
+import { wrongOption } from '../settings/option-file.ts';
+import { poolOptions } from './pool-settings.ts';
+import type { RunValues } from './run-settings.ts';
+
+/** Options that would be ignored beside another one, or would not mean what they mean to GNU parallel. */
+const forValues = [
+  'values for the command',
+  '--colsep',
+  '--csv',
+  '-0',
+  '-d',
+  '-n',
+  '-X, -m or --xargs',
+  '--skip-first-line',
+  '--trim',
+] as const;
+const conflicts: Readonly<Partial<Record<Given, readonly Given[]>>> = {
+  // Nothing would tell the lines of their log apart.
+  '--pipe': [...forValues, 'no command', '--joblog', '--on-all', '-N0', '--halt with %'],
+  '--on-all': [
+    ...forValues,
+    'no command',
+    '--joblog',
+    '-N',
+    '--header',
+    '--return',
+    '--halt',
+    '--jobs',
+    '--keep-order',
+    '--slurm',
+  ],
+  '--wd': ['--env or --setup', '--basefile or --transferfile', '--return'],
+  '-n': ['-N'],
+  '-0': ['-d'],
+  '-q': ['no command'],
+};
+
+type Given = keyof ReturnType<typeof givenOptions>;
+
+function givenOptions(values: RunValues, words: readonly string[]) {
+  const { command, sources } = splitCommandLine(words);
+  return {
+    'values for the command': sources.length + values.argFile.length > 0,
+    'no command': command === '',
+    '--pipe': values.pipe,
+    '--on-all': values.onAll,
+    '--colsep': values.colsep,
+    '--csv': values.csv,
+    '--header': values.header,
+    '--trim': values.trim,
+    '--skip-first-line': values.skipFirstLine,
+    '-0': values.null,
+    '-d': values.delimiter,
+    '-q': values.quote,
+    '-n': values.maxArgs,
+    '-N': values.maxReplaceArgs,
+    '-N0': values.maxReplaceArgs === 0,
+    '-X, -m or --xargs': values.spreadWords || values.spread || values.xargs,
+    '--joblog': values.joblog,
+    '--return': values.return.length > 0,
+    '--halt': values.halt,
+    '--halt with %': values.halt?.isPercent,
+    '--jobs': values.jobs,
+    '--keep-order': values.keepOrder,
+    '--slurm': values.slurm,
+    '--wd': workdirOf(values),
+    '--env or --setup': values.setup ?? values.env.some(isFolder),
+    '--basefile or --transferfile': values.basefile.length + values.transferfile.length > 0,
+  };
+}
+
+/** @throws CommandError usage if options contradict each other */
+export function checkOptions(values: RunValues, words: readonly string[]): void {
+  const entries = Object.entries(givenOptions(values, words));
+  const given = new Set(
+    entries.filter(([, value]) => value !== undefined && value !== false).map(([name]) => name),
+  );
+  for (const [option, others] of Object.entries(conflicts)) {
+    const wrong = given.has(option) ? others.find((other) => given.has(other)) : undefined;
+    if (wrong !== undefined) throw wrongOption(option, `cannot be used with ${wrong}`);
+  }
+  if ((values.resume || values.resumeFailed) && values.joblog === undefined)
+    throw wrongOption('--resume', 'expected also --joblog');
+  if (values.joblog === '-') throw wrongOption('--joblog', 'expected a file; --json prints the same facts');
+  if (values.env.filter(isFolder).length > 1) throw wrongOption('--env', 'expected one folder');
+}
+
+export function commandLineOf(values: RunValues, words: readonly string[]): CommandLine {
+  const variables = values.env.filter((name) => !isFolder(name)).flatMap((names) => names.split(','));
+  const unknown = variables.find((name) => name === '_' || !isExported(name, process.env));
+  if (unknown !== undefined)
+    throw wrongOption('--env', `expected a folder, or an exported variable or function, got '${unknown}'`);
+  const eachBlock = values.pipe ? { blockBytes: values.block } : undefined;
+  return {
+    words,
+    argFiles: values.argFile,
+    delimiter: values.null ? '\0' : unescaped(values.delimiter),
+    colsep: values.colsep,
+    csv: values.csv,
+    hasHeader: values.header !== undefined,
+    trim: values.trim,
+    skipsEmpty: values.skipEmpty,
+    skipsFirstLine: values.skipFirstLine,
+    isLinked: values.link,
+    grouping: groupingOf(values),
+    repeatsWords: values.spreadWords || values.maxReplaceArgs !== undefined,
+    replace: values.placeholder,
+    isQuoted: values.quote,
+    inputs: values.transferfile.map(withSlashes),
+    returns: values.return.map(withSlashes),
+    tag:
+      unescaped(values.tagstring) ?? (values.tag && !values.onAll ? (values.placeholder ?? '{}') : undefined),
+    variables: [...variables, ...values.var],
+    each: values.onAll ? 'machine' : eachBlock,
+  };
+}
+
+export function runOptionsOf(values: RunValues): RunJobsOptions {
+  const ignoresLog = values.dryRun && !values.resume && !values.resumeFailed;
+  return {
+    ...poolOptions(values, values.pool),
+    ...values.jobs,
+    workdir: workdirOf(values),
+    basefiles: values.basefile.map(withSlashes),
+    env: values.env.find(isFolder),
+    setup: values.setup,
+    cpus: values.cpus,
+    delayMs: values.delay,
+    retries: values.retries,
+    halt: values.halt,
+    time: values.time ?? values.timeout,
+    memory: values.memory,
+    keepMs: values.keep,
+    keepOrder: values.keepOrder,
+    tag: values.tag,
+    verbose: values.printCommand,
+    jobLog: ignoresLog ? undefined : logPath(values.joblog),
+    skipsFailed: values.resume && !values.resumeFailed,
+    results: values.results?.replaceAll(values.placeholder ?? '{}', '{}'),
+    json: values.json,
+    maxOutputBytes: values.maxOutput,
+    isDryRun: values.dryRun,
+    readAhead: values.bar || values.eta ? 50_000 : undefined, // to know how many there are
+  };
+}
+
+function groupingOf({
+  maxArgs,
+  maxReplaceArgs,
+  xargs,
+  spread,
+  spreadWords,
+  jobs,
+}: RunValues): CommandLine['grouping'] {
+  const rows = maxArgs ?? maxReplaceArgs;
+  if (!spread && !spreadWords) return rows === undefined && !xargs ? undefined : { rows };
+  // Not the slots of the pool: a run that is continued must make the same commands.
+  const cpus = availableParallelism();
+  return { rows, spread: Math.max(1, jobs?.maxJobs ?? jobs?.jobsPerMachine?.(cpus) ?? cpus) };
+}
+
+/** `...` is GNU parallel's name for a temporary folder. */
+function workdirOf({ wd }: RunValues): string | undefined {
+  if (wd === undefined || wd === '...') return undefined;
+  const path = wd === '.' ? process.cwd() : wd;
+  if (path.startsWith('/') && !/\{.*\}/.test(wd)) return path;
+  throw wrongOption(
+    '--wd',
+    `expected . or an absolute path of the machines, without placeholders, got '${path}'`,
+  );
+}
+
+/** `+log` adds to `log`, as all logs are added to. Version 0.1 took the sign for a part of the name. */
+function logPath(path: string | undefined): string | undefined {
+  return path === undefined || statSync(path, { throwIfNoEntry: false }) !== undefined
+    ? path
+    : path.replace(/^\+/, '');
+}
+
+const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+
+const withSlashes = (path: string): string => path.replaceAll(sep, '/');
+
+/** `\t`, `\n`, `\r` and octal numbers, as in printf. */
+function unescaped(text: string | undefined): string | undefined {
+  return text?.replace(
+    /\\([tnr]|[0-7]{1,3})/g,
+    (_, code: string) =>
+      ({ t: '\t', n: '\n', r: '\r' })[code] ?? String.fromCharCode(Number.parseInt(code, 8)),
+  );
+}

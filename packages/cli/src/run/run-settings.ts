@@ -1,0 +1,194 @@
+import { defaultKeepMs, type Limit, parseHalt, type RunJobsOptions, scriptingPool } from '@rserpool/run';
+import {
+  choice,
+  duration,
+  flag,
+  inGroup,
+  integer,
+  parseDuration,
+  parsed,
+  type Setting,
+  type SettingValues,
+  text,
+  texts,
+  withDefault,
+} from '../settings/setting.ts';
+import { statusReportSettings } from '../settings/shared-settings.ts';
+import { poolSettings } from './pool-settings.ts';
+
+const time = (description: string): Setting<Limit, undefined> => growing('<seconds>', description, timeMs);
+const short = <T extends Setting<unknown>>(letter: string, setting: T): T => ({ ...setting, short: letter });
+/** Repeatable, but the environment variable holds one value, which may have spaces. */
+const wholeTexts = (argument: string, description: string): Setting<readonly string[]> => ({
+  ...texts(argument, description),
+  repeatable: false,
+});
+
+const valueSettings = inGroup('Values', {
+  argFile: short('a', texts('<file>', 'take values from the lines of a file, like ::::')),
+  null: short('0', flag('values end with a NUL byte, as from find -print0')),
+  delimiter: short('d', text('<text>', 'values end with this text')),
+  colsep: short('C', text('<regexp>', 'split values into columns: {1} {2}')),
+  csv: flag('read values as CSV, with quotes; --colsep names another separator than the comma'),
+  header: choice('<:>', 'the first line names the columns: {beta}', [':']),
+  skipFirstLine: flag('leave out the first line'),
+  skipEmpty: short('r', flag('leave out blank lines')),
+  trim: choice('<sides>', 'remove spaces around values (default: lr for columns, else n)', [
+    'n',
+    'l',
+    'r',
+    'lr',
+    'rl',
+  ]),
+  link: flag('take all sources side by side; shorter ones begin again'),
+  maxArgs: short('n', integer('<n>', 'lines for each job', { min: 0 })),
+  maxReplaceArgs: short(
+    'N',
+    integer('<n>', 'the same, and repeat a word with {} for each; also for --pipe', { min: 0 }),
+  ),
+  xargs: flag('as many lines for each job as fit into a command'),
+  spread: short('m', flag('the same, but spread them over as many jobs as -j says (default: the CPUs here)')),
+  spreadWords: short('X', flag('like -m, and repeat a word with {} for each')),
+  placeholder: short('I', text('<text>', 'use this instead of {}')),
+  quote: short('q', flag('pass each word of the command as it is')),
+  pipe: flag('cut standard input into blocks of whole lines, and give each job one as its standard input'),
+  block: withDefault(
+    parsed(
+      '<size>',
+      'size of a block for --pipe: 500K, 10M; k and m count in thousands',
+      (given) => sizeBytes(given, /[kmgt]$/.test(given) ? 1_000 : 1_024),
+      (bytes) => `${bytes / 1_048_576}M`,
+    ),
+    1_048_576,
+  ),
+  onAll: flag('run the command once on every machine of the pool; --tag names the machine'),
+});
+
+const fileSettings = inGroup('Files and environment', {
+  wd: text(
+    '<folder>',
+    'run jobs in this folder of a shared file system: . or an absolute path (default: an empty folder for each job)',
+  ),
+  basefile: texts('<file>', 'file or folder that all jobs need'),
+  transferfile: texts('<file>', 'file or folder that a job needs, with placeholders: {}'),
+  return: texts('<file>', 'file or folder that a job leaves for you, with placeholders: {.}.webp'),
+  env: wholeTexts(
+    '<folder>',
+    'begin each job with a copy of this folder, without what git ignores; if it is no folder, the same as --var',
+  ),
+  setup: text('<command>', 'run this in the folder once on each machine, before its jobs: npm ci'),
+  var: wholeTexts(
+    '<name[=value]>',
+    'send a variable or exported function; those that the command names are sent anyway',
+  ),
+});
+
+const outputSettings = inGroup('Output', {
+  keepOrder: short('k', flag('print results in the order of the jobs')),
+  tag: flag('print the values of a job before each line of its output'),
+  tagstring: text('<text>', 'print this instead, with placeholders'),
+  printCommand: short('v', flag('print the command of a job before its output')),
+  joblog: text(
+    '<file>',
+    'log of all jobs; if you start the same command line again, it runs only those that have not succeeded',
+  ),
+  resume: flag('with --joblog: do not repeat jobs that have failed either'),
+  resumeFailed: flag('with --joblog: repeat them (the default)'),
+  results: text(
+    '<where>',
+    'keep the output of jobs instead of printing it: in a folder, a table (.csv, .tsv or .json), or files with placeholders: out/{}',
+  ),
+  json: flag('print one JSON object for each event: started, repeated, done and summary'),
+  maxOutput: parsed(
+    '<size>',
+    'a job fails if it prints more (default: 16G; at most 32M for JSON and tables)',
+    sizeBytes,
+  ),
+  eta: flag('show progress also if standard error is no terminal'),
+  bar: flag('the same, with a bar'),
+  dryRun: flag('print the commands, and run nothing'),
+});
+
+const limitSettings = inGroup('Limits', {
+  jobs: short(
+    'j',
+    parsed(
+      '<n>',
+      "jobs at the same time (default, or 0: as many as there are slots); 50% or -1 count from each machine's slots",
+      jobLimit,
+    ),
+  ),
+  cpus: integer('<n>', 'slots that a job takes (default: 1)', { min: 1 }),
+  delay: duration('<seconds>', 'least time between the starts of two jobs', { minMs: 0 }),
+  retries: withDefault(
+    integer('<n>', 'how often a job may run if its program fails; lost and broken machines do not count', {
+      min: 1,
+    }),
+    1,
+  ),
+  halt: parsed(
+    '<when>',
+    'stop early: soon,fail=10% lets running jobs end, now,fail=1 does not; also success= and done=',
+    parseHalt,
+  ),
+  time: time('end a job after this time; with 10m..2h it runs again with twice as much, up to 2 hours'),
+  timeout: time("GNU parallel's name for --time"),
+  memory: growing(
+    '<size>',
+    'kill a job that uses more memory: 500M, or 2G..16G to try again with more',
+    sizeBytes,
+  ),
+  keep: withDefault(
+    duration('<seconds>', 'how long a machine may be out of reach before its jobs run elsewhere, up to 10m', {
+      minMs: 1_000,
+    }),
+    defaultKeepMs,
+  ),
+});
+
+/** Options of `rserpool run`. */
+export const runSettings = {
+  ...valueSettings,
+  ...fileSettings,
+  ...outputSettings,
+  ...limitSettings,
+  pool: withDefault(text('<handle>', 'pool handle'), scriptingPool),
+  ...poolSettings,
+  ...statusReportSettings,
+};
+
+export type RunValues = SettingValues<typeof runSettings>;
+
+function jobLimit(text: string): Pick<RunJobsOptions, 'maxJobs' | 'jobsPerMachine'> {
+  const number = Number.parseInt(text);
+  if (/^\d+$/.test(text)) return { maxJobs: number === 0 ? Infinity : number };
+  if (/^[1-9]\d*%$/.test(text)) return { jobsPerMachine: (slots) => Math.floor((slots * number) / 100) };
+  if (/^[+-]\d+$/.test(text)) return { jobsPerMachine: (slots) => slots + number };
+  throw new Error(`expected a number such as 4, -1 or 50%, got '${text}'`);
+}
+
+function timeMs(text: string): number {
+  return /^[\d.]+d$/.test(text) ? 24 * parseDuration(text.slice(0, -1), 'h', 1) : parseDuration(text, 's', 1);
+}
+
+function sizeBytes(text: string, kilo = 1_024): number {
+  const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)([KMGT]?)$/i.exec(text) ?? [];
+  const bytes = Math.floor(Number(amount) * kilo ** ' KMGT'.indexOf(unit.toUpperCase() || ' '));
+  if (bytes > 0) return bytes;
+  throw new Error(`expected a size such as 500M or 2G, got '${text}'`);
+}
+
+/** A limit such as `2G`, or `2G..16G` if jobs that exceed it may try again with more. */
+function growing(
+  argument: string,
+  description: string,
+  parse: (text: string) => number,
+): Setting<Limit, undefined> {
+  return parsed(argument, description, (text) => {
+    const [first = 0, largest = first, ...others] = text.split('..').map((each) => parse(each));
+    if (others.length === 0 && largest >= first) return { first, largest };
+    throw new Error(
+      `expected one limit, or the first and the largest one with .. between them, got '${text}'`,
+    );
+  });
+}

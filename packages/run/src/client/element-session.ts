@@ -1,0 +1,139 @@
+import { NotReadyReason } from '@rserpool/wire';
+import type { FailoverReason, PoolElementParameter, PoolUser, Session } from 'rserpool';
+import { Conversation, ConversationEnd, elementMessage, formatVersion } from '../conversation.ts';
+import type { ElementMessage } from '../conversation.ts';
+import { onlyOwner, readOwnerKey } from '../owner-key.ts';
+import { ourHost } from '../rsplib/greeting.ts';
+
+export const defaultKeepMs = 10_000;
+/** An element that cannot be reached for this time is gone. */
+const deadlineMs = 10_000;
+/** Elements give a sign of life every two seconds, so a shorter silence says nothing. */
+const leastSilenceMs = 5_000;
+
+export interface SessionOptions {
+  readonly pool: string;
+  /** An element that sends nothing for this time is lost, and its job runs elsewhere. Default {@link defaultKeepMs}. */
+  readonly keepMs?: number | undefined;
+  /** Slots that a job takes. Default 1. */
+  readonly cpus?: number | undefined;
+  readonly signal: AbortSignal;
+}
+
+/** What an element has said: it has a slot, or it has none now, or it is out of reach, or it does not want this user. */
+export type Turn = 'ready' | 'busy' | 'gone' | { readonly refusal: string };
+
+/** A session that stays with one element: the run decides where jobs go, because it knows which machines have failed. */
+export class ElementSession {
+  readonly session: Session;
+  readonly conversation: Conversation<ElementMessage>;
+  readonly run: string;
+  readonly #cpus: number;
+  /** Its address, until it has told its name. */
+  host: string;
+  /** Of its format of jobs; 0 for RSPLIB. */
+  version = 0;
+  /** For the next job. */
+  challenge = '';
+  ownerKey: Uint8Array | undefined;
+  /** Why the session has left the element. */
+  reason: FailoverReason | undefined;
+  #hasClaimed = false;
+
+  private constructor(
+    session: Session,
+    { elementId, userTransport }: PoolElementParameter,
+    run: string,
+    cpus: number,
+  ) {
+    this.session = session;
+    this.conversation = new Conversation(session, elementMessage);
+    this.run = run;
+    this.#cpus = cpus;
+    this.host = 'addresses' in userTransport ? userTransport.addresses.join() : 'an element';
+    session.on('open', (element) => {
+      if (element.elementId !== elementId) session.abort(); // ours is gone, and this is another one
+    });
+    session.on('disconnect', ({ reason }) => {
+      this.reason ??= reason;
+      session.abort();
+    });
+    session.awaitReply(true);
+  }
+
+  /** @param run the same for all sessions of a run */
+  static async open(
+    user: PoolUser,
+    element: PoolElementParameter,
+    run: string,
+    { pool, signal, cpus = 1, keepMs = defaultKeepMs }: SessionOptions,
+  ): Promise<ElementSession> {
+    const session = await user.newSession(
+      pool,
+      { silenceTimeoutMs: Math.max(keepMs, leastSilenceMs), deadlineMs, signal },
+      { first: element },
+    );
+    return new ElementSession(session, element, run, cpus);
+  }
+
+  /** The session has ended in a way for which neither the element nor its job is to blame. */
+  get hasLeftInOrder(): boolean {
+    return this.reason === 'closed' || this.reason === 'rejected';
+  }
+
+  /** Waits until the element can take a job. @param onQueued that may take long */
+  async nextTurn(onQueued: () => void = () => undefined): Promise<Turn> {
+    try {
+      for (;;) {
+        const heard = await this.#listen();
+        const mustClaim = heard === 'claim' || (heard === 'ready' && this.#cpus > 1 && !this.#hasClaimed);
+        if (mustClaim && this.version < 2) return { refusal: this.lacks('--cpus') };
+        if (mustClaim) {
+          this.#hasClaimed = true;
+          await this.conversation.sendControl({
+            type: 'claim',
+            version: formatVersion,
+            run: this.run,
+            slots: this.#cpus,
+          });
+        } else if (heard === 'queued') onQueued();
+        else if (heard !== 'more') return heard;
+      }
+    } catch (thrown) {
+      if (!(thrown instanceof ConversationEnd)) throw thrown;
+      return this.hasLeftInOrder ? 'busy' : 'gone';
+    }
+  }
+
+  /** Why the element cannot take jobs with this option. */
+  lacks(option: string): string {
+    return `it runs ${this.version === 0 ? 'RSPLIB' : 'an older rserpool'}, which does not know ${option}`;
+  }
+
+  async #listen(): Promise<Turn | 'claim' | 'queued' | 'more'> {
+    const received = await this.conversation.receive();
+    if (received.kind === 'control') return this.#hear(received.message);
+    if (received.kind !== 'rsplib' || !('info' in received.message)) return 'gone';
+    const { message, flags } = received;
+    const host = ourHost(message.info);
+    this.host = host ?? message.info;
+    this.version = host === undefined ? 0 : Math.max(1, flags);
+    if (message.type === 'ready') return 'ready';
+    if (host === undefined) return 'busy';
+    return message.reason === NotReadyReason.full ? 'claim' : 'more';
+  }
+
+  #hear(message: ElementMessage): Turn | 'queued' {
+    if (message.type === 'queued') return 'queued';
+    if (message.type === 'refused') return { refusal: message.reason };
+    if (message.type !== 'ready') return 'gone';
+    this.host = message.host;
+    this.version = message.version;
+    this.challenge = message.challenge;
+    if (message.keyFile === undefined) return 'ready';
+    // The element may have a temporary folder that only it sees, as with systemd's PrivateTmp.
+    this.ownerKey =
+      readOwnerKey(message.keyFile) ?? readOwnerKey(`/proc/${message.pid ?? 0}/root${message.keyFile}`);
+    return this.ownerKey === undefined ? { refusal: onlyOwner } : 'ready';
+  }
+}

@@ -1,0 +1,116 @@
+import { statSync } from 'node:fs';
+import { posix, resolve } from 'node:path';
+import { ConversationEnd } from '../conversation.ts';
+import type { Conversation, FileEntry, InputFile, JobRequest } from '../conversation.ts';
+import { hashFile, plainPath, sendFile } from '../file-transfer.ts';
+import { listTree } from '../file-tree.ts';
+import type { Job, JobLimits } from '../jobs/job-queue.ts';
+import type { Environment } from './environment.ts';
+
+export interface InputOptions {
+  /** The user's working directory, from which files come, and where they go. */
+  readonly directory: string;
+  /** Files that all jobs need. */
+  readonly basefiles: readonly string[];
+  readonly environment?: Environment | undefined;
+  /** Jobs run in this folder of a shared file system, instead of one of their own. An absolute path. */
+  readonly workdir?: string | undefined;
+}
+
+/** Hashes of files that are remembered, besides those that all jobs need. */
+const maxHashes = 20_000;
+/** Stands for standard input, whose hash only elements of version 1 look at. */
+const noHash = '0'.repeat(64);
+
+/** Describes jobs and their files for elements, and sends the files that these ask for. */
+export class JobInputs {
+  readonly #options: InputOptions;
+  readonly #workdir: JobRequest['workdir'];
+  /** SHA-256 of files by path, size and time. */
+  readonly #hashes = new Map<string, Promise<string>>();
+  /** It reads one file after the other, because a process can open only so many. */
+  #hashing: Promise<unknown> = Promise.resolve();
+
+  constructor(options: InputOptions) {
+    const { workdir: path } = options;
+    this.#options = options;
+    this.#workdir =
+      path === undefined ? undefined : { path, inode: statSync(path, { throwIfNoEntry: false })?.ino };
+  }
+
+  /** @param version of the element @throws Error if a file cannot be read */
+  async requestFor(
+    job: Job & JobLimits,
+    slot: number,
+    version: number,
+    tell: (text: string) => void,
+  ): Promise<JobRequest> {
+    const { directory, basefiles, environment } = this.#options;
+    const { files, layout, skipped } = await listTree(directory, [...basefiles, ...job.inputs]);
+    if (skipped.length > 0)
+      tell(`does not get what is neither file nor folder: ${skipped.slice(0, 5).join(', ')}`);
+    layout.folders.push(...resultFolders(job).map((path) => ({ path, mode: 0o755 })));
+    if (this.#hashes.size > maxHashes + files.length) this.#hashes.clear();
+    return {
+      command: job.commandAt?.(slot) ?? job.command,
+      variables: { ...job.variables, PARALLEL_SEQ: String(job.seq), PARALLEL_JOBSLOT: String(slot) },
+      environment: environment?.description,
+      workdir: this.#workdir,
+      files: await Promise.all(files.map(async (file) => ({ ...file, sha256: await this.#hashOf(file) }))),
+      layout: layout.folders.length > 0 || layout.links.length > 0 ? layout : undefined,
+      stdin:
+        job.stdin === undefined ? undefined : await describeStdin(resolve(directory, job.stdin), version),
+      returns: [...job.returns],
+      timeMs: job.timeMs,
+      memoryBytes: job.memoryBytes,
+    };
+  }
+
+  /** Sends only what belongs to the job. */
+  async send(
+    hashes: readonly string[],
+    job: Job,
+    { files, stdin }: JobRequest,
+    conversation: Conversation<unknown>,
+  ): Promise<void> {
+    const { directory, environment } = this.#options;
+    const own = new Map(files.map((file) => [file.sha256, file]));
+    if (stdin !== undefined && job.stdin !== undefined) own.set(stdin.sha256, { ...stdin, path: job.stdin });
+    for (const sha256 of hashes) {
+      const [file, shared] = [own.get(sha256), environment?.files.get(sha256)];
+      if (file !== undefined) await sendFile(conversation, resolve(directory, file.path), file.sizeBytes);
+      else if (environment?.description.sha256 === sha256)
+        await conversation.sendData('file', environment.text);
+      else if (environment !== undefined && shared !== undefined)
+        await sendFile(conversation, resolve(environment.directory, shared.path), shared.sizeBytes);
+      else throw new ConversationEnd('unknown file');
+    }
+  }
+
+  #hashOf({ path, sizeBytes, modifiedAtMs = 0 }: FileEntry): Promise<string> {
+    const key = `${path} ${sizeBytes} ${modifiedAtMs}`;
+    const known = this.#hashes.get(key);
+    if (known !== undefined) return known;
+    const hash = this.#hashing.then(() => hashFile(resolve(this.#options.directory, path), sizeBytes));
+    this.#hashing = hash.catch(() => this.#hashes.delete(key));
+    this.#hashes.set(key, hash);
+    return hash;
+  }
+}
+
+async function describeStdin(path: string, version: number): Promise<InputFile> {
+  const sizeBytes = statSync(path).size;
+  return {
+    path: 'stdin',
+    sizeBytes,
+    mode: 0o600,
+    sha256: version === 1 ? await hashFile(path, sizeBytes) : noHash,
+  };
+}
+
+/** `> out/a` needs its folder. But a job that makes the folder itself would fail if it were there. */
+function resultFolders({ command, returns }: Job): readonly string[] {
+  if (/\b(mkdir|clone|mv|cp -\w*[arR]\w*)\b/.test(command)) return [];
+  const folders = returns.map((path) => posix.dirname(plainPath(path)));
+  return folders.filter((folder) => folder !== '.' && command.includes(`${folder}/`));
+}

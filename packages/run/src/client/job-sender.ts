@@ -1,0 +1,175 @@
+import { ConversationEnd, formatVersion } from '../conversation.ts';
+import type { JobEnd, JobRequest } from '../conversation.ts';
+import { hasCode, messageOf } from '../errors.ts';
+import { isIn, plainPath, receiveFile, wantedPath } from '../file-transfer.ts';
+import { staysIn } from '../file-tree.ts';
+import type { Job, JobLimits } from '../jobs/job-queue.ts';
+import { ownerProof } from '../owner-key.ts';
+import type { JobSigner } from '../permit.ts';
+import { JobPackages } from '../rsplib/job-packages.ts';
+import { RsplibElement } from '../rsplib/rsplib-element.ts';
+import { judge } from './attempt.ts';
+import type { Attempt } from './attempt.ts';
+import type { ElementSession } from './element-session.ts';
+import { JobInputs } from './job-inputs.ts';
+import type { InputOptions } from './job-inputs.ts';
+import { JobOutput } from './job-output.ts';
+import type { ReceivedFile, ScratchFolder } from './scratch-folder.ts';
+
+/** Output waits on the user's disk until its job has ended, and a program in a loop would fill that. */
+const defaultMaxOutputBytes = 16 * 2 ** 30;
+
+export interface AttemptOptions extends InputOptions {
+  readonly signer?: JobSigner | undefined;
+  /** A job fails if it prints more to one of its outputs. Default 16 GiB. */
+  readonly maxOutputBytes?: number | undefined;
+  /** Says what people may want to know meanwhile: a machine refuses the jobs, or is busy. */
+  readonly tell: (text: string) => void;
+}
+
+type Ending = Pick<Attempt, 'outcome' | 'text'> & Partial<Attempt>;
+
+/** An attempt on its way. */
+interface Exchange {
+  readonly job: Job & JobLimits;
+  readonly session: ElementSession;
+  readonly outputs: Pick<Attempt, 'stdout' | 'stderr'>;
+  readonly onTaken: (slots?: number) => void;
+  readonly tell: (text: string) => void;
+}
+
+/** Sends jobs to elements, and receives what they leave. */
+export class JobSender {
+  readonly #options: AttemptOptions;
+  readonly #newPath: () => string;
+  readonly #inputs: JobInputs;
+  readonly #packages: JobPackages;
+
+  constructor(options: AttemptOptions, scratch: ScratchFolder) {
+    const { directory, basefiles, signer } = options;
+    this.#options = options;
+    this.#newPath = () => scratch.newPath();
+    this.#inputs = new JobInputs(options);
+    this.#packages = new JobPackages(directory, basefiles, signer !== undefined);
+  }
+
+  /**
+   * Runs a job at an element that is ready. If the attempt has no `end`, the session is over.
+   * @param onTaken the element runs the job, and further ones of the session
+   * @throws Error if the disk here is full, which no other job would survive either
+   */
+  async attempt(
+    job: Job & JobLimits,
+    session: ElementSession,
+    slot: number,
+    onTaken: Exchange['onTaken'],
+  ): Promise<Attempt> {
+    const { maxOutputBytes = defaultMaxOutputBytes } = this.#options;
+    const { conversation, host } = session;
+    const before = { ...conversation.bytes };
+    const newOutput = (): JobOutput => new JobOutput(this.#newPath, maxOutputBytes);
+    const outputs = { stdout: newOutput(), stderr: newOutput() };
+    const tell = (text: string): void => this.#options.tell(`job ${job.seq} ${text}`);
+    const startedAtMs = Date.now();
+    const ending = await this.#exchange({ job, session, outputs, onTaken, tell }, slot).catch(
+      (thrown: unknown) => endingBy(thrown, session),
+    );
+    if (ending.end === undefined) session.session.abort();
+    const sentBytes = conversation.bytes.sent - before.sent;
+    const receivedBytes = conversation.bytes.received - before.received;
+    return { files: [], ...ending, ...outputs, host, startedAtMs, sentBytes, receivedBytes };
+  }
+
+  async #exchange(exchange: Exchange, slot: number): Promise<Ending> {
+    const { job, session, tell } = exchange;
+    const { conversation, version, challenge, ownerKey, run } = session;
+    if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
+    const request = await this.#inputs.requestFor(job, slot, version, tell);
+    if (version === 0) return this.#runAtRsplib(exchange, request);
+    const text = JSON.stringify(request);
+    const proof = ownerKey && ownerProof(ownerKey, challenge, text);
+    const signed = this.#options.signer?.sign(text, challenge);
+    await conversation.sendControl({ type: 'job', version: formatVersion, run, text, proof, ...signed });
+    return this.#follow(exchange, request);
+  }
+
+  async #runAtRsplib({ job, session, outputs, onTaken }: Exchange, request: JobRequest): Promise<Ending> {
+    const option = this.#packages.unknownOption(request);
+    if (option !== undefined) return refused(session.lacks(option));
+    const stdin = request.stdin && { ...request.stdin, path: job.stdin ?? '' };
+    const element = new RsplibElement(session.host, session.session, session.conversation);
+    const result = await element.run({ ...request, stdin }, this.#packages, outputs, this.#newPath, onTaken);
+    return 'end' in result ? { ...judge(result.end), ...result } : result;
+  }
+
+  async #follow(exchange: Exchange, request: JobRequest): Promise<Ending> {
+    const { job, session, outputs, onTaken, tell } = exchange;
+    for (;;) {
+      const received = await session.conversation.receive();
+      if (received.kind === 'file' || received.kind === 'rsplib')
+        throw new ConversationEnd(`unexpected ${received.kind}`);
+      if (received.kind !== 'control') {
+        outputs[received.kind].append(received.data);
+        continue;
+      }
+      const { message } = received;
+      switch (message.type) {
+        case 'taken':
+          onTaken(message.slots);
+          break;
+        case 'need':
+          await this.#inputs.send(message.files, job, request, session.conversation);
+          break;
+        case 'notice':
+          tell(message.text);
+          break;
+        case 'ended':
+          return { ...judge(message), end: message, files: await this.#receiveResults(exchange, message) };
+        case 'broken':
+          return {
+            outcome: 'lost',
+            text: `could not run on ${session.host} (${message.reason})`,
+            isBroken: true,
+          };
+        case 'refused':
+          return refused(message.reason);
+        case 'ready':
+        case 'queued':
+          throw new ConversationEnd('unexpected greeting');
+      }
+    }
+  }
+
+  /** Takes only files that the user wants. */
+  async #receiveResults(
+    { job: { returns }, session }: Exchange,
+    { files, layout }: JobEnd,
+  ): Promise<readonly ReceivedFile[]> {
+    for (const { path } of layout?.folders ?? []) wantedPath(path, returns);
+    for (const { path, target } of layout?.links ?? []) {
+      const link = wantedPath(path, returns);
+      if (
+        !returns.some((name) => link !== plainPath(name) && isIn(link, name) && staysIn(name, link, target))
+      )
+        throw new ConversationEnd(`the link ${path} leaves its folder`);
+    }
+    const results: ReceivedFile[] = [];
+    for (const file of files) {
+      const result = { ...file, path: wantedPath(file.path, returns), receivedAt: this.#newPath() };
+      await receiveFile(session.conversation, result.receivedAt, file);
+      results.push(result);
+    }
+    return results;
+  }
+}
+
+const refused = (refusal: string): Ending => ({ outcome: 'returned', text: refusal, refusal });
+
+function endingBy(thrown: unknown, { host, reason, hasLeftInOrder }: ElementSession): Ending {
+  if (hasCode(thrown, 'ENOSPC', 'EDQUOT'))
+    throw new Error(`cannot store results here: ${messageOf(thrown)}`, { cause: thrown });
+  if (!(thrown instanceof ConversationEnd))
+    return { outcome: 'failed', text: `failed (${messageOf(thrown)})` };
+  if (hasLeftInOrder) return { outcome: 'returned', text: `did not end before ${host} left the pool` };
+  return { outcome: 'lost', text: `lost its machine ${host} (${reason ?? 'misbehaved'})` };
+}

@@ -1,0 +1,141 @@
+import { randomUUID } from 'node:crypto';
+import { ErrorCode, RSerPoolError } from 'rserpool';
+import type { PoolElementParameter, PoolUser } from 'rserpool';
+import type { Machine, MachineHealth } from '../jobs/machine-health.ts';
+import { ElementSession } from './element-session.ts';
+import type { SessionOptions, Turn } from './element-session.ts';
+import { Wakeup } from './wakeup.ts';
+
+/** Time between two looks for further machines, and the longest wait for one that does not answer. */
+const lookIntervalMs = 500;
+/** Before a machine is asked again. */
+const pauseMs = { busy: 200, unusable: 2_000 };
+/** A run without any slot says why after this time, or ends if all machines refuse it. */
+const patienceMs = 5_000;
+
+/** What the search needs of its run. */
+interface Seeker {
+  /** Whether one more slot would be of use: anywhere, or at this machine. */
+  wants(machine?: Machine): boolean;
+  /**
+   * Runs jobs in a slot.
+   * @param onTaken the element has taken a job
+   * @returns why the session has ended, if the element has ended it
+   */
+  use(session: ElementSession, machine: Machine, onTaken: () => void): Promise<Turn | undefined>;
+  tell(text: string): void;
+  fail(thrown: unknown): void;
+}
+
+/** Gets slots while jobs wait: asks the machines in the order of the pool's policy, and keeps one session waiting at each that is full. */
+export class SlotSearch {
+  readonly #user: PoolUser;
+  readonly #options: SessionOptions;
+  readonly #health: MachineHealth;
+  readonly #seeker: Seeker;
+  readonly #run = randomUUID();
+  readonly #change = new Wakeup();
+  readonly #told = new Set<string>();
+  #isIdle = false;
+  #hadSlotAtMs = performance.now();
+  #whyNoMachine = '';
+
+  constructor(user: PoolUser, options: SessionOptions, health: MachineHealth, seeker: Seeker) {
+    this.#user = user;
+    this.#options = options;
+    this.#health = health;
+    this.#seeker = seeker;
+    options.signal.addEventListener('abort', () => this.#change.wake());
+  }
+
+  /** Another job waits. */
+  resume(): void {
+    if (this.#isIdle) this.#change.wake();
+  }
+
+  /** Ends with the signal. @throws RSerPoolError no-element if all machines refuse the jobs */
+  async run(): Promise<void> {
+    while (!this.#options.signal.aborted) {
+      this.#isIdle = !this.#seeker.wants();
+      if (this.#isIdle) {
+        await this.#change.wait();
+        this.#hadSlotAtMs = performance.now();
+        continue;
+      }
+      for (const element of await this.#members()) {
+        const machine = this.#health.get(element.elementId);
+        if (machine.isAsked || performance.now() < machine.askAtMs || !this.#seeker.wants(machine)) continue;
+        const answer = new Wakeup();
+        this.#ask(element, machine, answer).catch((thrown: unknown) => this.#seeker.fail(thrown));
+        await answer.wait(lookIntervalMs);
+      }
+      this.#explainWaiting();
+      if (this.#seeker.wants()) await this.#change.wait(lookIntervalMs);
+    }
+  }
+
+  async #members(): Promise<readonly PoolElementParameter[]> {
+    const { pool, signal } = this.#options;
+    const passing: readonly ErrorCode[] = [ErrorCode.unknownPool, ErrorCode.noElement, ErrorCode.noRegistrar];
+    const members = await this.#user
+      .resolve(pool, { signal, timeoutMs: patienceMs })
+      .catch((thrown: unknown) => {
+        if (!(thrown instanceof RSerPoolError) || !passing.includes(thrown.code)) throw thrown;
+        this.#whyNoMachine =
+          thrown.code === ErrorCode.noRegistrar
+            ? thrown.message
+            : `no machine runs 'rserpool serve scripting' (pool '${pool}')`;
+        return [];
+      });
+    this.#health.setMembers(members.map(({ elementId }) => elementId));
+    return members;
+  }
+
+  async #ask(element: PoolElementParameter, machine: Machine, answer: Wakeup): Promise<void> {
+    let isAnswered = false;
+    const answered = (): void => {
+      if (!isAnswered) machine.isAsked = false;
+      isAnswered = true;
+      answer.wake();
+      this.#change.wake();
+    };
+    machine.isAsked = true;
+    const session = await ElementSession.open(this.#user, element, this.#run, this.#options);
+    const turn = await session.nextTurn(() => answer.wake());
+    const onTaken = (): void => {
+      machine.obstacle = undefined;
+      this.#hadSlotAtMs = performance.now();
+      answered();
+    };
+    const end = turn === 'ready' ? await this.#seeker.use(session, machine, onTaken) : turn;
+    void session.session.close();
+    if (turn === 'busy') machine.askAtMs = performance.now() + pauseMs.busy;
+    if (end === 'gone' || typeof end === 'object') {
+      const text = `${session.host} ${end === 'gone' ? 'cannot be reached' : `refuses the jobs: ${end.refusal}`}`;
+      machine.obstacle = { text, isRefusal: end !== 'gone' };
+      machine.askAtMs = performance.now() + pauseMs.unusable;
+      if (end !== 'gone') this.#tellOnce(text);
+    }
+    answered();
+  }
+
+  #explainWaiting(): void {
+    const { present } = this.#health;
+    if (present.some(({ sessions, obstacle }) => sessions > 0 && obstacle === undefined))
+      this.#hadSlotAtMs = performance.now();
+    if (performance.now() < this.#hadSlotAtMs + patienceMs) return;
+    const isBusy = present.some(({ obstacle }) => obstacle === undefined);
+    const why = isBusy
+      ? 'the machines are busy with other runs'
+      : (present[0]?.obstacle?.text ?? this.#whyNoMachine);
+    if (present.length === 0 || present.some(({ obstacle }) => obstacle?.isRefusal !== true))
+      this.#tellOnce(`waiting: ${why}`);
+    else if (present.every(({ sessions }) => sessions === 0))
+      throw new RSerPoolError(ErrorCode.noElement, `no machine takes the jobs. ${why}`);
+  }
+
+  #tellOnce(text: string): void {
+    if (!this.#told.has(text)) this.#seeker.tell(text);
+    this.#told.add(text);
+  }
+}

@@ -1,0 +1,72 @@
+import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { lstatSync, mkdirSync, rmdirSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { messageOf } from '../errors.ts';
+import { ownerKeyBytes, ownerKeyName } from '../owner-key.ts';
+
+/** A disk with less counts as full. */
+const leastFreeBytes = 65_536;
+
+/** The private folder of an element. Systems clean their temporary folders, and disks fill up, so it is looked after. */
+export class ScratchSpace {
+  readonly folder = resolve(tmpdir(), `rserpool-${randomBytes(6).toString('base64url')}`);
+  readonly key = randomBytes(ownerKeyBytes);
+  readonly keyFile = join(this.folder, ownerKeyName);
+  /** Has to drop what is only kept for later jobs. */
+  clearCaches: () => void = () => undefined;
+  #count = 0;
+
+  /** Makes what is missing. @throws if that fails */
+  repair(): void {
+    const uid = process.geteuid?.();
+    const key = statSync(this.keyFile, { throwIfNoEntry: false });
+    if (key?.size === ownerKeyBytes && key.uid === uid) return;
+    this.clearCaches();
+    mkdirSync(this.folder, { recursive: true, mode: 0o700 });
+    // Once it was removed, anybody could take its name.
+    if (lstatSync(this.folder).uid !== uid) throw new Error(`${this.folder} belongs to another account`);
+    writeFileSync(this.keyFile, this.key, { mode: 0o600 });
+  }
+
+  newFolder(): string {
+    const folder = join(this.folder, `job-${++this.#count}`);
+    mkdirSync(folder); // faster than to wait for another thread
+    return folder;
+  }
+
+  /** @throws if the disk is full */
+  checkRoom(): void {
+    const { blocks, bavail, bsize, files, ffree } = statfsSync(this.folder);
+    // Some file systems count neither blocks nor inodes.
+    if ((blocks > 0 && bavail * bsize < leastFreeBytes) || (files > 0 && ffree === 0))
+      throw new Error(`no space left on the disk of ${this.folder}`);
+  }
+
+  /** @returns why no job could run here, even after repairs */
+  problem(): string | undefined {
+    try {
+      this.repair();
+      this.checkRoom();
+      rmdirSync(this.newFolder());
+      return undefined;
+    } catch (thrown) {
+      return messageOf(thrown);
+    }
+  }
+}
+
+/** Removes what can be removed, also folders that a job has made read-only. */
+export async function removeFolder(folder: string): Promise<void> {
+  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 5 });
+  try {
+    rmdirSync(folder); // most are empty
+  } catch {
+    await remove().catch(async () => {
+      await new Promise((done) => execFile('chmod', ['-R', 'u+rwX', folder], done));
+      await remove().catch(() => undefined); // it is no reason to throw a result away
+    });
+  }
+}

@@ -1,0 +1,14 @@
+import { ErrorCode, RSerPoolError } from 'rserpool';
+
+export const messageOf = (thrown: unknown): string =>
+  thrown instanceof Error ? thrown.message : String(thrown);
+
+/** Whether a system call has failed with one of these. */
+export function hasCode(thrown: unknown, ...codes: readonly string[]): boolean {
+  return thrown instanceof Error && 'code' in thrown && codes.includes(String(thrown.code));
+}
+
+/** Something that the user has to correct. */
+export function wrongInput(cause: unknown): RSerPoolError {
+  return new RSerPoolError(ErrorCode.invalidArgument, messageOf(cause), { cause });
+}

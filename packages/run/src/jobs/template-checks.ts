@@ -1,0 +1,80 @@
+import { placeholdersIn, takesCommands, valuesOf } from './command-template.ts';
+import type { JobValues, Placeholder } from './command-template.ts';
+import type { JobTemplate } from './plan-jobs.ts';
+
+/** Within quotes of the command, the quotes around a value do not protect these. */
+const exposed: Readonly<Record<string, RegExp>> = { '"': /[$`"']/, "'": /[;&|$`<>()'"\n]/, '`': /`/ };
+
+/**
+ * Looks for placeholders that would not do what their user expects.
+ * @param others further texts with placeholders
+ * @returns checks a job
+ * @throws Error, as does the function
+ */
+export function templateChecks(
+  template: JobTemplate,
+  others: readonly string[],
+  tell: (text: string) => void,
+): (job: JobValues) => void {
+  const { command, inputs, returns, words, isGrouped = false } = template;
+  const paths = [...inputs, ...returns, ...others];
+  if (command.startsWith('-')) throw new Error(`unknown option '${command.split(' ')[0] ?? ''}'`);
+  if ([command, ...paths].some((text) => /\{=.*=\}/s.test(text)))
+    throw new Error(
+      'Perl expressions in {= =} are not supported; change the value in the shell: v={}; echo "${v/R1/R2}"',
+    );
+  if (paths.some((text) => text.includes('{%}'))) throw new Error('{%} is known only in the command');
+  const found = [
+    ...placeholdersIn(command, template).map((each) => ({
+      ...each,
+      around: aroundOf(command.slice(0, each.index)),
+    })),
+    ...paths.flatMap((text) => placeholdersIn(text, template)).map((each) => ({ ...each, around: '' })),
+  ];
+  const quoted = words === undefined ? found.filter(({ around }) => around in exposed) : [];
+  return (job) => {
+    if (job.seq === 1 && !isGrouped)
+      for (const placeholder of found) {
+        const problem = placeholder.around === '$' ? undefined : columnProblem(placeholder, job);
+        if (problem === undefined) continue;
+        // In quotes it may belong to awk, jq or a regular expression.
+        if (placeholder.around === '' && words === undefined && job.names.length > 0)
+          throw new Error(problem);
+        tell(problem);
+      }
+    for (const placeholder of quoted) {
+      const value = valuesOf(placeholder, job)?.find((each) => exposed[placeholder.around]?.test(each));
+      if (value !== undefined && !takesCommands(command, job, template))
+        throw new Error(
+          `the shell would take a value for code, because ${placeholder.text} stands in quotes; values are quoted already, so put it outside: ${value}`,
+        );
+    }
+  };
+}
+
+function columnProblem({ text, key }: Placeholder, { names, values }: JobValues): string | undefined {
+  if (/^-?\d+$/.test(key))
+    return Math.abs(Number(key)) > values.length
+      ? `${text} is no column: the first job has ${values.length}`
+      : undefined;
+  if (names.length === 0 || !/^[\p{L}_][\p{L}\d_ -]*$/u.test(key)) return undefined;
+  if (names.indexOf(key) !== names.lastIndexOf(key)) return `several columns are named ${text}`;
+  return names.includes(key)
+    ? undefined
+    : `${text} is no column: the header has ${names.map((name) => JSON.stringify(name)).join(', ')}`;
+}
+
+/** @returns the quote that is open at the end of a piece of shell; `$` if braces there belong to the shell, curl or git */
+function aroundOf(text: string): string {
+  const open: string[] = [];
+  for (let index = 0; index < text.length; index++) {
+    const [character, inside] = [text.charAt(index), open.at(-1)];
+    if (character === inside) open.pop();
+    else if (inside === "'") continue;
+    else if (character === '\\') index++;
+    else if (character === '(' && (inside !== '"' || text[index - 1] === '$')) open.push(')');
+    else if (character === '`' || (inside !== '"' && `"'`.includes(character))) open.push(character);
+  }
+  const quote = open.at(-1)?.replace(')', '') ?? '';
+  return text.endsWith('$') || (quote === '' && /[%@^]$/.test(text)) ? '$' : quote;
+}
