@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { finished } from 'node:stream/promises';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { CommandLine } from '../src/client/command-line.ts';
@@ -67,7 +67,7 @@ describe.skipIf(isSkipped)('success means that the results are whole', () => {
         folder,
         tell,
         signal: new AbortController().signal,
-        onOutput: async (_, output) => void (await text(output)),
+        onOutput: (_, output) => finished(output.resume()),
       },
     );
     expect(tell).toHaveBeenCalledWith(expect.stringContaining('stopped'));

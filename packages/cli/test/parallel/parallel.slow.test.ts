@@ -62,7 +62,7 @@ async function ours(line: string): ReturnType<typeof runHere> {
   for (const field of fields('env'))
     vi.stubEnv(field.slice(0, field.indexOf('=')), field.slice(field.indexOf('=') + 1));
   const input = Readable.from([readFileSync(join(root, 'stdin'))]);
-  const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(input as typeof process.stdin);
+  const stdin = vi.spyOn<{ stdin: Readable }, 'stdin'>(process, 'stdin', 'get').mockReturnValue(input);
   const before = process.cwd();
   process.chdir(folder);
   try {

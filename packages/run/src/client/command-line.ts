@@ -94,7 +94,7 @@ export class CommandLineJobs implements AsyncIterable<Job> {
       this.#check(row);
       const job = planJob(template, row);
       return Object.assign(job, {
-        tag: tag === undefined ? undefined : fill(tag, row, { replace: template.replace }),
+        tag: tag === undefined ? undefined : fill(tag, row, template),
         variables: takesCommands(template.command, row, template)
           ? variablesFor(job.command, variables, this.#exported)
           : this.#variables,

@@ -4,6 +4,7 @@ import { relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ErrorCode, RSerPoolError } from 'rserpool';
 import type { PoolUser } from 'rserpool';
+import { messageOf } from '../errors.ts';
 import { JobQueue } from '../jobs/job-queue.ts';
 import type { Job, QueueOptions, Scene } from '../jobs/job-queue.ts';
 import { pipeBlocks } from '../jobs/line-blocks.ts';
@@ -127,8 +128,11 @@ export class PoolRun {
       this.#finish(new RSerPoolError(ErrorCode.aborted, 'the run was aborted', { cause: signal.reason }));
     signal.addEventListener('abort', abort);
     try {
-      await new Promise<void>((resolve, reject: (error: unknown) => void) => {
-        this.#finish = (error) => (error === undefined ? resolve() : reject(error));
+      await new Promise<void>((resolve, reject) => {
+        this.#finish = (error) =>
+          error === undefined
+            ? resolve()
+            : reject(error instanceof Error ? error : new Error(messageOf(error)));
         if (signal.aborted) abort();
         this.#finishIfDone();
         this.#search.run().catch(reject);
