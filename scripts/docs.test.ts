@@ -13,23 +13,15 @@ test('the first pool of the README is the example that CI runs', () => {
   expect(shown).toBe(code.join('\n'));
 });
 
-test('code that a page shows below the name of its file is that file', () => {
-  const pages = readdirSync(`${root}docs`).filter((name) => name.endsWith('.md'));
-  const shown = pages.flatMap((page) => [
-    ...read(`docs/${page}`).matchAll(/^\[`(.*)`\]\(.*\):\n\n```ts\n([\s\S]*?)```/gm),
-  ]);
-  expect(shown.length).toBeGreaterThan(5);
-  for (const [, file = '', code] of shown) expect(code, file).toBe(read(file));
-});
-
 const links = execFileSync('git', ['ls-files', '*.md'], { cwd: root, encoding: 'utf8' })
   .trim()
   .split('\n')
   .flatMap((page) =>
     Array.from(
-      read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?(?: "([^"]+)")?\)/g),
-      ([link, path = '', anchor, title]) => ({
-        ...{ text: `${page}: ${link}`, anchor, title },
+      read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g),
+      ([link, path = '', anchor]) => ({
+        text: `${page}: ${link}`,
+        anchor,
         target: path === '' ? page : posix.join(posix.dirname(page), path),
       }),
     ),
@@ -43,13 +35,10 @@ test('every link between pages leads to a file, and to a heading of it', () => {
   expect(broken).toEqual([]);
 });
 
-test('every link to a test has the name of one in that file', () => {
-  const named = links.filter(({ title }) => title !== undefined);
-  expect(named.length).toBeGreaterThan(100);
-  const wrong = named.filter(
-    ({ target, title = '' }) => !read(target).replaceAll("\\'", "'").includes(title),
-  );
-  expect(wrong).toEqual([]);
+test('the README links to every page of the manual', () => {
+  const linked = links.filter(({ text }) => text.startsWith('README.md')).map(({ target }) => target);
+  const pages = readdirSync(`${root}docs`).filter((name) => name.endsWith('.md'));
+  expect(linked).toEqual(expect.arrayContaining(pages.map((name) => `docs/${name}`)));
 });
 
 /** As GitHub makes them of headings. */

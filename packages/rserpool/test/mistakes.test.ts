@@ -1,4 +1,4 @@
-// Ordinary mistakes, and what the user sees: docs/mistakes.md is made of this test's results, and the test fails when the page is
+// Ordinary mistakes, and what the user sees: mistakes.snapshot.txt is made of this test's results, and the test fails when it is
 // stale (`npx vitest run packages/rserpool/test/mistakes.test.ts -u` writes it).
 import { expect, onTestFinished, test } from 'vitest';
 import { PoolElement, PoolUser, connect, logLine, serve } from '../src/index.ts';
@@ -129,7 +129,7 @@ everything else after five. \`timeoutMs\` sets another limit, and \`Infinity\` r
 \`packages/rserpool/test/mistakes.test.ts\` runs this code and writes this page.
 `;
 
-test('docs/mistakes.md shows what ordinary mistakes lead to', { timeout: 60_000 }, async () => {
+test('the snapshot shows what ordinary mistakes lead to', { timeout: 60_000 }, async () => {
   const registrar = await startRegistrar();
   await startElement([registrar], { pool: 'Orders', elementId: 1, serve: () => undefined });
   await startElement([registrar], { pool: 'Echo', serve: echo('echo') });
