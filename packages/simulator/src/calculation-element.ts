@@ -1,352 +1,204 @@
 import { PoolElementEngine, ServedSession, plainCookies } from '@rserpool/core';
-import type { ChannelHandler, Message, ServedSessionHandler } from '@rserpool/core';
-import { CallbackEvent, theWorld } from '@rserpool/world';
-import type { RandomStream } from '@rserpool/world';
-import type { AsapMessage, MessageTransport, Policy } from '@rserpool/wire';
+import type { ChannelHandler, Message } from '@rserpool/core';
+import { SharedProcessor } from '@rserpool/services/calcapp';
+import type { JobElement } from '@rserpool/services/calcapp';
+import type { RandomStream, VirtualHost } from '@rserpool/world';
+import type { AsapMessage, MessageTransport } from '@rserpool/wire';
+import { elementPolicy } from './element-policy.ts';
+import type { ElementPolicy } from './element-policy.ts';
+import { calculationPool } from './job-message.ts';
+import { JobSession } from './job-session.ts';
 import { Machine, SilentHost } from './network.ts';
 import type { Connection } from './network.ts';
-import { ServiceMessage, calculationPool } from './request.ts';
-import type { Request } from './request.ts';
-import type { Scenario } from './scenario.ts';
-import type { Counts } from './statistics.ts';
+import { headStartsMs } from './scenario.ts';
 import type { Simulation } from './simulation.ts';
 
-const fullLoad = 0xffff_ffff;
-
-/**
- * A pool element that calculates for its users, all at the same speed. When it fails or shuts down, a new one with another port and identifier takes its
- * place at once.
- */
+/** A place in the pool. When its process fails or shuts down, a new one with another port and identifier takes over at once. */
 export class CalculationElement {
-  readonly #simulation: Simulation;
-  readonly #lan: number;
-  readonly #address: string;
-  readonly #random: RandomStream;
-  readonly #speed: number;
-  readonly #calculationsPerMs: number;
-  readonly #maxRequests: number;
-  readonly #next = new CallbackEvent(theWorld, 'work done', () => this.#workDone());
-  #machine: Machine;
-  #engine: PoolElementEngine;
-  #jobs: Job[] = [];
-  /** Work that each request has got since the simulation began, had it been there all the time. */
-  #workPerJob = 0;
-  /** Until when the work is counted. */
-  settledAtMs = 0;
+  readonly simulation: Simulation;
+  readonly lan: number;
+  readonly address: string;
+  readonly random: RandomStream;
+  /** Relative to other elements; 1 is the mean. */
+  readonly speed: number;
+  readonly maxRequests: number;
+  readonly policy: ElementPolicy;
+  isRetired = false;
+  #process: ElementProcess;
   #starts = 0;
-  #toRegistrar: Connection<AsapMessage> | undefined;
-  #registeredAtMs = 0;
-  #isLeaving = false;
-  #stopListening: () => void = () => undefined;
 
-  /** @param speed relative to other elements; 1 is the mean */
   constructor(simulation: Simulation, lan: number, address: string, speed: number) {
-    const { calculationsPerSecond, maxRequests } = simulation.scenario;
-    this.#simulation = simulation;
-    this.#speed = speed;
-    this.#calculationsPerMs = (speed * calculationsPerSecond) / 1_000;
-    this.#maxRequests = Math.max(1, Math.round(speed * maxRequests));
-    this.#lan = lan;
-    this.#address = address;
-    this.#random = simulation.clock.randomStream(`failures ${address}`);
-    this.settledAtMs = simulation.clock.nowMs;
-    [this.#machine, this.#engine] = this.#start();
+    const { scenario, clock } = simulation;
+    this.simulation = simulation;
+    this.lan = lan;
+    this.address = address;
+    this.speed = speed;
+    this.maxRequests = Math.max(1, Math.round(speed * scenario.maxRequests));
+    const capacity = speed * scenario.calculationsPerSecond;
+    this.policy = elementPolicy(scenario, { maxSessions: this.maxRequests, capacity });
+    this.random = clock.randomStream(`failures ${address}`);
+    this.#process = new ElementProcess(this, this.#starts++);
   }
 
-  /** Counts the work until now. */
-  settle(): void {
-    const { clock, counts } = this.#simulation;
-    const elapsedMs = clock.nowMs - this.settledAtMs;
-    this.settledAtMs = clock.nowMs;
-    if (elapsedMs === 0) return;
-    counts.uptimeMs += elapsedMs * this.#speed;
-    if (this.#jobs.length === 0) return;
-    const calculations = elapsedMs * this.#calculationsPerMs;
-    counts.usedCalculations += calculations;
-    this.#workPerJob += calculations / this.#jobs.length;
-  }
-
-  /** Counts everything until now, and in fast mode what cookies would cover. */
+  /** Counts everything until now. */
   account(): void {
-    this.settle();
-    if (this.scenario.mode === 'fast') for (const job of this.#jobs) job.cover(this.#workPerJob);
+    this.#process.account();
   }
 
-  #start(): [Machine, PoolElementEngine] {
-    const { scenario, asap, sessions, clock } = this.#simulation;
-    const machine = new Machine(this.#address, this.#lan);
-    const host = new SilentHost(clock, `element ${this.#address} ${this.#starts}`, machine);
-    const port = 1_024 + (this.#starts++ % 60_000);
-    const userTransport: MessageTransport = {
-      protocol: 'sctp',
-      port,
-      use: 'data-control',
-      addresses: [this.#address],
-    };
-    const asapTransport: MessageTransport = { ...userTransport, use: 'data' };
-    let isRegistered = false;
-    const engine = new PoolElementEngine(
-      Object.assign(host, {
-        connectRegistrar: (remote: MessageTransport, handler: ChannelHandler<AsapMessage>) =>
-          (this.#toRegistrar = asap.connect(machine, remote, handler)),
-      }),
-      {
-        poolHandle: calculationPool,
-        registrars: this.#simulation.registrarsOf(this.#lan),
-        userTransport,
-        ...(scenario.registrarMeanUptimeMs < Infinity ? { asapTransport } : {}), // for registrars that take it over
-        policy: this.#policy(0),
-        minimumReregistrationIntervalMs: 0,
-        registrationTimeoutMs: 5_000,
-        deregistrationTimeoutMs: 5_000,
-      },
-      (event) => {
-        if (event.type === 'registered' && !isRegistered) {
-          isRegistered = true;
-          this.#registeredAtMs = clock.nowMs;
-          if (scenario.meanUptimeMs < Infinity)
-            clock.setTimer(this.#random.nextExponential(scenario.meanUptimeMs), () => this.#end(), machine);
-        } else if (event.type === 'stopped') clock.setTimer(0, () => this.#replace());
-      },
-    );
-    this.#stopListening = sessions.listen(userTransport, {
-      machine,
-      accept: (connection) => {
-        const options = {
-          host,
-          poolHandle: calculationPool,
-          seal: plainCookies,
-          maxControlMessagesPerSecond: Infinity,
-        };
-        return new ServedSession(connection, options, (session) => new Job(this, session, connection));
-      },
-    });
-    if (scenario.registrarMeanUptimeMs < Infinity)
-      asap.listen(asapTransport, { machine, accept: engine.acceptAsap });
-    engine.start();
-    return [machine, engine];
+  /** Ends it for good. */
+  retire(isClean: boolean): void {
+    this.isRetired = true;
+    this.#process.end(isClean);
   }
 
-  /** Its time is over. It leaves gracefully, or vanishes. */
-  #end(): void {
-    this.settle();
-    this.#simulation.clock.cancel(this.#next);
-    const jobs = this.#jobs.splice(0);
-    if (this.#random.nextBetween(0, 1) >= this.#simulation.scenario.cleanShutdowns) {
-      this.#vanish(jobs);
-      this.#replace();
-      return;
-    }
-    this.#isLeaving = true;
-    this.#stopListening();
-    for (const job of jobs) job.handOver(this.#workPerJob);
-    this.#engine.stop();
-  }
-
-  /** In fast mode: computes what messages would tell users and registrar. */
-  #vanish(jobs: readonly Job[]): void {
-    const { scenario, computesElementKeepAlives } = this.#simulation;
-    if (scenario.mode === 'exact') return;
-    for (const job of jobs) job.vanish(this.#workPerJob);
-    if (computesElementKeepAlives && this.#toRegistrar !== undefined) {
-      const { elementKeepAliveMs, elementKeepAliveTimeoutMs } = scenario;
-      // The registrar heard of the element half a round trip before the element knew it.
-      const sinceMs = this.#registeredAtMs - this.#toRegistrar.delayMs;
-      this.#toRegistrar.missKeepAlives(sinceMs, elementKeepAliveMs, elementKeepAliveTimeoutMs);
-    }
-  }
-
-  #replace(): void {
-    this.#stopListening();
-    this.#machine.die();
-    this.settle();
-    this.#isLeaving = false;
-    [this.#machine, this.#engine] = this.#start();
-  }
-
-  /** @returns the work of each request so far; undefined when it takes no further request */
-  add(job: Job): number | undefined {
-    const { rejectedRequests } = this.#simulation.scenario;
-    if (this.#jobs.length >= this.#maxRequests) return undefined;
-    if (rejectedRequests > 0 && this.#random.nextBetween(0, 1) < rejectedRequests) return undefined;
-    this.settle();
-    this.#jobs.push(job);
-    return this.#workPerJob;
-  }
-
-  remove(job: Job): void {
-    const index = this.#jobs.indexOf(job);
-    if (index < 0) return;
-    this.settle();
-    this.#jobs.splice(index, 1);
-    this.changed();
-  }
-
-  /** Requests have come or gone. */
-  changed(): void {
-    this.#awaitNext();
-    const { policy } = this.#simulation.scenario;
-    const hasLoad = policy === 'least-used' || policy === 'least-used-dpf';
-    if (hasLoad && !this.#isLeaving) this.#engine.updatePolicy(this.#policy(this.#jobs.length));
-  }
-
-  get scenario(): Scenario {
-    return this.#simulation.scenario;
-  }
-
-  get counts(): Counts {
-    return this.#simulation.counts;
-  }
-
-  #nextJob(): Job | undefined {
-    let next: Job | undefined;
-    for (const job of this.#jobs) if (next === undefined || job.dueAt < next.dueAt) next = job;
-    return next;
-  }
-
-  #awaitNext(): void {
-    const { clock } = this.#simulation;
-    clock.cancel(this.#next);
-    const next = this.#nextJob();
-    if (next === undefined) return;
-    const calculations = Math.max(0, next.dueAt - this.#workPerJob) * this.#jobs.length;
-    clock.schedule(this.#next, calculations / this.#calculationsPerMs);
-  }
-
-  #workDone(): void {
-    this.settle();
-    const next = this.#nextJob();
-    if (next === undefined) return;
-    this.#workPerJob = Math.max(this.#workPerJob, next.dueAt); // whatever was rounded
-    if (next.onDue()) this.remove(next);
-    else this.#awaitNext();
-  }
-
-  #policy(requests: number): Policy {
-    const { policy, loadPerDistanceMs } = this.#simulation.scenario;
-    const load = Math.round((requests / this.#maxRequests) * fullLoad);
-    switch (policy) {
-      case 'least-used':
-        return { name: policy, load };
-      case 'least-used-dpf':
-        return { name: policy, load, loadDpf: Math.round(loadPerDistanceMs * fullLoad), distanceMs: 0 };
-      case 'round-robin':
-      case 'random':
-        return { name: policy };
-      case 'weighted-round-robin':
-      case 'weighted-random':
-        return { name: policy, weight: Math.max(1, Math.round(100 * this.#speed)) };
-    }
+  onProcessGone(): void {
+    if (!this.isRetired) this.#process = new ElementProcess(this, this.#starts++);
   }
 }
 
-/** A request at one element, from when its session begins there. Its work is counted as the element's {@link CalculationElement.settle} does. */
-class Job implements ServedSessionHandler {
+/** A pool element with the calculation service, from its start to its end. */
+class ElementProcess implements JobElement {
+  readonly processor: SharedProcessor;
+  readonly calculationsPerCookie: number;
   readonly #element: CalculationElement;
-  readonly #session: ServedSession;
-  readonly #connection: Connection<Message>;
-  #request: Request | undefined;
-  /** Work that other elements have done, as the state cookie says. */
-  #doneBefore = 0;
-  #beganAt = 0;
-  #beganAtMs = 0;
-  #endsAt = Infinity;
-  #cookieAt = Infinity;
+  readonly #machine: Machine;
+  readonly #host: VirtualHost;
+  readonly #engine: PoolElementEngine;
+  readonly #sessions = new Set<JobSession>();
+  readonly #stopListening: () => void;
+  #toRegistrar: Connection<AsapMessage> | undefined;
+  #registeredAtMs: number | undefined;
+  #hasEnded = false;
+  #accountedAtMs: number;
+  #accountedCalculations = 0;
 
-  constructor(element: CalculationElement, session: ServedSession, connection: Connection<Message>) {
+  constructor(element: CalculationElement, start: number) {
+    const { scenario, sessions, clock } = element.simulation;
+    const { address, policy } = element;
     this.#element = element;
-    this.#session = session;
-    this.#connection = connection;
+    this.#machine = new Machine(address, element.lan);
+    this.#host = new SilentHost(clock, `element ${address} ${start}`, this.#machine);
+    this.#accountedAtMs = clock.nowMs;
+    this.calculationsPerCookie = scenario.mode === 'exact' ? scenario.calculationsPerCookie : Infinity;
+    this.processor = new SharedProcessor(
+      this.#host,
+      element.speed * scenario.calculationsPerSecond,
+      (jobs) => {
+        if (policy.hasLoad && !this.#hasEnded) this.#engine.updatePolicy(policy.at(jobs));
+      },
+    );
+    const port = 1_024 + (start % 60_000);
+    const transport: MessageTransport = { protocol: 'sctp', port, use: 'data-control', addresses: [address] };
+    this.#stopListening = sessions.listen(transport, {
+      machine: this.#machine,
+      accept: (connection) => this.#accept(connection),
+    });
+    this.#engine = this.#createEngine(transport);
+    this.#engine.start();
   }
 
-  get dueAt(): number {
-    return Math.min(this.#endsAt, this.#cookieAt);
+  admits(): boolean {
+    const { simulation, maxRequests, random } = this.#element;
+    const { rejectedRequests } = simulation.scenario;
+    if (this.#hasEnded || this.processor.size >= maxRequests) return false;
+    return rejectedRequests === 0 || random.nextBetween(0, 1) >= rejectedRequests;
   }
 
-  onState(state: Uint8Array): void {
-    this.#doneBefore = new DataView(state.buffer, state.byteOffset).getFloat64(0);
+  account(): void {
+    if (this.#hasEnded) return;
+    const { clock, counts } = this.#element.simulation;
+    const { usedCalculations } = this.processor;
+    counts.uptimeMs += (clock.nowMs - this.#accountedAtMs) * this.#element.speed;
+    counts.usedCalculations += usedCalculations - this.#accountedCalculations;
+    this.#accountedAtMs = clock.nowMs;
+    this.#accountedCalculations = usedCalculations;
+    for (const session of this.#sessions) session.account();
   }
 
-  onStateRefused(): void {
-    throw new Error('a state cookie was refused');
-  }
-
-  onMessage(message: Message): void {
-    const { type, request } = ServiceMessage.of(message);
-    if (type === 'keep-alive') this.#session.send(new ServiceMessage('keep-alive-ack', request));
-    if (type !== 'request' || this.#connection.isDown) return;
-    const workPerJob = this.#element.add(this);
-    if (workPerJob === undefined) {
-      this.#session.reject();
-      return;
+  /** It leaves gracefully, or vanishes. */
+  end(isClean: boolean): void {
+    if (this.#hasEnded) return;
+    this.account();
+    this.#hasEnded = true;
+    this.#stopListening();
+    if (isClean) {
+      for (const session of this.#sessions) session.handOver();
+      this.#engine.stop();
+    } else {
+      if (this.#element.simulation.scenario.mode === 'fast') this.#computeSilence();
+      this.#die();
     }
-    this.#request = request;
-    this.#beganAt = workPerJob;
-    this.#endsAt = workPerJob + request.calculations - this.#doneBefore;
-    this.#beganAtMs = this.#element.settledAtMs;
-    if (this.#element.scenario.mode === 'exact')
-      this.#cookieAt = workPerJob + this.#element.scenario.calculationsPerCookie;
-    this.#session.send(new ServiceMessage('accepted', request));
-    this.#element.changed();
   }
 
-  /** @returns whether the request is completed */
-  onDue(): boolean {
-    if (this.#request === undefined) return true;
-    if (this.#endsAt <= this.#cookieAt) {
-      this.#session.send(new ServiceMessage('completed', this.#request));
-      return true;
-    }
-    this.#sendCookie(this.#cookieAt);
-    this.#cookieAt += this.#element.scenario.calculationsPerCookie;
-    return false;
+  #createEngine(userTransport: MessageTransport): PoolElementEngine {
+    const { simulation, lan, policy } = this.#element;
+    const { scenario, asap, clock } = simulation;
+    const asapTransport: MessageTransport = { ...userTransport, use: 'data' };
+    const mayBeTakenOver = scenario.registrarMeanUptimeMs < Infinity;
+    const engine = new PoolElementEngine(
+      Object.assign(this.#host, {
+        connectRegistrar: (remote: MessageTransport, handler: ChannelHandler<AsapMessage>) =>
+          (this.#toRegistrar = asap.connect(this.#machine, remote, handler)),
+      }),
+      {
+        poolHandle: calculationPool,
+        registrars: simulation.registrarsOf(lan),
+        userTransport,
+        ...(mayBeTakenOver && { asapTransport }),
+        policy: policy.at(0),
+        minimumReregistrationIntervalMs: scenario.loadReportIntervalMs,
+        registrationTimeoutMs: 5_000,
+        deregistrationTimeoutMs: 5_000,
+      },
+      ({ type }) => {
+        if (type === 'registered' && this.#registeredAtMs === undefined) this.#onRegistered();
+        else if (type === 'stopped') clock.setTimer(0, () => this.#die());
+      },
+    );
+    if (mayBeTakenOver) asap.listen(asapTransport, { machine: this.#machine, accept: engine.acceptAsap });
+    return engine;
   }
 
-  /** The element leaves: its user goes on elsewhere from here. */
-  handOver(workPerJob: number): void {
-    this.#sendCookie(workPerJob);
-    this.#session.close();
+  #onRegistered(): void {
+    const { simulation, random } = this.#element;
+    const { clock, scenario } = simulation;
+    this.#registeredAtMs = clock.nowMs;
+    if (scenario.meanUptimeMs === Infinity) return;
+    // Failures before the users start would only cost time.
+    const uptimeMs = Math.max(0, headStartsMs - clock.nowMs) + random.nextExponential(scenario.meanUptimeMs);
+    this.#host.setTimer(uptimeMs, () => this.end(random.nextBetween(0, 1) < scenario.cleanShutdowns));
   }
 
-  /** Counts what the cookies of fast mode cover, as if they took no time. */
-  cover(workPerJob: number): void {
-    if (this.#request !== undefined)
-      this.#element.counts.cover(this.#request, this.#done(this.#lastCookieAt(workPerJob)));
+  #accept(connection: Connection<Message>): ServedSession {
+    const options = {
+      host: this.#host,
+      poolHandle: calculationPool,
+      seal: plainCookies,
+      maxControlMessagesPerSecond: Infinity,
+    };
+    return new ServedSession(
+      connection,
+      options,
+      (session) => new JobSession(this.#element.simulation, this, session, connection, this.#sessions),
+    );
   }
 
-  /** When the last cookie of fast mode was due. */
-  #lastCookieAt(workPerJob: number): number {
-    const { calculationsPerCookie } = this.#element.scenario;
-    const cookies = Math.floor((workPerJob - this.#beganAt) / calculationsPerCookie);
-    return cookies === 0 ? this.#beganAt : this.#beganAt + cookies * calculationsPerCookie;
+  /** In fast mode: computes what messages would tell users and registrar. */
+  #computeSilence(): void {
+    const { scenario, computesElementKeepAlives } = this.#element.simulation;
+    for (const session of this.#sessions) session.vanish();
+    if (!computesElementKeepAlives || this.#toRegistrar === undefined) return;
+    // The registrar heard of the element half a round trip before the element knew it.
+    const sinceMs = (this.#registeredAtMs ?? this.#host.nowMs()) - this.#toRegistrar.delayMs;
+    this.#toRegistrar.missKeepAlives(
+      sinceMs,
+      scenario.elementKeepAliveMs,
+      scenario.elementKeepAliveTimeoutMs,
+    );
   }
 
-  /** The element vanishes, in fast mode. */
-  vanish(workPerJob: number): void {
-    const { sessionKeepAliveMs, sessionKeepAliveTimeoutMs } = this.#element.scenario;
-    const lastCookieAt = this.#lastCookieAt(workPerJob);
-    if (lastCookieAt > this.#beganAt) this.#sendCookie(lastCookieAt);
-    const sinceMs = this.#beganAtMs + this.#connection.delayMs; // when the user heard that the request is accepted
-    this.#connection.missKeepAlives(sinceMs, sessionKeepAliveMs, sessionKeepAliveTimeoutMs);
-  }
-
-  onWritable(): void {
-    // Nothing waits to be sent.
-  }
-
-  onDown(): void {
-    this.#element.remove(this);
-  }
-
-  #done(workPerJob: number): number {
-    return this.#doneBefore + workPerJob - this.#beganAt;
-  }
-
-  #sendCookie(workPerJob: number): void {
-    const done = this.#done(workPerJob);
-    const state = new Uint8Array(8);
-    new DataView(state.buffer).setFloat64(0, done);
-    this.#request?.cookiesOnTheirWay.push(done);
-    this.#session.sendCookie(state);
+  #die(): void {
+    this.#machine.die();
+    this.#element.onProcessGone();
   }
 }

@@ -15,7 +15,7 @@ const definitions = {
   /** Unlike the utilization, it does not vary with the requests that a seed happens to give. */
   workDone: {
     title: 'work done (% of what was asked for)',
-    of: ({ utilization, offeredLoad }) => (100 * utilization) / offeredLoad,
+    of: ({ utilization, offeredLoad, workDone = utilization / offeredLoad }) => 100 * workDone,
   },
   goodput: { title: 'goodput (% of the work done)', of: ({ workOverhead }) => 100 / workOverhead },
   cookies: {

@@ -155,9 +155,9 @@ export class Connection<M> implements Channel<M> {
     return this.machine.alive && (this.receiver !== undefined || this.listener?.accept !== undefined);
   }
 
-  /** The first round trip is over. */
+  /** The first round trip is over. SCTP needs a second one, for its cookie (RFC 9260 section 5.1). */
   setUp(): void {
-    if (this.peer?.isThere === true) this.receiver?.onUp();
+    if (this.peer?.isThere === true) this.after(this.roundTripTimeMs(), () => this.receiver?.onUp());
     else this.endAfter(this.#network.options.failureDetectionMs, 'unreachable');
   }
 

@@ -1,16 +1,19 @@
 import { PoolUserEngine, SessionEngine } from '@rserpool/core';
 import type {
   ElementSelector,
+  FailoverCompleted,
   FailoverStarted,
   Message,
   Selection,
   SessionHandler,
   Timer,
 } from '@rserpool/core';
+import { JobQueue, RequestedJob, arrivalsOf, rejectionPauseMs } from '@rserpool/services/calcapp';
+import type { JobMessageType, JobTimeouts, PoolLink, QueuedJob } from '@rserpool/services/calcapp';
 import type { PoolHandle } from '@rserpool/wire';
 import type { VirtualHost } from '@rserpool/world';
+import { JobMessage, calculationPool } from './job-message.ts';
 import { Machine, SilentHost } from './network.ts';
-import { Request, ServiceMessage, calculationPool } from './request.ts';
 import { requestIntervalMs } from './scenario.ts';
 import type { Simulation } from './simulation.ts';
 
@@ -20,69 +23,73 @@ export class QueueingUser {
   readonly machine: Machine;
   readonly host: VirtualHost;
   readonly engine: PoolUserEngine;
-  readonly #queue: Request[] = [];
-  #isBusy = false;
+  readonly timeouts: JobTimeouts;
+  readonly queue: JobQueue;
 
   constructor(simulation: Simulation, lan: number, address: string) {
     const { clock, scenario } = simulation;
     this.simulation = simulation;
     this.machine = new Machine(address, lan);
     this.host = new SilentHost(clock, `user ${address}`, this.machine);
+    this.timeouts = {
+      requestTimeoutMs: scenario.requestTimeoutMs,
+      keepAliveMs: scenario.mode === 'fast' ? Infinity : scenario.sessionKeepAliveMs,
+      keepAliveTimeoutMs: scenario.sessionKeepAliveTimeoutMs,
+    };
+    const isPaper = scenario.profile === 'paper';
     this.engine = new PoolUserEngine(
       Object.assign(this.host, { connectRegistrar: simulation.asap.connector(this.machine) }),
       {
         registrars: simulation.registrarsOf(lan),
+        policies: simulation.policies,
         requestTimeoutMs: 5_000,
         maxRequestRetransmissions: 3,
-        items: 1,
-        ...(scenario.profile === 'shipped' ? {} : { maxFailureReports: 1 }), // the fewest: it avoids elements that it remembers
+        staleCacheMs: scenario.staleCacheMs,
+        ...(isPaper && scenario.staleCacheMs === 0 && { items: 1 }),
+        ...(isPaper && { maxFailureReports: 1 }), // the fewest: it avoids elements that it remembers
       },
       () => undefined,
     );
     this.engine.start();
-    this.#produceRequests(address);
+    this.queue = this.#produceRequests(address);
   }
 
-  /** The request in work is completed. */
-  next(): void {
-    const request = this.#queue.shift();
-    this.#isBusy = request !== undefined;
-    if (request !== undefined) new RequestSession(this, request);
-  }
-
-  #produceRequests(address: string): void {
-    const { clock, counts, scenario } = this.simulation;
+  #produceRequests(address: string): JobQueue {
+    const { clock, scenario } = this.simulation;
     // Streams of their own: runs with one seed have the same requests, whatever the policy is.
-    const arrivals = clock.randomStream(`arrivals ${address}`);
+    const intervals = clock.randomStream(`arrivals ${address}`);
     const sizes = clock.randomStream(`sizes ${address}`);
     const meanIntervalMs = requestIntervalMs(scenario);
     const { calculationsPerRequest, requestSizes } = scenario;
-    const produce = (): void => {
-      const calculations =
-        requestSizes === 'constant' ? calculationsPerRequest : sizes.nextExponential(calculationsPerRequest);
-      const request = new Request(Math.max(1, calculations), clock.nowMs);
-      counts.offeredCalculations += request.calculations;
-      this.#queue.push(request);
-      if (!this.#isBusy) this.next();
-      clock.setTimer(arrivals.nextExponential(meanIntervalMs), produce);
-    };
-    clock.setTimer(arrivals.nextExponential(meanIntervalMs), produce);
+    const arrivals = arrivalsOf(
+      () => intervals.nextExponential(meanIntervalMs),
+      () =>
+        requestSizes === 'constant' ? calculationsPerRequest : sizes.nextExponential(calculationsPerRequest),
+    );
+    return new JobQueue(this.host, arrivals, {
+      onArrival: ({ calculations }) => {
+        this.simulation.counts.offeredCalculations += calculations;
+        this.simulation.counts.offeredRequests++;
+      },
+      onTurn: (job) => new RequestSession(this, job),
+    });
   }
 }
 
-/** A session for one request, with the timers that the application has: until the request is accepted, and then keep-alives. */
-class RequestSession implements SessionHandler {
+/** Connects the user's side of the calculation service to a session, and counts. */
+class RequestSession implements SessionHandler, PoolLink {
   readonly #user: QueueingUser;
-  readonly #request: Request;
+  readonly #job: QueuedJob;
+  readonly #requested: RequestedJob;
   readonly #session: SessionEngine;
   readonly #beganAtMs: number;
   readonly #forgetful: ForgetfulSelector | undefined;
   #wasAccepted = false;
-  #timer: Timer | undefined;
 
-  constructor(user: QueueingUser, request: Request) {
+  constructor(user: QueueingUser, job: QueuedJob) {
     this.#user = user;
-    this.#request = request;
+    this.#job = job;
+    this.#requested = new RequestedJob(user.host, job, user.timeouts, this);
     const { clock, sessions, scenario } = user.simulation;
     this.#beganAtMs = clock.nowMs;
     if (scenario.profile === 'paper') this.#forgetful = new ForgetfulSelector(user.engine, user.host);
@@ -103,34 +110,20 @@ class RequestSession implements SessionHandler {
   }
 
   onOpen(): void {
-    this.#send();
+    this.#requested.onConnected({ cookieEchoed: false });
   }
 
-  onResumed(): void {
-    this.#send();
+  onResumed(event: FailoverCompleted): void {
+    this.#requested.onConnected(event);
   }
 
   onMessage(message: Message): void {
-    switch (ServiceMessage.of(message).type) {
-      case 'accepted':
-        this.#onAccepted();
-        this.#keepAlive();
-        break;
-      case 'keep-alive-ack':
-        this.#keepAlive();
-        break;
-      case 'completed':
-        this.#onCompleted();
-        break;
-      case 'request':
-      case 'keep-alive':
-        throw new Error('an element has sent what only users send');
-    }
+    const { type, job } = JobMessage.of(message);
+    this.#requested.onMessage(type, job);
   }
 
   onCookie(): void {
-    const { cookiesOnTheirWay } = this.#request;
-    this.#user.simulation.counts.cover(this.#request, cookiesOnTheirWay.shift() ?? 0);
+    // The session keeps it.
   }
 
   onCookieRejected(): void {
@@ -138,9 +131,8 @@ class RequestSession implements SessionHandler {
   }
 
   onFailover({ reason }: FailoverStarted): void {
-    this.#timer?.cancel();
+    this.#requested.onDisconnected();
     if (reason === 'rejected') this.#forgetful?.pause();
-    this.#request.cookiesOnTheirWay.length = 0;
   }
 
   onWritable(): void {
@@ -151,33 +143,15 @@ class RequestSession implements SessionHandler {
     // After the request was completed.
   }
 
-  #send(): void {
-    this.#session.send(new ServiceMessage('request', this.#request));
-    this.#expectWithin(this.#user.simulation.scenario.requestTimeoutMs);
+  send(type: JobMessageType): void {
+    this.#session.send(new JobMessage(type, this.#job));
   }
 
-  #keepAlive(): void {
-    const { mode, sessionKeepAliveMs, sessionKeepAliveTimeoutMs } = this.#user.simulation.scenario;
-    if (mode === 'fast') {
-      this.#timer?.cancel();
-      return;
-    }
-    this.#after(sessionKeepAliveMs, () => {
-      this.#session.send(new ServiceMessage('keep-alive', this.#request));
-      this.#expectWithin(sessionKeepAliveTimeoutMs);
-    });
+  failover(options: { readonly unreachable: boolean }): void {
+    this.#session.failover(options);
   }
 
-  #expectWithin(timeoutMs: number): void {
-    this.#after(timeoutMs, () => this.#session.failover({ unreachable: true }));
-  }
-
-  #after(delayMs: number, act: () => void): void {
-    this.#timer?.cancel();
-    this.#timer = this.#user.host.setTimer(delayMs, act);
-  }
-
-  #onAccepted(): void {
+  onAccepted(): void {
     const { clock, counts } = this.#user.simulation;
     if (this.#wasAccepted) counts.failovers++;
     else {
@@ -187,19 +161,14 @@ class RequestSession implements SessionHandler {
     this.#wasAccepted = true;
   }
 
-  #onCompleted(): void {
+  onCompleted(): void {
     const { clock, counts } = this.#user.simulation;
-    this.#timer?.cancel();
-    counts.cover(this.#request, this.#request.calculations);
-    counts.completedRequests++;
-    counts.handlingMs += clock.nowMs - this.#request.arrivedAtMs;
+    counts.completedCalculations += this.#job.calculations;
+    counts.handlingTimesMs.push(clock.nowMs - this.#job.arrivedAtMs);
     this.#session.close();
-    this.#user.next();
+    this.#user.queue.next();
   }
 }
-
-/** A pause after a rejection is up to this. */
-const maxPauseMs = 200;
 
 /**
  * The memory of the papers' users: none. It gives each element another identifier at each selection, so that a session does not know it again when it has
@@ -217,9 +186,9 @@ class ForgetfulSelector implements ElementSelector {
     this.#host = host;
   }
 
-  /** An element has rejected the session. Without a pause, a full pool would be asked again and again. */
+  /** An element has rejected the session. */
   pause(): void {
-    this.#pauseMs = (maxPauseMs * this.#host.randomUint32()) / 2 ** 32;
+    this.#pauseMs = rejectionPauseMs(this.#host);
   }
 
   select(pool: PoolHandle, onResult: (selection: Selection) => void): Timer {

@@ -1,17 +1,20 @@
+import { defaultTimers, poolElementDefaults } from '@rserpool/core';
+import type { PolicyModule } from '@rserpool/services/calcapp';
+import type { PolicyName } from '@rserpool/wire';
 import type { Capacities } from './capacities.ts';
 
-/** What is simulated. Defaults are those of the papers' experiments; a calculation is the unit of work, of no particular kind. */
+/** What is simulated. A calculation is the unit of work, of no particular kind. */
 export interface Scenario {
-  readonly policy:
-    | 'least-used'
-    | 'least-used-dpf'
-    | 'round-robin'
-    | 'random'
-    /** An element's weight is its speed. */
-    | 'weighted-round-robin'
-    | 'weighted-random';
-  /** Load that a millisecond of distance counts for, as a fraction from 0 to 1; for 'least-used-dpf'. */
+  /** A built-in policy or a custom one: its module for `simulate`, the path of its file for experiments. */
+  readonly policy: Exclude<PolicyName, 'other'> | PolicyModule | PolicyFile;
+  /** Share of the load, or of the weight, that a millisecond of distance counts for; for policies that end in `-dpf`. */
   readonly loadPerDistanceMs: number;
+  /** Registrars round distances to this. */
+  readonly distanceStepMs: number;
+  /** Least time between two load reports of an element. */
+  readonly loadReportIntervalMs: number;
+  /** How long a user selects from a registrar's answer without asking again. */
+  readonly staleCacheMs: number;
   /** Pool elements of each LAN. The LANs are a chain. */
   readonly elements: readonly number[];
   /** Pool users of each LAN. */
@@ -54,6 +57,7 @@ export interface Scenario {
   readonly sessionKeepAliveTimeoutMs: number;
   /** How long a user waits until an element has accepted its request. */
   readonly requestTimeoutMs: number;
+  readonly events: readonly TimedEvent[];
   /** Begins with the registrars; nothing is counted in it. */
   readonly warmUpMs: number;
   readonly measuredMs: number;
@@ -61,6 +65,20 @@ export interface Scenario {
   /** As `shipped`: how long a transport takes to notice that a process has died, or that nobody listens where it connects to. */
   readonly failureDetectionMs: number;
   readonly mode: Mode;
+}
+
+export type PolicyFile = `${string}.${'js' | 'mjs' | 'cjs'}`;
+
+/** Elements join or leave for good. Users keep their rate of requests. */
+export interface TimedEvent {
+  /** Since measuring began. A negative time is in the warm-up, at the earliest when the users start. */
+  readonly atMs: number;
+  /** `start` adds elements of the mean speed. `stop` shuts the newest ones down gracefully, and `kill` lets them vanish. */
+  readonly action: 'start' | 'stop' | 'kill';
+  /** How many. */
+  readonly elements: number;
+  /** From 0, the default. */
+  readonly lan?: number;
 }
 
 /**
@@ -79,9 +97,13 @@ const never = Infinity;
 /** Registrars have half of this time to meet before elements start, and these have the other half before users do. */
 export const headStartsMs = 600_000;
 
+/** Those of the papers' simulator. Its timers are slow: the experiments with vanishing elements set them to a second. */
 export const scenarioDefaults: Scenario = {
   policy: 'least-used',
   loadPerDistanceMs: 0,
+  distanceStepMs: 1,
+  loadReportIntervalMs: 0,
+  staleCacheMs: 0,
   elements: [10],
   users: [100],
   targetUtilization: 0.6,
@@ -105,12 +127,33 @@ export const scenarioDefaults: Scenario = {
   sessionKeepAliveMs: 50_000,
   sessionKeepAliveTimeoutMs: 50_000,
   requestTimeoutMs: 50_000,
+  events: [],
   warmUpMs: 900_000,
   measuredMs: 3_600_000,
   profile: 'paper',
   failureDetectionMs: 300,
   mode: 'fast',
 };
+
+/** The defaults of registrars, elements and the calculation service's user. */
+const shippedDefaults = {
+  distanceStepMs: 50,
+  loadReportIntervalMs: poolElementDefaults.minimumReregistrationIntervalMs,
+  elementKeepAliveMs: defaultTimers.keepAliveIntervalMs,
+  elementKeepAliveTimeoutMs: defaultTimers.keepAliveTimeoutMs,
+  sessionKeepAliveMs: 5_000,
+  sessionKeepAliveTimeoutMs: 5_000,
+  requestTimeoutMs: 5_000,
+} satisfies Partial<Scenario>;
+
+/** Fills in the defaults of the profile. */
+export function scenarioOf(changes: Partial<Scenario>): Scenario {
+  return { ...scenarioDefaults, ...(changes.profile === 'shipped' && shippedDefaults), ...changes };
+}
+
+export function isPolicyFile(policy: unknown): policy is PolicyFile {
+  return typeof policy === 'string' && /\.[mc]?js$/.test(policy);
+}
 
 /** Mean time between two requests of a user, so that all of them together ask for the target utilization. */
 export function requestIntervalMs(scenario: Scenario): number {
@@ -121,31 +164,4 @@ export function requestIntervalMs(scenario: Scenario): number {
 
 export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
-}
-
-/** @throws RangeError for what would run for ever or give no numbers */
-export function checkScenario(scenario: Scenario): void {
-  const { elements, users, warmUpMs, rejectedRequests } = scenario;
-  if (elements.length !== users.length)
-    throw new RangeError(
-      `scenario: expected as many LANs in users as in elements (${elements.length}), got ${users.length}`,
-    );
-  if (sum(elements) < 1 || sum(users) < 1)
-    throw new RangeError('scenario: expected at least one element and one user');
-  for (const name of [
-    'targetUtilization',
-    'calculationsPerRequest',
-    'calculationsPerSecond',
-    'calculationsPerCookie',
-    'meanUptimeMs',
-    'registrarsPerLan',
-    'registrarMeanUptimeMs',
-    'measuredMs',
-  ] as const)
-    if (!(scenario[name] > 0))
-      throw new RangeError(`scenario: expected ${name} above 0, got ${scenario[name]}`);
-  if (!(rejectedRequests >= 0 && rejectedRequests < 1))
-    throw new RangeError(`scenario: expected rejectedRequests from 0 to below 1, got ${rejectedRequests}`);
-  if (!(warmUpMs >= headStartsMs))
-    throw new RangeError(`scenario: expected warmUpMs from ${headStartsMs}, got ${warmUpMs}`);
 }

@@ -1,13 +1,14 @@
-import { RegistrarEngine, defaultTimers } from '@rserpool/core';
+import { RegistrarEngine, defaultTimers, standardPolicies } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { VirtualClock } from '@rserpool/world';
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
 import { drawCapacities } from './capacities.ts';
 import { CalculationElement } from './calculation-element.ts';
 import { Machine, Network, SilentHost } from './network.ts';
+import { checkScenario } from './parameters.ts';
 import { QueueingUser } from './queueing-user.ts';
-import { checkScenario, headStartsMs, scenarioDefaults, sum } from './scenario.ts';
-import type { Scenario } from './scenario.ts';
+import { headStartsMs, scenarioOf, sum } from './scenario.ts';
+import type { Scenario, TimedEvent } from './scenario.ts';
 import { Counts, resultsOf } from './statistics.ts';
 import type { Results } from './statistics.ts';
 
@@ -20,7 +21,8 @@ const enrpPort = 9901;
 export class Simulation {
   readonly scenario: Scenario;
   readonly clock: VirtualClock;
-  readonly counts = new Counts();
+  counts = new Counts();
+  readonly policies = standardPolicies();
   readonly sessions: Network<Message>;
   readonly asap: Network<AsapMessage>;
   readonly #enrp: Network<EnrpMessage>;
@@ -29,6 +31,7 @@ export class Simulation {
   constructor(scenario: Scenario, seed: number) {
     this.scenario = scenario;
     this.clock = new VirtualClock(seed);
+    if (typeof scenario.policy !== 'string') this.policies.register(scenario.policy);
     const { lanDelayMs, wanDelayMs, profile, failureDetectionMs } = scenario;
     const delayMs = (from: Machine, to: Machine): number =>
       lanDelayMs + wanDelayMs * Math.abs(from.lan - to.lan);
@@ -55,7 +58,7 @@ export class Simulation {
 
   /** Runs it once. */
   run(): Results {
-    const { scenario, clock, counts } = this;
+    const { scenario, clock } = this;
     const lans = scenario.elements.map((_, lan) => lan);
     const registrars = lans.flatMap((lan) =>
       this.registrarsOf(lan).map((asap) => this.#registrar(lan, asap)),
@@ -65,19 +68,40 @@ export class Simulation {
     const capacities = clock.randomStream('capacities');
     for (const lan of lans) {
       const speeds = drawCapacities(scenario.capacities, scenario.elements[lan] ?? 0, capacities);
-      for (const [index, speed] of speeds.entries())
-        this.#elements.push(new CalculationElement(this, lan, `10.${lan}.1.${1 + index}`, speed));
+      for (const speed of speeds) this.#addElement(lan, speed);
     }
     clock.runFor(headStartsMs / 2);
     for (const lan of lans)
       for (let index = 0; index < (scenario.users[lan] ?? 0); index++)
         new QueueingUser(this, lan, `10.${lan}.${2 + Math.floor(index / 250)}.${1 + (index % 250)}`);
+    for (const event of scenario.events.toSorted((one, other) => one.atMs - other.atMs))
+      clock.setTimer(Math.max(0, scenario.warmUpMs + event.atMs - clock.nowMs), () => this.#happen(event));
     clock.runFor(scenario.warmUpMs - clock.nowMs);
     for (const element of this.#elements) element.account();
-    Object.assign(counts, new Counts());
+    this.counts = new Counts();
     clock.runFor(scenario.measuredMs);
     for (const element of this.#elements) element.account();
-    return resultsOf(counts, scenario.calculationsPerSecond, sum(scenario.elements), scenario.measuredMs);
+    return resultsOf(
+      this.counts,
+      scenario.calculationsPerSecond,
+      sum(scenario.elements),
+      scenario.measuredMs,
+    );
+  }
+
+  #addElement(lan: number, speed: number): void {
+    const index = this.#elements.length;
+    const address = `11.${lan}.${Math.floor(index / 250)}.${1 + (index % 250)}`;
+    this.#elements.push(new CalculationElement(this, lan, address, speed));
+  }
+
+  #happen({ action, elements, lan = 0 }: TimedEvent): void {
+    if (action === 'start') {
+      for (let count = 0; count < elements; count++) this.#addElement(lan, 1);
+      return;
+    }
+    const running = this.#elements.filter((element) => element.lan === lan && !element.isRetired);
+    for (const element of running.slice(-elements)) element.retire(action === 'stop');
   }
 
   /** To be started. It comes back each time that it fails. */
@@ -99,8 +123,8 @@ export class Simulation {
         asapTransports: [asap],
         enrpTransports: [enrp],
         peers: enrpOfAll,
-        defaultResolutionItems: 1,
-        distanceStepMs: 1,
+        policies: this.policies,
+        distanceStepMs: scenario.distanceStepMs,
         hasSteadyKeepAlives: scenario.profile === 'paper',
         reportsUntilRemoval: scenario.profile === 'shipped' ? 'ask' : scenario.reportsUntilRemoval,
         timers: {
@@ -137,7 +161,7 @@ export class Simulation {
  * @throws RangeError for a scenario that cannot be simulated
  */
 export function simulate(changes: Partial<Scenario>, seed: number): Results {
-  const scenario = { ...scenarioDefaults, ...changes };
+  const scenario = scenarioOf(changes);
   checkScenario(scenario);
   return new Simulation(scenario, seed).run();
 }

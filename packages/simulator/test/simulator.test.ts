@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { estimate, simulate } from '../src/index.ts';
-import type { Results, Scenario } from '../src/index.ts';
+import type { Results, Scenario, TimedEvent } from '../src/index.ts';
 import { estimateAtTarget } from '../src/repetitions.ts';
 import type { Estimate } from '../src/repetitions.ts';
 
@@ -61,12 +61,50 @@ test('an estimate is for the load that the scenario asks for, not for what its r
   expect(estimateOf(5).halfWidth).toBeGreaterThan(0.03); // too few to know what the load does
 });
 
-test.each<[Partial<Scenario>, string]>([
+test.each<[object, string]>([
   [{ elements: [10, 10] }, 'as many LANs'],
   [{ users: [0] }, 'at least one element and one user'],
-  [{ meanUptimeMs: 0 }, 'meanUptimeMs above 0, got 0'],
-  [{ rejectedRequests: 1 }, 'rejectedRequests from 0 to below 1, got 1'],
-  [{ warmUpMs: 1_000 }, 'warmUpMs from 600000'],
+  [{ meanUptimeMs: 0 }, 'meanUptimeMs: expected milliseconds from 1 to 1e11, or Infinity, got 0'],
+  [{ rejectedRequests: 1 }, 'rejectedRequests: expected a share from 0 to below 1, got 1'],
+  [{ warmUpMs: 1_000 }, 'warmUpMs: expected milliseconds from 600000'],
+  [{ cleanShutdowns: 50 }, 'cleanShutdowns: expected a share from 0 to 1, got 50'],
+  [{ lanDelay: 500 }, "unknown parameter 'lanDelay': expected one of lanDelayMs"],
+  [{ lanDelayMs: '500' }, "lanDelayMs: expected milliseconds from 0 to 1e11, got '500'"],
+  [{ users: [2.5] }, 'users: expected 0 to 10000 for each'],
+  [{ policy: 'fastest' }, 'policy: expected a file (.mjs, .js) or one of round-robin, '],
+  [{ capacities: { kind: 'linear', ration: 2 } }, 'capacities: expected equal, '],
+  [{ calculationsPerRequest: 1 }, 'calculationsPerRequest, targetUtilization, measuredMs: expected at most'],
+  [{ events: [{ atMs: 0, action: 'kill', elements: 11 }] }, 'cannot kill 11 elements at 0 ms: LAN 0 has 10'],
+  [{ events: [{ atMs: 0, action: 'start', elements: 1, lan: 1 }] }, 'events: expected a LAN below 1'],
 ])('%j cannot be simulated', (scenario, text) => {
-  expect(() => simulate(scenario, 1)).toThrow(text);
+  expect(() => simulate(scenario as Partial<Scenario>, 1)).toThrow(text);
+});
+
+test.each<[TimedEvent['action'], number]>([
+  ['start', 12.5],
+  ['stop', 7.5],
+  ['kill', 7.5],
+])('five elements %s at half time: the same work is spread over %d elements', (action, meanElements) => {
+  const { utilization, offeredLoad, failoversPerRequest } = simulate(
+    {
+      profile: 'shipped',
+      targetUtilization: 0.3,
+      calculationsPerCookie: 1e5,
+      measuredMs: 900_000,
+      events: [{ atMs: 450_000, action, elements: 5 }],
+    },
+    1,
+  );
+  expect((utilization * meanElements) / (10 * offeredLoad)).toBeCloseTo(1, 1);
+  expect(failoversPerRequest > 0).toBe(action !== 'start');
+});
+
+test('as shipped, a request starts after four round trips: resolution, two to connect, and the request', () => {
+  const { startupDelayMs } = simulate({ profile: 'shipped', lanDelayMs: 200, measuredMs: 60_000 }, 1);
+  expect(startupDelayMs).toBeCloseTo(1_600);
+});
+
+test('requests that are longer than the run are not faster than an idle element', () => {
+  const long = { calculationsPerRequest: 6e8, calculationsPerCookie: 1e6, measuredMs: 600_000 };
+  expect(simulate(long, 1).handlingSpeed).toBeLessThanOrEqual(1);
 });

@@ -4,13 +4,12 @@ import { join } from 'node:path';
 import type { Experiment, ExperimentResult, ReportedFigure, Scenario } from '@rserpool/simulator';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
-import { defineCommand } from '../program/define-command.ts';
+import { type CommandMaker, defineCommand } from '../program/define-command.ts';
 import { choice, flag, integer, parsed, text, texts, withDefault } from '../settings/setting.ts';
 
 type Simulator = typeof import('@rserpool/simulator');
 
-/** `rserpool sim`: runs the experiments of published papers on the engines that ship. */
-export const simCommand = defineCommand({
+const command = defineCommand({
   name: 'sim',
   summary: 'reproduce published figures about RSerPool with the code that ships',
   arguments: [
@@ -110,6 +109,16 @@ export const simCommand = defineCommand({
     return ExitCode.ok;
   },
 });
+
+/** Actions with options of their own. */
+const subcommands: readonly CommandMaker[] = [];
+
+/** `rserpool sim`: runs experiments on the engines that ship. */
+export const simCommand: CommandMaker = (finish) => {
+  const sim = command(finish).enablePositionalOptions();
+  for (const make of subcommands) sim.addCommand(make(finish));
+  return sim;
+};
 
 /** Drawing needs large packages. They would slow down the start of every other command, and the npm package comes without them. */
 async function loadSimulator(): Promise<Simulator> {

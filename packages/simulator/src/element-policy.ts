@@ -1,0 +1,46 @@
+import { reportedPolicy } from '@rserpool/services/calcapp';
+import type { ElementStatus } from '@rserpool/services/calcapp';
+import { policyValues } from '@rserpool/wire';
+import type { Policy } from '@rserpool/wire';
+import { isPolicyFile } from './scenario.ts';
+import type { Scenario } from './scenario.ts';
+
+const whole = 0xffff_ffff;
+
+/** What an element reports for a number of requests, and whether that number matters. */
+export interface ElementPolicy {
+  readonly hasLoad: boolean;
+  at(requests: number): Policy;
+}
+
+/** Weight and priority are the element's speed, and the degradation is the load of one request. */
+export function elementPolicy(
+  { policy, loadPerDistanceMs, calculationsPerSecond }: Scenario,
+  { maxSessions, capacity }: Omit<ElementStatus, 'sessions'>,
+): ElementPolicy {
+  if (isPolicyFile(policy))
+    throw new RangeError(`policy: expected the default export of ${policy}, not its path`);
+  if (typeof policy !== 'string')
+    return {
+      hasLoad: policy.report !== undefined,
+      at: (sessions) => reportedPolicy(policy, { sessions, maxSessions, capacity }),
+    };
+  const weight = Math.max(1, Math.round((100 * capacity) / calculationsPerSecond));
+  const penalty = Math.round(loadPerDistanceMs * whole);
+  const values = {
+    load: 0,
+    degradation: Math.round(whole / maxSessions),
+    weight,
+    priority: weight,
+    loadDpf: penalty,
+    weightDpf: penalty,
+    distanceMs: 0,
+  };
+  const fields = policyValues[policy].map((name) => [name, values[name]]);
+  const idle = Object.fromEntries([['name', policy], ...fields]) as Policy; // its type comes from the same table
+  if (!('load' in idle)) return { hasLoad: false, at: () => idle };
+  return {
+    hasLoad: true,
+    at: (requests) => ({ ...idle, load: Math.round((requests / maxSessions) * whole) }),
+  };
+}
