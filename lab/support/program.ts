@@ -9,7 +9,7 @@ export class Program {
 
   constructor([file = '', ...args]: readonly string[]) {
     console.log('#', file, ...args);
-    this.#child = spawn(file, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.#child = spawn(file, args, { stdio: 'pipe' });
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (text) => {
         process.stdout.write(String(text));
@@ -23,10 +23,23 @@ export class Program {
     return this.#output;
   }
 
+  /** Writes to its standard input. */
+  type(text: string): void {
+    this.#child.stdin?.write(text);
+  }
+
+  endInput(): void {
+    this.#child.stdin?.end();
+  }
+
   /** @param signal SIGINT stops these programs gracefully */
   stop(signal: 'SIGINT' | 'SIGKILL'): void {
     this.#child.kill(signal);
     running.delete(this);
+  }
+
+  get hasEnded(): boolean {
+    return this.#child.exitCode !== null || this.#child.signalCode !== null;
   }
 }
 

@@ -1,6 +1,9 @@
 export { defaultMaxSessions, type ServiceOptions } from './serve-sessions.ts';
 export { type CalcAppUserOptions, type CompletedJob, runCalcAppUser } from './calcapp/client.ts';
 export { calcAppPool, type CalcAppServiceOptions, serveCalcApp } from './calcapp/service.ts';
+export { charGenPool, serveCharGen } from './chargen/service.ts';
+export { daytimePool, serveDaytime } from './daytime/service.ts';
+export { discardPool, serveDiscard } from './discard/service.ts';
 export * from './echo/service.ts';
 export { computeFractal, type FractalClientOptions, mandelbrotSet } from './fractal/client.ts';
 export { FractalPicture } from './fractal/fractal-picture.ts';

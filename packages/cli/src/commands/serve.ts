@@ -2,6 +2,9 @@ import { PayloadProtocol } from '@rserpool/core';
 import { ComponentGroup, idText, parsePolicy, policySyntax } from '@rserpool/wire';
 import {
   defaultMaxSessions,
+  serveCharGen,
+  serveDaytime,
+  serveDiscard,
   serveEcho,
   serveFractal,
   servePingPong,
@@ -46,7 +49,7 @@ const settings = {
   ...elementSettings,
   pool: text(
     '<handle>',
-    'pool to join (default: EchoPool, PingPongPool, FractalGeneratorPool, CalcAppPool or ScriptingPool)',
+    'pool to join (default: EchoPool, DiscardPool, DaytimePool, CharGenPool, CalcAppPool, PingPongPool, FractalGeneratorPool or ScriptingPool)',
   ),
   policy: parsed(
     '<policy>',
@@ -99,6 +102,9 @@ const services: Readonly<
   Record<string, (options: ServiceOptions, settings: ServeSettings) => Promise<PoolElement>>
 > = {
   echo: (options) => serveEcho(options),
+  discard: (options) => serveDiscard(options),
+  daytime: (options) => serveDaytime(options),
+  chargen: (options) => serveCharGen(options),
   calcapp: calcAppService,
   'ping-pong': (options, { failAfter }) =>
     servePingPong({ ...options, ...given({ failAfterReplies: failAfter }) }),
