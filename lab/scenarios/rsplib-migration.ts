@@ -4,7 +4,7 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, it } from 'node:test';
 import { pingPongPool, servePingPong } from '@rserpool/services';
-import { PoolUser } from 'rserpool';
+import { PoolUser, Registrar } from 'rserpool';
 import type { PoolElement } from 'rserpool';
 import { killPrograms, Program, rserpool } from '../support/program.ts';
 import { addAddress, RsplibProgram } from '../support/rsplib.ts';
@@ -21,12 +21,6 @@ let client: Program;
 let element: PoolElement;
 
 after(killPrograms);
-
-async function startRegistrar({ asap, enrp }: typeof old, peer: string): Promise<void> {
-  const addresses = ['--asap', asap, '--enrp', enrp, '--peer', peer];
-  const registrar = new Program(rserpool('registrar', '--transport', transport, '--json', ...addresses));
-  await until(() => registrar.output.includes('"event":"ready"'));
-}
 
 function serve(elementId: number): Promise<PoolElement> {
   return servePingPong({ transport, registrars: [added.asap], elementId, listen: `${host}:0` });
@@ -68,7 +62,7 @@ it('at first, everything is RSPLIB', async () => {
 });
 
 it('1. our registrar joins, and learns the pool', async () => {
-  await startRegistrar(added, old.enrp);
+  await Registrar.start({ transport, ...added, peers: [old.enrp] });
   await untilListed(added, [1]);
 });
 
@@ -83,7 +77,9 @@ it('2. our element joins, theirs stops, and the session moves', async () => {
 it('3. their registrar stops, and one of ours takes its addresses', async () => {
   oldRegistrar.stop('SIGINT');
   await until(() => oldRegistrar.hasEnded);
-  await startRegistrar(old, added.enrp);
+  const addresses = ['--asap', old.asap, '--enrp', old.enrp, '--peer', added.enrp];
+  const registrar = new Program(rserpool('registrar', '--transport', transport, '--json', ...addresses));
+  await until(() => registrar.output.includes('"event":"ready"'));
   await untilListed(old, [2]);
 });
 

@@ -18,6 +18,7 @@ const { metafile } = await build({
     // What runs in threads needs its own file beside the bundle: the pool element (packages/rserpool/src/worker-agent.ts) and simulations.
     'element-agent-worker': file('../rserpool/src/element-agent-worker.ts'),
     'simulation-worker': file('../simulator/src/simulation-worker.ts'),
+    'measurement-site': file('../simulator/src/measurement/measurement-site.ts'),
     // So does what the demo imports into its processes.
     unpluggable: file('src/demo/unpluggable.ts'),
   },

@@ -26,6 +26,7 @@ const commands = [
   'demo',
   'world',
   'sim',
+  'measure',
   'completion',
 ];
 
@@ -67,7 +68,7 @@ describe('wrong usage ends with exit code 2 and says what is wrong', () => {
     [['serve'], "missing required argument 'service'"],
     [
       ['serve', 'coffee'],
-      "'coffee' is invalid for argument 'service'. Allowed choices are echo, calcapp, ping-pong, fractal, scripting.",
+      "'coffee' is invalid for argument 'service'. Allowed choices are echo, discard, daytime, chargen, calcapp, ping-pong, fractal, scripting.",
     ],
     [['serve', 'echo', '--policy', 'fastest'], 'rserpool: --policy: expected a policy ('],
     [['ping', '--count', '0'], 'rserpool: --count: expected at least 1, got 0'],

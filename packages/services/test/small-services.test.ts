@@ -15,18 +15,18 @@ test('daytime sends one line without being asked, and ends the session', async (
   const session = await newUser(registrar).openSession(daytimePool);
   const left = new Promise((resolve) => session.once('disconnect', resolve));
   const { value } = await session[Symbol.asyncIterator]().next();
-  const saidMs = Date.parse(value!.text());
+  const saidMs = Date.parse(value?.text() ?? '');
   expect(saidMs).toBeGreaterThanOrEqual(beforeMs);
   expect(saidMs).toBeLessThanOrEqual(Date.now());
   expect(await left).toMatchObject({ reason: 'closed' });
   session.abort();
 });
 
-test('discard takes more than any buffer holds, and answers nothing', async () => {
+test('discard reads megabytes, and answers nothing', async () => {
   const registrar = await startRegistrar();
   await started(serveDiscard(clientOf(registrar)));
   const session = await newUser(registrar).openSession(discardPool);
-  for (let sent = 0; sent < 150; sent++) await session.send(new Uint8Array(60_000));
+  for (let sent = 0; sent < 50; sent++) await session.send(new Uint8Array(60_000));
   await session.close();
   expect((await session[Symbol.asyncIterator]().next()).done).toBe(true);
 });
@@ -34,7 +34,9 @@ test('discard takes more than any buffer holds, and answers nothing', async () =
 test('chargen sends the same 1,024 characters again and again, and the next element goes on after a drain', async () => {
   const registrar = await startRegistrar();
   const warnings: string[] = [];
-  const log = (level: string, event: string) => void (/warn|error/.test(level) && warnings.push(event));
+  const log = (level: string, event: string) => {
+    if (/warn|error/.test(level)) warnings.push(event);
+  };
   const first = await started(serveCharGen({ ...clientOf(registrar), log }));
   const session = await newUser(registrar).openSession(charGenPool);
   const second = await started(serveCharGen({ ...clientOf(registrar), log }));

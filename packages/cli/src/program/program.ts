@@ -14,6 +14,7 @@ import { dumpCommand } from '../commands/dump.ts';
 import { fractalCommand } from '../commands/fractal.ts';
 import { gatewayCommand } from '../commands/gateway.ts';
 import { liveCommand } from '../commands/live.ts';
+import { measureCommand } from '../commands/measure.ts';
 import { pingCommand } from '../commands/ping.ts';
 import { proxyCommand } from '../commands/proxy.ts';
 import { registerCommand } from '../commands/register.ts';
@@ -55,6 +56,7 @@ const commands: readonly CommandMaker[] = [
   demoCommand,
   worldCommand,
   simCommand,
+  measureCommand,
   completionCommand,
 ];
 
