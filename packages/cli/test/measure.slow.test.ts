@@ -1,4 +1,5 @@
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
 import type { TableRow } from '@rserpool/simulator/measurement';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { ExitCode } from '../src/exit-code.ts';
@@ -11,10 +12,14 @@ const slowly = { timeout: 100_000, interval: 100 };
 
 /** Processes that have not ended, with their parents. */
 function processes(): number[][] {
-  return execFileSync('ps', ['-A', '-o', 'pid=,ppid=,stat='], { encoding: 'utf8' })
-    .split('\n')
-    .filter((line) => !line.includes('Z'))
-    .map((line) => line.trim().split(/\s+/).map(Number));
+  return readdirSync('/proc').flatMap((pid) => {
+    try {
+      const [, state, parent] = /\) (\w) (\d+)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
+      return state === 'Z' ? [] : [[Number(pid), Number(parent)]];
+    } catch {
+      return [];
+    }
+  });
 }
 
 /** A run whose users have begun, and its children. */
@@ -24,12 +29,12 @@ async function started(...options: string[]) {
   const sites = processes().flatMap(([pid = 0, parent]) => (parent === run.pid ? [pid] : []));
   expect(sites).toHaveLength(7);
   const left = () => processes().filter(([pid = 0]) => sites.includes(pid));
-  // Through a program, because a run that is refused earlier has no such process any more.
-  const signalOne = (signal: string) => spawnSync('kill', [`-${signal}`, String(sites[0])]);
+  // Through a shell, because a run that is refused earlier has no such process any more.
+  const signalOne = (signal: string) => spawnSync('sh', ['-c', `kill -${signal} ${sites[0]}`]);
   return { run, left, signalOne };
 }
 
-describe.skipIf(process.platform === 'win32')('measure', { timeout: 300_000 }, () => {
+describe.skipIf(process.platform !== 'linux')('measure', { timeout: 300_000 }, () => {
   test('runs five phases beside paper and simulation', async () => {
     const { stdout, stderr } = await runCli(['measure', '--phase', '2', ...patient, '--json', '--quiet']);
     expect(stderr).toBe('');

@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { estimate } from '../repetitions.ts';
+import { headStartsMs, sum } from '../scenario.ts';
 import { simulate } from '../simulation.ts';
 import type { Measurement } from './measure.ts';
 import * as setup from './setup.ts';
@@ -39,7 +40,6 @@ export interface Verdicts {
 export const tolerance = 0.1;
 /** Requests that follow each other meet the same queues, but means of longer stretches are nearly independent. */
 const batchesPerPhase = 10;
-const simulatedMs = 1_800_000;
 
 function timesOf(means: ByPolicy<number>): Times {
   const { 'least-used': leastUsedMs, 'least-used-dpf': leastUsedDpfMs } = means;
@@ -66,8 +66,8 @@ export function measuredTimes(measurement: Measurement, timetable: Timetable, ph
   };
 }
 
-/** Half an hour of a phase, with the `shipped` profile. */
-function simulatedTimeMs({ elements }: Phase, policy: ComparedPolicy): number {
+/** The steady state of a phase, which the measurement reaches within its margin. */
+function simulatedTimeMs({ elements }: Phase, policy: ComparedPolicy, measuredMs: number): number {
   const users = setup.regions.map(() => setup.usersPerRegion);
   const offeredPerSecond = (1_000 * sum(users) * setup.calculationsPerRequest) / setup.requestIntervalMs;
   const scenario = {
@@ -81,7 +81,9 @@ function simulatedTimeMs({ elements }: Phase, policy: ComparedPolicy): number {
     loadPerDistanceMs: setup.loadPerDistanceMs,
     lanDelayMs: setup.lanDelayMs,
     wanDelayMs: setup.wanDelayMs,
-    measuredMs: simulatedMs,
+    distanceStepMs: setup.distanceStepMs,
+    warmUpMs: headStartsMs + 60_000,
+    measuredMs,
   } as const;
   return simulate(scenario, 1).handlingTimeMs;
 }
@@ -92,15 +94,17 @@ export async function compare(
   timetable: Timetable,
   signal: AbortSignal,
 ): Promise<TableRow[]> {
+  // Much longer than the measurement, so that its own error matters little.
+  const simulatedMs = Math.min(Math.max(36 * timetable.measuredMs, 300_000), 3_600_000);
   const rows: TableRow[] = [];
   for (const [index, phase] of setup.phases.entries()) {
     await setImmediate(undefined, { signal });
-    rows.push({
-      phase: phase.name,
-      paper: timesOf(phase.paperMs),
-      simulated: timesOf(setup.byPolicy((policy) => simulatedTimeMs(phase, policy))),
-      measured: measuredTimes(measurement, timetable, index),
-    });
+    const alike = setup.phases.findIndex(({ elements }) => String(elements) === String(phase.elements));
+    const simulated =
+      rows[alike]?.simulated ??
+      timesOf(setup.byPolicy((policy) => simulatedTimeMs(phase, policy, simulatedMs)));
+    const measured = measuredTimes(measurement, timetable, index);
+    rows.push({ phase: phase.name, paper: timesOf(phase.paperMs), simulated, measured });
   }
   return rows;
 }
@@ -119,8 +123,4 @@ export function verdictsOf(rows: readonly TableRow[]): Verdicts {
     agreesWithSimulation: largestDeviation <= tolerance ? 'yes' : 'no',
     largestDeviation,
   };
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }
