@@ -29,11 +29,16 @@ function renewedSeal<Keys>(keysNow: () => Keys, sealsOf: (keys: Keys) => Seals):
     return seals;
   };
   return {
+    current: () => current()[0],
     seal: (state, pool, order) => current()[0].seal(state, pool, order),
     open: (cookie, pool) => {
       const [first, ...others] = current();
       return others.reduce(
-        (opened, seal) => (opened.ok ? opened : seal.open(cookie, pool)),
+        (opened, seal) => {
+          if (opened.ok) return opened;
+          const next = seal.open(cookie, pool);
+          return !next.ok && next.reason === 'unknown-key' ? opened : next;
+        },
         first.open(cookie, pool),
       );
     },

@@ -33,6 +33,7 @@ export { ServedSession } from './served-session.ts';
 export type { ServedSessionEvents } from './served-session.ts';
 export { Session } from './session.ts';
 export type { RequestOptions, SessionEvents, SessionOptions } from './session.ts';
+export type { DeriveState } from './state-parts.ts';
 export { transportNames } from './transport-choice.ts';
 export type { TransportName } from './transport-choice.ts';
 
@@ -59,6 +60,7 @@ export type {
   PoolElementState,
   PoolUserEvent,
   PoolUserState,
+  ReadableParts,
   RegistrarEvent,
   RegistrarLimits,
   RegistrarStatistics,
@@ -69,6 +71,7 @@ export type {
   SessionElement,
   SessionEnd,
   SessionState,
+  StateParts,
   StateRefusal,
   Timer,
 } from '@rserpool/core';

@@ -8,6 +8,7 @@ import type {
   Message,
   ServedSessionHandler,
   ServedSessionOptions,
+  StateParts,
   StateRefusal,
 } from '@rserpool/core';
 import type { IncomingQueue } from '@rserpool/transport';
@@ -16,13 +17,15 @@ import type { PoolElementParameter } from '@rserpool/wire';
 import { addressText } from './address.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from './application-message.ts';
 import type { ApplicationMessage, SendOptions } from './application-message.ts';
+import type { OrUndefined } from './check-options.ts';
 import { toWirePolicy, withPolicy } from './policy.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 import { SendQueue } from './send-queue.ts';
+import { checkedParts, isBytes, stateTooLarge } from './state-parts.ts';
 
 /** What happens to a session, for the element that serves it. */
 export interface ServedSessionEvents {
-  /** The session comes from another element, which saved this state. Emitted before any message; see also `state`. */
+  /** The session comes from another element, which saved this state. Emitted before any message; see also `state` and `stateParts`. */
   state: [state: Uint8Array, origin: CookieOrigin | undefined];
   /** The user presented a state cookie that cannot be trusted. */
   'state-refused': [reason: StateRefusal];
@@ -42,14 +45,16 @@ export class ServedSession
   readonly #sending: SendQueue;
   readonly #over = new AbortController();
   #state: Uint8Array | undefined;
+  #stateParts: StateParts | undefined;
   #layer: ServedSessionHandler | undefined;
 
   /** Created by {@link PoolElement} for every connection. @internal */
   constructor(association: Association, options: ServedSessionOptions) {
     super();
     this.#engine = new ServedSessionEngine(association, options, () => ({
-      onState: (state, origin, change) => {
+      onState: (state, origin, change, parts) => {
         this.#state = state;
+        this.#stateParts = parts;
         this.#layer?.onState(state, origin, change);
         this.emit('state', state, origin);
       },
@@ -98,6 +103,14 @@ export class ServedSession
     return this.#state;
   }
 
+  /**
+   * If the previous element saved its state in parts: these, with the public one as the user has filled it in. Check
+   * that one like any input. `state` is then the private part.
+   */
+  get stateParts(): StateParts | undefined {
+    return this.#stateParts;
+  }
+
   /** The user's address. */
   get peer(): string {
     return addressText(this.#engine.remote);
@@ -121,15 +134,23 @@ export class ServedSession
   /**
    * Stores the session's state at the user, as a state cookie. If this element fails, the next one continues from the state
    * that was saved last.
+   *
+   * A state may be given in parts, which needs keys. Each call replaces all three, also the public one that the user has
+   * filled in; a part that is missing is empty. Large parts that have not changed are not sent again.
    * @throws RSerPoolError invalid-argument when the state does not fit into a cookie (64 KiB)
    */
-  saveState(state: Uint8Array): void {
-    if (this.#engine.sendCookie(state) === 'too-large') {
-      throw new RSerPoolError(
-        ErrorCode.invalidArgument,
-        `session state: expected what fits into a cookie of 64 KiB, got ${state.length} bytes`,
-      );
+  saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+    if (isBytes(state)) {
+      if (this.#engine.sendCookie(state) === 'too-large') throw stateTooLarge(state.length);
+      return;
     }
+    const parts = checkedParts(state);
+    try {
+      if (this.#engine.sendParts(parts) !== 'too-large') return;
+    } catch (thrown) {
+      throw RSerPoolError.from(thrown);
+    }
+    throw stateTooLarge(parts.private.length + parts.immutable.length + parts.public.length);
   }
 
   /**

@@ -6,6 +6,7 @@ import type {
   FailoverStarted,
   Host,
   Message,
+  ReadableParts,
   SessionClosed,
   SessionElement,
   SessionEngineOptions,
@@ -17,6 +18,7 @@ import { applicationMessage, incomingMessages, outgoingMessage } from './applica
 import type { ApplicationMessage, SendOptions } from './application-message.ts';
 import {
   abortSignal,
+  callback,
   checkOptions,
   flag,
   integer,
@@ -31,6 +33,8 @@ import type { Deferred, Obstacle } from './waiting.ts';
 import type { ElementAttempts } from './element-attempts.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 import { SendQueue } from './send-queue.ts';
+import { copyOfParts, fillInDerived } from './state-parts.ts';
+import type { DeriveState } from './state-parts.ts';
 
 /** How a session behaves; every time in milliseconds. */
 export interface SessionOptions extends OrUndefined<
@@ -57,6 +61,8 @@ export interface SessionOptions extends OrUndefined<
    * true with `deadlineMs` or `signal`; otherwise an unknown pool is an error at once.
    */
   readonly waitForPool?: boolean | undefined;
+  /** Fills in the public part of the state from each message. If it throws, the session ends with that error. */
+  readonly deriveState?: DeriveState | undefined;
   /** Stops opening the session, or aborts it when it is open. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -73,6 +79,7 @@ export const sessionChecks: Checks<SessionOptions> = {
   maxDeliveryAttempts: number(1),
   timeoutMs: milliseconds,
   waitForPool: flag,
+  deriveState: callback,
   signal: abortSignal,
 };
 
@@ -131,11 +138,14 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   #iterating = false;
   /** Why no further request can be answered. */
   #end: RSerPoolError | undefined;
+  readonly #deriveState: DeriveState | undefined;
+  /** Why the session has aborted itself. */
+  #failure: RSerPoolError | undefined;
   #layer: SessionHandler | undefined;
 
   /** Use {@link PoolUser.openSession}. @internal */
   constructor(
-    options: Omit<SessionEngineOptions, 'selector' | 'connectElement'>,
+    options: Omit<SessionEngineOptions, 'selector' | 'connectElement'> & Pick<SessionOptions, 'deriveState'>,
     attempts: ElementAttempts,
     signal: AbortSignal | undefined,
   ) {
@@ -144,6 +154,7 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
     const closed = deferred();
     this.#host = options.host;
     this.#attempts = attempts;
+    this.#deriveState = options.deriveState;
     this.#opened = opened.promise;
     this.#closed = closed.promise;
     this.#opened.catch(() => undefined); // callers that wait for it get the error; everybody else gets 'close'
@@ -189,6 +200,11 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
     return this.#engine.state;
   }
 
+  /** Copies of the parts of the state that a user can read; undefined unless the element has saved it in parts. */
+  get stateParts(): ReadableParts | undefined {
+    return copyOfParts(this.#engine.cookie.parts);
+  }
+
   /**
    * Sends a message; resolves when there is room for more. Only a reply proves that the element has acted on it.
    * @throws RSerPoolError closed, or the reason why the session ended before it accepted the message
@@ -221,9 +237,9 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
     if (this.#iterating) throw inUse(what, 'a `for await` loop reads this session and would take the reply');
     const reply = deferred<Message>();
     const onReply = (message: Message | undefined): void => {
-      if (message !== undefined) reply.resolve(message);
-      else
+      if (message === undefined)
         reply.reject(new RSerPoolError(ErrorCode.noElement, `${what}: every element failed on the request`));
+      else if (this.#derive(message)) reply.resolve(message);
     };
     let cancel: (() => void) | undefined;
     this.#requests.add(reply);
@@ -288,6 +304,7 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
         this.emit('open', element);
       },
       onMessage: (message) => {
+        if (!this.#derive(message)) return;
         if (this.#layer === undefined) this.#incoming.push(applicationMessage(message));
         else this.#layer.onMessage(message);
       },
@@ -324,7 +341,7 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
       },
       onClosed: (event) => {
         resumed.resolve();
-        const error = closedError(event, this.#attempts, signal);
+        const error = this.#failure ?? closedError(event, this.#attempts, signal);
         opened.reject(
           error ?? new RSerPoolError(ErrorCode.closed, 'the session was closed before it was open'),
         );
@@ -336,6 +353,14 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
         this.emit('close', event);
       },
     };
+  }
+
+  /** @returns false if that has ended the session, since the next element would continue at the wrong place */
+  #derive(message: Message): boolean {
+    if (this.#deriveState === undefined) return true;
+    this.#failure = fillInDerived(this.#engine.cookie, this.#deriveState, message);
+    if (this.#failure !== undefined) this.#engine.abort();
+    return this.#failure === undefined;
   }
 
   #endRequests(error?: RSerPoolError): void {

@@ -1,26 +1,10 @@
 // Calls between this code and release 6cb51ea1, which speaks version 1 of their format.
-import { mkdtempSync, rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { builtRelease } from '@rserpool/testkit/releases';
-import { build } from 'esbuild';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../src/index.ts';
 import type { Call, PoolElement } from '../src/index.ts';
 import { all, failureOf } from './calls-world.ts';
+import { oldLibrary } from './old-library.ts';
 import { startRegistrar, until } from './world.ts';
-
-/** As a bundle: under Vitest its packages would resolve to their sources. */
-async function oldLibrary(): Promise<typeof current> {
-  const folder = mkdtempSync(join(tmpdir(), 'rserpool-old-'));
-  const outfile = join(folder, 'index.mjs');
-  const entryPoints = [(await builtRelease('6cb51ea1')).library];
-  await build({ entryPoints, outfile, bundle: true, platform: 'node', format: 'esm', external: ['koffi'] });
-  const library = createRequire(import.meta.url)(outfile) as typeof current;
-  rmSync(folder, { recursive: true });
-  return library;
-}
 
 const old = await oldLibrary();
 const libraries = { old, current };

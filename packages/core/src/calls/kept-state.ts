@@ -1,3 +1,4 @@
+import { ChangeBudget } from '../session/change-budget.ts';
 import { maxCookieBytes } from '../session/cookie-seal.ts';
 import type { ServedSession } from '../session/served-session.ts';
 import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
@@ -8,10 +9,6 @@ import type { Fields, StateShape } from './state-fields.ts';
 
 /** Room for the session's state in a cookie with its seal. */
 const maxStateBytes = maxCookieBytes - 512;
-/** Changes that are sent before the whole state is sent again, as multiples of its size: a large field may have changed only once. */
-const mostChanges = 4;
-/** A smaller state travels whole, since the seal of a change is about as large. */
-const smallBytes = 256;
 
 export type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
 
@@ -29,9 +26,7 @@ export class KeptState {
   #sentNumber = 0;
   /** Names of fields that are different from the last whole cookie. */
   readonly #changed = new Set<string>();
-  /** Of the last whole cookie, and of the changes since then. */
-  #wholeBytes = 0;
-  #changesBytes = 0;
+  readonly #budget = new ChangeBudget();
 
   /**
    * @param defaults makes the state of a new session
@@ -125,16 +120,13 @@ export class KeptState {
     const whole = encodeUtf8(cookieText(this.#number, this.#fields, this.#fields.keys()));
     session.sendCookie(whole);
     this.#changed.clear();
-    this.#wholeBytes = whole.length;
-    this.#changesBytes = 0;
+    this.#budget.sentWhole(whole.length);
   }
 
   #saveChange(session: CookieSender): boolean {
-    if (this.#wholeBytes < smallBytes) return false;
+    if (!this.#budget.isOpen) return false;
     const change = encodeUtf8(cookieText(this.#number, this.#fields, this.#changed));
-    this.#changesBytes += change.length;
-    if (change.length > this.#wholeBytes / 2 || this.#changesBytes > mostChanges * this.#wholeBytes)
-      return false;
+    if (!this.#budget.spend(change.length)) return false;
     return session.sendChange(change) !== 'too-large';
   }
 }

@@ -20,6 +20,27 @@ export interface CookieOrigin extends CookieOrder {
   readonly issuedAtMs: number;
 }
 
+/** The parts of a state that its user can read. */
+export interface ReadableParts {
+  /** Signed: an element refuses a cookie in which it was changed. */
+  readonly immutable: Uint8Array;
+  /** The user may put anything here, so an element has to check it like any input. */
+  readonly public: Uint8Array;
+}
+
+/** A state in parts, by what its user may do with them. */
+export interface StateParts extends ReadableParts {
+  /** Encrypted. */
+  readonly private: Uint8Array;
+}
+
+/** What is undefined is as in the whole cookie. */
+export interface ChangedParts {
+  readonly private: Uint8Array | undefined;
+  readonly immutable: Uint8Array | undefined;
+  readonly public: Uint8Array;
+}
+
 /** Why a cookie is refused. */
 export type CookieRefusal =
   /** Not a sealed cookie, or truncated. */
@@ -39,6 +60,8 @@ export type OpenedCookie =
       readonly state: Uint8Array;
       /** What has changed since that state, if the cookie was joined. */
       readonly change?: Uint8Array;
+      /** If the state is in parts, with their changes. `state` is then the private one. */
+      readonly parts?: StateParts;
       /** Undefined if the cookie does not contain it (see {@link plainCookies}). */
       readonly origin: CookieOrigin | undefined;
     }
@@ -54,6 +77,13 @@ export interface CookieSeal {
    * @param whole the name of the other cookie; the change fits to no other one
    */
   sealChange?(change: Uint8Array, poolHandle: PoolHandle, order: CookieOrder, whole: Uint8Array): Uint8Array;
+  /**
+   * As `seal`, for a state in parts. Undefined if there is no key for that.
+   * @param whole makes it a change, as in `sealChange`; only then may parts be left out
+   */
+  sealParts?(parts: ChangedParts, poolHandle: PoolHandle, order: CookieOrder, whole?: Uint8Array): Uint8Array;
+  /** If keys can change: the seal that is in use, which is the same object until they do. */
+  current?(): CookieSeal;
 }
 
 /**

@@ -1,4 +1,6 @@
 import type { Host } from '../port/host.ts';
+import type { ReadableParts } from './cookie-seal.ts';
+import { readableParts, withPublicPart } from './parted-cookie-format.ts';
 import { isChangeOf, join, joinedHeaderBytes } from './sealed-cookie-format.ts';
 
 /**
@@ -10,6 +12,8 @@ export class CookieStore {
   readonly #maxBytes: number;
   #whole: Uint8Array | undefined;
   #change: Uint8Array | undefined;
+  /** Of a cookie in parts. The public one may be the user's own. */
+  #parts: ReadableParts | undefined;
   #sizeBytes = 0;
   #storedAtMs = 0;
 
@@ -19,8 +23,15 @@ export class CookieStore {
   }
 
   get cookie(): Uint8Array | undefined {
-    if (this.#whole === undefined || this.#change === undefined) return this.#whole;
-    return join(this.#whole, this.#change);
+    if (this.#whole === undefined) return undefined;
+    const last = this.#change ?? this.#whole;
+    const filled = this.#parts === undefined ? last : withPublicPart(last, this.#parts.public);
+    return this.#change === undefined ? filled : join(this.#whole, filled);
+  }
+
+  /** Undefined unless the cookie is in parts. Do not write into them. */
+  get parts(): ReadableParts | undefined {
+    return this.#parts;
   }
 
   get state(): { readonly sizeBytes: number; readonly ageMs: number } | undefined {
@@ -35,8 +46,22 @@ export class CookieStore {
     if (sizeBytes > this.#maxBytes) return false;
     this.#whole = whole ?? cookie;
     this.#change = whole && cookie;
+    this.#parts = readableParts(whole ?? cookie, this.#change);
     this.#sizeBytes = sizeBytes;
     this.#storedAtMs = this.#host.nowMs();
+    return true;
+  }
+
+  /**
+   * Replaces the public part until the next cookie arrives (state derivation).
+   * @returns false if the cookie is not in parts, or would be too large
+   */
+  fillIn(publicPart: Uint8Array): boolean {
+    if (this.#parts === undefined) return false;
+    const sizeBytes = this.#sizeBytes - this.#parts.public.length + publicPart.length;
+    if (sizeBytes > this.#maxBytes) return false;
+    this.#parts = { immutable: this.#parts.immutable, public: new Uint8Array(publicPart) };
+    this.#sizeBytes = sizeBytes;
     return true;
   }
 }

@@ -3,6 +3,7 @@ import type { Message } from '../port/association.ts';
 import type { ControlChannel } from './control-channel.ts';
 import type { ElementConnection } from './element-connection.ts';
 import type { Outbox } from './outbox.ts';
+import { joinOffer } from './parted-cookie-format.ts';
 
 /** A session's connection to its current element. */
 export class ElementLink {
@@ -14,6 +15,7 @@ export class ElementLink {
   #messagesSent = 0;
   #congested = false;
   #cardTaken = false;
+  #offeredToJoin = false;
 
   constructor(
     connection: ElementConnection,
@@ -59,6 +61,12 @@ export class ElementLink {
     const isFirst = !this.#cardTaken;
     this.#cardTaken = true;
     return isFirst;
+  }
+
+  /** Tells an element that sends cookies in parts, once, that their changes will do. */
+  offerToJoin(): void {
+    if (!this.#offeredToJoin) this.control.send({ type: 'cookie-echo', cookie: joinOffer });
+    this.#offeredToJoin = true;
   }
 
   /** Picks the application's messages from those that the transport returned. */

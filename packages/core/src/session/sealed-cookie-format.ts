@@ -58,7 +58,7 @@ export const signatureBytes = 32;
 /** In front of the two parts of a joined cookie. */
 export const joinedHeaderBytes = 8;
 
-const magic = 0xc5;
+export const magic = 0xc5;
 const version = 1;
 
 export interface SealedCookieHeader extends CookieOrigin {
@@ -66,9 +66,9 @@ export interface SealedCookieHeader extends CookieOrigin {
   readonly keyId: number;
 }
 
-export function encodeHeader(header: SealedCookieHeader): Uint8Array {
+export function encodeHeader(header: SealedCookieHeader, ofVersion = version): Uint8Array {
   const bytes = allocate(headerBytes);
-  bytes.set([magic, version, header.form, header.keyId]);
+  bytes.set([magic, ofVersion, header.form, header.keyId]);
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   view.setBigUint64(4, header.sessionId);
   view.setBigUint64(12, BigInt(header.sequence));
@@ -76,11 +76,14 @@ export function encodeHeader(header: SealedCookieHeader): Uint8Array {
   return bytes;
 }
 
-export function decodeHeader(cookie: Uint8Array): SealedCookieHeader | 'malformed' | 'unknown-version' {
+export function decodeHeader(
+  cookie: Uint8Array,
+  ofVersion = version,
+): SealedCookieHeader | 'malformed' | 'unknown-version' {
   const [first, second, form, keyId] = cookie;
   if (cookie.length < headerBytes || first !== magic || form === undefined || keyId === undefined)
     return 'malformed';
-  if (second !== version) return 'unknown-version';
+  if (second !== ofVersion) return 'unknown-version';
   const view = new DataView(cookie.buffer, cookie.byteOffset);
   return {
     form,
@@ -102,9 +105,9 @@ export function nameOf(whole: Uint8Array): Uint8Array {
  */
 export function isChangeOf(whole: Uint8Array, cookie: Uint8Array): boolean {
   if (whole[0] !== magic || whole.length < headerBytes || cookie.length < headerBytes) return false;
-  const sameBytes = 12;
+  const alikeBytes = 12;
   return cookie
-    .subarray(0, sameBytes)
+    .subarray(0, alikeBytes)
     .every((byte, at) => byte === (at === 2 ? changeForm | (whole[at] ?? 0) : whole[at]));
 }
 
@@ -131,6 +134,11 @@ export function partsOf(cookie: Uint8Array): readonly [whole: Uint8Array, change
 export function poolPrefix(poolHandle: PoolHandle): Uint8Array {
   const handle = poolHandleBytes(poolHandle);
   return concatenate(Uint8Array.of(handle.length >>> 8, handle.length & 0xff), handle);
+}
+
+/** Not in constant time. */
+export function sameBytes(left: Uint8Array, right: Uint8Array): boolean {
+  return left.length === right.length && left.every((byte, at) => byte === right[at]);
 }
 
 export function concatenate(...parts: readonly Uint8Array[]): Uint8Array {

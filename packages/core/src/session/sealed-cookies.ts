@@ -1,6 +1,22 @@
 import { textBytes } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
-import type { CookieOrder, CookieOrigin, CookieRefusal, CookieSeal, OpenedCookie } from './cookie-seal.ts';
+import type {
+  ChangedParts,
+  CookieOrder,
+  CookieOrigin,
+  CookieRefusal,
+  CookieSeal,
+  OpenedCookie,
+} from './cookie-seal.ts';
+import {
+  decodeParted,
+  encodeParted,
+  encodeSigned,
+  partedVersion,
+  readableParts,
+  withoutPublicPart,
+} from './parted-cookie-format.ts';
+import type { SealedBytes } from './parted-cookie-format.ts';
 import {
   changeForm,
   concatenate,
@@ -113,6 +129,14 @@ export class SealedCookies implements CookieSeal {
     return this.#seal(change, poolHandle, order, whole);
   }
 
+  sealParts(parts: ChangedParts, poolHandle: PoolHandle, order: CookieOrder, whole?: Uint8Array): Uint8Array {
+    const header = this.#header(cookieForm.encrypted, order, whole, partedVersion);
+    const signed = encodeSigned(parts.immutable, parts.private !== undefined);
+    const front = concatenate(header, signed);
+    const cookie = this.#encrypt(front, parts.private ?? noBytes, poolHandle, whole ?? noBytes);
+    return encodeParted(header, parts.public, cookie.subarray(headerBytes));
+  }
+
   open(cookie: Uint8Array, poolHandle: PoolHandle): OpenedCookie {
     const [whole, change] = partsOf(cookie);
     const first = this.#open(whole, poolHandle, undefined);
@@ -121,6 +145,16 @@ export class SealedCookies implements CookieSeal {
     if (!last.ok) return last;
     if (this.#options.wallClockMs() - last.origin.issuedAtMs > (this.#options.maxAgeMs ?? Infinity))
       return refused('expired');
+    const readable = readableParts(whole, change);
+    if (readable !== undefined) {
+      const { state } = decodeParted(change ?? whole)?.hasPrivate === true ? last : first;
+      const parts = {
+        private: state,
+        immutable: new Uint8Array(readable.immutable),
+        public: new Uint8Array(readable.public),
+      };
+      return { ok: true, state, parts, origin: last.origin };
+    }
     return change === undefined ? first : { ...last, state: first.state, change: last.state };
   }
 
@@ -130,26 +164,29 @@ export class SealedCookies implements CookieSeal {
     order: CookieOrder,
     whole: Uint8Array | undefined,
   ): Uint8Array {
-    const { crypto, encrypt = false, sealingKeyId, wallClockMs } = this.#options;
-    const form =
-      (encrypt ? cookieForm.encrypted : cookieForm.signed) | (whole === undefined ? 0 : changeForm);
-    const { sessionId, sequence } = order;
-    const header = encodeHeader({
-      sessionId,
-      sequence,
-      form,
-      keyId: sealingKeyId,
-      issuedAtMs: wallClockMs(),
-    });
+    const { crypto, encrypt = false } = this.#options;
+    const header = this.#header(encrypt ? cookieForm.encrypted : cookieForm.signed, order, whole);
     const name = whole ?? noBytes;
-    const prefix = poolPrefix(poolHandle);
-    if (!encrypt) {
-      const content = concatenate(header, state);
-      return concatenate(
-        content,
-        crypto.hmacSha256(this.#sealingKey.signing, concatenate(prefix, content, name)),
-      );
-    }
+    if (encrypt) return this.#encrypt(header, state, poolHandle, name);
+    const content = concatenate(header, state);
+    const signed = concatenate(poolPrefix(poolHandle), content, name);
+    return concatenate(content, crypto.hmacSha256(this.#sealingKey.signing, signed));
+  }
+
+  #header(form: number, order: CookieOrder, whole: Uint8Array | undefined, version?: number): Uint8Array {
+    const header = {
+      sessionId: order.sessionId,
+      sequence: order.sequence,
+      form: whole === undefined ? form : form | changeForm,
+      keyId: this.#options.sealingKeyId,
+      issuedAtMs: this.#options.wallClockMs(),
+    };
+    return encodeHeader(header, version);
+  }
+
+  /** @param front stands before the salt; it stays readable, and the tag covers it */
+  #encrypt(front: Uint8Array, state: Uint8Array, poolHandle: PoolHandle, name: Uint8Array): Uint8Array {
+    const { crypto } = this.#options;
     if (this.#encryption === undefined || this.#encryption.cookiesLeft === 0) {
       const keySalt = crypto.randomBytes(keySaltBytes);
       this.#encryption = {
@@ -162,19 +199,21 @@ export class SealedCookies implements CookieSeal {
     const { keySalt, key } = this.#encryption;
     const nonce = crypto.randomBytes(saltBytes - keySaltBytes);
     const salt = concatenate(keySalt, nonce);
-    const box = crypto.encryptAes256Gcm(key, nonce, concatenate(prefix, header, salt, name), state);
-    return concatenate(header, salt, box);
+    const additionalData = concatenate(poolPrefix(poolHandle), front, salt, name);
+    return concatenate(front, salt, crypto.encryptAes256Gcm(key, nonce, additionalData, state));
   }
 
   /** @param whole for a change, the name of the cookie that comes with it */
   #open(cookie: Uint8Array, poolHandle: PoolHandle, whole: Uint8Array | undefined): OpenedPart {
-    const header = decodeHeader(cookie);
+    const parted = decodeParted(cookie);
+    const header = decodeHeader(cookie, parted && partedVersion);
     if (typeof header === 'string') return refused(header);
     const key = this.#keys.get(header.keyId);
     if (key === undefined) return refused('unknown-key');
     // The tag covers the form, so a change cannot pass for a whole state, which would lose everything else.
     const form = whole === undefined ? header.form : header.form ^ changeForm;
-    const state = this.#stateOf(cookie, form, key, poolHandle, whole ?? noBytes);
+    const sealed = parted === undefined ? { cookie, saltAt: headerBytes } : withoutPublicPart(cookie, parted);
+    const state = this.#stateOf(sealed, form, key, poolHandle, whole ?? noBytes);
     if (typeof state === 'string') return refused(state);
     const origin: CookieOrigin = {
       sessionId: header.sessionId,
@@ -185,7 +224,7 @@ export class SealedCookies implements CookieSeal {
   }
 
   #stateOf(
-    cookie: Uint8Array,
+    { cookie, saltAt }: SealedBytes,
     form: number,
     key: PoolKey,
     poolHandle: PoolHandle,
@@ -199,10 +238,10 @@ export class SealedCookies implements CookieSeal {
       const expected = crypto.hmacSha256(key.signing, concatenate(prefix, cookie.subarray(0, end), name));
       return crypto.equal(expected, cookie.subarray(end)) ? cookie.slice(headerBytes, end) : 'forged';
     }
-    const start = headerBytes + saltBytes;
+    const start = saltAt + saltBytes;
     if (form !== cookieForm.encrypted || cookie.length < start) return 'malformed';
-    const nonceStart = headerBytes + keySaltBytes;
-    const derived = this.#derive(key, cookie.subarray(headerBytes, nonceStart));
+    const nonceStart = saltAt + keySaltBytes;
+    const derived = this.#derive(key, cookie.subarray(saltAt, nonceStart));
     const nonce = cookie.subarray(nonceStart, start);
     const additionalData = concatenate(prefix, cookie.subarray(0, start), name);
     return crypto.decryptAes256Gcm(derived, nonce, additionalData, cookie.subarray(start)) ?? 'forged';

@@ -7,8 +7,17 @@ import type { Host, Timer } from '../port/host.ts';
 import { ControlChannel, checkIsNotControl } from './control-channel.ts';
 import type { CookieHistory } from './cookie-history.ts';
 import { maxCookieBytes } from './cookie-seal.ts';
-import type { CookieOrder, CookieOrigin, CookieRefusal, CookieSeal, OpenedCookie } from './cookie-seal.ts';
-import { joinedHeaderBytes, nameOf } from './sealed-cookie-format.ts';
+import type {
+  CookieOrder,
+  CookieOrigin,
+  CookieRefusal,
+  CookieSeal,
+  OpenedCookie,
+  StateParts,
+} from './cookie-seal.ts';
+import { IssuedCookies } from './issued-cookies.ts';
+import { joinOffer } from './parted-cookie-format.ts';
+import { sameBytes } from './sealed-cookie-format.ts';
 import { SilenceWatchdog } from './silence-watchdog.ts';
 
 export interface ServedSessionOptions {
@@ -64,8 +73,9 @@ export interface ServedSessionHandler {
    * The session began at another element and continues here from this state. Called at most once, before any message.
    * @param origin undefined if the cookie does not contain it
    * @param change the last one that `sendChange` has sent since that state
+   * @param parts if `sendParts` has sent the state, which is then the private part
    */
-  onState(state: Uint8Array, origin: CookieOrigin | undefined, change?: Uint8Array): void;
+  onState(state: Uint8Array, origin: CookieOrigin | undefined, change?: Uint8Array, parts?: StateParts): void;
   /**
    * The session began at another element, but its state cannot be trusted. It starts again here or is being rejected,
    * see `refusedCookie`.
@@ -106,10 +116,8 @@ export class ServedSession implements AssociationHandler {
   #messageSeen = false;
   #ended = false;
   #closeTimer: Timer | undefined;
-  #sessionId: bigint;
-  #sequence = 0;
-  /** The last cookie with a whole state. */
-  #whole: { readonly name: Uint8Array; readonly sizeBytes: number } | undefined;
+  readonly #cookies: IssuedCookies;
+  #userJoins = false;
 
   /**
    * @param handlerOf creates the handler, which may store the session; until the constructor returns it may only call
@@ -130,7 +138,8 @@ export class ServedSession implements AssociationHandler {
     };
     const controlOptions = { host, profile, maxMessagesPerSecond: maxControlMessagesPerSecond };
     this.#control = new ControlChannel(association, controlHandler, controlOptions);
-    this.#sessionId = (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32());
+    const sessionId = (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32());
+    this.#cookies = new IssuedCookies(options.seal, options.poolHandle, sessionId);
     if (businessCard !== undefined) this.sendBusinessCard(businessCard);
     this.#watchdog = new SilenceWatchdog(host, idleTimeoutMs, () => this.#userIdle());
     this.#watchdog.start();
@@ -149,7 +158,7 @@ export class ServedSession implements AssociationHandler {
 
   /** The session's identifier in its cookies, and the sequence number of the last cookie that was sent or restored. */
   get order(): CookieOrder {
-    return { sessionId: this.#sessionId, sequence: this.#sequence };
+    return this.#cookies.order;
   }
 
   /**
@@ -166,13 +175,16 @@ export class ServedSession implements AssociationHandler {
    * user may be about to echo a better one.
    */
   sendCookie(state: Uint8Array): SendCookieResult {
-    if (this.#ended) return 'ended';
-    const { seal, poolHandle } = this.#options;
-    const cookie = seal.seal(state, poolHandle, this.#nextOrder);
-    const result = this.#sendSealed(cookie, 0);
-    if (result === 'sent')
-      this.#whole = { name: nameOf(cookie), sizeBytes: joinedHeaderBytes + cookie.length };
-    return result;
+    return this.#ended ? 'ended' : this.#sendSealed(this.#cookies.whole(state));
+  }
+
+  /**
+   * As `sendCookie`, for a state in parts. Those that have not changed are left out, if that pays and the user has said
+   * that it joins cookies.
+   * @throws TransportError invalid-argument if cookies are not sealed
+   */
+  sendParts(parts: StateParts): SendCookieResult {
+    return this.#ended ? 'ended' : this.#sendSealed(this.#cookies.parts(parts, this.#userJoins));
   }
 
   /**
@@ -180,11 +192,7 @@ export class ServedSession implements AssociationHandler {
    * @returns 'too-large' if the whole state has to be sent: it was not yet, cannot be sealed, or leaves no room
    */
   sendChange(change: Uint8Array): SendCookieResult {
-    if (this.#ended) return 'ended';
-    const { seal, poolHandle } = this.#options;
-    if (this.#whole === undefined || seal.sealChange === undefined) return 'too-large';
-    const { name, sizeBytes } = this.#whole;
-    return this.#sendSealed(seal.sealChange(change, poolHandle, this.#nextOrder, name), sizeBytes);
+    return this.#ended ? 'ended' : this.#sendSealed(this.#cookies.change(change));
   }
 
   /**
@@ -275,7 +283,8 @@ export class ServedSession implements AssociationHandler {
   }
 
   #onControlMessage(message: AsapMessage): void {
-    if (message.type === 'cookie-echo' && !this.#echoSeen) this.#onCookieEcho(message.cookie);
+    if (message.type === 'cookie-echo' && sameBytes(message.cookie, joinOffer)) this.#userJoins = true;
+    else if (message.type === 'cookie-echo' && !this.#echoSeen) this.#onCookieEcho(message.cookie);
     else if (message.type === 'error')
       this.#options.host.log('info', 'user reports an error', { causes: message.causes });
     else this.#control.ignore(message);
@@ -286,11 +295,10 @@ export class ServedSession implements AssociationHandler {
     this.#watchdog.stop();
     const opened = this.#messageSeen ? 'late' : this.#open(cookie);
     if (typeof opened !== 'string') {
-      if (opened.origin !== undefined) {
-        this.#sessionId = opened.origin.sessionId;
-        this.#sequence = opened.origin.sequence;
-      }
-      this.#handler.onState(opened.state, opened.origin, opened.change);
+      const { state, origin, change, parts } = opened;
+      if (origin !== undefined)
+        this.#cookies.order = { sessionId: origin.sessionId, sequence: origin.sequence };
+      this.#handler.onState(state, origin, change, parts);
       return;
     }
     const { host, refusedCookie } = this.#options;
@@ -308,14 +316,8 @@ export class ServedSession implements AssociationHandler {
     return opened;
   }
 
-  get #nextOrder(): CookieOrder {
-    return { sessionId: this.#sessionId, sequence: this.#sequence + 1 };
-  }
-
-  /** @param besideBytes of what the user will echo together with the cookie */
-  #sendSealed(cookie: Uint8Array, besideBytes: number): SendCookieResult {
-    if (besideBytes + cookie.length > maxCookieBytes) return 'too-large';
-    this.#sequence++;
+  #sendSealed(cookie: Uint8Array | undefined): SendCookieResult {
+    if (cookie === undefined) return 'too-large';
     this.#control.send({ type: 'cookie', cookie });
     return 'sent';
   }

@@ -83,6 +83,11 @@ export class SessionEngine {
     return this.#link?.connection.association.paths?.() ?? [];
   }
 
+  /** What the application may read of the state cookie, and fill in. */
+  get cookie(): Pick<CookieStore, 'parts' | 'fillIn'> {
+    return this.#cookies;
+  }
+
   get state(): SessionState {
     return {
       phase: this.#phase,
@@ -285,7 +290,9 @@ export class SessionEngine {
 
   #storeCookie(cookie: Uint8Array): void {
     if (this.#link !== undefined) this.#elementWorks(this.#link);
-    if (this.#cookies.store(cookie)) this.#handler.onCookie(cookie.length);
+    const isStored = this.#cookies.store(cookie);
+    if (isStored && this.#cookies.parts !== undefined) this.#link?.offerToJoin();
+    if (isStored) this.#handler.onCookie(cookie.length);
     else this.#rejectCookie('too-large', cookie.length);
   }
 

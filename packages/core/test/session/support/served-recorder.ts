@@ -1,7 +1,7 @@
 import { textBytes, textFromBytes } from '@rserpool/wire';
 import type { Message } from '../../../src/port/association.ts';
 import type { DownReason } from '../../../src/port/channel.ts';
-import type { CookieOrigin } from '../../../src/session/cookie-seal.ts';
+import type { CookieOrigin, StateParts } from '../../../src/session/cookie-seal.ts';
 import type {
   ServedSession,
   ServedSessionHandler,
@@ -20,6 +20,7 @@ export interface Service {
 export class ServedRecorder implements ServedSessionHandler {
   readonly session: ServedSession;
   readonly events: string[] = [];
+  parts: StateParts | undefined;
   readonly #service: Service;
 
   constructor(session: ServedSession, service: Service) {
@@ -36,7 +37,8 @@ export class ServedRecorder implements ServedSessionHandler {
     this.session.sendCookie(textBytes(state));
   }
 
-  onState(bytes: Uint8Array, origin: CookieOrigin | undefined): void {
+  onState(bytes: Uint8Array, origin: CookieOrigin | undefined, _?: Uint8Array, parts?: StateParts): void {
+    this.parts = parts;
     const state = textFromBytes(bytes) ?? `${bytes.length} bytes`;
     this.events.push(`state ${state}${origin === undefined ? '' : ` #${origin.sequence}`}`);
     this.#service.onState?.(this, state);

@@ -1,19 +1,26 @@
-import { createHash, createHmac } from 'node:crypto';
+import { createCipheriv, createDecipheriv, createHash, createHmac, randomBytes } from 'node:crypto';
 import type { CookieCrypto, SealedCookiesOptions } from '../../../src/session/sealed-cookies.ts';
 import { SealedCookies } from '../../../src/session/sealed-cookies.ts';
 
-/** Enough for signed cookies; the `rserpool` package tests both forms with its full implementation. */
+/** The `rserpool` package has the real one, and tests it. */
 const crypto: CookieCrypto = {
-  randomBytes: () => refuse(),
+  randomBytes,
   hmacSha256: (key, data) => new Uint8Array(createHmac('sha256', key).update(data).digest()),
   equal: (left, right) => Buffer.compare(left, right) === 0,
-  encryptAes256Gcm: () => refuse(),
-  decryptAes256Gcm: () => undefined,
+  encryptAes256Gcm: (key, nonce, additionalData, plaintext) => {
+    const cipher = createCipheriv('aes-256-gcm', key, nonce).setAAD(additionalData);
+    return Buffer.concat([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
+  },
+  decryptAes256Gcm: (key, nonce, additionalData, box) => {
+    const cipher = createDecipheriv('aes-256-gcm', key, nonce, { authTagLength: 16 }).setAAD(additionalData);
+    try {
+      cipher.setAuthTag(box.subarray(-16));
+      return new Uint8Array(Buffer.concat([cipher.update(box.subarray(0, -16)), cipher.final()]));
+    } catch {
+      return undefined;
+    }
+  },
 };
-
-function refuse(): never {
-  throw new Error('these tests do not encrypt');
-}
 
 /** Signed cookies with the key that belongs to a password. */
 export function testSeal(password = 'secret', options: Partial<SealedCookiesOptions> = {}): SealedCookies {

@@ -1,0 +1,55 @@
+// Cookies between this code and release 6cb51ea1, which knows no parts.
+import { expect, onTestFinished, test } from 'vitest';
+import * as current from '../src/index.ts';
+import type { ServedSession } from '../src/index.ts';
+import { oldLibrary } from './old-library.ts';
+import { startRegistrar } from './world.ts';
+
+const libraries = { old: await oldLibrary(), current };
+type Version = keyof typeof libraries;
+const cookies = { keys: new Map([[1, new Uint8Array(32)]]), sealingKeyId: 1 };
+const immutable = new Uint8Array(1_000).fill(7);
+
+/** Saves twice at the first element, and tells what the second one gets. */
+async function moved(versions: { user: Version; from: Version; to: Version }) {
+  const options = { registrars: [(await startRegistrar({ timers: {} })).asapAddress], log: current.silent };
+  const element = async (version: Version, serve: (served: ServedSession) => Promise<void>) => {
+    const started = await libraries[version].PoolElement.register({ ...options, pool: 'P', cookies, serve });
+    onTestFinished(() => started.abort());
+    return started;
+  };
+  const first = await element(versions.from, async (served) => {
+    for await (const { data } of served) {
+      served.saveState(versions.from === 'old' ? data : { private: data, immutable, public: data });
+      await served.send('saved');
+    }
+  });
+  const user = new libraries[versions.user].PoolUser(options);
+  onTestFinished(() => user.close());
+  const session = await user.openSession('P');
+  for (const count of [1, 2, 3]) await session.request(Uint8Array.of(count));
+  let got = {};
+  await element(versions.to, async (served) => {
+    served.on('state-refused', (reason) => (got = { reason }));
+    served.on('state', (state) => (got = { state: [...state], parts: served.stateParts }));
+    for await (const { data } of served) await served.send(data);
+  });
+  await first.abort();
+  await session.request('there?');
+  return got;
+}
+
+test('an old user carries a state in parts', async () => {
+  expect(await moved({ user: 'old', from: 'current', to: 'current' })).toEqual({
+    state: [3],
+    parts: { private: Uint8Array.of(3), immutable, public: Uint8Array.of(3) },
+  });
+});
+
+test('the cookie of an old element opens', async () => {
+  expect(await moved({ user: 'current', from: 'old', to: 'current' })).toEqual({ state: [3] });
+});
+
+test('an old element says why it cannot open a state in parts', async () => {
+  expect(await moved({ user: 'current', from: 'current', to: 'old' })).toEqual({ reason: 'unknown-version' });
+});
