@@ -1,0 +1,101 @@
+// A media stream that continues at the exact byte when its server is killed, with one cookie for the whole stream: the
+// client fills in the position itself. Run it with `npx tsx examples/06-media-stream/main.ts [FILE]`.
+import { fork } from 'node:child_process';
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { PoolElement, PoolUser, Registrar } from 'rserpool';
+import type { ServedSession, StateParts } from 'rserpool';
+
+const film = fileURLToPath(new URL('../05-run/film.mp4', import.meta.url));
+const [, program = '', file = film, registrarAddress, elementId] = process.argv;
+const library = new Map([['film', readFileSync(file)]]);
+
+/** Each frame begins with its position, as one of RTP does. A frame without media is the last one. */
+const positionBytes = 4;
+const frames = 200;
+
+if (registrarAddress === undefined) await listen();
+else {
+  const keys = new Map([[1, Buffer.from(process.env['COOKIE_KEY'] ?? '', 'hex')]]);
+  const options = { registrars: [registrarAddress], elementId: Number(elementId) };
+  await PoolElement.register({ ...options, pool: 'Media', cookies: { keys, sealingKeyId: 1 }, serve });
+  process.once('disconnect', () => process.exit());
+  process.send?.('serving');
+}
+
+async function serve(session: ServedSession): Promise<void> {
+  session.once('state-refused', () => session.reject());
+  // A new listener asks for a title. One that comes from another server brings its cookie instead.
+  const request = session[Symbol.asyncIterator]().next();
+  await Promise.race([request, once(session, 'state')]);
+  if (session.stateParts !== undefined) return play(session, session.stateParts);
+  const { value: title } = await request;
+  if (title === undefined) return;
+  const parts = { private: Buffer.from('account 4711'), immutable: title.data, public: position(0) };
+  session.saveState(parts);
+  await play(session, parts);
+}
+
+async function play(session: ServedSession, parts: StateParts): Promise<void> {
+  const media = library.get(Buffer.from(parts.immutable).toString());
+  // The public part is input: the listener may have written anything into it.
+  const start = parts.public.length === positionBytes ? Buffer.from(parts.public).readUInt32BE() : Infinity;
+  if (media === undefined || start > media.length) {
+    session.reject();
+    return;
+  }
+  console.log(`server ${elementId} plays from byte ${start} for ${Buffer.from(parts.private).toString()}`);
+  const frameBytes = Math.min(Math.ceil(media.length / frames), 65_536);
+  for (let at = start; at < media.length; at += frameBytes) {
+    await session.send(Buffer.concat([position(at), media.subarray(at, at + frameBytes)]));
+    await pause(5);
+  }
+  await session.send(position(media.length));
+}
+
+function position(offset: number): Buffer {
+  const bytes = Buffer.alloc(positionBytes);
+  bytes.writeUInt32BE(offset);
+  return bytes;
+}
+
+async function listen(): Promise<void> {
+  const source = library.get('film') ?? Buffer.alloc(0);
+  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+  const env = { ...process.env, COOKIE_KEY: randomBytes(32).toString('hex') };
+  const servers = ['1', '2'].map((id) => fork(program, [file, registrar.asapAddress, id], { env }));
+  await Promise.all(servers.map((server) => once(server, 'message')));
+
+  const user = new PoolUser({ registrars: [registrar.asapAddress] });
+  const session = await user.openSession('Media', {
+    deadlineMs: 10_000,
+    deriveState: ({ data }) => position(Buffer.from(data).readUInt32BE() + data.length - positionBytes),
+  });
+  let cookies = 0;
+  session.on('cookie', () => cookies++);
+  await session.send('film');
+
+  const hash = createHash('sha256');
+  let playedBytes = 0;
+  let isKilled = false;
+  for await (const { data } of session) {
+    if (data.length === positionBytes) break;
+    hash.update(data.subarray(positionBytes)); // whatever comes: a gap or a repeat would show
+    playedBytes += data.length - positionBytes;
+    if (isKilled || playedBytes < source.length / 3) continue;
+    const id = session.state.element?.elementId ?? 0;
+    console.log(`kill -9 server ${id}, after ${playedBytes} of ${source.length} bytes`);
+    isKilled = servers[id - 1]?.kill('SIGKILL') ?? false;
+  }
+  const { failovers } = session.state;
+  await session.close();
+  for (const server of servers) server.kill();
+  await Promise.all([user.close(), registrar.stop()]);
+
+  const [played, expected] = [hash.digest('hex'), createHash('sha256').update(source).digest('hex')];
+  console.log(`played  ${played}\nsource  ${expected}\nfailovers: ${failovers}, cookies: ${cookies}`);
+  if (played !== expected || failovers === 0 || cookies !== 1) process.exitCode = 1;
+}
