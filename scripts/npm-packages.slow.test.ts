@@ -102,6 +102,8 @@ function compile(source: string, options: readonly string[]): ReturnType<typeof 
 
 test('the command finds its parts', () => {
   expect(run('npx', ['rserpool', '--version']).output).toMatch(/^rserpool 0\.2\.0 /);
+  expect(run('npx', ['rserpool', 'wireshark', '--folder', 'shark']).code).toBe(0);
+  expect(readdirSync(join(project, 'shark/plugins'))).toEqual(['rserpool.lua']);
   expect(run('npx', ['rserpool', 'sim', 'list'])).toMatchObject({
     code: 1,
     output: expect.stringContaining('npm install piscina@5') as unknown,

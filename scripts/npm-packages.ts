@@ -52,6 +52,7 @@ await writePackage('rserpool', {
 });
 await bundleSimulator(join(packages, 'simulator'), join(rserpool, 'dist'), optionalPeers);
 cpSync(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });
+cpSync(join(packages, 'cli/wireshark'), join(rserpool, 'wireshark'), { recursive: true });
 cpSync(join(packages, 'web/dist/live.html'), join(rserpool, 'dist/live.html'));
 cpSync(join(packages, 'cli/dist/bundle'), join(rserpool, 'dist/bundle'), {
   recursive: true,

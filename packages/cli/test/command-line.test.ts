@@ -23,6 +23,7 @@ const commands = [
   'top',
   'dashboard',
   'decode',
+  'wireshark',
   'demo',
   'world',
   'sim',

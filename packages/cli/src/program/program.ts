@@ -27,6 +27,7 @@ import { simCommand } from '../commands/sim.ts';
 import { statusCommand } from '../commands/status.ts';
 import { terminalCommand } from '../commands/terminal.ts';
 import { topCommand } from '../commands/top.ts';
+import { wiresharkCommand } from '../commands/wireshark.ts';
 import { worldCommand } from '../commands/world.ts';
 import type { CommandMaker } from './define-command.ts';
 
@@ -52,6 +53,7 @@ const commands: readonly CommandMaker[] = [
   topCommand,
   dashboardCommand,
   decodeCommand,
+  wiresharkCommand,
   liveCommand,
   demoCommand,
   worldCommand,
