@@ -6,7 +6,8 @@ import { after, it } from 'node:test';
 import { pingPongPool, servePingPong } from '@rserpool/services';
 import { PoolUser, Registrar } from 'rserpool';
 import type { PoolElement } from 'rserpool';
-import { killPrograms, Program, rserpool } from '../support/program.ts';
+import { killPrograms } from '../support/program.ts';
+import type { Program } from '../support/program.ts';
 import { addAddress, RsplibProgram } from '../support/rsplib.ts';
 import { ourPlace } from '../support/two-hosts.ts';
 import { until } from '../support/until.ts';
@@ -77,9 +78,7 @@ it('2. our element joins, theirs stops, and the session moves', async () => {
 it('3. their registrar stops, and one of ours takes its addresses', async () => {
   oldRegistrar.stop('SIGINT');
   await until(() => oldRegistrar.hasEnded);
-  const addresses = ['--asap', old.asap, '--enrp', old.enrp, '--peer', added.enrp];
-  const registrar = new Program(rserpool('registrar', '--transport', transport, '--json', ...addresses));
-  await until(() => registrar.output.includes('"event":"ready"'));
+  await Registrar.start({ transport, ...old, peers: [added.enrp] });
   await untilListed(old, [2]);
 });
 

@@ -18,7 +18,7 @@ export const measureCommand = defineCommand({
     ),
     maxLateness: withDefault(
       duration('<ms>', 'refuse a run if the packets of a phase are this late on average', { minMs: 1 }),
-      5,
+      3, // each millisecond adds about 2 % to the times of LU-DPF
     ),
     seed: withDefault(integer('<n>', 'the same seed gives the same requests', { min: 0 }), 1),
     quiet: flag('do not show the progress'),

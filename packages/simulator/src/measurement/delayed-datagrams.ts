@@ -12,6 +12,7 @@ export interface Lateness {
 const stampBytes = 9;
 /** SCTP in UDP also tries this port (RFC 6951), which is never one of the measurement. */
 const registeredUdpPort = 9_899;
+const refusal = Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' });
 
 /** The same in all processes of a machine. */
 export function machineTimeMs(): number {
@@ -30,7 +31,12 @@ export function delayDatagrams(region: number): Lateness {
   process.env['RSERPOOL_UDP_OFFLOAD'] = '0'; // a batch would have one stamp for many packets
 
   Reflect.set(Socket.prototype, 'send', function (this: Socket, packet: Uint8Array, ...rest: unknown[]) {
-    if ((typeof rest[0] === 'number' ? rest[0] : this.remoteAddress().port) === registeredUdpPort) return;
+    if (rest[0] === registeredUdpPort) return;
+    if (typeof rest[0] === 'function' && this.remoteAddress().port === registeredUdpPort) {
+      // As a machine tells a connected socket. Without it, users would wait for an element that has gone.
+      setTimeout(rest[0] as (error: Error) => void, 2 * lanDelayMs, refusal);
+      return;
+    }
     const stamp = Buffer.alloc(stampBytes, region);
     stamp.writeDoubleBE(machineTimeMs(), 1);
     send.call(this, Buffer.concat([stamp, packet]), ...rest);
@@ -49,7 +55,7 @@ export function delayDatagrams(region: number): Lateness {
       lateness.sumMs += Math.max(0, machineTimeMs() - dueAtMs);
       if (isOpen(this)) emit.call(this, name, datagram.subarray(stampBytes), sender);
     };
-    setTimeout(deliver, Math.max(0, Math.ceil(dueAtMs - machineTimeMs())));
+    setTimeout(deliver, Math.max(0, Math.round(dueAtMs - machineTimeMs())));
     return true;
   });
   return lateness;

@@ -71,7 +71,7 @@ class Run {
   }
 
   async measure(): Promise<Measurement> {
-    const { timetable, seed } = this.#options;
+    const { timetable, seed, maxLatenessMs } = this.#options;
     // Only what starts or stops on the way has its own process. All start now, because a start takes the processor.
     const homes = regions.map((_, region) => this.#site(region));
     const [failing, repaired] = [this.#site(asia), this.#site(asia)];
@@ -95,11 +95,11 @@ class Run {
     ];
     this.#startedAtMs = machineTimeMs();
     const requests = Promise.all(homes.map((home) => home.call('runUsers', this.#startedAtMs)));
-    await this.#watch('Warm-up', 0, timetable.warmUpMs);
+    await this.#watch('Warm-up', 0, timetable.warmUpMs, 2 * maxLatenessMs); // code is still being compiled
     const latenessMs: number[] = [];
     for (const [index, { name, elements }] of phases.entries()) {
       const change = changes[index]?.();
-      latenessMs.push(await this.#watch(name, timetable.startMs(index), timetable.phaseMs));
+      latenessMs.push(await this.#watch(name, timetable.startMs(index), timetable.phaseMs, maxLatenessMs));
       await this.#within(`the change to "${name}"`, Promise.resolve(change));
       await this.#within(`the elements of "${name}"`, untilListed(homes, elements, this.#signal));
     }
@@ -117,14 +117,13 @@ class Run {
   }
 
   /** Lets a period pass. @returns the mean lateness of its packets */
-  async #watch(name: string, fromMs: number, lengthMs: number): Promise<number> {
-    const { maxLatenessMs, onPeriod } = this.#options;
+  async #watch(name: string, fromMs: number, lengthMs: number, maxLatenessMs: number): Promise<number> {
     const passedMs = (): number => machineTimeMs() - this.#startedAtMs - fromMs;
     const refuse = (cause: string): MeasurementError =>
       new MeasurementError('disturbed', `the machine is too busy: in "${name}", ${cause}`);
     // The sites go on while this process is suspended, and would measure one phase for another.
     if (passedMs() > 1_000 * maxLatenessMs) throw refuse(`the change came ${Math.round(passedMs())} ms late`);
-    onPeriod(name, fromMs);
+    this.#options.onPeriod(name, fromMs);
     const budget = new LatenessBudget(maxLatenessMs, lengthMs);
     do {
       await this.#within('a timer', setTimeout(Math.max(0, Math.min(lookEveryMs, lengthMs - passedMs()))));
