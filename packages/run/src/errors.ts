@@ -10,5 +10,6 @@ export function hasCode(thrown: unknown, ...codes: readonly string[]): boolean {
 
 /** Something that the user has to correct. */
 export function wrongInput(cause: unknown): RSerPoolError {
+  if (cause instanceof RSerPoolError && cause.code === ErrorCode.invalidArgument) return cause;
   return new RSerPoolError(ErrorCode.invalidArgument, messageOf(cause), { cause });
 }

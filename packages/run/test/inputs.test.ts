@@ -64,6 +64,7 @@ describe.each([{ csv: true }, { colsep: ',' }])('a table as people save it, with
     ['too long', clean.replace('x', 'x'.repeat(200_000))],
   ])('says: %s', async (cause, content) => {
     await expect(read(content)).rejects.toThrow(cause);
+    await expect(read(content)).rejects.toThrow(/^\[invalid-argument\] [^[]/);
   });
 
   test('quotes are read, or named', async () => {
