@@ -9,6 +9,8 @@ const blockSize = 4;
 /** Other programs may have some of the ports, but nobody waits until all have been tried. */
 const openTries = 20;
 const openAgainMs = 50;
+/** A process that is busy for much longer looks like one that hangs. With less, the streams that are open take the time from the rest. */
+const takeOverSliceMs = 20;
 
 export interface MediaPortsOptions {
   /** Of the dispatcher. Its port may be in the range, but is not for media. */
@@ -62,10 +64,13 @@ export class MediaPorts {
 
   /** Opens the ports of streams that another dispatcher has served. */
   async takeOver(): Promise<void> {
+    let sliceEndMs = performance.now() + takeOverSliceMs;
     for (const port of [...this.#inUse]) {
       if (this.#isClosed) return;
       if (this.#inUse.has(port)) this.keep(port);
-      await setImmediate(); // a process that is busy for long would look like one that hangs
+      if (performance.now() < sliceEndMs) continue;
+      await setImmediate();
+      sliceEndMs = performance.now() + takeOverSliceMs;
     }
   }
 
