@@ -1,10 +1,11 @@
 // Installs `rserpool` as a stranger does, in an empty directory and without network, and uses it.
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import { CliProcess, endAll } from '../packages/cli/test/cli-process.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const project = mkdtempSync(join(tmpdir(), 'rserpool-npm-'));
@@ -108,4 +109,44 @@ test('the command finds its parts', () => {
     code: 1,
     output: expect.stringContaining('npm install piscina@5') as unknown,
   });
+});
+
+test('a custom policy is compared with least used, and the same file then selects in a real pool', async () => {
+  for (const name of ['piscina', 'vega', 'vega-lite'])
+    symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name), 'junction');
+  const policy = join(project, 'mine.mjs');
+  cpSync(join(root, 'examples/03-own-policy/shortest-delay.mjs'), policy);
+  const vary =
+    '--vary policy=least-used,./mine.mjs --set capacities=fast-servers:2:4 --set measuredMs=600000';
+  const study = run('npx', `rserpool sim run ${vary} --repetitions 3 --json`.split(' '));
+  const { points } = JSON.parse(study.output.split('\n')[0] ?? '') as {
+    points: [unknown, { differences: { speed: { mean: number; halfWidth: number } } }];
+  };
+  const { mean, halfWidth } = points[1].differences.speed;
+  expect(mean - halfWidth).toBeGreaterThan(0);
+
+  const script = `
+    import { estimateOf, runExperiment, simulate, studyOf } from 'rserpool/simulator';
+    const scenario = { policy: './mine.mjs', measuredMs: 600_000 } as const;
+    const { points: [point] } = await runExperiment(studyOf('mine', { scenario }), { repetitions: 1 });
+    const { default: policy } = await import(String(scenario.policy));
+    console.log(point && estimateOf('speed', point).mean === 100 * simulate({ ...scenario, policy }, 1).handlingSpeed);`;
+  writeFileSync(join(project, 'study.mts'), script);
+  expect(compile('study.mts', ['--module', 'nodenext', '--skipLibCheck'])).toEqual({ code: 0, output: '' });
+  expect(run(process.execPath, ['study.mjs'])).toEqual({ code: 0, output: 'true' });
+
+  onTestFinished(endAll);
+  const program = join(project, 'node_modules/rserpool/bin/rserpool.js');
+  const start = (line: string) =>
+    new CliProcess([...line.split(' '), '--json', '--policy-module', policy], { program });
+  const { asap } = await start('registrar --asap 127.0.0.1:0 --enrp 127.0.0.1:0').event('ready');
+  const pool = `calcapp --registrar ${String(asap)}`;
+  await Promise.all(
+    [1, 3, 2].map((id) => start(`serve ${pool} --id ${id} --capacity ${id}e6`).event('ready')),
+  );
+  const jobs = run(process.execPath, [
+    program,
+    ...`${pool} --count 3 --size 1000 --interval 500ms --constant --json`.split(' '),
+  ]);
+  expect(jobs.output.match(/"elementIds":\[\d+\]/g), jobs.output).toEqual(Array(3).fill('"elementIds":[3]'));
 });

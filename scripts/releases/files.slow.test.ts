@@ -54,6 +54,18 @@ describe.skipIf(lacks(missingLinux('env --chdir')))('the command', () => {
     expect(JSON.parse((await dump.end()).stdout)).toMatchObject({ pools: [{ elements: [element] }] });
   });
 
+  test('makes a report from a simulator table of 6cb51ea1, and keeps the table when it runs anew', async () => {
+    const folder = project(current, '6cb51ea1/files');
+    const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+    const table = read('planetlab.tsv');
+    const report = ['sim', 'report', 'planetlab', '--output', folder];
+    expect(await new CliProcess(report).end()).toMatchObject({ code: 0, stderr: '' });
+    expect(read('report.html')).toMatch(/Changed here: measuredMs=120000.*<tr><th>0<td>1\.55 /s);
+    expect(read('planetlab.tsv')).toBe(table);
+    await new CliProcess([...report, '--quick', '--set', 'measuredMs=30000']).end();
+    expect(read('planetlab.tsv.old')).toBe(table);
+  });
+
   test('continues the job log and the results of 6cb51ea1 with the job that had failed', async () => {
     const folder = project(current, '6cb51ea1/files');
     const rows = (file: string): string[] =>

@@ -1,31 +1,68 @@
 import { View, parse } from 'vega';
 import { compile } from 'vega-lite';
 import type { TopLevelSpec } from 'vega-lite';
-import type { Panel, Parameter } from './experiment.ts';
-import { estimateOf } from './experiment-result.ts';
+import type { Experiment, Panel, Parameter } from './experiment.ts';
+import { doubtOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
 import { measures } from './measures.ts';
+import { estimateOf } from './readings.ts';
+import type { PointResult } from './readings.ts';
 
-/** From dark to light, so that they differ in grey, too. */
-const colours = ['#14213d', '#c8553d', '#f2a65a', '#a8d5e2'];
-const shapes = ['circle', 'square', 'triangle-up', 'diamond'];
-const dashes = [
-  [1, 0],
-  [6, 3],
-  [2, 3],
+/** The first four go from dark to light, so that they differ in grey, too. More curves than these become a heat map. */
+const colours = ['#14213d', '#c8553d', '#e89a3c', '#6bb5cf', '#2a7f62', '#8e5aa8', '#8a8a8a', '#d870ad'];
+const shapes = [
+  'circle',
+  'square',
+  'triangle-up',
+  'diamond',
+  'triangle-down',
+  'cross',
+  'triangle-right',
+  'triangle-left',
 ];
 
+function dashOf(index: number): number[] {
+  if (index === 0) return [1, 0];
+  return index === 2
+    ? [2, 3]
+    : [6, 3, ...Array.from({ length: Math.max(0, index - 2) }, () => [1, 3]).flat()];
+}
+
 /** The figure as SVG: a panel for each measure, with the paper's axes and 95 % confidence intervals. */
-export function drawFigure(result: ExperimentResult): Promise<string> {
-  const { title, figure, panels } = result.experiment;
+export function drawFigure({ experiment, points }: ExperimentResult): Promise<string> {
+  const { title, panels, facets = [] } = experiment;
+  const groups = new Map<string, PointResult[]>();
+  for (const point of points) {
+    const name = facets.map((facet, index) => `${facet.title}: ${point.place[index]}`).join(', ');
+    groups.set(name, [...(groups.get(name) ?? []), point]);
+  }
+  const draw = isHeatMap(experiment) ? drawHeatMap : drawCurves;
+  const columns = panels.length > 1 ? Math.min(panels.length, 4) : 3;
+  const concat = [...groups].flatMap(([name, some]) =>
+    panels.map((panel) => ({ panel, name, rows: some.map((point) => rowOf(point, panel, facets.length)) })),
+  );
   return drawSvg({
-    title: { text: title, subtitle: figure, anchor: 'start', offset: 12 },
+    title: { text: title, subtitle: notesOf(experiment, points), anchor: 'start', offset: 12 },
     background: 'white',
-    hconcat: panels.map((panel) => drawPanel(result, panel)),
+    columns,
+    concat: concat.map(({ panel, name, rows }, index) => {
+      const means = concat.flatMap((each) => (each.panel === panel ? each.rows.map(({ mean }) => mean) : []));
+      const extent = [...panel.range, ...means].filter(Number.isFinite);
+      const domain = [Math.min(...extent), Math.max(...extent)];
+      const spec = draw(experiment, panel, rows, { domain, isFirstColumn: index % columns === 0 });
+      return name === '' ? spec : { ...spec, title: { text: name, fontSize: 11 } };
+    }),
+    resolve: {
+      scale: {
+        color: isHeatMap(experiment) ? 'independent' : 'shared',
+        shape: 'shared',
+        strokeDash: 'shared',
+      },
+    },
     config: {
       aria: false,
       font: 'sans-serif',
-      legend: { symbolStrokeWidth: 2, symbolSize: 200, symbolOpacity: 1, titleLimit: 300 },
+      legend: { symbolStrokeWidth: 2, symbolSize: 200, symbolOpacity: 1, titleLimit: 300, labelLimit: 300 },
     },
   });
 }
@@ -44,57 +81,163 @@ export async function drawSvg(spec: TopLevelSpec): Promise<string> {
   }
 }
 
-type PanelSpec = Extract<TopLevelSpec, { hconcat: unknown }>['hconcat'][number];
+function isHeatMap({ curves }: Experiment): boolean {
+  return curves[0].levels.length > colours.length;
+}
 
-function drawPanel({ experiment, points }: ExperimentResult, { measure, range }: Panel): PanelSpec {
-  const [marker, dash] = experiment.curves;
-  const values = points.map((point) => {
-    const { mean, halfWidth } = estimateOf(measure, point);
-    const margin = Number.isFinite(halfWidth) ? halfWidth : 0; // a single run has no interval
-    const [first, second] = point.place;
-    return { first, second, x: point.place.at(-1), mean, low: mean - margin, high: mean + margin };
-  });
-  const means = values.map(({ mean }) => mean);
-  const domain = [Math.min(range[0], ...means), Math.max(range[1], ...means)];
-  const xs = values.map((value) => value.x).filter((value) => typeof value === 'number');
-  const x = {
+function notesOf(experiment: Experiment, points: readonly PointResult[]): string[] {
+  const { figure, changes = [], panels } = experiment;
+  const counts = points.map(({ runs }) => runs.length);
+  const [fewest, most] = [Math.min(...counts), Math.max(...counts)];
+  const doubts = [...new Set(points.flatMap((point) => doubtOf(point) ?? []))];
+  const isMap = isHeatMap(experiment);
+  const notes = [
+    most === 1 ? 'Single runs' : `Means of ${fewest === most ? most : `${fewest} to ${most}`} runs`,
+  ];
+  if (isMap) notes.push(panels.map(({ measure }) => measures[measure].title).join(' | '));
+  else if (most > 1) notes.push('bars: 95 % intervals');
+  if (doubts.length > 0) notes.push(`${isMap ? 'in brackets' : 'hollow markers'}: ${doubts.join(', or ')}`);
+  if (panels.some(({ published }) => published !== undefined)) notes.push("dotted: the paper's numbers");
+  return [
+    changes.length === 0 ? figure : `After ${figure}, but with ${changes.join(', ')}`,
+    notes.join('; '),
+  ];
+}
+
+type PanelSpec = Extract<Extract<TopLevelSpec, { concat: unknown }>['concat'][number], { layer: unknown }>;
+
+type Row = ReturnType<typeof rowOf>;
+
+function rowOf(point: PointResult, { measure, published }: Panel, facets: number) {
+  const { mean, halfWidth } = estimateOf(measure, point);
+  const margin = Number.isFinite(halfWidth) ? halfWidth : 0; // a single run has no interval
+  const [first, second] = point.place.slice(facets, -1).map(String);
+  const x = point.place.at(-1);
+  const isDoubtful = doubtOf(point) !== undefined;
+  return {
+    first,
+    second,
+    x,
+    mean,
+    low: mean - margin,
+    high: mean + margin,
+    isDoubtful,
+    paper: published?.(point.place),
+  };
+}
+
+interface Frame {
+  readonly domain: number[];
+  readonly isFirstColumn: boolean;
+}
+
+function xAxisOf(experiment: Experiment, rows: readonly Row[]) {
+  const xs = rows.map((row) => row.x);
+  const isNumeric = new Set(xs).size > 1 && xs.every((value) => Number.isFinite(value));
+  const isCrowded = [...new Set(xs)].join('').length > 55;
+  return {
     field: 'x',
-    type: xs.length > 0 ? 'quantitative' : 'ordinal',
+    type: isNumeric ? 'quantitative' : 'ordinal',
     title: experiment.x.title,
     sort: null,
-    axis: { labelAngle: 0 },
-    ...(xs.length > 0 ? { scale: { zero: Math.min(...xs) < 50 } } : {}),
+    axis: { labelAngle: isNumeric || !isCrowded ? 0 : -30 },
+    ...(isNumeric && { scale: { zero: Math.min(...xs.map(Number)) < 50 } }),
   } as const;
-  const y = { type: 'quantitative', title: measures[measure].title, scale: { domain, nice: false } } as const;
+}
+
+function drawCurves(
+  experiment: Experiment,
+  { measure, range }: Panel,
+  rows: Row[],
+  { domain }: Frame,
+): PanelSpec {
+  const [marker, dash] = experiment.curves;
+  const x = xAxisOf(experiment, rows);
+  const hasOwnAxis = range[0] < range[1];
+  const [bottom = 0, top = 0] = domain;
+  const scale = { domain: hasOwnAxis ? domain : [bottom, 1.1 * top], nice: !hasOwnAxis };
+  const y = (field: string) =>
+    ({ field, type: 'quantitative', title: measures[measure].title, scale }) as const;
   const ofCurve = <Range>(parameter: Parameter, field: string, ranges: Range[]) => ({
     field,
     type: 'nominal' as const,
     title: parameter.title,
-    scale: { domain: parameter.levels.map(({ value }) => value), range: ranges },
+    scale: { domain: parameter.levels.map(({ value }) => String(value)), range: ranges },
   });
   const color = ofCurve(marker, 'first', colours);
-  const strokeDash =
-    dash === undefined
-      ? {}
-      : { strokeDash: { ...ofCurve(dash, 'second', dashes), legend: { symbolSize: 900 } } };
+  const shape = ofCurve(marker, 'first', shapes);
+  const dashes =
+    dash &&
+    ofCurve(
+      dash,
+      'second',
+      dash.levels.map((_, index) => dashOf(index)),
+    );
+  const strokeDash = dashes && { strokeDash: { ...dashes, legend: { symbolSize: 900 } } };
+  const withInterval = [{ filter: 'datum.low < datum.high' }];
   return {
     width: 360,
     height: 300,
-    data: { values },
+    data: { values: rows.map((row) => (x.type === 'quantitative' ? row : { ...row, x: String(row.x) })) },
     layer: [
       {
-        transform: [{ filter: 'datum.low < datum.high' }],
-        mark: { type: 'rule', clip: true, opacity: 0.5 },
-        encoding: { x, color, y: { ...y, field: 'low' }, y2: { field: 'high' } },
+        transform: withInterval,
+        mark: { type: 'rule', clip: true },
+        encoding: { x, color, y: y('low'), y2: { field: 'high' } },
       },
       {
-        mark: { type: 'line', clip: true },
-        encoding: { x, color, ...strokeDash, y: { ...y, field: 'mean' } },
+        transform: [...withInterval, { fold: ['low', 'high'], as: ['end', 'cap'] }],
+        mark: { type: 'tick', orient: 'horizontal', size: 6, thickness: 1, opacity: 1, clip: true },
+        encoding: { x, color, y: y('cap') },
       },
       {
-        mark: { type: 'point', filled: true, size: 35, opacity: 1 },
-        encoding: { x, color, shape: ofCurve(marker, 'first', shapes), y: { ...y, field: 'mean' } },
+        transform: [{ filter: 'isValid(datum.paper)' }],
+        mark: { type: 'line', strokeDash: [2, 3], clip: true },
+        encoding: { x, color, y: y('paper') },
       },
+      { mark: { type: 'line', clip: true }, encoding: { x, color, ...strokeDash, y: y('mean') } },
+      {
+        mark: { type: 'point', filled: true, size: 45, opacity: 1 },
+        encoding: { x, color, shape, y: y('mean') },
+      },
+      {
+        transform: [{ filter: 'datum.isDoubtful' }],
+        mark: { type: 'point', filled: true, color: 'white', size: 18, opacity: 1 },
+        encoding: { x, shape, y: y('mean') },
+      },
+    ],
+  };
+}
+
+function drawHeatMap(experiment: Experiment, _panel: Panel, rows: Row[], frame: Frame): PanelSpec {
+  const [bottom = 0, top = 0] = frame.domain;
+  const values = rows.map(({ first, second, x, mean, isDoubtful }) => {
+    const text = mean.toFixed(top < 20 ? 2 : 0);
+    const name = second === undefined ? first : `${first}, ${second}`;
+    return { name, x: String(x), mean, text: isDoubtful ? `(${text})` : text };
+  });
+  const axis = { title: null, ticks: false, domain: false, labelLimit: 400, labels: frame.isFirstColumn };
+  return {
+    width: { step: 44 },
+    height: { step: 20 },
+    data: { values },
+    encoding: {
+      x: { field: 'x', type: 'ordinal', title: experiment.x.title, sort: null, axis: { labelAngle: 0 } },
+      y: { field: 'name', type: 'ordinal', sort: null, axis },
+    },
+    layer: [
+      {
+        mark: { type: 'rect', stroke: 'white' },
+        encoding: {
+          color: {
+            field: 'mean',
+            type: 'quantitative',
+            legend: null,
+            scale: { domain: [bottom, top], range: ['#ffffff', '#3f9cc0'] },
+          },
+        },
+      },
+      { mark: { type: 'text', color: 'black' }, encoding: { text: { field: 'text' } } },
     ],
   };
 }

@@ -1,67 +1,82 @@
 import { pointsOf } from './experiment.ts';
-import type { Experiment, MeasureReading, Place, Point, Statement } from './experiment.ts';
-import { measures } from './measures.ts';
-import type { Measure } from './measures.ts';
-import { estimateAtTarget } from './repetitions.ts';
-import type { Estimate } from './repetitions.ts';
+import type { Experiment, Margins, Reading, Statement } from './experiment.ts';
+import { numbersOf } from './margins.ts';
+import { Readings } from './readings.ts';
+import type { PointResult } from './readings.ts';
+import { fewestForRegression, meanOf } from './repetitions.ts';
+import { scenarioOf } from './scenario.ts';
 import type { Results } from './statistics.ts';
 
-export interface PointResult extends Point {
-  /** By seed, from 1. */
-  readonly runs: readonly Results[];
+/** `undecided`: chance could explain either answer. */
+export type Verdict = 'true' | 'false' | 'undecided';
+
+export interface JudgedStatement extends Statement {
+  readonly isTrue: boolean;
+  readonly verdict?: Verdict;
+  /** Its `difference`, if that describes these results. */
+  readonly explanation?: string;
 }
 
 export interface ExperimentResult {
   readonly experiment: Experiment;
   readonly points: readonly PointResult[];
-  readonly statements: readonly (Statement & { readonly isTrue: boolean })[];
+  readonly statements: readonly JudgedStatement[];
+}
+
+export function verdictOf({ isTrue, verdict }: JudgedStatement): Verdict {
+  return verdict ?? (isTrue ? 'true' : 'false');
 }
 
 /** @param runs for each point, in the order of {@link pointsOf} */
 export function resultOf(experiment: Experiment, runs: readonly (readonly Results[])[]): ExperimentResult {
-  const points = pointsOf(experiment).map((point, index) => ({ ...point, runs: runs[index] ?? [] }));
-  const byPlace = new Map(points.map((point) => [point.place.join(), point]));
-  const at = (measure: Measure, place: Place): Estimate => {
-    const point = byPlace.get(place.join());
-    if (point === undefined) throw new Error(`${experiment.name} has no point ${place.join(', ')}`);
-    return estimateOf(measure, point);
-  };
-  const reading = {
-    utilization: readingOf((place) => at('utilization', place)),
-    speed: readingOf((place) => at('speed', place)),
-    handlingTime: readingOf((place) => at('handlingTime', place)),
-    workDone: readingOf((place) => at('workDone', place)),
-    goodput: readingOf((place) => at('goodput', place)),
-    cookies: readingOf((place) => at('cookies', place)),
-  };
-  const statements = experiment.statements.map((statement) => ({
-    ...statement,
-    isTrue: statement.holds(reading),
+  // One estimator for all points, or curves would jump where it changes.
+  const isRegressed = runs.every(({ length }) => length === 0 || length >= fewestForRegression);
+  const points = pointsOf(experiment).map((point, index) => ({
+    ...point,
+    runs: runs[index] ?? [],
+    isRegressed,
   }));
-  return { experiment, points, statements };
-}
-
-/**
- * How far a mean may be from the true one, in percentage points: half of its confidence interval. A single run has none, and differences of less than a
- * point are invisible in a figure.
- */
-const doubtOf = ({ halfWidth }: Estimate): number => Math.min(Math.max(halfWidth, 0.5), 10);
-
-function readingOf(at: (place: Place) => Estimate): MeasureReading {
-  const rises = (places: readonly Place[]): boolean => {
-    const estimates = places.map(at);
-    const isSteady = estimates.every((one, index) => {
-      const before = estimates[index - 1] ?? one;
-      return one.mean + doubtOf(one) >= before.mean - doubtOf(before);
-    });
-    return isSteady && (estimates.at(-1)?.mean ?? 0) > (estimates[0]?.mean ?? 0);
-  };
-  return Object.assign((...place: Place) => at(place).mean, {
-    rises,
-    falls: (places: readonly Place[]) => rises([...places].reverse()),
+  const readings = new Readings(points);
+  const isAsPublished = (experiment.changes ?? []).length === 0;
+  const statements = experiment.statements.map((statement): JudgedStatement => {
+    const {
+      holds,
+      margins = (reading: Reading) => (holds(reading) ? 1 : -1),
+      difference,
+      exception,
+    } = statement;
+    const verdict = judge(margins, readings);
+    const judged = { ...statement, isTrue: verdict === 'true', verdict };
+    if (verdict !== 'false' || difference === undefined || !isAsPublished) return judged;
+    const applies = exception === undefined || judge(exception, readings) !== 'false';
+    return applies ? { ...judged, explanation: difference } : judged;
   });
+  return { experiment, points: points.filter((point) => point.runs.length > 0), statements };
 }
 
-export function estimateOf(measure: Measure, { runs, scenario }: PointResult): Estimate {
-  return estimateAtTarget(runs, scenario, (run) => measures[measure].of(run, scenario));
+function judge(margins: (reading: Reading) => Margins, readings: Readings): Verdict {
+  const estimates = readings.estimates((reading) => numbersOf(margins(reading)));
+  if (estimates.every(({ mean, halfWidth }) => mean - halfWidth > 0)) return 'true';
+  // One margin refutes, and among many, one is off by chance: about Bonferroni's correction. Assumed noise may be too low.
+  const widening = Math.max(1 + Math.log10(estimates.length) / 2, readings.hasSingleRuns ? 2 : 1);
+  return estimates.some(({ mean, halfWidth }) => mean + widening * halfWidth <= 0) ? 'false' : 'undecided';
+}
+
+/** Why the numbers of a point are not those of a steady state. */
+export type Doubt = 'no request completed' | 'few requests' | 'not steady';
+
+export const doubtTexts: Readonly<Record<Doubt, string>> = {
+  'no request completed': 'a run has no result: raise measuredMs, or timeouts that are below the round trip',
+  'few requests': 'runs complete fewer than 100 requests: raise measuredMs',
+  'not steady': 'queues grow or drain, so speeds and times depend on the length of the run',
+};
+
+export function doubtOf({ runs, scenario }: PointResult): Doubt | undefined {
+  if (runs.some((run) => run.requests === 0)) return 'no request completed';
+  const requests = meanOf(runs.map((run) => run.requests));
+  const growth = Math.abs(meanOf(runs.map(({ queueGrowth = 0 }) => queueGrowth)));
+  const { targetUtilization, events } = scenarioOf(scenario);
+  const isOverloaded = targetUtilization >= 1 && events.length === 0;
+  if (isOverloaded || growth > Math.max(30, 0.02 * requests)) return 'not steady';
+  return requests < 100 ? 'few requests' : undefined;
 }

@@ -1,7 +1,7 @@
 import type { Measure } from './measures.ts';
 import type { Scenario } from './scenario.ts';
 
-/** A published figure: what is varied, what is drawn, and what the paper says about the result. */
+/** A figure: what is varied, what is drawn, and what its paper says about the result. */
 export interface Experiment {
   readonly name: string;
   /** Where it was published. */
@@ -14,8 +14,14 @@ export interface Experiment {
   readonly x: Parameter;
   /** What tells the curves apart: the first by colour and marker, the second by dashes. */
   readonly curves: readonly [Parameter, Parameter?];
+  /** Each combination of these gets panels of its own. */
+  readonly facets?: readonly Parameter[];
   readonly panels: readonly Panel[];
   readonly statements: readonly Statement[];
+  /** Runs of each point, unless the caller asks for others. */
+  readonly repetitions?: number;
+  /** How it differs from what was published: `lanDelayMs=20`. */
+  readonly changes?: readonly string[];
 }
 
 export type Value = number | string;
@@ -48,6 +54,8 @@ export interface Panel {
   readonly measure: Measure;
   /** Of the paper's y-axis. It grows if a result lies outside. */
   readonly range: readonly [number, number];
+  /** The paper's own number for a place. */
+  readonly published?: (place: Place) => number | undefined;
 }
 
 export type Reading = Readonly<Record<Measure, MeasureReading>>;
@@ -56,7 +64,7 @@ export type Reading = Readonly<Record<Measure, MeasureReading>>;
 export interface MeasureReading {
   /** The mean there. */
   (...place: Place): number;
-  /** Whether it is higher at the last place than at the first, and nowhere falls by more than the confidence intervals allow. */
+  /** Whether it is higher at the last place than at the first, and nowhere falls by more than 1. */
   rises(places: readonly Place[]): boolean;
   falls(places: readonly Place[]): boolean;
 }
@@ -67,9 +75,16 @@ export type Place = readonly Value[];
 export interface Statement {
   readonly text: string;
   readonly holds: (reading: Reading) => boolean;
+  /** The same condition, with the room to spare. */
+  readonly margins?: (reading: Reading) => Margins;
   /** Why it is not true of our results, if we know. */
   readonly difference?: string;
+  /** What `difference` says about the results. It explains no others. */
+  readonly exception?: (reading: Reading) => Margins;
 }
+
+/** A condition holds if all these numbers are above 0. Their confidence intervals tell how sure that is. */
+export type Margins = number | readonly Margins[];
 
 /** One scenario of an experiment, to be repeated with different seeds. */
 export interface Point {
@@ -77,8 +92,8 @@ export interface Point {
   readonly scenario: Partial<Scenario>;
 }
 
-export function parametersOf({ x, curves }: Experiment): Parameter[] {
-  return [...curves.filter((parameter) => parameter !== undefined), x];
+export function parametersOf({ x, curves, facets = [] }: Experiment): Parameter[] {
+  return [...facets, ...curves.filter((parameter) => parameter !== undefined), x];
 }
 
 /** All points, curve by curve. */
@@ -93,15 +108,4 @@ export function pointsOf(experiment: Experiment): Point[] {
       ),
     [{ place: [], scenario: experiment.scenario }],
   );
-}
-
-/** Whether the last number is above the first, and none is more than `noise` below the one before it. */
-export function isRising(values: readonly number[], noise = 0): boolean {
-  const isSteady = values.every((value, index) => value >= (values[index - 1] ?? value) - noise);
-  return isSteady && (values.at(-1) ?? 0) > (values[0] ?? 0);
-}
-
-/** Difference of the largest and the smallest number. */
-export function spread(values: readonly number[]): number {
-  return Math.max(...values) - Math.min(...values);
 }

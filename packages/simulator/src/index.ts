@@ -14,11 +14,17 @@ import {
   failoverMechanisms,
   stateCookies,
 } from './experiments/failover.ts';
+import { allPolicies } from './experiments/policies.ts';
 
+export { readOutcomes, writeBatches } from './campaign/batches.ts';
+export { Campaign, runExperiment } from './campaign/campaign.ts';
+export type { RunOptions } from './campaign/campaign.ts';
+export type { Runner } from './campaign/task.ts';
 export { drawFigure, drawSvg } from './drawing.ts';
 export { pointsOf, vary } from './experiment.ts';
 export type {
   Experiment,
+  Margins,
   MeasureReading,
   Panel,
   Parameter,
@@ -28,25 +34,29 @@ export type {
   Statement,
   Value,
 } from './experiment.ts';
-export { estimateOf } from './experiment-result.ts';
-export type { ExperimentResult, PointResult } from './experiment-result.ts';
+export { doubtOf, doubtTexts } from './experiment-result.ts';
+export type { Doubt, ExperimentResult, Verdict } from './experiment-result.ts';
 export { measures } from './measures.ts';
 export type { Measure } from './measures.ts';
+export { estimateOf } from './readings.ts';
+export type { PointResult } from './readings.ts';
 export { estimate } from './repetitions.ts';
 export type { Estimate, RepetitionOptions } from './repetitions.ts';
 export { reportPage } from './report.ts';
 export type { ReportedFigure } from './report.ts';
-export { runExperiment } from './run-experiment.ts';
-export type { RunOptions } from './run-experiment.ts';
-export { checkScenario } from './parameters.ts';
+export { checkScenario, describeParameters } from './parameters.ts';
 export { headStartsMs, requestIntervalMs, scenarioDefaults, scenarioOf, sum } from './scenario.ts';
 export type { Mode, Profile, Scenario, TimedEvent } from './scenario.ts';
 export type { Capacities } from './capacities.ts';
 export { simulate } from './simulation.ts';
 export type { Results } from './statistics.ts';
-export { readTable, writeTable } from './table.ts';
+export { changeExperiment, hintsOf, loadStudy, studyOf } from './study.ts';
+export type { Changes, Study } from './study.ts';
+export { estimateText, summaryOf } from './summary.ts';
+export type { Summary } from './summary.ts';
+export { commentsOf, readTable, writeTable } from './table.ts';
 
-/** Published figures that can be run. */
+/** The published figures, and ours of all policies. */
 export const experiments: readonly Experiment[] = [
   wanDelay,
   requestSize,
@@ -62,4 +72,5 @@ export const experiments: readonly Experiment[] = [
   stateCookies,
   cookiesPerRequest,
   failoverMechanisms,
+  allPolicies,
 ];

@@ -6,24 +6,39 @@ interface MeasureDefinition {
   /** With its unit, for axes. */
   readonly title: string;
   readonly of: (run: Results, scenario: Partial<Scenario>) => number;
+  /** The standard deviation to assume where a single run tells none. Default: that of a mean of exponential requests. */
+  readonly noise?: (value: number, requests: number) => number;
 }
+
+/** It comes from the failures, which are rarer than requests, and from requests that are in work at both ends. */
+const noiseOfLostWork = (percent: number, requests: number): number =>
+  (4 * Math.abs(percent - 100)) / Math.sqrt(requests) + 300 / requests;
 
 const definitions = {
   utilization: { title: 'utilization (%)', of: ({ utilization }) => 100 * utilization },
   speed: { title: "handling speed (% of an element's)", of: ({ handlingSpeed }) => 100 * handlingSpeed },
   handlingTime: { title: 'handling time (s)', of: ({ handlingTimeMs }) => handlingTimeMs / 1_000 },
+  p50: { title: 'median handling time (s)', of: ({ handlingTimeP50Ms = NaN }) => handlingTimeP50Ms / 1_000 },
+  p95: { title: '95th percentile (s)', of: ({ handlingTimeP95Ms = NaN }) => handlingTimeP95Ms / 1_000 },
+  p99: { title: '99th percentile (s)', of: ({ handlingTimeP99Ms = NaN }) => handlingTimeP99Ms / 1_000 },
   /** Unlike the utilization, it does not vary with the requests that a seed happens to give. */
   workDone: {
     title: 'work done (% of what was asked for)',
     of: ({ utilization, offeredLoad, workDone = utilization / offeredLoad }) => 100 * workDone,
+    noise: noiseOfLostWork,
   },
-  goodput: { title: 'goodput (% of the work done)', of: ({ workOverhead }) => 100 / workOverhead },
+  goodput: {
+    title: 'goodput (% of the work done)',
+    of: ({ workOverhead }) => 100 / workOverhead,
+    noise: noiseOfLostWork,
+  },
   cookies: {
     title: 'state cookies per request',
     of: (_run, scenario) => {
       const { calculationsPerRequest, calculationsPerCookie } = { ...scenarioDefaults, ...scenario };
       return calculationsPerRequest / calculationsPerCookie;
     },
+    noise: () => 0,
   },
 } satisfies Record<string, MeasureDefinition>;
 

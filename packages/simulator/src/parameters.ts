@@ -1,12 +1,12 @@
-import { headStartsMs, requestIntervalMs, sum } from './scenario.ts';
-import type { Scenario } from './scenario.ts';
+import { headStartsMs, requestIntervalMs, scenarioOf, sum } from './scenario.ts';
+import type { Profile, Scenario } from './scenario.ts';
 import * as kinds from './value-kinds.ts';
 import type { Kind } from './value-kinds.ts';
 
 const { calculations, count, milliseconds, oneOf, orNever, share } = kinds;
 
 /** All that a scenario has, for the command line and for scripts. */
-export const parameters: Readonly<Record<keyof Scenario, readonly [kind: Kind, meaning: string]>> = {
+const parameters: Readonly<Record<keyof Scenario, readonly [kind: Kind, meaning: string]>> = {
   policy: [kinds.policy, 'selection policy'],
   loadPerDistanceMs: [share, 'distance penalty of the -dpf policies, per ms'],
   distanceStepMs: [milliseconds(1), 'step to which distances are rounded'],
@@ -43,6 +43,15 @@ export const parameters: Readonly<Record<keyof Scenario, readonly [kind: Kind, m
   mode: [oneOf('fast', 'exact'), 'compute keep-alives and cookies, or send them'],
 };
 
+/** Each parameter with its defaults in both profiles, as the command line has them. */
+export function describeParameters(): Record<'name' | 'paper' | 'shipped' | 'meaning' | 'range', string>[] {
+  return Object.entries(parameters).map(([name, [{ range }, meaning]]) => {
+    const defaultIn = (profile: Profile): string =>
+      kinds.valueText(scenarioOf({ profile })[parameterCalled(name)]);
+    return { name, paper: defaultIn('paper'), shipped: defaultIn('shipped'), meaning, range };
+  });
+}
+
 /** @throws RangeError if there is no such parameter */
 export function parameterCalled(name: string): keyof Scenario {
   const names = Object.keys(parameters) as (keyof Scenario)[]; // by its type
@@ -66,16 +75,19 @@ export function readParameter(name: string, text: string, lans = 1): Partial<Sce
   return { [name]: value };
 }
 
+/** @throws RangeError */
+export function checkValue(name: string, value: unknown): void {
+  const [kind] = parameters[parameterCalled(name)];
+  if (!kind.accepts(value))
+    throw new RangeError(`${name}: expected ${kind.range}, got ${kinds.shown(value)}`);
+}
+
 /** Requests, restarts and other steps of a run. This many take some minutes. */
 const mostSteps = 2e7;
 
 /** @throws RangeError for an unknown parameter, a value out of range, or a run that would never end */
 export function checkScenario(scenario: Scenario): void {
-  for (const [name, value] of Object.entries(scenario)) {
-    const [kind] = parameters[parameterCalled(name)];
-    if (!kind.accepts(value))
-      throw new RangeError(`${name}: expected ${kind.range}, got ${kinds.shown(value)}`);
-  }
+  for (const [name, value] of Object.entries(scenario)) checkValue(name, value);
   const { elements, users, registrarsPerLan } = scenario;
   if (elements.length !== users.length)
     throw new RangeError(

@@ -3,9 +3,9 @@ import type { Scenario } from './scenario.ts';
 import type { Results } from './statistics.ts';
 
 export interface RepetitionOptions {
-  /** Runs of each scenario, with the seeds from 1. Default: until `precision` is reached, 3 to 24. */
+  /** Runs of each scenario, with the seeds from 1. Default: those of the experiment, else as `precision` needs. */
   readonly repetitions?: number;
-  /** Half of the 95 % confidence interval of the handling speed that is narrow enough. Default 0.01. */
+  /** Repeats each curve 3 to 24 times, until half of the 95 % confidence interval of its handling speed is this. Default 0.01. */
   readonly precision?: number;
 }
 
@@ -15,21 +15,15 @@ export interface Estimate {
   readonly halfWidth: number;
 }
 
-const fewest = 3;
+export const fewestRuns = 3;
 /** As in the papers. */
 const most = 24;
-const fewestForRegression = 6;
+export const fewestForRegression = 6;
 
 /** How many runs a scenario needs, as far as the runs until now tell. It is enough when there are as many. */
-export function neededRuns(
-  runs: readonly Results[],
-  scenario: Partial<Scenario>,
-  { repetitions, precision = 0.01 }: RepetitionOptions,
-): number {
-  if (repetitions !== undefined) return repetitions;
-  if (runs.length < fewest) return fewest;
+export function neededRuns(runs: readonly Results[], scenario: Partial<Scenario>, precision: number): number {
   const { halfWidth } = estimateAtTarget(runs, scenario, ({ handlingSpeed }) => handlingSpeed);
-  if (halfWidth <= precision) return runs.length;
+  if (!(halfWidth > precision)) return runs.length;
   return Math.min(most, Math.max(runs.length + 1, Math.ceil(runs.length * (halfWidth / precision) ** 2)));
 }
 
@@ -50,13 +44,14 @@ export function estimateAtTarget(
   runs: readonly Results[],
   scenario: Partial<Scenario>,
   measure: (run: Results) => number,
+  isRegressed = runs.length >= fewestForRegression,
 ): Estimate {
   const values = runs.map(measure);
   const { targetUtilization } = { ...scenarioDefaults, ...scenario };
   const surpluses = runs.map(({ offeredLoad }) => offeredLoad - targetUtilization);
   const count = runs.length;
   const spread = productOf(surpluses, surpluses);
-  if (count < fewestForRegression || spread === 0) return estimate(values);
+  if (!isRegressed || spread === 0) return estimate(values);
   const slope = productOf(surpluses, values) / spread;
   const surplus = meanOf(surpluses);
   const variance = Math.max(0, productOf(values, values) - slope ** 2 * spread) / (count - 2);
@@ -66,7 +61,7 @@ export function estimateAtTarget(
   };
 }
 
-function meanOf(values: readonly number[]): number {
+export function meanOf(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0) / values.length;
 }
 
@@ -79,7 +74,7 @@ function productOf(left: readonly number[], right: readonly number[]): number {
 /** For up to ten degrees of freedom; above, an approximation that is right to 0.001. */
 const smallT = [12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228];
 
-function tOf95Percent(degreesOfFreedom: number): number {
+export function tOf95Percent(degreesOfFreedom: number): number {
   const z = 1.959964;
   const first = (z ** 3 + z) / 4;
   const second = (5 * z ** 5 + 16 * z ** 3 + 3 * z) / 96;

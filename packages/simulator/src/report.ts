@@ -1,8 +1,11 @@
 import { parametersOf } from './experiment.ts';
 import type { Panel } from './experiment.ts';
-import { estimateOf } from './experiment-result.ts';
+import { doubtOf, verdictOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
 import { measures } from './measures.ts';
+import { estimateOf } from './readings.ts';
+import { estimateText } from './summary.ts';
+import { commentsOf } from './table.ts';
 
 /** A figure for {@link reportPage}. */
 export interface ReportedFigure {
@@ -21,20 +24,22 @@ const papers = [
 /** One page of HTML with all figures, which loads nothing from elsewhere. */
 export function reportPage(figures: readonly ReportedFigure[]): string {
   const all = figures.flatMap(({ result }) => result.statements);
-  const count = all.filter(({ isTrue }) => isTrue).length;
+  const counts = (['true', 'false', 'undecided'] as const).map(
+    (verdict) => `${all.filter((statement) => verdictOf(statement) === verdict).length} ${verdict}`,
+  );
   const contents = figures.map(({ result: { experiment, statements } }) => {
     const holding = statements.filter(({ isTrue }) => isTrue).length;
-    return `<tr><td><a href="#${experiment.name}">${escape(experiment.title)}</a><td>${escape(experiment.figure)}<td>${holding} of ${statements.length}`;
+    return `<tr><td><a href="#${escape(experiment.name)}">${escape(experiment.title)}</a><td>${escape([experiment.figure, ...(experiment.changes ?? [])].join(', '))}<td>${holding} of ${statements.length}`;
   });
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width">
-<title>Published figures about RSerPool, reproduced</title>
+<title>Simulations of RSerPool</title>
 <style>${style}</style>
-<h1>Published figures about RSerPool, reproduced</h1>
+<h1>Simulations of RSerPool</h1>
 <p>Registrars, pool elements and pool users of these simulations are the code that ships as RSerPool for TypeScript. The papers used another
-simulator, RSPSIM. ${count} of the ${all.length} statements that the papers make about these figures are true of our results. Where one is not, we say why, as far as we know.</p>
+simulator, RSPSIM. Statements of the papers about these figures: ${counts.join(', ')}. Undecided means that chance could explain either answer.</p>
 <p>The handling speed is what users see: the work of their requests, divided by the time from when they want it until it is done. An idle element without any
 delay would reach 100 %. Bars are 95 % confidence intervals; a figure of single runs has none.</p>
 <ul>${papers.map((paper) => `<li>${paper}`).join('\n')}</ul>
@@ -46,39 +51,39 @@ ${figures.map(sectionOf).join('\n')}
 
 function sectionOf({ result, svg, table }: ReportedFigure): string {
   const { experiment, statements } = result;
-  const items = statements.map(({ text, isTrue, difference }) => {
-    const reason = isTrue || difference === undefined ? '' : `<p>${escape(difference)}</p>`;
-    return `<li class="${isTrue ? 'true' : 'false'}"><b>${isTrue ? 'true' : 'not true'}</b> ${escape(text)}${reason}`;
+  const { changes = [] } = experiment;
+  const items = statements.map((statement) => {
+    const verdict = verdictOf(statement);
+    const reason = statement.explanation === undefined ? '' : `<p>${escape(statement.explanation)}</p>`;
+    return `<li class="${verdict}"><b>${verdict}</b> ${escape(statement.text)}${reason}`;
   });
-  return `<section id="${experiment.name}">
+  return `<section id="${escape(experiment.name)}">
 <h2>${escape(experiment.title)}</h2>
 <p>${escape(experiment.about)}</p>
+${changes.length === 0 ? '' : `<p><b>Changed here: ${escape(changes.join(', '))}</b></p>`}
 ${svg}
-<p>The paper says:</p>
+${items.length === 0 ? '' : '<p>The paper says:</p>'}
 <ul>${items.join('\n')}</ul>
 <details><summary>Numbers</summary>${experiment.panels.map((panel) => numbersOf(result, panel)).join('')}</details>
-<pre>${escape(
-    table
-      .split('\n')
-      .filter((line) => line.startsWith('#'))
-      .join('\n'),
-  )}</pre>
+<pre>${escape(commentsOf(table).join('\n'))}</pre>
 </section>`;
 }
 
 /** A table with a row for each curve. */
 function numbersOf({ experiment, points }: ExperimentResult, { measure }: Panel): string {
   const columns = parametersOf(experiment);
-  const { levels } = experiment.x;
+  const xs = [...new Set(points.map(({ place }) => String(place.at(-1))))];
   const rows = points.map((point, index) => {
-    const { mean, halfWidth } = estimateOf(measure, point);
-    const curve = point.place.slice(0, -1).map((value) => `<th>${value}`);
-    const interval = Number.isFinite(halfWidth) ? ` ±${halfWidth.toPrecision(2)}` : '';
-    return `${index % levels.length === 0 ? `<tr>${curve.join('')}` : ''}<td>${mean.toPrecision(3)}${interval}`;
+    const curve = point.place.slice(0, -1).map((value) => `<th>${escape(String(value))}`);
+    const doubt = doubtOf(point);
+    const cell = `<td>${estimateText(estimateOf(measure, point))}${doubt === undefined ? '' : ` (${doubt})`}`;
+    return index % xs.length === 0 ? `<tr>${curve.join('')}${cell}` : cell;
   });
-  const head = [...columns.slice(0, -1).map(({ title }) => title), ...levels.map(({ value }) => value)];
-  const caption = `${measures[measure].title}, by ${experiment.x.title}`;
-  return `<table><caption>${caption}</caption><tr>${head.map((title) => `<th>${title}`).join('')}${rows.join('')}</table>`;
+  const head = [...columns.slice(0, -1).map(({ title }) => title), ...xs].map(
+    (title) => `<th>${escape(title)}`,
+  );
+  const caption = escape(`${measures[measure].title}, by ${experiment.x.title}`);
+  return `<table><caption>${caption}</caption><tr>${head.join('')}${rows.join('')}</table>`;
 }
 
 function escape(text: string): string {

@@ -1,13 +1,26 @@
-import type { Scenario } from './scenario.ts';
+// Makes runs: in a thread, or as a program on a machine of a pool (`node simulation-worker.js --batch < tasks.json`).
+import { Console } from 'node:console';
+import { hostname } from 'node:os';
+import { text } from 'node:stream/consumers';
+import { isMainThread } from 'node:worker_threads';
+import { loadPolicyModule } from '@rserpool/services/calcapp';
+import { fromJson, toJson } from './campaign/task.ts';
+import type { Outcome, Task } from './campaign/task.ts';
+import { isPolicyFile } from './scenario.ts';
 import { simulate } from './simulation.ts';
-import type { Results } from './statistics.ts';
 
-export interface Task {
-  readonly scenario: Partial<Scenario>;
-  readonly seed: number;
+// What a custom policy prints must not get among the results.
+globalThis.console = new Console(process.stderr);
+
+export default async function run({ scenario, seed }: Task): Promise<Outcome> {
+  const loaded = isPolicyFile(scenario.policy) ? { policy: await loadPolicyModule(scenario.policy) } : {};
+  const startMs = performance.now();
+  const results = simulate({ ...scenario, ...loaded }, seed);
+  return { results, host: hostname(), tookMs: Math.round(performance.now() - startMs) };
 }
 
-/** In a worker thread: one run. */
-export default function run({ scenario, seed }: Task): Results {
-  return simulate(scenario, seed);
+if (isMainThread && process.argv[2] === '--batch') {
+  const outcomes: Outcome[] = [];
+  for (const task of fromJson(await text(process.stdin)) as Task[]) outcomes.push(await run(task)); // see batches.ts
+  process.stdout.write(`\n${toJson(outcomes)}\n`);
 }

@@ -1,5 +1,5 @@
 import { parametersOf, pointsOf } from './experiment.ts';
-import type { Experiment } from './experiment.ts';
+import type { Experiment, Point } from './experiment.ts';
 import { resultOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
 import type { Results } from './statistics.ts';
@@ -16,29 +16,67 @@ export function writeTable({ experiment, points }: ExperimentResult, comments: r
     runs.map((run, index) => [...place, index + 1, ...names.map((name) => run[name])]),
   );
   const head = [...parametersOf(experiment).map(({ name }) => name), 'seed', ...names];
-  return [...comments.map((line) => `# ${line}`), ...[head, ...rows].map((row) => row.join('\t')), ''].join(
-    '\n',
-  );
+  return [
+    ...comments.map((line) => `# ${line.replaceAll(/[\r\n]/g, ' ')}`),
+    ...[head, ...rows].map((row) => row.join('\t')),
+    '',
+  ].join('\n');
 }
 
+/** The lines of a table that say what made it. */
+export function commentsOf(table: string): string[] {
+  return linesOf(table).flatMap((line) => (line.startsWith('#') ? [line.slice(1).trim()] : []));
+}
+
+function linesOf(text: string): string[] {
+  return text.trim().split(/\r?\n/); // also drops a byte order mark
+}
+
+const requiredResults: readonly (keyof Results)[] = [
+  'utilization',
+  'handlingSpeed',
+  'offeredLoad',
+  'workOverhead',
+  'handlingTimeMs',
+  'requests',
+];
+
 /**
- * Reads what {@link writeTable} has written.
- * @throws Error if it belongs to another experiment, or to another version of this one
+ * Reads what {@link writeTable} has written. A value of x that the table lacks altogether is left out: figures have grown.
+ * @throws Error if it belongs to another experiment, or is not whole
  */
 export function readTable(experiment: Experiment, text: string): ExperimentResult {
-  const [head = [], ...rows] = text
-    .split('\n')
+  const [head = [], ...rows] = linesOf(text)
     .filter((line) => line !== '' && !line.startsWith('#'))
     .map((line) => line.split('\t'));
   const parameters = parametersOf(experiment);
   const names = [...parameters.map(({ name }) => name), 'seed'];
-  const runs = new Map<string, Results[]>(pointsOf(experiment).map(({ place }) => [place.join('\t'), []]));
+  const refuse = (what: string): never => {
+    throw new Error(`expected a table of ${experiment.name} with ${what}`);
+  };
+  if (
+    names.some((name, index) => head[index] !== name) ||
+    !requiredResults.every((name) => head.includes(name))
+  )
+    refuse(`the columns ${[...names, ...requiredResults].join(', ')}`);
+  const points = pointsOf(experiment);
+  const runs = new Map<string, Results[]>(points.map(({ place }) => [place.join('\t'), []]));
   for (const row of rows) {
-    const entries = head.slice(names.length).map((name, index) => [name, Number(row[names.length + index])]);
-    runs.get(row.slice(0, parameters.length).join('\t'))?.push(Object.fromEntries(entries) as Results);
+    const place = row.slice(0, parameters.length);
+    const cells = row.slice(names.length);
+    if (row.length !== head.length || !cells.every(isNumber))
+      refuse(`numbers in the row of ${place.join(', ')}`);
+    const entries = cells.map((cell, index) => [head[names.length + index], Number(cell)]);
+    const ofPoint = runs.get(place.join('\t')) ?? refuse(`only its own points, got ${place.join(', ')}`);
+    ofPoint.push(Object.fromEntries(entries) as Results); // its columns are checked
   }
-  const isWhole = [...runs.values()].every((ofPoint) => ofPoint.length > 0);
-  if (names.join() !== head.slice(0, names.length).join() || !isWhole)
-    throw new Error(`expected a table of ${experiment.name} with all its points`);
+  const xs = new Set(rows.map((row) => row[parameters.length - 1]));
+  const isMissing = ({ place }: Point): boolean =>
+    xs.has(String(place.at(-1))) && runs.get(place.join('\t'))?.length === 0;
+  if (rows.length === 0 || points.some(isMissing)) refuse('all its points');
   return resultOf(experiment, [...runs.values()]);
+}
+
+function isNumber(cell: string): boolean {
+  return cell === 'NaN' || (cell.trim() !== '' && !Number.isNaN(Number(cell)));
 }

@@ -48,7 +48,11 @@ export const shareBelowAll = numberKind(
   (value) => share.accepts(value) && value !== 1,
 );
 
-export const load = numberKind('a share above 0, where 1 is 100 %', (value) => isWithin(value, 1e-9, 1e9));
+export const load: Kind = {
+  range: 'a share above 0, where 1 is 100 %; on the command line up to 5',
+  accepts: (value) => isWithin(value, 1e-9, 1e9),
+  read: (text) => (readNumber(text) > 5 ? NaN : readNumber(text)), // probably meant as a percentage
+};
 
 export const count = (max: number): Kind =>
   numberKind(`a whole number from 1 to ${max}`, (value) => isWhole(value, 1, max));

@@ -87,6 +87,13 @@ test.each<ClosedForm>([
     ...{ value: speed, formula: leftOver, tolerance: 0.03 },
   })),
   {
+    what: 'the 95th percentile of one user at one element (M/M/1)',
+    scenario: { ...near, elements: [1], users: [1], measuredMs: 60 * hours },
+    value: ({ handlingTimeP95Ms = NaN }) => handlingTimeP95Ms / 10_000,
+    formula: (load) => Math.log(20) / (1 - load),
+    tolerance: 0.75,
+  },
+  {
     what: 'a user for each element: none waits for another (M/M/1)',
     scenario: { ...near, users: [10], measuredMs: 10 * hours },
     ...{ value: speed, formula: leftOver, tolerance: 0.03 },

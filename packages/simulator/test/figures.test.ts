@@ -1,6 +1,20 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { drawFigure, experiments, pointsOf, readTable, reportPage, writeTable } from '../src/index.ts';
-import type { Results } from '../src/index.ts';
+import {
+  changeExperiment,
+  doubtOf,
+  drawFigure,
+  estimate,
+  estimateOf,
+  experiments,
+  pointsOf,
+  readTable,
+  reportPage,
+  studyOf,
+  summaryOf,
+  writeTable,
+} from '../src/index.ts';
+import type { Experiment, Point, Results } from '../src/index.ts';
 import { resultOf } from '../src/experiment-result.ts';
 
 const run: Results = {
@@ -14,18 +28,38 @@ const run: Results = {
   requests: 100,
 };
 
+function figure(name: string): Experiment {
+  const found = experiments.find((experiment) => experiment.name === name);
+  if (found === undefined) throw new Error(`no figure ${name}`);
+  return found;
+}
+
+function resultFrom(experiment: Experiment, runsAt: (point: Point) => Partial<Results>[]) {
+  return resultOf(
+    experiment,
+    pointsOf(experiment).map((point) => runsAt(point).map((each) => ({ ...run, requests: 2_000, ...each }))),
+  );
+}
+
 test('experiments have names of their own', () => {
   expect(new Set(experiments.map(({ name }) => name)).size).toBe(experiments.length);
 });
 
-test.each(experiments.map((experiment) => [experiment.name, experiment] as const))(
+test.each(
+  experiments
+    .filter(({ statements }) => statements.length > 0)
+    .map((experiment) => [experiment.name, experiment] as const),
+)(
   '%s: statements are about points that exist, and do not hold if nothing has an effect; the table is read as it was written',
   (_name, experiment) => {
     const result = resultOf(
       experiment,
       pointsOf(experiment).map((_, index) => [run, { ...run, requests: index }]),
     );
-    expect(result.statements.some(({ isTrue }) => !isTrue)).toBe(true);
+    expect(result.statements.some(({ verdict }) => verdict === 'false')).toBe(true);
+    const nothing = Object.fromEntries(Object.keys(run).map((name) => [name, NaN]));
+    const { statements } = resultFrom(experiment, () => [nothing, nothing]);
+    expect(statements.filter(({ verdict }) => verdict !== 'undecided')).toEqual([]);
     expect(readTable(experiment, writeTable(result, ['made by hand']))).toEqual(result);
     expect(() => readTable(experiment, '')).toThrow(`expected a table of ${experiment.name}`);
   },
@@ -43,4 +77,106 @@ test('the report has every figure and needs no other host', async () => {
   expect(page).toContain(svg);
   expect(page).toContain('made by &lt;hand>');
   expect(page.replaceAll('http://www.w3.org/', '')).not.toMatch(/https?:|src=|@import/);
+});
+
+test.each([
+  ['true', [0.4]],
+  ['false', [0.79]],
+  ['undecided', [0.61]],
+  ['true', [0.4, 0.41, 0.42]],
+  ['false', [0.65, 0.66, 0.65]],
+  ['undecided', [0.4, 0.7, 0.6]],
+])('"least used is the fastest" is %s if it has 60 % and round robin %j', (verdict, roundRobin) => {
+  const { statements } = resultFrom(figure('session-monitoring'), ({ place: [policy] }) =>
+    roundRobin.map((speed) => ({
+      handlingSpeed: { 'least-used': 0.6, random: 0.2 }[String(policy)] ?? speed,
+    })),
+  );
+  expect(statements.find(({ text }) => text.includes('fastest policy'))?.verdict).toBe(verdict);
+});
+
+test('an explanation is given only for the published scenario, and for results that it describes', () => {
+  const isExplained = (experiment: Experiment, withPenaltyMs: number): boolean => {
+    const { statements } = resultFrom(experiment, ({ place: [penalty] }) =>
+      [0, 1].map((more) => ({ handlingTimeMs: more + (penalty === 0 ? 1_500 : withPenaltyMs) })),
+    );
+    expect(statements[1]?.verdict).toBe('false');
+    return statements[1]?.explanation !== undefined;
+  };
+  const planetLab = figure('planetlab');
+  expect(isExplained(planetLab, 1_200)).toBe(true);
+  expect(isExplained(planetLab, 1_480)).toBe(false);
+  expect(isExplained(changeExperiment(planetLab, { set: ['lanDelayMs=11'], vary: [] }), 1_200)).toBe(false);
+});
+
+test('"a failure costs about half" is false if failures cost nothing', () => {
+  const { statements } = resultFrom(figure('cookies-per-request'), () => [{}, {}]);
+  expect(statements[1]).toMatchObject({
+    text: expect.stringContaining('about half') as unknown,
+    verdict: 'false',
+  });
+});
+
+test('a difference has the paired t interval, however much the seeds differ', () => {
+  const speeds = { random: [0.1, 0.5, 0.9, 0.3], 'round-robin': [0.12, 0.53, 0.91, 0.34] };
+  const study = studyOf('study', { vary: { policy: ['random', 'round-robin'] } });
+  const result = resultFrom(study, ({ place: [policy] }) =>
+    speeds[policy as keyof typeof speeds].map((handlingSpeed) => ({ handlingSpeed })),
+  );
+  const { mean = NaN, halfWidth = NaN } = summaryOf(result).points[1]?.differences?.speed ?? {};
+  expect(mean).toBeCloseTo(2.5);
+  expect(halfWidth).toBeCloseTo(estimate([2, 3, 1, 4]).halfWidth);
+});
+
+test('all points of a figure have one estimator, even if some have fewer runs', () => {
+  const study = studyOf('study', { vary: { lanDelayMs: [5, 6] } });
+  const { points } = resultFrom(study, ({ place }) =>
+    Array.from({ length: Number(place.at(-1)) }, (_, seed) => ({
+      offeredLoad: 0.6 + seed / 100,
+      handlingSpeed: 0.5 - seed / 100,
+    })),
+  );
+  expect(points.map((point) => estimateOf('speed', point).mean.toFixed(1))).toEqual(['48.0', '47.5']);
+});
+
+test.each([
+  [{ requests: 2_000, queueGrowth: 10 }, undefined],
+  [{ requests: 2_000, queueGrowth: 200 }, 'not steady'],
+  [{ requests: 40 }, 'few requests'],
+  [{ requests: 0 }, 'no request completed'],
+])('a point with %j is doubted: %s', (results, doubt) => {
+  expect(doubtOf({ place: [], scenario: {}, runs: [{ ...run, ...results }] })).toBe(doubt);
+});
+
+test('eight curves have eight markers, and text of users stays text', async () => {
+  const study = studyOf('<b>', {
+    vary: { lanDelayMs: [1, 2, 3, 4, 5, 6, 7, 8], wanDelayMs: [1, 2] },
+    measures: ['speed'],
+    title: '<i>',
+  });
+  const result = resultFrom(study, () => [{}]);
+  const svg = await drawFigure(result);
+  const symbols = [...svg.matchAll(/role-legend-symbol[^>]*><path[^>]* d="([^"]*)"/g)];
+  expect(new Set(symbols.map(([, shape]) => shape)).size).toBe(8);
+  expect(reportPage([{ result, svg, table: '' }])).not.toMatch(/<i>|"#?<b>/);
+});
+
+const oldTable = readFileSync(
+  new URL('../../../scripts/releases/6cb51ea1/files/planetlab.tsv', import.meta.url),
+  'utf8',
+);
+
+test('a table of 6cb51ea1 opens whole, also as Windows saves it', () => {
+  const { points } = readTable(figure('planetlab'), oldTable);
+  expect(points.map(({ runs }) => runs.length)).toEqual(Array(8).fill(2));
+  expect(points[0]?.runs[1]).toMatchObject({ handlingTimeMs: 1621.2397960841822, requests: 773 });
+  expect(readTable(figure('planetlab'), `\uFEFF${oldTable.replaceAll('\n', '\r\n')}`).points).toEqual(points);
+});
+
+test.each([
+  ['numbers in the row of 0, normal', oldTable.replace('0.42326', '0,42326')],
+  ['only its own points, got 0, abnormal', oldTable.replace('\tnormal', '\tabnormal')],
+  ['all its points', oldTable.replaceAll(/^1\tbackup.*\n/gm, '')],
+])('a damaged table is refused: %s', (text, table) => {
+  expect(() => readTable(figure('planetlab'), table)).toThrow(text);
 });

@@ -1,6 +1,8 @@
+import { policyDefinitions } from '@rserpool/core';
 import { expect, test } from 'vitest';
-import { estimate, simulate } from '../src/index.ts';
+import { describeParameters, estimate, scenarioDefaults, simulate } from '../src/index.ts';
 import type { Results, Scenario, TimedEvent } from '../src/index.ts';
+import { readParameter } from '../src/parameters.ts';
 import { estimateAtTarget } from '../src/repetitions.ts';
 import type { Estimate } from '../src/repetitions.ts';
 
@@ -18,7 +20,9 @@ test.each<[what: string, scenario: Partial<Scenario>]>([
   const [exact, fast] = [simulate({ ...all, mode: 'exact' }, 1), simulate({ ...all, mode: 'fast' }, 1)];
   expect(exact.failoversPerRequest).toBeGreaterThan(0.1);
   for (const [name, value] of Object.entries(exact))
-    expect(fast[name as keyof Results] / value, name).toBeCloseTo(1, 6);
+    expect(Math.abs((fast[name as keyof Results] ?? NaN) - value), name).toBeLessThanOrEqual(
+      5e-7 * Math.abs(Number(value)),
+    );
 });
 
 test('as shipped, two registrars that fail all the time are as good as one that does not, and one is worse', () => {
@@ -107,4 +111,21 @@ test('as shipped, a request starts after four round trips: resolution, two to co
 test('requests that are longer than the run are not faster than an idle element', () => {
   const long = { calculationsPerRequest: 6e8, calculationsPerCookie: 1e6, measuredMs: 600_000 };
   expect(simulate(long, 1).handlingSpeed).toBeLessThanOrEqual(1);
+});
+
+test.each(policyDefinitions.map(({ name }) => name))('%s can be simulated', (policy) => {
+  const small = {
+    policy,
+    elements: [3],
+    users: [9],
+    targetUtilization: 0.2,
+    warmUpMs: 600_000,
+    measuredMs: 300_000,
+  };
+  expect(simulate(small as Partial<Scenario>, 1).handlingSpeed).toBeGreaterThan(0.3);
+});
+
+test('every default is read from the text that is shown for it', () => {
+  const read = describeParameters().flatMap(({ name, paper }) => Object.entries(readParameter(name, paper)));
+  expect(Object.fromEntries(read)).toEqual(scenarioDefaults);
 });

@@ -1,5 +1,7 @@
-import { isRising, spread, vary } from '../experiment.ts';
-import type { Experiment } from '../experiment.ts';
+import { vary } from '../experiment.ts';
+import type { Experiment, Margins, Place, Reading } from '../experiment.ts';
+import { above, alike, below, claim, falling, near, rising } from '../margins.ts';
+import { sum } from '../scenario.ts';
 import { areRanked, pairs, policies, policy, vanishing } from './vanishing-elements.ts';
 
 // How failures are detected: chapter 5.1 of the IJAIT paper.
@@ -22,42 +24,55 @@ export const dynamicPools: Experiment = {
     { measure: 'utilization', range: [40, 65] },
     { measure: 'speed', range: [0, 90] },
   ],
+  repetitions: 8,
   statements: [
-    {
-      text: 'Short uptimes are critical only if there is network delay, and only when they are very short (least used).',
-      holds: ({ speed }) =>
-        spread(uptimes.map((uptime) => speed('least-used', 0, uptime))) < 5 &&
-        speed('least-used', 50, 0.1) < 10 &&
-        speed('least-used', 50, 2) > 75,
-    },
-    {
-      text: 'Least used is the best policy everywhere.',
-      holds: ({ speed }) =>
-        pairs(delaysMs, uptimes).every((place) =>
-          policies.every((name) => speed(name, ...place) <= speed('least-used', ...place)),
+    claim(
+      'Short uptimes are critical only if there is network delay, and only when they are very short (least used).',
+      ({ speed }) => [
+        alike(
+          uptimes.map((uptime) => speed('least-used', 0, uptime)),
+          5,
         ),
-    },
-    {
-      text: 'The shorter the uptimes, the more round robin resembles random: no list stays the same for a whole round.',
-      holds: ({ speed }) =>
-        delaysMs.every((delay) => {
+        below(speed('least-used', 50, 0.1), 10),
+        above(speed('least-used', 50, 2), 75),
+      ],
+    ),
+    claim('Least used is the best policy everywhere.', ({ speed }) =>
+      pairs(delaysMs, uptimes).map((place) =>
+        policies.slice(1).map((name) => above(speed('least-used', ...place), speed(name, ...place))),
+      ),
+    ),
+    claim(
+      'The shorter the uptimes, the more round robin resembles random: no list stays the same for a whole round.',
+      ({ speed }) =>
+        delaysMs.map((delay) => {
           const lead = (uptime: number): number =>
             speed('round-robin', delay, uptime) - speed('random', delay, uptime);
-          return lead(5) > 5 && Math.abs(lead(0.1)) < lead(5) / 2;
+          return [above(lead(5), 5), near(lead(0.1), 0, lead(5) / 2)];
         }),
-    },
-    {
-      text: 'Except for extremely short uptimes, the utilization stays at the 60 % that requests ask for.',
-      holds: ({ workDone }) =>
-        pairs(delaysMs, uptimes.slice(2)).every((place) =>
-          policies.every((name) => Math.abs(workDone(name, ...place) - 100) < 5),
+    ),
+    claim(
+      'Except for extremely short uptimes, the utilization stays at the 60 % that requests ask for.',
+      ({ utilization }) =>
+        pairs(delaysMs, uptimes.slice(2)).map((place) =>
+          policies.map((name) => near(utilization(name, ...place), 60, 3)),
         ),
-    },
+    ),
   ],
 };
 
 const shares = [0, 12.5, 25, 37.5, 50, 62.5, 75, 87.5, 100];
 const intervalsS = [1, 10, 100];
+
+/** @param places each a policy and a share */
+function isUtilizationAlike({ workDone }: Reading, places: readonly Place[]): Margins {
+  return places.map(([name = '', share = 0]) =>
+    alike(
+      intervalsS.map((interval) => workDone(name, interval, share)),
+      5,
+    ),
+  );
+}
 
 export const cleanShutdowns: Experiment = {
   name: 'clean-shutdowns',
@@ -77,44 +92,58 @@ export const cleanShutdowns: Experiment = {
     { measure: 'utilization', range: [60, 87] },
     { measure: 'speed', range: [0, 90] },
   ],
+  repetitions: 12,
   statements: [
-    {
-      text: 'The fewer elements leave gracefully, the higher is the utilization, because work is done again, and the slower are requests.',
-      holds: ({ speed, workDone }) =>
-        policies.every((name) =>
-          intervalsS.every(
-            (interval) =>
-              speed.rises(shares.map((share) => [name, interval, share])) &&
-              workDone.falls(shares.map((share) => [name, interval, share])),
+    claim(
+      'The fewer elements leave gracefully, the higher is the utilization, because work is done again, and the slower are requests.',
+      ({ speed, workDone }) =>
+        pairs(policies, intervalsS).map((curve) => [
+          rising(
+            shares.map((share) => speed(...curve, share)),
+            2,
           ),
+          falling(
+            shares.map((share) => workDone(...curve, share)),
+            2,
+          ),
+        ]),
+    ),
+    claim(
+      'This effect on the utilization is smallest for least used, and largest for random.',
+      ({ workDone }) =>
+        rising(
+          policies.map((name) => workDone(name, 1, 0) - workDone(name, 1, 100)),
+          0,
         ),
-    },
-    {
-      text: 'This effect on the utilization is smallest for least used, and largest for random.',
-      holds: ({ workDone }) =>
-        isRising(policies.map((name) => workDone(name, 1, 0) - workDone(name, 1, 100))),
-    },
-    {
-      text: 'The utilization hardly depends on the session keep-alive interval: a user that waits uses no element.',
-      holds: ({ workDone }) =>
-        shares.every((share) =>
-          policies.every((name) => spread(intervalsS.map((interval) => workDone(name, interval, share))) < 5),
-        ),
-      difference:
-        'It is true of least used, and of the others while most elements leave gracefully. Otherwise they are overloaded with lost work. Then users that notice failures late ask for less: random falls from 86 to 70 %. The simulator of the papers gives the same, 85 and 70 %.',
-    },
-    {
-      text: 'The speed depends on it very much, except where all elements leave gracefully.',
-      holds: ({ speed }) =>
-        policies.every((name) => {
-          const total = (interval: number): number =>
-            shares.slice(0, -1).reduce((sum, share) => sum + speed(name, interval, share), 0);
-          return (
-            total(100) < total(1) / 1.5 &&
-            spread(intervalsS.map((interval) => speed(name, interval, 100))) < 3
-          );
-        }),
-    },
+    ),
+    claim(
+      'The utilization hardly depends on the session keep-alive interval: a user that waits uses no element.',
+      (reading) => isUtilizationAlike(reading, pairs(policies, shares)),
+      {
+        difference:
+          'It is true of least used, and of the others while most elements leave gracefully. Otherwise lost work overloads them, and users that notice failures late ask for less. The simulator of the papers shows the same.',
+        exception: (reading) => [
+          isUtilizationAlike(reading, [
+            ...pairs(['least-used'], shares),
+            ...pairs(policies, shares.slice(-3)),
+          ]),
+          below(reading.workDone('random', 100, 0), reading.workDone('random', 1, 0)),
+        ],
+      },
+    ),
+    claim('The speed depends on it very much, except where all elements leave gracefully.', ({ speed }) =>
+      policies.map((name) => {
+        const total = (interval: number): number =>
+          sum(shares.slice(0, -1).map((share) => speed(name, interval, share)));
+        return [
+          below(total(100), total(1) / 1.5),
+          alike(
+            intervalsS.map((interval) => speed(name, interval, 100)),
+            3,
+          ),
+        ];
+      }),
+    ),
   ],
 };
 
@@ -140,33 +169,34 @@ export const sessionMonitoring: Experiment = {
     { measure: 'utilization', range: [43, 51] },
     { measure: 'speed', range: [10, 90] },
   ],
+  repetitions: 12,
   statements: [
-    {
-      text: 'Lost work raises the utilization from 40 % to about 43.5 % (least used), 45 % (round robin) and 47 % (random).',
-      // 40 % of useful work and what is lost: unlike the utilization, this does not vary with the requests that a seed happens to give
-      holds: ({ goodput }) =>
-        ([43.5, 45, 47] as const).every((published, index) => {
+    claim(
+      'Lost work raises the utilization from 40 % to about 43.5 % (least used), 45 % (round robin) and 47 % (random).',
+      ({ goodput }) =>
+        [43.5, 45, 47].map((published, index) => {
+          // 40 % of useful work and what is lost: unlike the utilization, this does not vary with the requests that a seed happens to give
           const used = sessionIntervalsS.map(
             (interval) => 4_000 / goodput(policies[index] ?? '', 1, interval),
           );
-          return Math.abs(used.reduce((total, one) => total + one) / used.length - published) < 0.75;
+          return near(sum(used) / used.length, published, 0.75);
         }),
-    },
-    {
-      text: 'The longer the interval, the slower requests are handled, whatever the policy is.',
-      holds: ({ speed }) =>
-        pairs(policies, intervalsS).every((curve) =>
-          speed.falls(sessionIntervalsS.map((interval) => [...curve, interval])),
+    ),
+    claim('The longer the interval, the slower requests are handled, whatever the policy is.', ({ speed }) =>
+      pairs(policies, intervalsS).map((curve) =>
+        falling(
+          sessionIntervalsS.map((interval) => speed(...curve, interval)),
+          2,
         ),
-    },
-    {
-      text: 'Least used is the fastest policy, and random the slowest.',
-      holds: (reading) => areRanked(reading, pairs(intervalsS, sessionIntervalsS)),
-    },
-    {
-      text: 'How often the registrar asks matters little: a hundred times less often costs at most a tenth of the speed.',
-      holds: ({ speed }) => policies.every((name) => speed(name, 100, 1) > 0.9 * speed(name, 1, 1)),
-    },
+      ),
+    ),
+    claim('Least used is the fastest policy, and random the slowest.', (reading) =>
+      areRanked(reading, pairs(intervalsS, sessionIntervalsS)),
+    ),
+    claim(
+      'How often the registrar asks matters little: a hundred times less often costs at most a tenth of the speed.',
+      ({ speed }) => policies.map((name) => above(speed(name, 100, 1), 0.9 * speed(name, 1, 1))),
+    ),
   ],
 };
 
@@ -174,6 +204,10 @@ export const sessionMonitoring: Experiment = {
 const shortRequests = { ...vanishing, targetUtilization: 0.25, calculationsPerRequest: 1e6 };
 const elementIntervalsS = [1, 2, 3.5, 5, 7.5, 10, 15, 22.5, 30];
 const uptimesS = [2, 5, 10];
+
+function slowsDown({ speed }: Reading, curves: readonly Place[]): Margins {
+  return curves.map((curve) => falling(elementIntervalsS.map((interval) => speed(...curve, interval))));
+}
 
 export const elementMonitoring: Experiment = {
   name: 'element-monitoring',
@@ -193,31 +227,35 @@ export const elementMonitoring: Experiment = {
     { measure: 'utilization', range: [20, 80] },
     { measure: 'speed', range: [0, 70] },
   ],
+  repetitions: 3,
   statements: [
-    {
-      text: 'Least used is the fastest policy, and random the slowest.',
-      holds: (reading) => areRanked(reading, pairs(uptimesS, elementIntervalsS)),
-    },
-    {
-      text: 'The longer the interval and the shorter the uptime, the slower requests are handled.',
-      holds: ({ speed }) =>
-        policies.every(
-          (name) =>
-            uptimesS.every((uptime) =>
-              speed.falls(elementIntervalsS.map((interval) => [name, uptime, interval])),
-            ) &&
-            elementIntervalsS.every((interval) =>
-              speed.rises(uptimesS.map((uptime) => [name, uptime, interval])),
-            ),
+    claim('Least used is the fastest policy, and random the slowest.', (reading) =>
+      areRanked(reading, pairs(uptimesS, elementIntervalsS)),
+    ),
+    claim(
+      'The longer the interval and the shorter the uptime, the slower requests are handled.',
+      (reading) => [
+        slowsDown(reading, pairs(policies, uptimesS)),
+        pairs(policies, elementIntervalsS).map(([name = '', interval = 0]) =>
+          rising(uptimesS.map((uptime) => reading.speed(name, uptime, interval))),
         ),
-      difference:
-        'It is true except for round robin and random with an uptime of 2 s. They are so overloaded that their speed is about 1 % at every interval, and cannot fall.',
-    },
-    {
-      text: 'For very short uptimes, the utilization falls with the interval: users wait instead of having work done again.',
-      holds: ({ utilization }) =>
-        policies.every((name) => utilization(name, 2, 30) < utilization(name, 2, 1) - 1),
-    },
+      ],
+      {
+        difference:
+          'It is true except for round robin and random with an uptime of 2 s. They are so overloaded that their speed is below 2 % at every interval.',
+        exception: (reading) => [
+          slowsDown(reading, [['least-used', 2], ...pairs(policies, uptimesS.slice(1))]),
+          pairs(policies.slice(1), elementIntervalsS).map(([name = '', interval = 0]) =>
+            below(reading.speed(name, 2, interval), 2),
+          ),
+        ],
+      },
+    ),
+    claim(
+      'For very short uptimes, the utilization falls with the interval: users wait instead of having work done again.',
+      ({ utilization }) =>
+        policies.map((name) => below(utilization(name, 2, 30), utilization(name, 2, 1) - 1)),
+    ),
   ],
 };
 
@@ -241,25 +279,23 @@ export const failureReports: Experiment = {
     })),
   ],
   panels: [{ measure: 'speed', range: [5, 50] }],
+  repetitions: 3,
   statements: [
-    {
-      text: 'If the first report removes an element, thirty times fewer keep-alives cost only about 4 points of speed.',
-      holds: ({ speed }) => policies.every((name) => speed(name, 1, 1) - speed(name, 30, 1) < 6),
-    },
-    {
-      text: 'The more reports it takes, the more the keep-alive interval matters.',
-      holds: ({ speed }) =>
-        policies.every((name) =>
-          isRising(
-            reports.map((count) => speed(name, 1, count) - speed(name, 30, count)),
-            3,
-          ),
+    claim(
+      'If the first report removes an element, thirty times fewer keep-alives cost only about 4 points of speed.',
+      ({ speed }) => policies.map((name) => below(speed(name, 1, 1) - speed(name, 30, 1), 6)),
+    ),
+    claim('The more reports it takes, the more the keep-alive interval matters.', ({ speed }) =>
+      policies.map((name) =>
+        rising(
+          reports.map((count) => speed(name, 1, count) - speed(name, 30, count)),
+          3,
         ),
-    },
-    {
-      text: 'Reports are effective for all three policies.',
-      holds: ({ speed }) => policies.every((name) => speed(name, 30, 1) > 1.5 * speed(name, 30, 10)),
-    },
+      ),
+    ),
+    claim('Reports are effective for all three policies.', ({ speed }) =>
+      policies.map((name) => above(speed(name, 30, 1), 1.5 * speed(name, 30, 10))),
+    ),
   ],
 };
 
@@ -288,16 +324,15 @@ export const shortAndLong: Experiment = {
     })),
   ],
   panels: [{ measure: 'speed', range: [0, 100] }],
+  repetitions: 6,
   statements: [
-    {
-      text: 'Users must notice failures soon, whatever the size of requests is.',
-      holds: ({ speed }) =>
-        requestTimesS.every((size) => speed(1, rarely, size) < 0.9 * speed(1, often, size)),
-    },
-    {
-      text: 'The shorter requests are, the more it matters that the registrar notices failures soon.',
-      holds: ({ speed }) =>
-        isRising(requestTimesS.map((size) => speed(30, often, size) / speed(1, often, size))),
-    },
+    claim('Users must notice failures soon, whatever the size of requests is.', ({ speed }) =>
+      requestTimesS.map((size) => below(speed(1, rarely, size), 0.9 * speed(1, often, size))),
+    ),
+    claim(
+      'The shorter requests are, the more it matters that the registrar notices failures soon.',
+      ({ speed }) =>
+        rising(requestTimesS.map((size) => (100 * speed(30, often, size)) / speed(1, often, size))),
+    ),
   ],
 };

@@ -1,5 +1,6 @@
 import { vary } from '../experiment.ts';
-import type { Experiment, Reading } from '../experiment.ts';
+import type { Experiment } from '../experiment.ts';
+import { above, below, claim, falling, near, rising } from '../margins.ts';
 import { areRanked, pairs, policies, policy, vanishing } from './vanishing-elements.ts';
 
 // How a request goes on after a failure: chapter 5.2 of the IJAIT paper.
@@ -25,40 +26,44 @@ export const abortAndRestart: Experiment = {
     { measure: 'utilization', range: [10, 100] },
     { measure: 'speed', range: [0, 100] },
   ],
+  repetitions: 12,
   statements: [
-    {
-      text: 'Where elements live long, hardly any work is lost, and requests become only a little slower.',
-      holds: ({ speed, workDone }) =>
-        policies.every(
-          (name) =>
-            sizes.every((size) => workDone(name, 1_000, size) < 110) &&
-            speed(name, 1_000, 10) - speed(name, 1_000, 50) < 10,
-        ),
-    },
-    {
-      text: 'With an uptime of 50 s, long requests raise the utilization and lose speed, with least used less than with the other policies.',
-      holds: ({ speed, utilization }) =>
-        (['round-robin', 'random'] as const).every(
-          (name) =>
-            utilization(name, 50, 17.5) > utilization(name, 50, 1) + 10 &&
-            speed(name, 50, 17.5) < speed(name, 50, 1) - 20 &&
-            utilization(name, 50, 17.5) > utilization('least-used', 50, 17.5),
-        ),
-    },
-    {
-      text: 'With an uptime of 20 s, long requests overload the pool: least used almost reaches a utilization of 95 %, the other policies less than 85 %.',
-      holds: ({ utilization }: Reading): boolean => {
-        const highest = policies.map((name) =>
-          Math.max(...sizes.slice(-3).map((size) => utilization(name, 20, size))),
-        );
-        const [leastUsed = 0, ...others] = highest;
-        return leastUsed > 90 && leastUsed < 97 && others.every((one) => one < 85);
+    claim(
+      'Where elements live long, hardly any work is lost, and requests become only a little slower.',
+      ({ speed, workDone }) =>
+        policies.map((name) => [
+          sizes.map((size) => below(workDone(name, 1_000, size), 110)),
+          below(speed(name, 1_000, 10) - speed(name, 1_000, 50), 10),
+        ]),
+    ),
+    claim(
+      'With an uptime of 50 s, long requests raise the utilization and lose speed, with least used less than with the other policies.',
+      ({ speed, utilization }) =>
+        policies
+          .slice(1)
+          .map((name) => [
+            above(utilization(name, 50, 17.5), utilization(name, 50, 1) + 10),
+            below(speed(name, 50, 17.5), speed(name, 50, 1) - 20),
+            above(utilization(name, 50, 17.5), utilization('least-used', 50, 17.5)),
+          ]),
+    ),
+    claim(
+      'With an uptime of 20 s, long requests overload the pool: least used almost reaches a utilization of 95 %, the other policies less than 85 %.',
+      ({ utilization }) => {
+        const longest = (name: string): number[] =>
+          sizes.slice(-3).map((size) => utilization(name, 20, size));
+        return [
+          near(Math.max(...longest('least-used')), 93.5, 3.5),
+          policies
+            .slice(1)
+            .flatMap(longest)
+            .map((used) => below(used, 85)),
+        ];
       },
-    },
-    {
-      text: 'Least used is the fastest policy, and random the slowest.',
-      holds: (reading) => areRanked(reading, pairs(uptimesS, sizes)),
-    },
+    ),
+    claim('Least used is the fastest policy, and random the slowest.', (reading) =>
+      areRanked(reading, pairs(uptimesS, sizes)),
+    ),
   ],
 };
 
@@ -83,31 +88,34 @@ export const stateCookies: Experiment = {
     { measure: 'utilization', range: [60, 95] },
     { measure: 'speed', range: [0, 90] },
   ],
+  repetitions: 12,
   statements: [
-    {
-      text: 'The rarer the cookies and the shorter the uptimes, the higher is the utilization, and the slower are requests.',
-      holds: ({ speed, workDone }) =>
-        policies.every(
-          (name) =>
-            cookieUptimesS.every(
-              (uptime) =>
-                workDone.rises(cookieShares.map((share) => [name, uptime, share])) &&
-                speed.falls(cookieShares.map((share) => [name, uptime, share])),
-            ) &&
-            // With more cookies, there is hardly anything to lose.
-            cookieShares
-              .slice(3)
-              .every(
-                (share) =>
-                  workDone.falls(cookieUptimesS.map((uptime) => [name, uptime, share])) &&
-                  speed.rises(cookieUptimesS.map((uptime) => [name, uptime, share])),
-              ),
-        ),
-    },
-    {
-      text: 'Least used is the fastest policy, and random the slowest.',
-      holds: (reading) => areRanked(reading, pairs(cookieUptimesS, cookieShares)),
-    },
+    claim(
+      'The rarer the cookies and the shorter the uptimes, the higher is the utilization, and the slower are requests.',
+      ({ speed, workDone }) =>
+        policies.map((name) => [
+          cookieUptimesS.map((uptime) => [
+            rising(
+              cookieShares.map((share) => workDone(name, uptime, share)),
+              2,
+            ),
+            falling(
+              cookieShares.map((share) => speed(name, uptime, share)),
+              2,
+            ),
+          ]),
+          // With more cookies, there is hardly anything to lose.
+          cookieShares
+            .slice(3)
+            .map((share) => [
+              falling(cookieUptimesS.map((uptime) => workDone(name, uptime, share))),
+              rising(cookieUptimesS.map((uptime) => speed(name, uptime, share))),
+            ]),
+        ]),
+    ),
+    claim('Least used is the fastest policy, and random the slowest.', (reading) =>
+      areRanked(reading, pairs(cookieUptimesS, cookieShares)),
+    ),
   ],
 };
 
@@ -133,24 +141,34 @@ export const cookiesPerRequest: Experiment = {
     { measure: 'cookies', range: [0, 50] },
     { measure: 'goodput', range: [90, 100] },
   ],
+  repetitions: 12,
   statements: [
-    {
-      text: 'With an uptime of 10 request times, 2.5 cookies per request give a goodput of 98 %.',
-      holds: ({ cookies, goodput }) =>
-        Math.abs(cookies(10, 98) - 2.5) < 0.001 && Math.abs(goodput(10, 98) - 98) < 0.5,
-    },
-    {
-      text: 'A failure costs about half of the work between two cookies, so that the goodput is at least what the formula says.',
-      holds: ({ goodput }) =>
-        uptimes.every((uptime) => goodputs.every((wanted) => goodput(uptime, wanted) > wanted - 0.5)),
-    },
-    {
-      text: 'Unless elements live very shortly or the goodput must be extremely high, a few cookies are enough.',
-      holds: ({ cookies }) =>
+    claim(
+      'With an uptime of 10 request times, 2.5 cookies per request give a goodput of 98 %.',
+      ({ cookies, goodput }) => [near(cookies(10, 98), 2.5, 0.001), near(goodput(10, 98), 98, 0.5)],
+    ),
+    claim(
+      'A failure costs about half of the work between two cookies, so that the goodput is at least what the formula says.',
+      ({ goodput }) => [
+        uptimes.map((uptime) => goodputs.map((wanted) => above(goodput(uptime, wanted), wanted - 0.5))),
+        // Where cookies are much more frequent than requests, the loss is not much less either.
+        goodputs.map((wanted) => above(100 - goodput(1, wanted), 0.75 * (100 - wanted))),
+      ],
+    ),
+    claim(
+      'Unless elements live very shortly or the goodput must be extremely high, a few cookies are enough.',
+      ({ cookies, goodput }) =>
         uptimes
           .slice(1)
-          .every((uptime) => goodputs.slice(0, -1).every((goodput) => cookies(uptime, goodput) < 5.1)),
-    },
+          .map((uptime) =>
+            goodputs
+              .slice(0, -1)
+              .map((wanted) => [
+                below(cookies(uptime, wanted), 5.1),
+                above(goodput(uptime, wanted), wanted - 0.5),
+              ]),
+          ),
+    ),
   ],
 };
 
@@ -174,16 +192,14 @@ export const failoverMechanisms: Experiment = {
     })),
   ],
   panels: [{ measure: 'speed', range: [0, 100] }],
+  repetitions: 12,
   statements: [
-    {
-      text: 'If elements are reliable enough, it is good enough to begin anew.',
-      holds: ({ speed }) => speed('begin anew', 20) > 0.95 * speed('ten state cookies', 20),
-    },
-    {
-      text: 'State cookies are simple, and keep requests fast where elements fail often.',
-      holds: ({ speed }) =>
-        speed('ten state cookies', 2) > 1.5 * speed('begin anew', 2) &&
-        speed('ten state cookies', 2) > 0.8 * speed('ten state cookies', 20),
-    },
+    claim('If elements are reliable enough, it is good enough to begin anew.', ({ speed }) =>
+      above(speed('begin anew', 20), 0.95 * speed('ten state cookies', 20)),
+    ),
+    claim('State cookies are simple, and keep requests fast where elements fail often.', ({ speed }) => [
+      above(speed('ten state cookies', 2), 1.5 * speed('begin anew', 2)),
+      above(speed('ten state cookies', 2), 0.8 * speed('ten state cookies', 20)),
+    ]),
   ],
 };

@@ -1,5 +1,6 @@
 import { vary } from '../experiment.ts';
-import type { Place, Reading, Value } from '../experiment.ts';
+import type { Margins, Place, Reading, Value } from '../experiment.ts';
+import { falling } from '../margins.ts';
 import type { Scenario } from '../scenario.ts';
 
 // What the experiments have in common of T. Dreibholz, E. P. Rathgeb: "Overview and Evaluation of the Server Redundancy and Session Failover Mechanisms in the
@@ -22,8 +23,8 @@ export const vanishing = {
 } satisfies Partial<Scenario>;
 
 /** Whether least used is the fastest policy and random the slowest, at each of these places of a figure. */
-export function areRanked({ speed }: Reading, places: readonly Place[]): boolean {
-  return places.every((place) => speed.falls(policies.map((name) => [name, ...place])));
+export function areRanked({ speed }: Reading, places: readonly Place[]): Margins {
+  return places.map((place) => falling(policies.map((name) => speed(name, ...place))));
 }
 
 /** Each pair of a value of the second parameter and one of x. */

@@ -1,0 +1,70 @@
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  type Changes,
+  changeExperiment,
+  commentsOf,
+  drawFigure,
+  type Experiment,
+  type ExperimentResult,
+  readTable,
+  type ReportedFigure,
+} from '@rserpool/simulator';
+
+const changesLabel = 'changes: ';
+
+/** The comment of a table from which {@link earlierFigure} knows what it shows. */
+export function changesComment(changes: Changes): string {
+  return changesLabel + JSON.stringify(changes);
+}
+
+/** Tables of version 0.1 have only their command line. */
+function changesOf(table: string): Changes {
+  const comments = commentsOf(table);
+  const line = comments.find((comment) => comment.startsWith(changesLabel));
+  if (line !== undefined) return JSON.parse(line.slice(changesLabel.length)) as Changes; // changeExperiment checks them
+  const options = [...(comments[0] ?? '').matchAll(/ --(set|profile)[ =](\S+)/g)];
+  return {
+    set: options.map(([, option, value = '']) => (option === 'set' ? value : `profile=${value}`)),
+    vary: [],
+  };
+}
+
+export interface TabledResult {
+  readonly result: ExperimentResult;
+  readonly table: string;
+}
+
+/** The figure as its table in the folder has it, if there is one. */
+export async function earlierFigure(
+  experiment: Experiment,
+  folder: string,
+): Promise<TabledResult | undefined> {
+  const path = join(folder, `${experiment.name}.tsv`);
+  if (!existsSync(path)) return undefined;
+  const table = await readFile(path, 'utf8');
+  try {
+    return { result: readTable(changeExperiment(experiment, changesOf(table)), table), table };
+  } catch (cause) {
+    throw new Error(`${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+  }
+}
+
+/** Writes picture and table. A table whose runs are in no store is kept as NAME.tsv.old. */
+export async function writeFigure(
+  { result, table }: TabledResult,
+  folder: string,
+): Promise<ReportedFigure & { readonly files: string[] }> {
+  const path = join(folder, result.experiment.name);
+  const svg = await drawFigure(result);
+  await mkdir(folder, { recursive: true });
+  const before = existsSync(`${path}.tsv`) ? await readFile(`${path}.tsv`, 'utf8') : undefined;
+  if (before !== table) {
+    if (before?.includes(`# ${changesLabel}`) === false) await rename(`${path}.tsv`, `${path}.tsv.old`);
+    await writeFile(`${path}.tsv.new`, table);
+    await rename(`${path}.tsv.new`, `${path}.tsv`); // a kill must not leave half a table
+  }
+  await writeFile(`${path}.svg`, svg);
+  return { result, svg, table, files: [`${path}.svg`, `${path}.tsv`] };
+}

@@ -1,0 +1,60 @@
+import {
+  doubtTexts,
+  estimateText,
+  type ExperimentResult,
+  measures,
+  type Summary,
+  summaryOf,
+} from '@rserpool/simulator';
+import type { Output } from '../output/output.ts';
+
+/** Prints what the paper says about a figure, or else its numbers. Warnings go to `warn`. */
+export function printResult(
+  result: ExperimentResult,
+  files: readonly string[],
+  {
+    output,
+    json,
+    warn,
+  }: { readonly output: Output; readonly json: boolean; readonly warn: (text: string) => void },
+): void {
+  const { name, title, figure, changes = [] } = result.experiment;
+  const summary = summaryOf(result);
+  if (json) output.json({ event: 'figure', name, title, changes, ...summary, files });
+  else {
+    output.line(`${title} (${name}: ${figure})`);
+    if (changes.length > 0) output.line(`  changed: ${changes.join(', ')}`);
+    for (const { text, verdict, explanation } of summary.statements) {
+      output.line(`  ${(verdict === 'false' ? 'FALSE' : verdict).padEnd(5)}  ${text}`);
+      if (explanation !== undefined) output.line(`         ${explanation}`);
+    }
+    if (summary.statements.length === 0) printNumbers(result, summary, output);
+    if (files.length > 0) output.line(`  ${files.join(', ')}`);
+  }
+  for (const [doubt, text] of Object.entries(doubtTexts)) {
+    const { length } = summary.points.filter((point) => point.doubt === doubt);
+    if (length > 0) warn(`${name}: ${doubt} at ${length} of ${summary.points.length} points: ${text}`);
+  }
+}
+
+function printNumbers({ experiment }: ExperimentResult, { points, baseline }: Summary, output: Output): void {
+  const names = experiment.panels.map(({ measure }) => measure);
+  const head = [...Object.keys(points[0]?.at ?? {}), ...names.map((name) => measures[name].title)];
+  const cells = (at: object, estimates: Summary['points'][number]['estimates'], plus = ''): string[] => [
+    ...Object.values(at).map(String),
+    ...names.map((name) => {
+      const { mean = NaN, halfWidth = NaN } = estimates[name] ?? {};
+      return `${mean > 0 ? plus : ''}${estimateText({ mean, halfWidth })}`;
+    }),
+  ];
+  output.table(
+    [...head, 'runs', ''],
+    points.map(({ at, estimates, runs, doubt = '' }) => [...cells(at, estimates), String(runs), doubt]),
+  );
+  const differences = points.flatMap(({ at, differences: paired }) =>
+    paired ? [cells(at, paired, '+')] : [],
+  );
+  if (differences.length === 0) return;
+  output.line(`\nDifferences to ${baseline.name}=${baseline.value}, paired by seed:`);
+  output.table(head, differences);
+}

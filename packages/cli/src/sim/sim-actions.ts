@@ -1,0 +1,182 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { scriptingPool } from '@rserpool/run';
+import {
+  Campaign,
+  describeParameters,
+  doubtOf,
+  type Experiment,
+  type ExperimentResult,
+  experiments,
+  hintsOf,
+  type ReportedFigure,
+  reportPage,
+  type RunOptions,
+  writeTable,
+} from '@rserpool/simulator';
+import { CommandError, ExitCode } from '../exit-code.ts';
+import type { CommandContext } from '../program/define-command.ts';
+import { chosenExperiments } from './chosen-experiments.ts';
+import { changesComment, earlierFigure, type TabledResult, writeFigure } from './figure-files.ts';
+import { poolRunner } from './pool-runner.ts';
+import { printResult } from './print-result.ts';
+import { simPoolOptions, type SimValues } from './sim-settings.ts';
+
+/** What `rserpool sim ACTION NAME...` does. */
+export async function runAction(
+  context: CommandContext,
+  values: SimValues,
+  [action = '', ...names]: readonly string[],
+): Promise<ExitCode> {
+  const { output } = context;
+  const { json, profile, vary } = values;
+  if (action === 'parameters') return printParameters(context, json);
+  const changes = { set: profile === undefined ? values.set : [`profile=${profile}`, ...values.set], vary };
+  const chosen = await asUsage(() => chosenExperiments(names, changes));
+  if (action === 'list') return printFigures(context, json, chosen);
+
+  const folder = values.output ?? '.';
+  const earlier =
+    action === 'report' ? await earlierFigures(chosen, values, folder) : new Map<Experiment, TabledResult>();
+  const missing = chosen.filter((experiment) => !earlier.has(experiment));
+  const options = runOptionsOf(context, values, action === 'check' ? values.output : folder);
+  const campaign = await asUsage(() => new Campaign(missing, options));
+  for (const experiment of missing)
+    for (const hint of hintsOf(experiment)) warn(`${experiment.name}: ${hint}`);
+  const { damagedLines } = campaign.store;
+  if (damagedLines > 0) warn(`${options.store}: damaged lines are ignored: ${damagedLines}`);
+  if (values.dryRun) return printCounts(context, json, campaign, campaign.missingTasks().length, 'missing');
+
+  const origin = [
+    `rserpool ${process.argv.slice(2).join(' ')}`,
+    `${options.version}, simulator ${campaign.code}`,
+    'Seeds are 1, 2, 3 ... for each point.',
+    changesComment(changes),
+  ];
+  const made = (await campaign.run()).map((result) => ({ result, table: writeTable(result, origin) }));
+  const all = chosen.flatMap(
+    (each) => earlier.get(each) ?? made.filter(({ result }) => result.experiment === each),
+  );
+  const figures: ReportedFigure[] = [];
+  for (const tabled of all) {
+    const figure = action === 'check' ? undefined : await writeFigure(tabled, folder);
+    if (figure !== undefined) figures.push(figure);
+    printResult(tabled.result, figure?.files ?? [], { output, json, warn });
+  }
+  if (action === 'report') {
+    await writeFile(join(folder, 'report.html'), reportPage(figures));
+    if (!json) output.line(join(folder, 'report.html'));
+  }
+  if (!json && earlier.size > 0) output.line(`Figures from tables of earlier runs: ${earlier.size}`);
+  if (json || missing.length > 0) printCounts(context, json, campaign, campaign.madeRuns, 'made');
+  return all.some(({ result }) => hasFailed(result, action)) ? ExitCode.failure : ExitCode.ok;
+}
+
+function hasFailed({ points, statements }: ExperimentResult, action: string): boolean {
+  const isRefuted = statements.some(
+    ({ verdict, explanation }) => verdict === 'false' && explanation === undefined,
+  );
+  return (
+    (action === 'check' && isRefuted) || points.some((point) => doubtOf(point) === 'no request completed')
+  );
+}
+
+/** Only if no option asks for other runs, and never for a study, whose file may have changed. */
+async function earlierFigures(
+  chosen: readonly Experiment[],
+  values: SimValues,
+  folder: string,
+): Promise<Map<Experiment, TabledResult>> {
+  const { set, vary, quick, profile, repetitions, precision } = values;
+  const found = new Map<Experiment, TabledResult>();
+  if (set.length + vary.length > 0 || quick || (profile ?? repetitions ?? precision) !== undefined)
+    return found;
+  for (const experiment of chosen.filter((each) => experiments.includes(each))) {
+    const figure = await earlierFigure(experiment, folder);
+    if (figure !== undefined) found.set(experiment, figure);
+  }
+  return found;
+}
+
+function runOptionsOf(
+  { interruption, program, log }: CommandContext,
+  values: SimValues,
+  folder: string | undefined,
+): RunOptions {
+  const { precision, workers, quick, repetitions = quick ? 1 : undefined, slurm } = values;
+  const {
+    store = folder && join(folder, 'runs.jsonl'),
+    pool = slurm === undefined ? undefined : scriptingPool,
+  } = values;
+  const inPool = pool === undefined ? undefined : simPoolOptions(values, pool);
+  return {
+    signal: interruption.signal,
+    // bundle.js defines the commit.
+    version: `${program.version()?.split(' (', 1)[0]}, commit ${process.env['RSERPOOL_BUILT_FROM'] ?? 'unknown'}`,
+    ...(!values.quiet && process.stderr.isTTY && { onProgress: progressLine() }),
+    ...(store !== undefined && { store }),
+    ...(precision !== undefined && { precision: precision / 100 }),
+    ...(repetitions !== undefined && { repetitions }),
+    ...(workers !== undefined && { workers }),
+    ...(inPool && { runner: poolRunner({ ...inPool, client: { ...inPool.client, log }, tell: warn }) }),
+  };
+}
+
+/** The simulator throws a RangeError for wrong input, and Node has a code for a file that it cannot read. */
+async function asUsage<T>(act: () => T | Promise<T>): Promise<T> {
+  try {
+    return await act();
+  } catch (cause) {
+    if (cause instanceof RangeError || (cause instanceof Error && 'code' in cause))
+      throw new CommandError(ExitCode.usage, `sim: ${cause.message}`, { cause });
+    throw cause;
+  }
+}
+
+function warn(text: string): void {
+  process.stderr.write(`${process.stderr.isTTY ? '\r\x1b[K' : ''}rserpool: ${text}\n`);
+}
+
+/** Shows the progress in one line of the terminal, which it overwrites. */
+function progressLine(): (share: number) => void {
+  const startMs = performance.now();
+  return (share) => {
+    const leftMinutes = ((performance.now() - startMs) / 60_000 / share) * (1 - share);
+    const text = `${(100 * share).toFixed(0)} %, about ${Math.ceil(leftMinutes)} min left`;
+    process.stderr.write(`\r\x1b[K${share < 1 ? text : ''}`);
+  };
+}
+
+function printParameters({ output }: CommandContext, json: boolean): ExitCode {
+  for (const parameter of describeParameters()) {
+    const { name, paper, shipped, meaning, range } = parameter;
+    if (json) output.json(parameter);
+    else
+      output.line(
+        `${name}=${paper}${shipped === paper ? '' : ` (shipped: ${shipped})`}\n    ${meaning}; ${range}`,
+      );
+  }
+  return ExitCode.ok;
+}
+
+function printFigures({ output }: CommandContext, json: boolean, chosen: readonly Experiment[]): ExitCode {
+  if (json) for (const { name, title, figure } of chosen) output.json({ name, title, figure });
+  else
+    output.table(
+      ['NAME', 'WHAT IT IS ABOUT', 'PUBLISHED IN'],
+      chosen.map(({ name, title, figure }) => [name, title, figure]),
+    );
+  return ExitCode.ok;
+}
+
+function printCounts(
+  { output }: CommandContext,
+  json: boolean,
+  { neededRuns }: Campaign,
+  count: number,
+  what: 'made' | 'missing',
+): ExitCode {
+  if (json) output.json({ event: 'summary', runs: neededRuns, [what]: count });
+  else output.line(`Runs: ${neededRuns}, ${what === 'made' ? 'newly made' : what}: ${count}`);
+  return ExitCode.ok;
+}

@@ -1,0 +1,59 @@
+import { poolOptions, poolSettings } from '../run/pool-settings.ts';
+import {
+  choice,
+  flag,
+  inGroup,
+  integer,
+  parsed,
+  type SettingValues,
+  text,
+  texts,
+} from '../settings/setting.ts';
+
+// Here, --profile belongs to the simulation.
+const { profile: poolProfile, ...otherPoolSettings } = poolSettings;
+
+export const simSettings = {
+  set: texts('<name=value>', 'change a parameter that all runs have in common, such as lanDelayMs=20'),
+  vary: texts('<name=a,b>', 'run each of these values; without a figure, this makes a study of your own'),
+  profile: choice(
+    '<profile>',
+    "paper: as the papers' simulator; shipped: as users get this software (default: the figure's, else paper)",
+    ['paper', 'shipped'],
+  ),
+  repetitions: integer('<n>', "runs of each point (default: the figure's; 10 for a study)", { min: 1 }),
+  precision: parsed(
+    '<points>',
+    'instead, repeat until the 95 % interval of the speed is +/- this, 3 to 24 times',
+    readPoints,
+  ),
+  quick: flag('a single run of each point: a first impression of all figures within minutes'),
+  output: text('<directory>', 'where to write (default: here; check writes nothing)'),
+  store: text(
+    '<file>',
+    'keeps every run, so that none is made twice (default: runs.jsonl in that directory)',
+  ),
+  dryRun: flag('count the runs that are missing, and make none'),
+  workers: integer('<n>', 'threads (default: one per processor)', { min: 1 }),
+  json: flag('print JSON objects: one for each figure, and a summary'),
+  quiet: flag('do not show the progress'),
+  ...inGroup('Other machines', {
+    pool: {
+      ...text('<handle>', 'make the runs in this pool of "serve scripting", such as ScriptingPool'),
+      ignoresEnvironment: true,
+    },
+    ...otherPoolSettings,
+  }),
+};
+
+export type SimValues = SettingValues<typeof simSettings>;
+
+/** @throws CommandError usage */
+export function simPoolOptions(values: SimValues, pool: string): ReturnType<typeof poolOptions> {
+  return poolOptions({ ...values, profile: poolProfile.initial }, pool);
+}
+
+function readPoints(given: string): number {
+  if (Number(given) > 0) return Number(given);
+  throw new Error(`expected a number of percentage points above 0, got '${given}'`);
+}

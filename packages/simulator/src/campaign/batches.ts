@@ -1,0 +1,73 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { isPolicyFile } from '../scenario.ts';
+import type { PolicyFile } from '../scenario.ts';
+import { workerFile, youngGenerationMb } from '../worker-threads.ts';
+import { codeFiles } from './code-files.ts';
+import { fromJson, toJson } from './task.ts';
+import type { Outcome, Task } from './task.ts';
+
+/** Runs as jobs for other machines, which need nothing but Node: the code travels with them. */
+export interface Batches {
+  /** What every job needs, in the folder. */
+  readonly basefile: string;
+  readonly batches: readonly {
+    /** For a shell. */
+    readonly command: string;
+    /** A file in the folder. */
+    readonly input: string;
+    /** Of its first task. */
+    readonly index: number;
+  }[];
+}
+
+/** A run takes about half a second, and starting a job about as long. */
+const largestBatch = 40;
+/** So that a small campaign still spreads over machines. */
+const fewestBatches = 32;
+
+/** Writes the simulator, custom policies and the tasks into an empty folder. Needs the bundled simulator. */
+export function writeBatches(tasks: readonly Task[], folder: string): Batches {
+  const basefile = 'code';
+  const worker = copyCode(workerFile, folder, `${basefile}/simulator`);
+  writeFileSync(join(folder, basefile, 'simulator/package.json'), '{ "type": "module" }');
+  const copies = new Map<string, PolicyFile>();
+  const portable = tasks.map(({ scenario, seed }) => {
+    const { policy } = scenario;
+    if (!isPolicyFile(policy)) return { scenario, seed };
+    const copy = copies.get(policy) ?? copyCode(resolve(policy), folder, `${basefile}/policy-${copies.size}`);
+    copies.set(policy, copy);
+    return { scenario: { ...scenario, policy: copy }, seed };
+  });
+  // Machines from Slurm may have Node only where this one has it.
+  const node = `"$(command -v node || echo '${process.execPath.replaceAll("'", `'\\''`)}')"`;
+  const size = Math.min(largestBatch, Math.ceil(tasks.length / fewestBatches));
+  const batches = Array.from({ length: Math.ceil(tasks.length / size) }, (_, number) => {
+    const [input, index] = [`tasks-${number + 1}.json`, number * size];
+    writeFileSync(join(folder, input), toJson(portable.slice(index, index + size)));
+    return {
+      command: `exec ${node} --max-semi-space-size=${youngGenerationMb / 3} ${worker} --batch < ${input}`,
+      input,
+      index,
+    };
+  });
+  return { basefile, batches };
+}
+
+/** @param stdout of a batch that has succeeded */
+export function readOutcomes(stdout: string): Outcome[] {
+  return fromJson(stdout.trimEnd().split('\n').at(-1) ?? '') as Outcome[]; // of the worker that was sent
+}
+
+/** Copies a module with what it imports, in the same layout. @returns its path from the folder */
+function copyCode(entry: string, folder: string, place: string): PolicyFile {
+  const files = codeFiles(entry);
+  let top = dirname(entry);
+  while ([...files.keys()].some((path) => relative(top, path).startsWith(`..${sep}`))) top = dirname(top);
+  for (const [path, code] of files) {
+    const copy = join(folder, place, relative(top, path));
+    mkdirSync(dirname(copy), { recursive: true });
+    writeFileSync(copy, code);
+  }
+  return `${place}/${relative(top, entry).replaceAll(sep, '/')}` as PolicyFile; // it keeps its extension
+}

@@ -1,0 +1,34 @@
+import type { Scenario } from '../scenario.ts';
+import type { Results } from '../statistics.ts';
+
+/** One run to be made. */
+export interface Task {
+  readonly scenario: Partial<Scenario>;
+  readonly seed: number;
+}
+
+export interface Outcome {
+  readonly results: Results;
+  readonly host: string;
+  readonly tookMs: number;
+}
+
+/** Makes runs somewhere, and reports each by its index as soon as it can. */
+export type Runner = (
+  tasks: readonly Task[],
+  onOutcome: (index: number, outcome: Outcome) => void,
+  signal: AbortSignal | undefined,
+) => Promise<void>;
+
+/** JSON has no Infinity and no NaN: they become strings. */
+export function toJson(value: unknown): string {
+  return JSON.stringify(value, (_key, each: unknown) =>
+    typeof each === 'number' && !Number.isFinite(each) ? String(each) : each,
+  );
+}
+
+export function fromJson(text: string): unknown {
+  return JSON.parse(text, (_key, each: unknown) =>
+    each === 'Infinity' || each === 'NaN' ? Number(each) : each,
+  );
+}
