@@ -98,10 +98,7 @@ function notesOf(experiment: Experiment, points: readonly PointResult[]): string
   else if (most > 1) notes.push('bars: 95 % intervals');
   if (doubts.length > 0) notes.push(`${isMap ? 'in brackets' : 'hollow markers'}: ${doubts.join(', or ')}`);
   if (panels.some(({ published }) => published !== undefined)) notes.push("dotted: the paper's numbers");
-  return [
-    changes.length === 0 ? figure : `After ${figure}, but with ${changes.join(', ')}`,
-    notes.join('; '),
-  ];
+  return [changes.length === 0 ? figure : `${figure}; changed: ${changes.join(', ')}`, notes.join('; ')];
 }
 
 type PanelSpec = Extract<Extract<TopLevelSpec, { concat: unknown }>['concat'][number], { layer: unknown }>;
@@ -233,7 +230,7 @@ function drawHeatMap(experiment: Experiment, _panel: Panel, rows: Row[], frame: 
             field: 'mean',
             type: 'quantitative',
             legend: null,
-            scale: { domain: [bottom, top], range: ['#ffffff', '#3f9cc0'] },
+            scale: { domain: [bottom, top], range: ['#ffffff', '#3f9cc0'], interpolate: 'rgb' },
           },
         },
       },

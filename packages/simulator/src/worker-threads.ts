@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { Piscina } from 'piscina';
+import { toJson } from './campaign/task.ts';
 import type { Outcome, Runner, Task } from './campaign/task.ts';
 
 /** Beside this file, also in bundles. */
@@ -24,7 +25,10 @@ export function inThreads(workers = availableParallelism()): Runner {
     const work = async (): Promise<void> => {
       for (const [index, task] of waiting) {
         signal?.throwIfAborted();
-        onOutcome(index, await pool.run(task));
+        onOutcome(
+          index,
+          await pool.run(task).catch((cause: unknown) => Promise.reject(failure(task, cause))),
+        );
       }
     };
     try {
@@ -37,4 +41,9 @@ export function inThreads(workers = availableParallelism()): Runner {
       await pool.destroy();
     }
   };
+}
+
+function failure({ scenario, seed }: Task, cause: unknown): Error {
+  const text = cause instanceof Error ? cause.message : String(cause);
+  return new Error(`${text}, in the run of ${toJson(scenario)} with seed ${seed}`, { cause });
 }

@@ -8,6 +8,8 @@ import {
 } from '@rserpool/simulator';
 import type { Output } from '../output/output.ts';
 
+const mostPrintedPoints = 200;
+
 /** Prints what the paper says about a figure, or else its numbers. Warnings go to `warn`. */
 export function printResult(
   result: ExperimentResult,
@@ -28,7 +30,10 @@ export function printResult(
       output.line(`  ${(verdict === 'false' ? 'FALSE' : verdict).padEnd(5)}  ${text}`);
       if (explanation !== undefined) output.line(`         ${explanation}`);
     }
-    if (summary.statements.length === 0) printNumbers(result, summary, output);
+    if (summary.statements.length === 0) {
+      if (summary.points.length <= mostPrintedPoints) printNumbers(result, summary, output);
+      else output.line(`  ${summary.points.length} points: --json prints their numbers`);
+    }
     if (files.length > 0) output.line(`  ${files.join(', ')}`);
   }
   for (const [doubt, text] of Object.entries(doubtTexts)) {

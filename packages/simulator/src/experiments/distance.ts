@@ -264,7 +264,7 @@ export const planetLab: Experiment = {
       ({ handlingTime }) => above(handlingTime(1, 'resolved'), 1.04 * handlingTime(1, 'normal')),
       {
         difference:
-          'The paper found 8 % more, because spare capacity attracts requests from Asia. Here the two times differ by less than 10 % in the other direction.',
+          'The paper found 8 % more, because spare capacity attracted requests from Asia. Here they take up to 10 % less.',
         exception: ({ handlingTime }) =>
           near(handlingTime(1, 'resolved') / handlingTime(1, 'normal'), 0.95, 0.05),
       },
