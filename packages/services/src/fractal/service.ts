@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { decodeFractal, fractalPpid } from '@rserpool/wire';
 import type { PoolElement, ServedSession } from 'rserpool';
 import { serveSessions } from '../serve-sessions.ts';
@@ -11,6 +11,8 @@ export const fractalPool = 'FractalGeneratorPool';
 export interface FractalServiceOptions extends ServiceOptions {
   /** End each session after this many messages with points, to demonstrate a failover. Default: never. */
   readonly failAfterMessages?: number;
+  /** Rest for this time after each slice of work, so that people can watch a picture grow. Default: no rest. */
+  readonly pauseMs?: number;
 }
 
 /**
@@ -19,15 +21,20 @@ export interface FractalServiceOptions extends ServiceOptions {
  * @throws RSerPoolError like PoolElement.register
  */
 export function serveFractal(options: FractalServiceOptions = {}): Promise<PoolElement> {
-  const { failAfterMessages = Infinity, ...serviceOptions } = options;
+  const { failAfterMessages = Infinity, pauseMs, ...serviceOptions } = options;
   return serveSessions({ ...serviceOptions, pool: options.pool ?? fractalPool }, (session) =>
-    servePictures(session, failAfterMessages, options),
+    servePictures(session, { failAfterMessages, pauseMs }, options),
   );
+}
+
+interface Pace {
+  readonly failAfterMessages: number;
+  readonly pauseMs: number | undefined;
 }
 
 async function servePictures(
   session: ServedSession,
-  failAfterMessages: number,
+  pace: Pace,
   { log }: FractalServiceOptions,
 ): Promise<void> {
   let current: FractalWork | undefined;
@@ -35,7 +42,7 @@ async function servePictures(
   // A new request replaces the picture in progress.
   const begin = (work: FractalWork): void => {
     current = work;
-    computing = computing.then(() => compute(session, work, () => current === work, failAfterMessages));
+    computing = computing.then(() => compute(session, work, () => current === work, pace));
     computing.catch(() => session.abort()); // ends the loop below, and the error is thrown after it
   };
   session.on('state', (state) => {
@@ -60,7 +67,7 @@ async function compute(
   session: ServedSession,
   work: FractalWork,
   isWanted: () => boolean,
-  failAfterMessages: number,
+  { failAfterMessages, pauseMs }: Pace,
 ): Promise<void> {
   for (let messages = 0; isWanted() && !session.signal.aborted;) {
     const { message, state, isLast } = work.slice(performance.now());
@@ -72,6 +79,6 @@ async function compute(
       session.close();
       return;
     }
-    await setImmediate(); // other sessions and the registrar get their turn
+    await (pauseMs === undefined ? setImmediate() : setTimeout(pauseMs)); // other sessions and the registrar get their turn
   }
 }
