@@ -15,8 +15,8 @@ export interface LivePageOptions {
   readonly token?: string | undefined;
   /** What the page shows: processes that its visitors can kill, or a network that they can only watch. */
   readonly source: 'processes' | 'network';
-  /** Called at intervals while somebody watches. */
-  readonly view: () => PoolView;
+  /** Called at intervals while somebody watches. @param previous what that browser has got last */
+  readonly view: (previous: PoolView | undefined) => PoolView;
   readonly intervalMs: number;
   /** Does what a visitor asks for. @returns a sentence if that is impossible. Without it, the page can change nothing. */
   readonly act?: (deed: Deed) => string | undefined;
@@ -50,7 +50,7 @@ export async function serveLivePage(options: LivePageOptions): Promise<LivePage>
   const { act, at, intervalMs, source, view } = options;
   const page = pageFor(source);
   const token = options.token ?? randomBytes(16).toString('base64url');
-  const viewers = new Viewers(() => JSON.stringify(view()));
+  const viewers = new Viewers(view);
 
   const answer = async (request: IncomingMessage): Promise<HttpAnswer | 'events' | 'done'> => {
     const { headers, method, url = '' } = request;
@@ -145,11 +145,12 @@ async function bodyOf(request: IncomingMessage): Promise<unknown> {
 
 /** The browsers that watch. One that reads too slowly skips views, and gets the latest when it is ready. */
 class Viewers {
-  readonly #viewText: () => string;
-  readonly #responses = new Set<ServerResponse>();
+  readonly #view: LivePageOptions['view'];
+  /** With the view that each has got last. */
+  readonly #responses = new Map<ServerResponse, PoolView | undefined>();
 
-  constructor(viewText: () => string) {
-    this.#viewText = viewText;
+  constructor(view: LivePageOptions['view']) {
+    this.#view = view;
   }
 
   get size(): number {
@@ -163,19 +164,25 @@ class Viewers {
       'cache-control': 'no-store',
       'x-accel-buffering': 'no',
     });
-    this.#responses.add(response);
     response.on('close', () => this.#responses.delete(response));
-    response.write(eventOf(this.#viewText()));
+    this.#send([response], undefined);
   }
 
   refresh(): void {
-    const ready = [...this.#responses].filter((response) => !response.writableNeedDrain);
-    if (ready.length === 0) return;
-    const event = eventOf(this.#viewText());
-    for (const response of ready) response.write(event);
+    const ready = [...this.#responses].filter(([response]) => !response.writableNeedDrain);
+    // Browsers that keep up with each other share a view.
+    for (const previous of new Set(ready.map(([, view]) => view))) {
+      const responses = ready.flatMap(([response, view]) => (view === previous ? response : []));
+      this.#send(responses, previous);
+    }
   }
-}
 
-function eventOf(json: string): string {
-  return `data: ${json}\n\n`;
+  #send(responses: readonly ServerResponse[], previous: PoolView | undefined): void {
+    const view = this.#view(previous);
+    const event = `data: ${JSON.stringify(view)}\n\n`;
+    for (const response of responses) {
+      this.#responses.set(response, view);
+      response.write(event);
+    }
+  }
 }

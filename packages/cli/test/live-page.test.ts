@@ -98,6 +98,28 @@ test('a network can only be watched, also through a proxy', async () => {
   expect(response.statusCode).toBe(404);
 });
 
+test('each view is made knowing the previous one of the same browser', async () => {
+  await page.close();
+  page = await serveLivePage({
+    at: { host: '127.0.0.1', port: 0 },
+    option: 'test',
+    source: 'network',
+    intervalMs: 5,
+    view: (previous) => ({ nowMs: (previous?.nowMs ?? 0) + 1, components: [], notes: [], totals: [] }),
+  });
+  const url = new URL(page.url);
+  origin = url.origin;
+  const early = await ask(`/events${url.search}`);
+  for (const response of [await ask(`/events${url.search}`), early]) {
+    let received = '';
+    for await (const part of response) {
+      received += String(part);
+      if (received.includes('"nowMs":4')) break;
+    }
+    expect(received.match(/\d+/g)?.slice(0, 4)).toEqual(['1', '2', '3', '4']);
+  }
+});
+
 test('a browser that does not read gets the latest view later, and not all that it has missed', async () => {
   const response = await ask(`/events?token=${token}`);
   expect(page.viewerCount).toBe(1);

@@ -10,6 +10,29 @@ export interface PoolView {
   readonly notes: readonly Note[];
   /** The numbers at the top. */
   readonly totals: readonly (readonly [name: string, value: string])[];
+  /** What the users of the demo are getting. */
+  readonly pictures?: readonly PictureView[];
+}
+
+export interface PictureView {
+  readonly user: string;
+  /** Counts the pictures of this user from 1. */
+  readonly number: number;
+  /** Parts that have arrived so far. */
+  readonly partCount: number;
+  /** Those of them that this browser has not got with an earlier view. */
+  readonly newParts: readonly PicturePart[];
+}
+
+/** The points of one message of an element. */
+export interface PicturePart {
+  /** Counted row by row, from 0. */
+  readonly tile: number;
+  readonly elementId: number;
+  readonly startX: number;
+  readonly startY: number;
+  /** Iterations of each point. */
+  readonly points: readonly number[];
 }
 
 export interface ComponentView {
@@ -22,6 +45,8 @@ export interface ComponentView {
   readonly state: 'works' | 'hangs' | 'off';
   /** Of an element, from 0 to 1. */
   readonly load?: number;
+  /** Address of the machine that it runs on, if the demo has several. */
+  readonly machine?: string;
   /** Pool handle of an element. */
   readonly pool?: string;
   /** Of an element in a real network; texts are empty where it says nothing. */
@@ -44,7 +69,7 @@ export interface Note {
   readonly text: string;
 }
 
-/** What a visitor can do to a component: `kill` is SIGKILL, `unplug` takes its machine away, `hang` and `wake` are SIGSTOP and SIGCONT. */
+/** What a visitor can do to a component: `kill` is SIGKILL, `unplug` takes its machine away, `hang` and `wake` stop and continue its code. */
 export type Verb = 'start' | 'kill' | 'unplug' | 'hang' | 'wake' | 'drain';
 
 /** One thing that a visitor does. The page posts it to a command as JSON. */

@@ -11,7 +11,7 @@ import { chromium } from 'playwright-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { lacks } from '@rserpool/testkit/needs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { tileWidth } from '../src/scene/scene.ts';
+import { tileWidth } from '../src/pictures.ts';
 import type { ComponentView, PoolView } from '../src/view.ts';
 
 // Software rendering on a machine that may be busy: only to end what hangs.
@@ -37,7 +37,7 @@ const factsOfMoment = [
   'Element Aoff',
   'Element Bhangs',
   '4.00 A killed (SIGKILL)',
-  '6.00 B hangs (SIGSTOP)',
+  '6.00 B hangs',
   '8.00 R1 killed (SIGKILL)',
 ];
 

@@ -31,7 +31,7 @@ export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
       ),
       ...users,
     ],
-    notes: watch.notes,
+    notes: watch.events.notes,
     totals: [
       ['registrars', `${working} of ${watch.registrars.length}`],
       ['pools', String(new Set(Array.from(watch.elements.values(), ({ pool }) => pool)).size)],

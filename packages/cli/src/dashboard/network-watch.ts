@@ -1,14 +1,13 @@
 import { setTimeout } from 'node:timers/promises';
 import { shareAddress } from '@rserpool/core';
 import { type MessageTransport, type PoolElementParameter, poolHandleText } from '@rserpool/wire';
-import type { Note } from '@rserpool/web/view';
+import { EventLog } from '@rserpool/web/events';
 import type { Log, Network } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { connectEnrp, type EnrpClient } from '../registrar-view/enrp-client.ts';
 import { readPeers, readRegistrar } from '../registrar-view/read-registrar.ts';
 import type { PoolView, RegistrarView } from '../registrar-view/registrar-view.ts';
 
-const keptNotes = 300;
 /** A registrar that was not configured and does not come back is forgotten after this time. */
 const forgetAfterMs = 600_000;
 
@@ -46,8 +45,7 @@ export interface NetworkWatchOptions {
  */
 export class NetworkWatch {
   readonly registrars: WatchedRegistrar[] = [];
-  /** The latest ones, oldest first. */
-  readonly notes: Note[] = [];
+  readonly events = new EventLog(() => this.nowMs);
   readonly #options: NetworkWatchOptions;
   readonly #ownId: number;
   readonly #startMs = performance.now();
@@ -136,7 +134,7 @@ export class NetworkWatch {
   }
 
   #heard(registrar: WatchedRegistrar, id: number): void {
-    if (registrar.state === 'off') this.#note(registrar.name, 'good', 'answers again');
+    if (registrar.state === 'off') this.events.add(registrar.name, { type: 'answers' });
     registrar.id = id;
     registrar.state = 'works';
     registrar.heardAtMs = this.nowMs;
@@ -144,7 +142,7 @@ export class NetworkWatch {
 
   #lost(registrar: WatchedRegistrar, error: unknown): void {
     if (registrar.state !== 'off') {
-      this.#note(registrar.name, 'bad', 'does not answer');
+      this.events.add(registrar.name, { type: 'silent' });
       this.#options.log('warn', 'registrar does not answer', { address: registrar.address, error });
     }
     registrar.state = 'off';
@@ -169,18 +167,14 @@ export class NetworkWatch {
     for (const [name, { pool, element }] of now) {
       const known = before.get(name);
       const home = this.nameOfRegistrar(element.homeRegistrarId);
-      if (known === undefined) this.#note(name, 'good', `joined ${pool}`);
+      if (known === undefined) this.events.add(name, { type: 'registered', pool, home });
       else if (known.element.description?.state !== element.description?.state)
-        this.#note(name, 'plain', `is ${element.description?.state ?? 'serving'}`);
+        this.events.add(name, { type: 'state', state: element.description?.state ?? 'serving' });
       else if (known.element.homeRegistrarId !== element.homeRegistrarId)
-        this.#note(name, 'plain', `has its home at ${home ?? 'another registrar'}`);
+        this.events.add(name, { type: 'new-home', home });
     }
-    for (const [name, { pool }] of before) if (!now.has(name)) this.#note(name, 'plain', `left ${pool}`);
-  }
-
-  #note(who: string, mood: Note['mood'], text: string): void {
-    this.notes.push({ atMs: this.nowMs, who, mood, text });
-    if (this.notes.length > keptNotes) this.notes.shift();
+    for (const [name, { pool }] of before)
+      if (!now.has(name)) this.events.add(name, { type: 'removed', pool });
   }
 }
 

@@ -1,6 +1,5 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
-import { Scene } from '../scene/scene.ts';
 import type { Deed, PoolView } from '../view.ts';
 import { PoolMap } from './map.tsx';
 import { buttonsFor, Messages, Notes, SelectedControls } from './panels.tsx';
@@ -11,7 +10,7 @@ import { Player } from './player.ts';
 import type { Source } from './source.ts';
 import { stories } from './stories.ts';
 
-/** The page: the same for each source. Only a player has pictures, messages, and a time to go back to. */
+/** The page: the same for each source. Only a player has a list of messages, and a time to go back to. */
 export function App({ source }: { readonly source: Source }): JSX.Element {
   const [, setRedraws] = useState(0);
   const [chosen, setChosen] = useState('');
@@ -22,7 +21,7 @@ export function App({ source }: { readonly source: Source }): JSX.Element {
     redraw();
   };
   const player = source instanceof Player ? source : undefined;
-  const { view, problem } = source;
+  const { view, problem, pictures } = source;
   const selected = selectedOf(view, chosen);
 
   useEffect(() => source.follow(redraw), [source]);
@@ -66,7 +65,7 @@ export function App({ source }: { readonly source: Source }): JSX.Element {
         <strong role="status">{problem}</strong>
         <Totals view={view} />
       </header>
-      <main class={player === undefined ? 'watching' : ''}>
+      <main class={player !== undefined ? '' : pictures === undefined ? 'watching' : 'painting'}>
         <section class="panel stage" aria-label="The pool">
           <Stories view={view} onDeeds={doDeeds} />
           <PoolMap
@@ -74,11 +73,11 @@ export function App({ source }: { readonly source: Source }): JSX.Element {
             view={view}
             selected={selected?.name}
             onSelect={setChosen}
-            log={player?.world.log}
+            traffic={source.traffic}
           />
           {selected !== undefined && <SelectedControls selected={selected} onDeeds={doDeeds} />}
         </section>
-        {player?.world instanceof Scene && <Pictures scene={player.world} />}
+        {pictures !== undefined && <Pictures pictures={pictures} />}
         {player !== undefined && <TimeRail player={player} onChange={redraw} />}
         <Notes notes={view.notes} beganAtMs={source.beganAtMs} />
         {player !== undefined && <Messages world={player.world} />}

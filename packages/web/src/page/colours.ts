@@ -1,5 +1,18 @@
 /** Of the elements, by name; each is also named, for people who see colours differently. */
-const elementColours = ['#5b62d6', '#b07a00', '#1773c4', '#0a8060', '#c4441a', '#a83f8c'] as const;
+const elementColours = [
+  '#3d7f1c',
+  '#8a5a3c',
+  '#c2255c',
+  '#0b7f95',
+  '#5f6b7a',
+  '#a83f8c',
+  '#5b62d6',
+  '#b07a00',
+  '#1773c4',
+  '#0a8060',
+  '#c4441a',
+  '#8440c9',
+] as const;
 
 /** Names that count, as A, B, C or element-1, element-2, get one colour after the other. */
 export function colourOf(name: string): string {

@@ -1,9 +1,9 @@
 import type { CSSProperties, JSX, RefObject } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { SentMessage, WorldLog } from '../scene/world-log.ts';
 import type { ComponentView, PoolView } from '../view.ts';
 import { colourOf } from './colours.ts';
 import { curveBetween, pathOf, pointOn } from './places.ts';
+import type { Flow, Traffic } from './source.ts';
 
 interface MapProperties {
   /** Gets the map, so that keys can find their way on it. */
@@ -12,14 +12,14 @@ interface MapProperties {
   readonly selected: string | undefined;
   readonly onSelect: (name: string) => void;
   /** Its messages move on the map. */
-  readonly log?: WorldLog | undefined;
+  readonly traffic: Traffic | undefined;
 }
 
 /** With more components of a kind, they are small cells, and the map has lines only for the selected one. */
 const mostBoxes = 12;
 
 /** Three rows that explain the architecture: registrars know, elements work, users ask. */
-export function PoolMap({ map, view, selected, onSelect, log }: MapProperties): JSX.Element {
+export function PoolMap({ map, view, selected, onSelect, traffic }: MapProperties): JSX.Element {
   const [filter, setFilter] = useState('');
   const rows = (['registrar', 'element', 'user'] as const).map((kind) =>
     view.components.filter((component) => component.kind === kind),
@@ -30,15 +30,15 @@ export function PoolMap({ map, view, selected, onSelect, log }: MapProperties): 
       {isCrowded && <Filter value={filter} onChange={setFilter} />}
       <div class={isCrowded ? 'map crowded' : 'map'} ref={map}>
         <Lines map={map} components={view.components} only={isCrowded ? selected : undefined} />
-        {log !== undefined && <Marks map={map} log={log} />}
+        {traffic !== undefined && <Marks map={map} log={traffic} />}
         {rows.map((row, index) => (
           <div key={index} class="row">
             {groupsOf(row).map((members, _, groups) => (
               <Group
-                key={members[0]?.pool}
+                key={groupOf(members[0])}
                 members={members}
                 areCells={row.length > mostBoxes}
-                isNamed={row.length > mostBoxes || groups.length > 1}
+                isNamed={row.length > mostBoxes || groups.length > 1 || members[0]?.machine !== undefined}
                 filter={row.length > mostBoxes ? filter.toLowerCase() : ''}
                 selected={selected}
                 onSelect={onSelect}
@@ -51,12 +51,16 @@ export function PoolMap({ map, view, selected, onSelect, log }: MapProperties): 
   );
 }
 
-/** By pool. Registrars and users have none, and stay together. */
+/** Its machine in the demo, and its pool in a network. Registrars and users have no pool, and stay together. */
+function groupOf(component: ComponentView | undefined): string | undefined {
+  return component?.machine ?? component?.pool;
+}
+
 function groupsOf(row: readonly ComponentView[]): (readonly ComponentView[])[] {
   const groups = new Map<string | undefined, ComponentView[]>();
   for (const component of row) {
-    const members = groups.get(component.pool);
-    if (members === undefined) groups.set(component.pool, [component]);
+    const members = groups.get(groupOf(component));
+    if (members === undefined) groups.set(groupOf(component), [component]);
     else members.push(component);
   }
   return [...groups.values()];
@@ -92,16 +96,22 @@ interface GroupProperties extends Pick<MapProperties, 'selected' | 'onSelect'> {
 function Group({ members, areCells, isNamed, filter, selected, onSelect }: GroupProperties): JSX.Element {
   const shown = filter === '' ? members : members.filter((member) => textOf(member).includes(filter));
   const failed = members.filter(({ state }) => state !== 'works').length;
+  const isMachine = members[0]?.machine !== undefined;
   return (
-    <div class={areCells ? 'group cells' : 'group'} style={{ '--members': members.length }}>
+    <div
+      class={`group${areCells ? ' cells' : ''}${isMachine ? ' machine' : ''}`}
+      style={{ '--members': members.length }}
+    >
       {isNamed && (
-        <h3>
-          {members[0]?.pool ?? 'Users'}{' '}
-          <span>
-            {members.length}
-            {failed > 0 && `, ${failed} off or hanging`}
-          </span>
-        </h3>
+        <h2>
+          {groupOf(members[0]) ?? 'Users'}{' '}
+          {!isMachine && (
+            <span>
+              {members.length}
+              {failed > 0 && `, ${failed} off or hanging`}
+            </span>
+          )}
+        </h2>
       )}
       {shown.map((component) => (
         <Component
@@ -117,8 +127,10 @@ function Group({ members, areCells, isNamed, filter, selected, onSelect }: Group
   );
 }
 
-function textOf({ name, title, detail, pool, server }: ComponentView): string {
-  return [name, title, detail, pool, server?.host, server?.version, server?.labels].join(' ').toLowerCase();
+function textOf({ name, title, detail, pool, machine, server }: ComponentView): string {
+  return [name, title, detail, pool, machine, server?.host, server?.version, server?.labels]
+    .join(' ')
+    .toLowerCase();
 }
 
 interface ComponentProperties {
@@ -195,7 +207,7 @@ function Lines({ map, components, only }: LinesProperties): JSX.Element {
 const shownMs = 450;
 
 /** Moving messages: dots, and squares for state cookies. They are redrawn with every frame, and the rest of the page is not. */
-function Marks({ map, log }: { readonly map: MapProperties['map']; readonly log: WorldLog }): JSX.Element {
+function Marks({ map, log }: { readonly map: MapProperties['map']; readonly log: Traffic }): JSX.Element {
   const canvas = useRef<HTMLCanvasElement>(null);
   useLayoutEffect(() => {
     const context = canvas.current?.getContext('2d');
@@ -230,7 +242,7 @@ const registrarMark = { ASAP: '#1773c4', ENRP: '#c4441a' } as const;
 function drawMark(
   context: CanvasRenderingContext2D,
   map: HTMLElement,
-  { from, to, kind, element }: SentMessage,
+  { from, to, kind, element }: Flow,
   share: number,
 ): void {
   const curve = curveBetween(map, from, to);

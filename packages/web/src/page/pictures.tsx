@@ -1,17 +1,17 @@
 import type { FractalPicture } from '@rserpool/services/fractal';
 import type { JSX } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { columns, rows, tileHeight, tileWidth } from '../pictures.ts';
+import type { Picture } from '../pictures.ts';
 import { nameOfElement, userNames } from '../scene/cast.ts';
-import { columns, rows, tileHeight, tileWidth } from '../scene/scene.ts';
-import type { Picture, Scene } from '../scene/scene.ts';
 import { channelsOf, colourOf } from './colours.ts';
 
 /** What the users get: the colour says which element computed a point, and a white line where another one continued. */
-export function Pictures({ scene }: { readonly scene: Scene }): JSX.Element {
+export function Pictures({ pictures }: { readonly pictures: ReadonlyMap<string, Picture> }): JSX.Element {
   return (
     <section class="pictures" aria-label="Pictures">
       {userNames.map((user) => {
-        const picture = scene.pictures.get(user);
+        const picture = pictures.get(user);
         return picture && <UserPicture key={`${user} ${picture.number}`} user={user} picture={picture} />;
       })}
       <p>

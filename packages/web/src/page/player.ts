@@ -1,9 +1,10 @@
 import type { CaptureWriter } from '@rserpool/capture';
+import type { Picture } from '../pictures.ts';
 import { longestMs, momentFromHash, momentToHash } from '../scene/action.ts';
 import type { Action, Moment } from '../scene/action.ts';
 import type { WorldLog } from '../scene/world-log.ts';
 import type { Deed, PoolView } from '../view.ts';
-import type { Source } from './source.ts';
+import type { Source, Traffic } from './source.ts';
 
 /** Virtual time that a frame may cover, so that a slow machine shows slow motion instead of a page that hangs. */
 const longestFrameMs = 100;
@@ -15,6 +16,8 @@ export interface PlayedWorld {
   readonly nowMs: number;
   readonly view: PoolView;
   readonly log: WorldLog;
+  /** The latest picture of each user, if users paint. */
+  readonly pictures?: ReadonlyMap<string, Picture>;
   /** Undefined if messages travel without packets. */
   readonly packets?: CaptureWriter;
   /** May stop earlier, at the world's end. */
@@ -52,6 +55,14 @@ export class Player implements Source {
 
   get view(): PoolView {
     return this.#world.view;
+  }
+
+  get pictures(): PlayedWorld['pictures'] {
+    return this.#world.pictures;
+  }
+
+  get traffic(): Traffic {
+    return this.#world.log;
   }
 
   get problem(): string | undefined {

@@ -1,5 +1,7 @@
+import type { Picture } from '../pictures.ts';
 import type { Deed, Note, PoolView } from '../view.ts';
-import type { Source } from './source.ts';
+import { RemotePictures } from './remote-pictures.ts';
+import type { Source, Traffic } from './source.ts';
 
 /** How soon to connect again where the browser gives up: a proxy has answered in the place of the command. */
 const reconnectMs = 2_000;
@@ -10,6 +12,7 @@ export class RemotePool implements Source {
   problem: string | undefined = 'Connecting …';
   beganAtMs: number | undefined;
   #view: PoolView = { nowMs: 0, components: [], notes: [], totals: [] };
+  #painted: RemotePictures | undefined;
   #refusals: readonly Note[] = [];
   #onNews: () => void = () => undefined;
   /** With the token, which every request needs. */
@@ -25,6 +28,14 @@ export class RemotePool implements Source {
     return { ...this.#view, notes: notes.sort((left, right) => left.atMs - right.atMs) };
   }
 
+  get pictures(): ReadonlyMap<string, Picture> | undefined {
+    return this.#painted?.pictures;
+  }
+
+  get traffic(): Traffic | undefined {
+    return this.#painted;
+  }
+
   follow(onNews: () => void): () => void {
     this.#onNews = onNews;
     let timer = 0;
@@ -37,6 +48,8 @@ export class RemotePool implements Source {
         if (this.problem !== undefined) this.beganAtMs = Date.now() - view.nowMs;
         this.problem = undefined;
         this.#view = view;
+        if (view.pictures !== undefined) this.#painted ??= new RemotePictures();
+        for (const picture of view.pictures ?? []) this.#painted?.add(picture);
         onNews();
       };
       events.onerror = () => {

@@ -1,6 +1,7 @@
 import type { PoolProcess } from '@rserpool/world';
+import { counted, elementDetail } from '../events.ts';
 import type { ComponentView, PoolView, Verb } from '../view.ts';
-import { elementNames, kindOf, registrarNames, userNames } from './cast.ts';
+import { elementNames, kindOf, registrarNames, titleOf, userNames } from './cast.ts';
 import type { Scene } from './scene.ts';
 import type { WorldLog } from './world-log.ts';
 
@@ -12,12 +13,10 @@ export function viewOf(scene: Scene): PoolView {
   return {
     nowMs: scene.nowMs,
     components: [...registrarNames, ...elementNames, ...userNames].map((name) => {
-      const kind = kindOf(name);
-      const title =
-        kind === 'registrar' ? `Registrar ${name.slice(1)}` : kind === 'element' ? `Element ${name}` : name;
+      const named = { name, title: titleOf(name), kind: kindOf(name) };
       const tiles = scene.pictures.get(name)?.tiles ?? [];
       const elementIds = tiles.map(({ elementId }) => elementId);
-      return componentOf({ name, title, kind }, scene.process(name), scene.log, elementIds);
+      return componentOf(named, scene.process(name), scene.log, elementIds);
     }),
     notes: scene.log.notes,
     totals: [
@@ -56,9 +55,7 @@ export function componentOf(
     const isHomeThere = home !== undefined && process.world.process(home) !== undefined;
     return {
       ...component,
-      detail: process.engine.acceptsSessions
-        ? `${sessionsText(count)}, ${home === undefined ? 'no registrar' : `home ${home}`}`
-        : 'has left the pool',
+      detail: process.engine.acceptsSessions ? elementDetail(count, home) : 'has left the pool',
       load: Math.min(count / fullSessions, 1),
       verbs: [...verbs, 'drain'],
       ...(isHomeThere && { home }),
@@ -70,9 +67,5 @@ export function componentOf(
     if (element !== undefined) sessions[element] = (sessions[element] ?? 0) + 1;
   }
   const count = Object.values(sessions).reduce((sum, some) => sum + some, 0);
-  return { ...component, detail: sessionsText(count), sessions };
-}
-
-function sessionsText(count: number): string {
-  return `${count} session${count === 1 ? '' : 's'}`;
+  return { ...component, detail: counted(count, 'session'), sessions };
 }

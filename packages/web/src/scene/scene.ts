@@ -1,29 +1,14 @@
 import { CaptureWriter } from '@rserpool/capture';
-import { FractalAlgorithm } from '@rserpool/wire';
-import type { FractalParameters } from '@rserpool/wire';
 import { PoolWorld } from '@rserpool/world';
 import type { PoolProcess } from '@rserpool/world';
+import { restMs, tilesOf } from '../pictures.ts';
 import type { PoolView } from '../view.ts';
 import type { Action, Moment } from './action.ts';
-import { elementNames, idOf, kindOf, nameOfElement, registrarNames, userNames } from './cast.ts';
+import { elementNames, idOf, kindOf, nameOf, registrarNames, userNames } from './cast.ts';
 import { FractalElements } from './fractal-elements.ts';
 import { fractalPool, Tile } from './painting-user.ts';
 import { viewOf } from './scene-view.ts';
 import { WorldLog } from './world-log.ts';
-
-export const columns = 3;
-export const rows = 2;
-/** Of a tile, in points. */
-export const tileWidth = 108;
-export const tileHeight = 72;
-
-/** Places worth a look, as the corners of a picture: re, im, re, im. */
-const places = [
-  [-1.2, -1, 2, 1],
-  [0.72, 0.15, 0.8, 0.2],
-  [-0.32, 0.62, -0.2, 0.7],
-  [1.24, 0, 1.4, 0.1],
-] as const;
 
 /** Timers of a network that wants to notice failures soon. */
 const registrarTimers = {
@@ -38,7 +23,7 @@ const registrarTimers = {
   reconnectMaxMs: 1_000,
 };
 
-export interface Picture {
+interface TiledPicture {
   readonly number: number;
   readonly tiles: Tile[];
   completeTiles: number;
@@ -54,7 +39,7 @@ export class Scene {
   readonly log: WorldLog;
   /** For Wireshark, which shows the time of the scene as the time of day. */
   readonly packets = new CaptureWriter(keptPacketBytes);
-  readonly pictures = new Map<string, Picture>();
+  readonly pictures = new Map<string, TiledPicture>();
   /** Parts that arrived, complete pictures and the points missing in them, sessions that moved, and the longest pause that a user felt. */
   readonly totals = { parts: 0, pictures: 0, missingPoints: 0, moved: 0, longestPauseMs: 0 };
   readonly #world: PoolWorld;
@@ -115,7 +100,7 @@ export class Scene {
     if (verb === 'wake') world.resume(who);
     if (verb === 'drain' && process?.kind === 'element') {
       process.drain();
-      this.log.note(who, 'plain', 'leaves the pool and hands its sessions over');
+      this.log.add(who, { type: 'drain' });
     }
   }
 
@@ -163,49 +148,32 @@ export class Scene {
     const user = this.process(name);
     if (user?.kind !== 'user') return;
     const number = (this.pictures.get(name)?.number ?? 0) + 1;
-    const picture: Picture = { number, tiles: [], completeTiles: 0 };
+    const picture: TiledPicture = { number, tiles: [], completeTiles: 0 };
     this.pictures.set(name, picture);
-    const place = userNames.findIndex((other) => other === name) + number - 1;
-    for (let index = 0; index < columns * rows; index++)
+    for (const [index, parameters] of tilesOf(name, number).entries())
       picture.tiles.push(
-        new Tile(user, tileParameters(place, index), 60 * index, {
+        new Tile(user, parameters, 60 * index, {
           onPart: () => this.totals.parts++,
           onMoved: (from, to, pauseMs) => {
             this.totals.moved++;
             this.totals.longestPauseMs = Math.max(this.totals.longestPauseMs, Math.round(pauseMs));
-            const way = `${nameOfElement(from) ?? '?'} → ${nameOfElement(to) ?? '?'}`;
-            this.log.note(name, 'good', `part ${index + 1}: ${way}, a pause of ${Math.round(pauseMs)} ms`);
+            this.log.add(name, {
+              type: 'part-moved',
+              part: index + 1,
+              from: nameOf(from),
+              to: nameOf(to),
+              pauseMs,
+            });
           },
           onComplete: () => {
-            if (++picture.completeTiles < columns * rows) return;
+            if (++picture.completeTiles < picture.tiles.length) return;
             this.totals.pictures++;
             const missing = picture.tiles.reduce((sum, tile) => sum + tile.picture.missingPoints, 0);
             this.totals.missingPoints += missing;
-            this.log.note(
-              name,
-              missing === 0 ? 'plain' : 'bad',
-              `picture ${number} complete, ${missing} points missing`,
-            );
-            user.host.setTimer(1_500, () => this.#paint(name));
+            this.log.add(name, { type: 'picture', number, missingPoints: missing });
+            user.host.setTimer(restMs, () => this.#paint(name));
           },
         }),
       );
   }
-}
-
-function tileParameters(place: number, index: number): FractalParameters {
-  const [real, imaginary, real2, imaginary2] = places[place % places.length] ?? places[0];
-  const [column, row] = [index % columns, Math.floor(index / columns)];
-  const [stepReal, stepImaginary] = [(real2 - real) / columns, (imaginary2 - imaginary) / rows];
-  return {
-    width: tileWidth,
-    height: tileHeight,
-    maxIterations: 400,
-    algorithm: FractalAlgorithm.mandelbrot,
-    c1Real: real + column * stepReal,
-    c1Imaginary: imaginary + row * stepImaginary,
-    c2Real: real + (column + 1) * stepReal,
-    c2Imaginary: imaginary + (row + 1) * stepImaginary,
-    n: 2,
-  };
 }

@@ -11,7 +11,8 @@ import {
 } from '@rserpool/wire';
 import type { AsapMessage, EnrpMessage, FractalMessage, MessageTransport } from '@rserpool/wire';
 import type { PoolWorld, ProcessChange, ProcessEvent, WorldObserver, WorldProcess } from '@rserpool/world';
-import type { Note } from '../view.ts';
+import { EventLog } from '../events.ts';
+import type { Verb } from '../view.ts';
 
 export interface SentMessage {
   /** Counts all messages of the world. */
@@ -27,28 +28,21 @@ export interface SentMessage {
   readonly details: () => { readonly text: string; readonly bytes: Uint8Array };
 }
 
-const keptNotes = 300;
 const keptMessages = 400;
 
 /** The latest of what happened in a world, in sentences, and its latest messages. */
-export class WorldLog implements WorldObserver {
-  readonly notes: Note[] = [];
+export class WorldLog extends EventLog implements WorldObserver {
   readonly messages: SentMessage[] = [];
   readonly #world: PoolWorld;
-  readonly #startMs: number;
   readonly #registrars = new Map<number, string>();
   readonly #elements = new Map<number, string>();
   #messageCount = 0;
 
   /** @param startMs the time of the world from which the page counts */
   constructor(world: PoolWorld, startMs: number) {
+    // In whole milliseconds, so that one long step and many short ones give the same.
+    super(() => Math.round(world.clock.nowMs - startMs));
     this.#world = world;
-    this.#startMs = startMs;
-  }
-
-  /** In whole milliseconds, so that one long step and many short ones give the same. */
-  get nowMs(): number {
-    return Math.round(this.#world.clock.nowMs - this.#startMs);
   }
 
   registrarName(id: number | undefined): string | undefined {
@@ -57,11 +51,6 @@ export class WorldLog implements WorldObserver {
 
   elementName(id: number | undefined): string | undefined {
     return id === undefined ? undefined : this.#elements.get(id);
-  }
-
-  note(who: string, mood: Note['mood'], text: string): void {
-    this.notes.push({ atMs: this.nowMs, who, mood, text });
-    if (this.notes.length > 2 * keptNotes) this.notes.splice(0, keptNotes);
   }
 
   /** What was sent at that time or later, latest first. */
@@ -77,22 +66,21 @@ export class WorldLog implements WorldObserver {
     const process = this.#world.process(name);
     if (process?.kind === 'registrar') this.#registrars.set(process.engine.id, name);
     if (process?.kind === 'element') this.#elements.set(process.elementId, name);
-    const { mood, text } = sayings[change];
-    this.note(name, mood, text);
+    this.add(name, { type: verbs[change] });
   }
 
   onEvent({ name }: WorldProcess, event: ProcessEvent): void {
     if (event.type === 'registered' && 'again' in event && !event.again)
-      this.note(name, 'good', `element ${this.elementName(event.elementId) ?? '?'} registered`);
+      this.add(this.elementName(event.elementId) ?? '?', { type: 'registered', home: name });
     if (event.type === 'removed' && this.registrarName(event.homeRegistrarId) === name)
-      this.note(name, 'bad', `removed element ${this.elementName(event.elementId) ?? '?'}: ${event.reason}`);
+      this.add(this.elementName(event.elementId) ?? '?', { type: 'removed', reason: event.reason });
     if (event.type === 'peer-down')
-      this.note(name, 'bad', `lost registrar ${this.registrarName(event.registrarId) ?? '?'}`);
+      this.add(name, { type: 'peer-down', peer: this.registrarName(event.registrarId) ?? '?' });
     if (event.type === 'takeover' && this.registrarName(event.byId) === name) {
-      const elements = `${event.elements} element${event.elements === 1 ? '' : 's'}`;
-      this.note(name, 'good', `took over ${elements} of ${this.registrarName(event.targetId) ?? '?'}`);
+      const from = this.registrarName(event.targetId) ?? '?';
+      this.add(name, { type: 'takeover', from, elements: event.elements });
     }
-    if (event.type === 'home-lost') this.note(name, 'plain', 'looks for another registrar');
+    if (event.type === 'home-lost') this.add(name, { type: 'no-registrar' });
   }
 
   onAsapSent(by: WorldProcess, to: MessageTransport, message: AsapMessage): void {
@@ -138,10 +126,10 @@ export class WorldLog implements WorldObserver {
   }
 }
 
-const sayings = {
-  started: { mood: 'good', text: 'started' },
-  killed: { mood: 'bad', text: 'killed (SIGKILL)' },
-  vanished: { mood: 'bad', text: 'unplugged: it tells nobody' },
-  suspended: { mood: 'bad', text: 'hangs (SIGSTOP)' },
-  resumed: { mood: 'good', text: 'works again (SIGCONT)' },
-} as const;
+const verbs: Readonly<Record<ProcessChange, Verb>> = {
+  started: 'start',
+  killed: 'kill',
+  vanished: 'unplug',
+  suspended: 'hang',
+  resumed: 'wake',
+};

@@ -1,0 +1,52 @@
+import type { FractalPicture } from '@rserpool/services/fractal';
+import { FractalAlgorithm } from '@rserpool/wire';
+import type { FractalParameters } from '@rserpool/wire';
+import { userNames } from './scene/cast.ts';
+
+export const columns = 3;
+export const rows = 2;
+/** Of a tile, in points. */
+export const tileWidth = 108;
+export const tileHeight = 72;
+/** How long a user looks at a complete picture before it asks for the next one. */
+export const restMs = 1_500;
+
+/** Places worth a look, as the corners of a picture: re, im, re, im. */
+const places = [
+  [-1.2, -1, 2, 1],
+  [0.72, 0.15, 0.8, 0.2],
+  [-0.16, 0.62, 0.47, 0.9],
+  [1.24, 0, 1.4, 0.1],
+] as const;
+
+/** What has arrived of a user's picture. Each tile is a session of its own. */
+export interface Picture {
+  /** Counts the pictures of its user from 1. */
+  readonly number: number;
+  readonly tiles: readonly {
+    readonly picture: FractalPicture;
+    /** Messages with points that have arrived. */
+    readonly parts: number;
+  }[];
+}
+
+/** What a user asks for: the tiles of one of its pictures, row by row. */
+export function tilesOf(user: string, number: number): readonly FractalParameters[] {
+  const place = userNames.findIndex((other) => other === user) + number - 1;
+  const [real, imaginary, real2, imaginary2] = places[place % places.length] ?? places[0];
+  const [stepReal, stepImaginary] = [(real2 - real) / columns, (imaginary2 - imaginary) / rows];
+  return Array.from({ length: columns * rows }, (_, index) => {
+    const [column, row] = [index % columns, Math.floor(index / columns)];
+    return {
+      width: tileWidth,
+      height: tileHeight,
+      maxIterations: 400,
+      algorithm: FractalAlgorithm.mandelbrot,
+      c1Real: real + column * stepReal,
+      c1Imaginary: imaginary + row * stepImaginary,
+      c2Real: real + (column + 1) * stepReal,
+      c2Imaginary: imaginary + (row + 1) * stepImaginary,
+      n: 2,
+    };
+  });
+}
