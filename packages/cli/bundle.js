@@ -19,7 +19,8 @@ const { metafile } = await build({
     'element-agent-worker': file('../rserpool/src/element-agent-worker.ts'),
     'simulation-worker': file('../simulator/src/simulation-worker.ts'),
     'measurement-site': file('../simulator/src/measurement/measurement-site.ts'),
-    // So does what the demo imports into its processes.
+    // So do the program of the demo's processes, and what the demo imports into them.
+    'demo-member': file('src/demo/demo-member.ts'),
     unpluggable: file('src/demo/unpluggable.ts'),
   },
   outdir,

@@ -19,3 +19,11 @@ export async function watchPage(
   read().catch(() => undefined); // it ends when the test leaves
   return { view: () => latest, leave: () => leaving.abort() };
 }
+
+/** Does what a visitor of the page does. @returns the status and the text of the answer */
+export async function postDeed(url: URL, verb: string, who: string): Promise<[number, string]> {
+  const headers = { 'content-type': 'application/json' };
+  const body = JSON.stringify({ verb, who });
+  const response = await fetch(new URL(`act${url.search}`, url), { method: 'POST', headers, body });
+  return [response.status, await response.text()];
+}

@@ -1,8 +1,16 @@
+import { type PoolEvent, sentenceOf } from '@rserpool/web/events';
 import { transportNames } from 'rserpool';
 import { demoProblems, printDemoResult } from '../demo/demo-result.ts';
+import { type Invitation, invitationText, parseInvitation } from '../demo/invitation.ts';
 import { ExitCode } from '../exit-code.ts';
+import type { Output } from '../output/output.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { choice, duration, flag, withDefault } from '../settings/setting.ts';
+import { parseAddress } from '../settings/address.ts';
+import { wrongOption } from '../settings/option-file.ts';
+import { choice, duration, flag, inGroup, parsed, withDefault } from '../settings/setting.ts';
+
+const storyMs = 18_000;
+const anywhere = { host: '0.0.0.0', port: 0 };
 
 /** `rserpool demo`: runs a whole system on this machine, and kills parts of it while clients send requests. */
 export const demoCommand = defineCommand({
@@ -11,45 +19,65 @@ export const demoCommand = defineCommand({
     'start a whole pool on this machine, kill parts of it or let you do it, and show that no request is lost',
   arguments: [],
   settings: {
-    duration: withDefault(
-      duration('<seconds>', 'how long clients send requests if nobody looks', { minMs: 5_000 }),
-      18_000,
+    duration: duration(
+      '<seconds>',
+      'how long clients send requests if nobody looks (default: 18s; with --invite until somebody does)',
+      { minMs: 5_000 },
     ),
     interval: withDefault(duration('<ms>', 'time between two requests of a client', { minMs: 1 }), 100),
     transport: choice('<transport>', 'transport to use (default: auto)', transportNames),
     tls: flag('use TLS with a new key, and encrypt state cookies'),
     json: flag('print one JSON object for each line, and the result last'),
+    ...inGroup('Other machines', {
+      invite: flag('open the demo to the network, and print the command with which other machines join'),
+      inviteAt: parsed(
+        '<host:port>',
+        'the same at this address (default: a free port at the address of the default route)',
+        (address) => parseAddress(address, anywhere),
+      ),
+      join: parsed('<host:port/secret>', 'run two servers for the demo of another machine', parseInvitation),
+    }),
   },
   logLevel: 'warn',
   examples: [
     ['demo', 'three registrars, five servers and two clients on 127.0.0.1, for half a minute'],
     ['demo --transport tcp', 'the same over TCP instead of SCTP in UDP'],
     ['demo --tls', 'the same over TLS'],
+    ['demo --invite', 'let other machines add servers, which the same page shows and kills'],
     ['demo --json | tail -n 1', 'print only the result'],
   ],
   notes: [
     'Open the printed address in a browser to kill, stop and start the processes yourself. The demo ends when you close the page.',
     'If nobody looks, it kills a server that is in use, the registrar that most servers depend on, and another server, all with SIGKILL.',
-    'The exit code is 0 if no request was lost and another registrar took over.',
+    'The exit code is 0 if no request and no point of a picture was lost, and another registrar took over.',
+    'With --invite but without --tls, anybody in the network can read and use the pool. The page stays on 127.0.0.1.',
   ],
-  async run({ output, interruption }, settings) {
-    const startMs = performance.now();
+  async run({ output, interruption: { signal } }, settings) {
+    const printer = new DemoPrinter(output, settings.json);
+    const onEvent = (who: string, event: PoolEvent): void => printer.event(who, event);
+    const inviteAt = settings.inviteAt ?? (settings.invite ? anywhere : undefined);
+    if (settings.join !== undefined) {
+      if (inviteAt !== undefined || settings.tls || (settings.transport ?? settings.duration) !== undefined)
+        throw wrongOption(
+          '--join',
+          'expected no --invite, --tls, --transport or --duration: the inviting demo decides',
+        );
+      const { joinDemo } = await import('../demo/join-demo.ts');
+      await joinDemo({ invitation: settings.join, signal, onEvent });
+      return ExitCode.ok;
+    }
     const { runDemo } = await import('../demo/run-demo.ts'); // with an HTTP server, which other commands need not load
     const result = await runDemo({
-      durationMs: settings.duration,
+      durationMs: settings.duration ?? (inviteAt === undefined ? storyMs : Infinity),
       pingIntervalMs: settings.interval,
       transport: settings.transport ?? 'auto',
       tls: settings.tls,
-      signal: interruption.signal,
-      onPage: (url) => {
-        if (settings.json) output.json({ event: 'page', url });
-        else output.line(`To watch these processes and to kill them yourself, open ${url}`);
-      },
-      progress: (text) => {
-        const atMs = performance.now() - startMs;
-        if (settings.json) output.json({ event: 'progress', atMs: Math.round(atMs), text });
-        else output.line(`${(atMs / 1000).toFixed(1).padStart(5)} s  ${text}`);
-      },
+      inviteAt,
+      signal,
+      onPage: (url) => printer.page(url),
+      onInvitation: (invitation) => printer.invitation(invitation),
+      onEvent,
+      progress: (text) => printer.progress(text),
     });
     const problems = demoProblems(result);
     if (settings.json) output.json({ event: 'result', ...result, problems });
@@ -60,3 +88,42 @@ export const demoCommand = defineCommand({
     return problems.length === 0 ? ExitCode.ok : ExitCode.failure;
   },
 });
+
+/** Prints what happens, for people or as JSON. */
+class DemoPrinter {
+  readonly #output: Output;
+  readonly #isJson: boolean;
+  readonly #startMs = performance.now();
+
+  constructor(output: Output, isJson: boolean) {
+    this.#output = output;
+    this.#isJson = isJson;
+  }
+
+  page(url: string): void {
+    if (this.#isJson) this.#output.json({ event: 'page', url });
+    else this.#output.line(`To watch these processes and to kill them yourself, open ${url}`);
+  }
+
+  invitation(invitation: Invitation): void {
+    const join = invitationText(invitation);
+    // Shells take the brackets of an IPv6 address for a pattern.
+    const command = `npx rserpool demo --join ${join.includes('[') ? `"${join}"` : join}`;
+    if (this.#isJson) this.#output.json({ event: 'invitation', join, command });
+    else
+      this.#output.line(`\nTo add another machine, run this there. It contains a secret.\n\n  ${command}\n`);
+  }
+
+  event(who: string, event: PoolEvent): void {
+    // A complete picture every few seconds would push the addresses off the screen.
+    if (event.type === 'picture' && event.missingPoints === 0 && !this.#isJson) return;
+    this.progress(`${who} ${sentenceOf(event)}`, { who, ...event });
+  }
+
+  /** @param fields for JSON */
+  progress(text: string, fields: object = {}): void {
+    const atMs = performance.now() - this.#startMs;
+    if (this.#isJson) this.#output.json({ event: 'progress', atMs: Math.round(atMs), text, ...fields });
+    else this.#output.line(`${(atMs / 1000).toFixed(1).padStart(5)} s  ${text}`);
+  }
+}

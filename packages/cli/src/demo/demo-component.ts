@@ -1,39 +1,31 @@
-import type { ComponentView, Verb } from '@rserpool/web/view';
-import { type DemoEvent, DemoProcess, unpluggable } from './demo-process.ts';
+import type { PoolEvent } from '@rserpool/web/events';
+import type { Verb } from '@rserpool/web/view';
+import { printable } from '@rserpool/wire';
+import { type DemoOrder, type DemoPool, orderVariable } from './demo-order.ts';
+import { type DemoEvent, DemoProcess } from './demo-process.ts';
 
-export interface CastMember {
-  readonly kind: ComponentView['kind'];
+export const phases = ['off', 'works', 'hangs', 'unplugged', 'leaves'] as const;
+export type Phase = (typeof phases)[number];
+
+/** A registrar, element or user, on this machine or another. Its name tells its kind and its identifier. */
+export interface Component {
   readonly name: string;
-  readonly title: string;
-  /** 0 for users, which have none. */
-  readonly id: number;
+  /** The address of another machine. */
+  readonly machine?: string;
+  readonly phase: Phase;
+  /** Does one of {@link verbsOf}. @param why in a few words, for people */
+  act(verb: Verb, why?: string): void;
 }
 
-/** Who takes part: the names and identifiers are those of the pool that runs in the live page itself. */
-export const cast: readonly CastMember[] = [
-  ...['R1', 'R2', 'R3'].map((name, index) => ({
-    ...({ kind: 'registrar', name, title: `Registrar ${index + 1}`, id: 0xa1 + index } as const),
-  })),
-  ...['A', 'B', 'C', 'D', 'E'].map((name, index) => ({
-    ...({ kind: 'element', name, title: `Element ${name}`, id: 0xe1 + index } as const),
-  })),
-  ...['Anna', 'Ben'].map((name) => ({ kind: 'user', name, title: name, id: 0 }) as const),
-];
-
-/** The name of a registrar or an element. */
-export function nameOf(id: number): string {
-  return cast.find((member) => member.id === id)?.name ?? `0x${id.toString(16)}`;
-}
+/** What happens to the process of a component. */
+export type LifeEvent = Extract<PoolEvent, { readonly type: Verb | 'exit' | 'no-registrar' }>;
 
 export interface ComponentObserver {
-  /** @param why in a few words, for people */
-  onDeed(to: DemoComponent, verb: Verb, why?: string): void;
-  onEvent(from: DemoComponent, event: DemoEvent): void;
-  /** Its process has ended, although nobody here told it to. */
-  onUnexpectedExit(from: DemoComponent, exitCode: number | null): void;
+  /** @param event undefined if only its phase has changed */
+  onChange(of: Component, event: LifeEvent | undefined): void;
+  /** Whatever else its process prints. */
+  onReport?(from: Component, event: DemoEvent): void;
 }
-
-type Phase = 'off' | 'works' | 'hangs' | 'unplugged' | 'leaves';
 
 const possible: Readonly<Record<Phase, readonly Verb[]>> = {
   off: ['start'],
@@ -43,43 +35,40 @@ const possible: Readonly<Record<Phase, readonly Verb[]>> = {
   leaves: ['kill'],
 };
 
+/** What can be done to a component now. */
+export function verbsOf({ phase }: Component, { transport, keys }: DemoPool): readonly Verb[] {
+  // See unpluggable.ts.
+  const usesDatagrams = keys === undefined && (transport === 'auto' || transport === 'sctp-udp');
+  return possible[phase].filter((verb) => verb !== 'unplug' || usesDatagrams);
+}
+
+/** A process does these to itself (unpluggable.ts): one that a real SIGSTOP has stopped would outlive a killed demo. */
 const signals = {
-  kill: { signal: 'SIGKILL', phase: 'leaves' },
   hang: { signal: 'SIGSTOP', phase: 'hangs' },
   wake: { signal: 'SIGCONT', phase: 'works' },
   drain: { signal: 'SIGTERM', phase: 'leaves' },
-  unplug: { signal: 'SIGUSR2', phase: 'unplugged' }, // see unpluggable.ts, as for the way back
+  unplug: { signal: 'SIGUSR2', phase: 'unplugged' }, // as for the way back
 } as const;
 
-/** A registrar, element or user, which keeps its name and identifier when it gets a new process. */
-export class DemoComponent {
-  readonly member: CastMember;
-  readonly #commandLine: () => readonly string[];
+/** Of the reason why a process has ended. */
+export const maxWhyLength = 300;
+
+/** A component on this machine, which keeps its name and identifier when it gets a new process. */
+export class LocalComponent implements Component {
+  readonly name: string;
+  readonly #order: () => DemoOrder;
   readonly #observer: ComponentObserver;
-  readonly #canUnplug: boolean;
   #process: DemoProcess | undefined;
   #phase: Phase = 'off';
 
-  /** @param canUnplug whether it uses datagrams, see `unpluggable.ts` */
-  constructor(
-    member: CastMember,
-    commandLine: () => readonly string[],
-    observer: ComponentObserver,
-    canUnplug: boolean,
-  ) {
-    this.member = member;
-    this.#commandLine = commandLine;
+  constructor(name: string, order: () => DemoOrder, observer: ComponentObserver) {
+    this.name = name;
+    this.#order = order;
     this.#observer = observer;
-    this.#canUnplug = canUnplug;
   }
 
   get phase(): Phase {
     return this.#phase;
-  }
-
-  /** What can be done to it now. */
-  get verbs(): readonly Verb[] {
-    return possible[this.#phase].filter((verb) => verb !== 'unplug' || this.#canUnplug);
   }
 
   /** The latest one. */
@@ -88,35 +77,47 @@ export class DemoComponent {
   }
 
   start(): DemoProcess {
-    const process = new DemoProcess(this.member.name, this.#commandLine(), ['--import', unpluggable]);
+    const process = DemoProcess.member(this.name, { [orderVariable]: JSON.stringify(this.#order()) });
     this.#process = process;
-    this.#phase = 'works';
-    this.#observer.onDeed(this, 'start');
-    process.on('event', (event) => this.#observer.onEvent(this, event));
+    this.#change('works', { type: 'start', pid: process.pid });
+    process.on('event', (event) => {
+      if (event.event === 'no-registrar') this.#observer.onChange(this, { type: 'no-registrar' });
+      else this.#observer.onReport?.(this, event);
+    });
     void process.exited.then((exitCode) => {
-      const isExpected = this.#phase === 'leaves';
-      this.#phase = 'off';
-      if (!isExpected) this.#observer.onUnexpectedExit(this, exitCode);
+      const lastError = process.errors.trim().split('\n').at(-1) ?? '';
+      const why = exitCode === 1 ? printable(lastError).slice(0, maxWhyLength) : undefined;
+      this.#change('off', this.#phase === 'leaves' ? undefined : { type: 'exit', exitCode, why });
     });
     return process;
   }
 
-  /** Does one of {@link verbs}. @param why in a few words, for people */
   act(verb: Verb, why?: string): void {
     if (verb === 'start') this.start();
-    else {
+    else if (verb === 'kill') {
+      this.#process?.kill('SIGKILL');
+      this.#change('leaves', { type: verb, why });
+    } else {
       const { signal, phase } = signals[verb === 'wake' && this.#phase === 'unplugged' ? 'unplug' : verb];
-      this.#phase = verb === 'wake' ? 'works' : phase;
-      this.#process?.kill(signal);
-      this.#observer.onDeed(this, verb, why);
+      this.#process?.tell(signal);
+      this.#change(verb === 'wake' ? 'works' : phase, { type: verb, why });
     }
   }
 
   /** Shuts it down gracefully, and kills it if it hangs or takes longer than `limitMs`. */
-  async end(signal: 'SIGTERM' | 'SIGINT', limitMs: number): Promise<void> {
+  async end(limitMs: number): Promise<void> {
+    const process = this.#process;
+    if (process === undefined || this.#phase === 'off') return;
     if (this.#phase === 'unplugged') this.act('wake');
-    const hangs = this.#phase === 'hangs';
-    if (this.#phase !== 'off') this.#phase = 'leaves';
-    await this.#process?.end(signal, hangs ? 0 : limitMs);
+    const limit = setTimeout(() => process.kill('SIGKILL'), this.#phase === 'hangs' ? 0 : limitMs);
+    this.#phase = 'leaves';
+    process.tell('SIGTERM');
+    await process.exited;
+    clearTimeout(limit);
+  }
+
+  #change(phase: Phase, event: LifeEvent | undefined): void {
+    this.#phase = phase;
+    this.#observer.onChange(this, event);
   }
 }

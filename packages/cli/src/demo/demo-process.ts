@@ -2,16 +2,16 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import { createInterface } from 'node:readline';
 import { pathToFileURL } from 'node:url';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
 
 const packageFile = createRequire(import.meta.url).resolve('#package.json');
 const launcher = join(dirname(packageFile), 'bin/rserpool.js');
+const memberProgram = join(dirname(packageFile), 'dist/bundle/demo-member.js');
 
-/** A module to import into a process that shall be able to lose its network. */
-export const unpluggable = pathToFileURL(join(dirname(packageFile), 'dist/bundle/unpluggable.js')).href;
+/** A module to import into a process that shall obey {@link DemoProcess.tell}. */
+const unpluggable = pathToFileURL(join(dirname(packageFile), 'dist/bundle/unpluggable.js')).href;
 
 /** Windows has no signals: `child.kill` ends the child at once, or throws. Standard input carries them there. */
 const hasSignals = process.platform !== 'win32';
@@ -19,6 +19,12 @@ const hasSignals = process.platform !== 'win32';
 /** Each process of the demo prints one JSON object per line, with the name of an event. */
 const eventSchema = z.looseObject({ event: z.string() });
 export type DemoEvent = z.infer<typeof eventSchema>;
+
+interface Program {
+  readonly path: string;
+  /** Beside those of this process. */
+  readonly variables?: Readonly<Record<string, string>>;
+}
 
 /** Runs an `rserpool` command with `--json` in a child process, which exits when this process does. */
 export class DemoProcess extends EventEmitter<{ event: [event: DemoEvent] }> {
@@ -30,20 +36,23 @@ export class DemoProcess extends EventEmitter<{ event: [event: DemoEvent] }> {
   #errors = '';
 
   /** @param nodeOptions command line options of Node.js */
-  constructor(name: string, commandLine: readonly string[], nodeOptions: readonly string[] = []) {
+  constructor(
+    name: string,
+    commandLine: readonly string[],
+    nodeOptions: readonly string[] = [],
+    { path, variables }: Program = { path: launcher },
+  ) {
     super();
     this.name = name;
     const node = hasSignals ? nodeOptions : [...nodeOptions, '--import', unpluggable];
+    const options = path === launcher ? ['--json', '--until-stdin-ends', '--log-level', 'warn'] : [];
     // Detached, so that Ctrl-C reaches only this process, which then stops its children in the right order.
-    this.#child = spawn(
-      process.execPath,
-      [...node, launcher, ...commandLine, '--json', '--until-stdin-ends', '--log-level', 'warn'],
-      {
-        stdio: ['pipe', 'pipe', 'pipe'],
-        detached: true,
-        windowsHide: true,
-      },
-    );
+    this.#child = spawn(process.execPath, [...node, path, ...commandLine, ...options], {
+      stdio: ['pipe', 'pipe', 'pipe'],
+      env: { ...process.env, ...variables },
+      detached: true,
+      windowsHide: true,
+    });
     this.exited = new Promise((resolve) => this.#child.once('close', resolve)); // `close` comes after its last line of output
     this.#child.once('error', (error) => (this.#errors += error.message)); // it did not start
     this.#child.stdin?.on('error', () => undefined); // it may exit before we close this pipe, which `exited` reports
@@ -51,9 +60,17 @@ export class DemoProcess extends EventEmitter<{ event: [event: DemoEvent] }> {
       'data',
       (data: Buffer) => (this.#errors = (this.#errors + data.toString()).slice(-2000)),
     );
-    if (this.#child.stdout !== null) {
-      createInterface({ input: this.#child.stdout }).on('line', (line) => this.#onLine(line));
-    }
+    let unfinished = ''; // for ever, if the process is killed while it writes
+    this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      const lines = (unfinished + text).split('\n');
+      unfinished = lines.pop() ?? '';
+      for (const line of lines) this.#onLine(line);
+    });
+  }
+
+  /** Runs demo-member.ts instead of a command. Its name is on its command line, for people who list processes. */
+  static member(name: string, variables: Readonly<Record<string, string>>): DemoProcess {
+    return new DemoProcess(name, [name], ['--import', unpluggable], { path: memberProgram, variables });
   }
 
   /** 0 if it did not start. */
@@ -87,7 +104,7 @@ export class DemoProcess extends EventEmitter<{ event: [event: DemoEvent] }> {
       });
       signal.addEventListener('abort', () => reject(abortError(signal)), { signal: waiting.signal });
       void this.exited.then(() => {
-        const text = `${this.name} ended without '${event}': ${this.#errors}`;
+        const text = `${this.name} ended without '${event}': ${this.#errors.trim()}`;
         reject(new CommandError(ExitCode.failure, text));
       });
     });
@@ -99,7 +116,12 @@ export class DemoProcess extends EventEmitter<{ event: [event: DemoEvent] }> {
     if (hasSignals || signal === 'SIGKILL') this.#child.kill(signal);
     else if (signal === 'SIGINT' || signal === 'SIGTERM')
       this.#child.stdin?.end(); // --until-stdin-ends
-    else this.#child.stdin?.write(`${signal}\n`); // see unpluggable.ts
+    else this.tell(signal);
+  }
+
+  /** Lets it do to itself what the signal would do: see unpluggable.ts. */
+  tell(signal: NodeJS.Signals): void {
+    this.#child.stdin?.write(`${signal}\n`);
   }
 
   /** Shuts it down gracefully, and kills it after `limitMs`. Resolves like {@link exited}. */

@@ -1,6 +1,7 @@
+import { nameOf } from '@rserpool/web/cast';
+import { counted } from '@rserpool/web/events';
 import * as z from 'zod';
 import type { Output } from '../output/output.ts';
-import { nameOf } from './demo-component.ts';
 
 const userSummary = z.object({
   sent: z.number(),
@@ -44,6 +45,8 @@ export interface DemoTakeover {
 export interface DemoResult {
   readonly users: readonly DemoUserResult[];
   readonly takeovers: readonly DemoTakeover[];
+  /** Of all users: messages with points, complete pictures, and the points that these lack. */
+  readonly pictures: { readonly parts: number; readonly complete: number; readonly missingPoints: number };
   readonly killed: readonly string[];
   /** What ended although nobody wanted that, and how. */
   readonly crashed: readonly string[];
@@ -52,7 +55,8 @@ export interface DemoResult {
 }
 
 /** Describes everything that went wrong; empty if the demo succeeded. */
-export function demoProblems({ users, takeovers, crashed, visited }: DemoResult): readonly string[] {
+export function demoProblems(result: DemoResult): readonly string[] {
+  const { users, takeovers, pictures, crashed, visited } = result;
   const problems = [...crashed];
   for (const { user, sent, lost, failovers, error } of users) {
     if (error !== undefined) problems.push(`the session of ${user} failed: ${error}`);
@@ -61,6 +65,9 @@ export function demoProblems({ users, takeovers, crashed, visited }: DemoResult)
     if (failovers.length === 0 && !visited)
       problems.push(`${user} had no failover although its element was killed`);
   }
+  if (pictures.missingPoints > 0)
+    problems.push(`the pictures lack ${counted(pictures.missingPoints, 'point')}`);
+  if (pictures.parts === 0 && !visited) problems.push('no part of a picture arrived');
   if (takeovers.length === 0 && !visited)
     problems.push('nobody took over the elements of the killed registrar');
   return problems;
@@ -97,6 +104,12 @@ export function printDemoResult(result: DemoResult, output: Output): void {
         ]),
       ),
     ],
+  );
+  output.line('');
+  const { parts, complete, missingPoints } = result.pictures;
+  output.table(
+    ['parts of pictures', 'complete pictures', 'points missing'],
+    [[parts, complete, missingPoints].map(String)],
   );
   output.line('');
 }

@@ -1,41 +1,80 @@
-import { pingPongPool } from '@rserpool/services';
-import type { ComponentView, PoolView } from '@rserpool/web/view';
-import { sessionsText } from '../component-status/status-reporter.ts';
-import { type DemoComponent, nameOf } from './demo-component.ts';
-import { type DemoNetwork, maxSessions } from './demo-network.ts';
+import { idOf, kindOf, nameOf, titleOf, userNames } from '@rserpool/web/cast';
+import { counted, elementDetail } from '@rserpool/web/events';
+import type { ComponentView, PictureView, PoolView, Verb } from '@rserpool/web/view';
+import type { Component } from './demo-component.ts';
 import type { DemoRecord } from './demo-record.ts';
 
 const states = { off: 'off', works: 'works', hangs: 'hangs', unplugged: 'hangs', leaves: 'works' } as const;
 
-/** What the live page shows of the demo. */
-export function demoView(network: DemoNetwork, record: DemoRecord): PoolView {
+/** Sessions with which an element looks full. */
+const fullSessions = 6;
+
+/** The demo at a moment. */
+export interface DemoState {
+  readonly components: readonly Component[];
+  readonly record: DemoRecord;
+  /** What a visitor can do to a component. */
+  readonly verbsOf: (component: Component) => readonly Verb[];
+}
+
+/** What the live page shows of the demo. @param previous what this browser has got last */
+export function demoView(state: DemoState, previous: PoolView | undefined): PoolView {
+  const { components, record, verbsOf } = state;
+  const { answers, lost, pictures, missingPoints, moved, longestPauseMs } = record.totals;
+  const hasGuests = components.some(({ machine }) => machine !== undefined);
   return {
-    nowMs: record.nowMs,
-    components: network.components.map((component) => ({
-      ...{ name: component.member.name, title: component.member.title, kind: component.member.kind },
+    nowMs: record.log.nowMs,
+    components: components.map((component) => ({
+      name: component.name,
+      title: titleOf(component.name),
+      kind: kindOf(component.name),
       state: states[component.phase],
-      verbs: network.isStarted ? component.verbs : [],
-      ...doing(component, record),
-      ...(component.phase === 'works' ? {} : { detail: component.phase }),
+      verbs: verbsOf(component),
+      ...doing(component.name, record),
+      ...(component.phase !== 'works' && { detail: component.phase }),
+      ...(hasGuests &&
+        kindOf(component.name) === 'element' && { machine: component.machine ?? 'This machine' }),
     })),
-    notes: record.notes,
-    totals: record.totals,
+    notes: record.log.notes,
+    totals: [
+      ['answers', String(answers)],
+      ['lost', String(lost)],
+      ['pictures', String(pictures)],
+      ['points lost', String(missingPoints)],
+      ['sessions moved', String(moved)],
+      ['longest pause', `${longestPauseMs} ms`],
+    ],
+    pictures: userNames.flatMap((user) => pictureOf(user, record, previous) ?? []),
   };
 }
 
-type Doing = Pick<ComponentView, 'detail' | 'load' | 'pool' | 'home' | 'sessions'>;
+function pictureOf(user: string, record: DemoRecord, previous?: PoolView): PictureView | undefined {
+  const { pictureNumber: number, parts } = record.user(user);
+  if (number === 0) return undefined;
+  const known = previous?.pictures?.find((picture) => picture.user === user && picture.number === number);
+  return { user, number, partCount: parts.length, newParts: parts.slice(known?.partCount) };
+}
 
-function doing({ member: { id, kind, name } }: DemoComponent, record: DemoRecord): Doing {
-  if (kind === 'registrar') return { detail: `home of ${record.elementsOf(id).length}` };
-  if (kind === 'user') {
-    const elementId = record.sessions.get(name);
-    if (elementId === undefined) return { detail: 'looks for an element' };
-    return { detail: sessionsText(1), sessions: { [nameOf(elementId)]: 1 } };
+type Doing = Pick<ComponentView, 'detail' | 'load' | 'home' | 'sessions'>;
+
+function doing(name: string, record: DemoRecord): Doing {
+  if (kindOf(name) === 'registrar') return { detail: `home of ${record.elementsOf(idOf(name)).length}` };
+  if (kindOf(name) === 'user') {
+    const { sessions: elementIds } = record.user(name);
+    const sessions: Record<string, number> = {};
+    for (const element of Array.from(elementIds.values(), nameOf))
+      sessions[element] = (sessions[element] ?? 0) + 1;
+    const pinged = elementIds.get('pings');
+    if (pinged === undefined) return { detail: 'looks for an element', sessions };
+    return { detail: `${counted(elementIds.size, 'session')}, pings ${nameOf(pinged)}`, sessions };
   }
-  const sessions = [...record.sessions.values()].filter((elementId) => elementId === id).length;
-  const homeId = record.homes.get(id);
-  const doing = { load: sessions / maxSessions, pool: pingPongPool };
-  if (homeId === undefined) return { ...doing, detail: `${sessionsText(sessions)}, no registrar` };
-  const home = nameOf(homeId);
-  return { ...doing, home, detail: `${sessionsText(sessions)}, home ${home}` };
+  const served = userNames.flatMap((user) => [...record.user(user).sessions.values()]);
+  const count = served.filter((elementId) => elementId === idOf(name)).length;
+  const homeId = record.homes.get(idOf(name));
+  const home = homeId === undefined ? undefined : nameOf(homeId);
+  return {
+    detail: elementDetail(count, home),
+    load: Math.min(count / fullSessions, 1),
+    ...(home !== undefined && { home }),
+  };
 }

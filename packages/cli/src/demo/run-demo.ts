@@ -1,25 +1,37 @@
+import { randomBytes } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
+import { idOf, nameOf, registrarNames } from '@rserpool/web/cast';
+import type { PoolEvent } from '@rserpool/web/events';
 import type { Deed } from '@rserpool/web/view';
 import type { TransportName } from 'rserpool';
 import { type LivePage, serveLivePage } from '../live-page.ts';
-import { nameOf } from './demo-component.ts';
-import { DemoNetwork, DemoSecrets } from './demo-network.ts';
+import type { HostAndPort } from '../settings/address.ts';
+import { verbsOf } from './demo-component.ts';
+import { DemoNetwork } from './demo-network.ts';
 import { DemoRecord } from './demo-record.ts';
 import type { DemoResult } from './demo-result.ts';
-import { demoView } from './demo-view.ts';
+import { type DemoState, demoView } from './demo-view.ts';
+import type { Invitation } from './invitation.ts';
+import { JoinedMachines } from './joined-machines.ts';
 
 export interface DemoOptions {
-  /** How long the users send pings, if nobody watches in a browser. */
+  /** How long the users send pings, if nobody watches in a browser. Infinity waits for somebody. */
   readonly durationMs: number;
   readonly pingIntervalMs: number;
   readonly transport: TransportName;
   /** Use TLS with a pre-shared key, and encrypt state cookies with another key. */
   readonly tls: boolean;
+  /** Where other machines can join. Without it, everything stays on the loopback interface. */
+  readonly inviteAt: HostAndPort | undefined;
   /** Stops the demo early. It still shuts down every process. */
   readonly signal: AbortSignal;
-  /** Receives the address of the live page, before anything else starts. */
+  /** Receives the address of the live page, before any process starts. */
   readonly onPage: (url: string) => void;
-  /** Receives one line of text for each thing that happens. */
+  /** Is called as soon as other machines can join. */
+  readonly onInvitation: (invitation: Invitation) => void;
+  /** Receives each thing that happens to a component. */
+  readonly onEvent: (who: string, event: PoolEvent) => void;
+  /** Receives a line of text for each step of the demo itself. */
   readonly progress: (text: string) => void;
 }
 
@@ -30,29 +42,47 @@ const lookIntervalMs = 100;
 const goneAfterMs = 5_000;
 
 /**
- * Runs the demo: users send pings while elements and a registrar are killed, by a story or by visitors of its live page.
+ * Runs the demo: users send pings and get pictures while elements and a registrar are killed, by a story or by visitors
+ * of its live page.
  * @throws CommandError if a process does not start, or if the demo is interrupted
  */
 export async function runDemo(options: DemoOptions): Promise<DemoResult> {
-  const { onPage, progress, signal } = options;
+  const { inviteAt, transport, progress, signal } = options;
   let isEnding = false;
-  const record = new DemoRecord(({ who, text }) => {
-    if (!isEnding) progress(`${who} ${text}`);
+  const record = new DemoRecord((who, event) => {
+    if (!isEnding) options.onEvent(who, event);
   });
-  const secrets = options.tls ? new DemoSecrets() : undefined;
-  const network = new DemoNetwork({ ...options, secrets }, record);
+  const newKey = (): string => randomBytes(32).toString('hex');
+  const usesTls = options.tls || transport === 'tls';
+  const pool = { transport, keys: usesTls ? { tls: newKey(), cookies: newKey() } : undefined };
+  const machines = new JoinedMachines(record);
+  const invitation = inviteAt && (await machines.listen(inviteAt, progress));
+  const network = new DemoNetwork({ ...options, host: invitation?.host ?? '127.0.0.1', pool }, record);
+  const state: DemoState = {
+    get components() {
+      return [...network.components, ...machines.components];
+    },
+    record,
+    verbsOf: (component) => (network.isStarted && !isEnding ? verbsOf(component, pool) : []),
+  };
   const page = await serveLivePage({
     at: { host: '127.0.0.1', port: 0 },
     option: 'demo',
     source: 'processes',
     intervalMs: viewIntervalMs,
-    view: () => demoView(network, record),
-    act: (deed) => act(network, deed),
+    view: (previous) => demoView(state, previous),
+    act: (deed) => (network.isStarted ? act(state, deed) : 'The demo is still starting.'),
   });
   try {
-    onPage(page.url);
+    options.onPage(page.url);
     await network.start();
-    const visited = !(await playStory(network, record, page, options));
+    if (invitation !== undefined) {
+      machines.offer(pool, network.registrars);
+      options.onInvitation(invitation);
+    }
+    if (options.durationMs === Infinity && page.viewerCount === 0)
+      progress(`the demo waits for a visitor at ${page.url}`);
+    const visited = !(await playStory(state, page, options));
     if (visited) {
       progress('somebody watches in a browser, and decides what happens');
       await untilGone(page, signal);
@@ -60,45 +90,51 @@ export async function runDemo(options: DemoOptions): Promise<DemoResult> {
     progress('the users stop, and wait for outstanding replies');
     isEnding = true;
     await network.endUsers();
-    const { takeovers, killed, crashed } = record;
-    const users = record.users.toSorted((a, b) => (a.user < b.user ? -1 : 1));
-    return { users, takeovers, killed, crashed, visited };
+    return resultOf(record, visited);
   } finally {
     isEnding = true;
-    await Promise.all([page.close(), network.end()]);
-    secrets?.remove();
+    await Promise.all([page.close(), network.end('user')]);
+    await Promise.all([machines.close(), network.end('element')]);
+    await network.end('registrar');
   }
 }
 
+function resultOf({ users, takeovers, killed, crashed, totals }: DemoRecord, visited: boolean): DemoResult {
+  return {
+    users: users.toSorted((a, b) => (a.user < b.user ? -1 : 1)),
+    takeovers,
+    pictures: { parts: totals.parts, complete: totals.pictures, missingPoints: totals.missingPoints },
+    killed,
+    crashed,
+    visited,
+  };
+}
+
 /** @returns a sentence if the deed is impossible */
-function act(network: DemoNetwork, { verb, who }: Deed): string | undefined {
-  const component = network.find(who);
+function act({ components, verbsOf }: DemoState, { verb, who }: Deed, why?: string): string | undefined {
+  const component = components.find(({ name }) => name === who);
   if (component === undefined) return `There is no ${who}.`;
-  if (!network.isStarted) return 'The demo is still starting.';
-  const possible = component.verbs.find((other) => other === verb);
-  if (possible === undefined) return `${who} cannot ${verb} now.`;
-  component.act(possible);
+  if (!verbsOf(component).includes(verb)) return `${who} cannot ${verb} now.`;
+  component.act(verb, why);
   return undefined;
 }
 
 /** Kills what is in use. @returns false as soon as somebody watches, who then decides instead */
 async function playStory(
-  network: DemoNetwork,
-  record: DemoRecord,
+  state: DemoState,
   page: LivePage,
   { durationMs, signal }: DemoOptions,
 ): Promise<boolean> {
+  const { record } = state;
   const killElementOf = (user: string): void => {
-    const elementId = record.sessions.get(user);
-    const element = elementId === undefined ? undefined : network.find(nameOf(elementId));
-    element?.act('kill', `while it serves ${user}`);
+    const elementId = record.user(user).sessions.get('pings');
+    if (elementId !== undefined)
+      act(state, { verb: 'kill', who: nameOf(elementId) }, `while it serves ${user}`);
   };
   const killBusiestRegistrar = (): void => {
-    const owned = (id: number): readonly string[] => record.elementsOf(id).map(nameOf);
-    const [busiest] = [...network.of('registrar')].sort(
-      (a, b) => owned(b.member.id).length - owned(a.member.id).length,
-    );
-    busiest?.act('kill', `the home of ${owned(busiest.member.id).join(', ')}`);
+    const owned = (name: string): readonly string[] => record.elementsOf(idOf(name)).map(nameOf);
+    const [who] = registrarNames.toSorted((a, b) => owned(b).length - owned(a).length);
+    if (who !== undefined) act(state, { verb: 'kill', who }, `the home of ${owned(who).join(', ')}`);
   };
   const steps = [
     [0.2, () => killElementOf('Anna')],

@@ -2,19 +2,20 @@ import { Socket } from 'node:dgram';
 import { readSync } from 'node:fs';
 
 /*
- * Imported into the processes of the demo: SIGUSR2 takes them off the network, and back. To pull a real cable would take the rights of root. Only
- * datagrams are lost, which are all that SCTP in UDP needs.
+ * Imported into the processes of the demo, which then obey names of signals on standard input, on every system. SIGUSR2
+ * takes them off the network, and back. To pull a real cable would take the rights of root. Only datagrams are lost,
+ * which are all that SCTP in UDP needs.
  */
 let isUnplugged = false;
-process.on('SIGUSR2', () => (isUnplugged = !isUnplugged));
 
-// On Windows the names of signals come on standard input. Paused, so that the command does not miss its end.
+// Paused, so that the command does not miss its end.
 process.stdin.on('data', (data: Buffer) => obey(data.toString())).pause();
 
 function obey(signals: string): void {
   let hangs = false;
   for (const signal of signals.trim().split('\n')) {
     if (signal === 'SIGUSR2') isUnplugged = !isUnplugged;
+    if (signal === 'SIGTERM') process.emit('SIGTERM');
     hangs = signal === 'SIGSTOP';
   }
   if (hangs) obey(blockUntilInput());

@@ -1,5 +1,5 @@
 import { freePorts } from '@rserpool/testkit';
-import { DemoSecrets } from '../../src/demo/demo-network.ts';
+import { DemoSecrets } from './secrets.ts';
 import { Component } from './component.ts';
 import type { ComponentOptions } from './component.ts';
 import type { Port, Role, ScheduledFault } from './fault-schedule.ts';
