@@ -7,9 +7,9 @@ export class Program {
   readonly #child: ChildProcess;
   #output = '';
 
-  constructor([file = '', ...args]: readonly string[]) {
+  constructor([file = '', ...args]: readonly string[], input: 'ignore' | 'pipe' = 'ignore') {
     console.log('#', file, ...args);
-    this.#child = spawn(file, args, { stdio: 'pipe' });
+    this.#child = spawn(file, args, { stdio: [input, 'pipe', 'pipe'] });
     for (const stream of [this.#child.stdout, this.#child.stderr])
       stream?.on('data', (text) => {
         process.stdout.write(String(text));

@@ -13,7 +13,8 @@ export class RsplibProgram extends Program {
       console.log(`${program} is not installed (packages rsplib-registrar, rsplib-services, rsplib-tools)`);
       process.exit(77);
     }
-    super([...place.command, program, '-asapannounce=off', '-logcolor=off', ...options]);
+    const input = program === 'rspterminal' ? 'pipe' : 'ignore';
+    super([...place.command, program, '-asapannounce=off', '-logcolor=off', ...options], input);
   }
 }
 
