@@ -90,9 +90,9 @@ class Run {
         this.#eventMs = base + fromMs;
         // What the scripts do at the time of a timeout, they do before it.
         this.#clock.runBefore(this.#eventMs);
-        if (event.action.kind === 'inject') this.#inject(event);
-        else if (event.action.kind === 'call') this.#sockets.call(event.action.call, event.action.result);
-        else this.#sockets.command(event.action.command);
+        if (event.action.kind === 'call') this.#sockets.call(event.action.call, event.action.result);
+        else if ('command' in event.action) this.#sockets.command(event.action.command);
+        else this.#inject(event);
         this.#clock.runUntil(this.#clock.nowMs);
       }
       if (any) this.#eventMs = this.#clock.nowMs;
