@@ -117,7 +117,7 @@ test('a custom policy is compared with least used, and the same file then select
   const policy = join(project, 'mine.mjs');
   cpSync(join(root, 'examples/03-own-policy/shortest-delay.mjs'), policy);
   const vary =
-    '--vary policy=least-used,./mine.mjs --set capacities=fast-servers:2:4 --set measuredMs=600000';
+    '--vary policy=least-used,./mine.mjs --set capacities=fast-servers:2:4 --set targetUtilization=0.3';
   const study = run('npx', `rserpool sim run ${vary} --repetitions 3 --json`.split(' '));
   const { points } = JSON.parse(study.output.split('\n')[0] ?? '') as {
     points: [unknown, { differences: { speed: { mean: number; halfWidth: number } } }];
@@ -142,7 +142,7 @@ test('a custom policy is compared with least used, and the same file then select
   const { asap } = await start('registrar --asap 127.0.0.1:0 --enrp 127.0.0.1:0').event('ready');
   const pool = `calcapp --registrar ${String(asap)}`;
   await Promise.all(
-    [1, 3, 2].map((id) => start(`serve ${pool} --id ${id} --capacity ${id}e6`).event('ready')),
+    [1, 3, 2].map((id) => start(`serve ${pool} --id ${id} --capacity 1e${3 * id}`).event('ready')),
   );
   const jobs = run(process.execPath, [
     program,

@@ -24,7 +24,7 @@ export const dynamicPools: Experiment = {
     { measure: 'utilization', range: [40, 65] },
     { measure: 'speed', range: [0, 90] },
   ],
-  repetitions: 8,
+  repetitions: 6,
   statements: [
     claim(
       'Short uptimes are critical only if there is network delay, and only when they are very short (least used).',
@@ -92,7 +92,7 @@ export const cleanShutdowns: Experiment = {
     { measure: 'utilization', range: [60, 87] },
     { measure: 'speed', range: [0, 90] },
   ],
-  repetitions: 12,
+  repetitions: 10,
   statements: [
     claim(
       'The fewer elements leave gracefully, the higher is the utilization, because work is done again, and the slower are requests.',
@@ -169,7 +169,7 @@ export const sessionMonitoring: Experiment = {
     { measure: 'utilization', range: [43, 51] },
     { measure: 'speed', range: [10, 90] },
   ],
-  repetitions: 12,
+  repetitions: 10,
   statements: [
     claim(
       'Lost work raises the utilization from 40 % to about 43.5 % (least used), 45 % (round robin) and 47 % (random).',

@@ -26,7 +26,7 @@ export const abortAndRestart: Experiment = {
     { measure: 'utilization', range: [10, 100] },
     { measure: 'speed', range: [0, 100] },
   ],
-  repetitions: 12,
+  repetitions: 10,
   statements: [
     claim(
       'Where elements live long, hardly any work is lost, and requests become only a little slower.',
@@ -88,7 +88,7 @@ export const stateCookies: Experiment = {
     { measure: 'utilization', range: [60, 95] },
     { measure: 'speed', range: [0, 90] },
   ],
-  repetitions: 12,
+  repetitions: 10,
   statements: [
     claim(
       'The rarer the cookies and the shorter the uptimes, the higher is the utilization, and the slower are requests.',
@@ -141,7 +141,7 @@ export const cookiesPerRequest: Experiment = {
     { measure: 'cookies', range: [0, 50] },
     { measure: 'goodput', range: [90, 100] },
   ],
-  repetitions: 12,
+  repetitions: 10,
   statements: [
     claim(
       'With an uptime of 10 request times, 2.5 cookies per request give a goodput of 98 %.',
@@ -192,7 +192,7 @@ export const failoverMechanisms: Experiment = {
     })),
   ],
   panels: [{ measure: 'speed', range: [0, 100] }],
-  repetitions: 12,
+  repetitions: 10,
   statements: [
     claim('If elements are reliable enough, it is good enough to begin anew.', ({ speed }) =>
       above(speed('begin anew', 20), 0.95 * speed('ten state cookies', 20)),
