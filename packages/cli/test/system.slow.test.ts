@@ -279,6 +279,18 @@ describe('no registrar has its exit code', () => {
   });
 });
 
+test('terminal: a reader that stops early is not an error', async () => {
+  const { asap } = await startRegistrar();
+  const element = new CliProcess(['serve', 'chargen', '--registrar', asap, '--json']);
+  await element.event('ready');
+  const terminal = new CliProcess(['terminal', '--pool', 'CharGenPool', '--registrar', asap]);
+  terminal.endInput();
+  await terminal.line('ABC');
+  terminal.closeOutput();
+  expect(await terminal.end()).toMatchObject({ code: ExitCode.ok, stderr: '' });
+  element.kill('SIGKILL');
+});
+
 describe('failures are shown', () => {
   test('terminal: after its element is killed, another one answers the next line', async () => {
     const { asap } = await startRegistrar();

@@ -30,7 +30,7 @@ export const terminalCommand = defineCommand({
   logLevel: 'warn',
   examples: [
     ['terminal', 'talk to a server of EchoPool, which sends every line back'],
-    ['terminal --pool DaytimePool < /dev/null', 'print what another service sends'],
+    ['terminal --pool DaytimePool < /dev/null | head -1', 'print what another service sends'],
     ['terminal --tls-psk-file keys.txt --tls-psk-identity anna', 'use TLS with one of the keys in a file'],
     ['terminal --registrar 10.1.1.1:3863 --json < lines.txt', 'print one JSON object for each reply'],
   ],
@@ -53,6 +53,9 @@ export const terminalCommand = defineCommand({
       await session.close();
       await receiving;
       return ExitCode.ok;
+    } catch (error) {
+      if (output.closed.aborted) return ExitCode.ok; // `| head` has what it wanted
+      throw error;
     } finally {
       await reporter?.stop();
       await user.close();
