@@ -61,13 +61,16 @@ export function readTable(experiment: Experiment, text: string): ExperimentResul
     refuse(`the columns ${[...names, ...requiredResults].join(', ')}`);
   const points = pointsOf(experiment);
   const runs = new Map<string, Results[]>(points.map(({ place }) => [place.join('\t'), []]));
-  for (const row of rows) {
+  const seedOf = (row: readonly string[]): number => Number(row[parameters.length]);
+  for (const row of rows.toSorted((one, other) => seedOf(one) - seedOf(other))) {
     const place = row.slice(0, parameters.length);
     const cells = row.slice(names.length);
     if (row.length !== head.length || !cells.every(isNumber))
       refuse(`numbers in the row of ${place.join(', ')}`);
     const entries = cells.map((cell, index) => [head[names.length + index], Number(cell)]);
     const ofPoint = runs.get(place.join('\t')) ?? refuse(`only its own points, got ${place.join(', ')}`);
+    // Comparisons pair runs by their position.
+    if (seedOf(row) !== ofPoint.length + 1) refuse(`the seeds 1, 2, 3 ... once each at ${place.join(', ')}`);
     ofPoint.push(Object.fromEntries(entries) as Results); // its columns are checked
   }
   const xs = new Set(rows.map((row) => row[parameters.length - 1]));

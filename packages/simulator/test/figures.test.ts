@@ -176,6 +176,7 @@ test('a table of 6cb51ea1 opens whole, also as Windows saves it', () => {
 test.each([
   ['numbers in the row of 0, normal', oldTable.replace('0.42326', '0,42326')],
   ['only its own points, got 0, abnormal', oldTable.replace('\tnormal', '\tabnormal')],
+  ['once each at 0, normal', oldTable.replace('normal\t2', 'normal\t1')],
   ['all its points', oldTable.replaceAll(/^1\tbackup.*\n/gm, '')],
 ])('a damaged table is refused: %s', (text, table) => {
   expect(() => readTable(figure('planetlab'), table)).toThrow(text);
