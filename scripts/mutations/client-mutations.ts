@@ -41,7 +41,7 @@ export const clientMutations: readonly Mutation[] = [
     name: 'removed-elements-stay-in-cache',
     broken: 'an answer does not remove the elements that it does not list any more',
     file: 'pool-user/pool-cache.ts',
-    from: '    const { poolHandle } = response;\n    this.forget(poolHandle);\n',
-    to: '    const { poolHandle } = response;\n',
+    from: '} else this.forget(poolHandle);',
+    to: '}',
   },
 ];

@@ -19,6 +19,8 @@ interface CachedPool {
   subscribed: boolean;
   /** See {@link PoolCache.leftovers}. The first one is tried next. */
   readonly leftovers: Map<number, Leftover>;
+  /** Where a weighted round has yet to begin: with the registrar's first element, or all new users would take the same one. */
+  firstId?: number | undefined;
 }
 
 interface Leftover {
@@ -37,10 +39,12 @@ export interface Pick {
 const maxPoolHandleBytes = 65_535;
 /** The cache accepts any number of addresses: a registrar has checked them. */
 const maxAddressesPerElement = 65_535;
+/** Only an element with less than about a thousandth of the pool's weight can be further away. */
+const maxSkippedTurns = 1_000;
 
 /**
  * The answers of registrars (RFC 5352 section 3.3, C1 to C4). They are kept in a handlespace, so that the same policies
- * select elements as at a registrar. Every answer rebuilds its pool in the order of that answer. RFC 5356 wants round
+ * select elements as at a registrar. An answer rebuilds its pool in the order of that answer. RFC 5356 wants round
  * robin to start with the first element (sections 4.1.3 and 4.2.3), and the other policies to use the values in the
  * answer (sections 4.3.3, 4.4.3, 4.5.3, 5.1.3, 5.2.3, 5.3.3 and 5.4.3).
  */
@@ -93,7 +97,14 @@ export class PoolCache {
   /** Stores a positive answer to a request. */
   resolved(response: HandleResolutionResponse): void {
     const { poolHandle } = response;
-    this.forget(poolHandle);
+    const isWeighted = response.policy?.name === 'weighted-round-robin';
+    // A round that began anew with each answer would never get to the small weights.
+    const keepsTurn = isWeighted && this.#hasSameElements(response);
+    let firstId = isWeighted ? response.elements[0]?.elementId : undefined;
+    if (keepsTurn) {
+      firstId = this.#pools.get(poolHandle)?.firstId;
+      this.#pools.delete(poolHandle);
+    } else this.forget(poolHandle);
     for (const [oldest] of this.#pools) {
       if (this.#pools.size < this.#settings.maxCachedPools) break;
       this.forget(oldest);
@@ -103,7 +114,17 @@ export class PoolCache {
       resolvedAtMs: this.#host.nowMs(),
       subscribed: response.subscribed,
       leftovers: new Map(),
+      firstId,
     });
+  }
+
+  #hasSameElements({ poolHandle, elements, policy }: HandleResolutionResponse): boolean {
+    const pool = this.#handlespace.pool(poolHandle);
+    return (
+      pool?.size === elements.length &&
+      pool.policyName === policy?.name &&
+      elements.every(({ elementId }) => this.#handlespace.find(poolHandle, elementId) !== undefined)
+    );
   }
 
   /** Applies a change of a subscribed pool. Elements that stay keep their turn. */
@@ -186,6 +207,18 @@ export class PoolCache {
   }
 
   #inOrder(poolHandle: PoolHandle, items: number): readonly Element[] {
+    const pool = this.#pools.get(poolHandle);
+    if (pool?.firstId === undefined) return this.#takeTurn(poolHandle, items);
+    const first = this.#handlespace.find(poolHandle, pool.firstId);
+    pool.firstId = undefined;
+    let elements = this.#takeTurn(poolHandle, items);
+    if (first === undefined) return elements;
+    for (let turns = 0; elements[0] !== first && turns < maxSkippedTurns; turns++)
+      elements = this.#takeTurn(poolHandle, items);
+    return elements;
+  }
+
+  #takeTurn(poolHandle: PoolHandle, items: number): readonly Element[] {
     const selector = this.#preference;
     if (selector === undefined) return this.#handlespace.select(poolHandle, items);
     return this.#handlespace.selectLabelled(poolHandle, items, selector)?.elements ?? [];

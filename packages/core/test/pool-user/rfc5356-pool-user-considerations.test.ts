@@ -77,6 +77,28 @@ describe('RFC 5356, pool user considerations', () => {
     expect(counts).toEqual([10, 20, 30]);
   });
 
+  it.each([1, 2, 7])('section 4.2.3: the weights hold with %i selections from each answer', (atOnce) => {
+    const { world, registrar, user } = connected();
+    const elements = [1, 2, 3].map((id) => withPolicy(id, { name: 'weighted-round-robin', weight: id }));
+    registrar.answer = () => [response(elements, { policy: { name: 'weighted-round-robin', weight: 1 } })];
+    for (let answers = 0; answers < 60; answers++) {
+      for (let times = 0; times < atOnce; times++) user.select();
+      world.clock.runFor(20);
+    }
+    const counts = [1, 2, 3].map((id) => user.selections.filter((selected) => selected === id).length);
+    expect(counts).toEqual([10, 20, 30].map((count) => count * atOnce));
+  });
+
+  it.each([1, 2, 30])('section 4.2.3: a new user starts with the first, of weight %i', (first) => {
+    const { world, registrar, user } = connected();
+    const ids = [...new Set([first, 1, 2, 30])];
+    const elements = ids.map((id) => withPolicy(id, { name: 'weighted-round-robin', weight: id }));
+    registrar.answer = () => [response(elements, { policy: { name: 'weighted-round-robin', weight: 1 } })];
+    user.select();
+    world.clock.runFor(20);
+    expect(user.selections).toEqual([first]);
+  });
+
   // RFC 5356 sections 4.4.3 and 5.4.3
   it.each([
     ['4.4.3', 1, { name: 'weighted-random', weight: 1 }, { name: 'weighted-random', weight: 3 }],
