@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { doubtOf, estimateOf, experiments, readTable, scenarioOf, sum } from '@rserpool/simulator';
+import { doubtOf, estimateOf, experiments, measures, readTable, scenarioOf, sum } from '@rserpool/simulator';
 import type { ExperimentResult, Scenario } from '@rserpool/simulator';
 import { readOptions, refuse } from './command-line.ts';
 
@@ -105,12 +105,23 @@ function compare(line: Line, { experiment, points }: ExperimentResult): string[]
   const loads = point.runs.map(({ offeredLoad }) => offeredLoad);
   const load =
     point.isRegressed === true ? scenarioOf(point.scenario).targetUtilization : sum(loads) / loads.length;
+  // RSPSIM's load is a share of the time in service, which is shorter where elements often deregister.
+  const inService =
+    sum(point.runs.map((run) => (run.offeredLoad * (run.workDone ?? NaN)) / run.utilization || 1)) /
+    loads.length;
   // The utilization follows the load, but less and less in a pool that cannot keep up.
   const expected = [
-    (theirUse * 100 * load) / theirLoad,
+    (theirUse * 100 * load) / (inService * theirLoad),
     ...(doubtOf(point) === 'not steady' ? [theirUse] : []),
   ];
-  const tolerance = Math.max(allowance, point.isRegressed === true ? Math.SQRT2 * use.halfWidth : 0);
+  // Without the regression, the interval mostly shows how the load varies. What is left at equal load is the noise of lost work.
+  const requests = sum(point.runs.map((run) => run.requests)) / loads.length;
+  const noise = load * (measures.workDone.noise?.(use.mean / load, requests) ?? 0);
+  const byChance =
+    point.isRegressed === true
+      ? Math.SQRT2 * use.halfWidth
+      : 2 * noise * Math.sqrt(1 / loads.length + 1 / theirRuns);
+  const tolerance = Math.max(allowance, byChance);
   if (!(use.mean >= Math.min(...expected) - tolerance && use.mean <= Math.max(...expected) + tolerance))
     problems.push(
       `utilization ${use.mean.toFixed(1)}, RSPSIM ${expected.map((each) => each.toFixed(1)).join(' to ')}`,

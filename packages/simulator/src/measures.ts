@@ -16,7 +16,12 @@ const noiseOfLostWork = (percent: number, requests: number): number =>
 
 const definitions = {
   utilization: { title: 'utilization (%)', of: ({ utilization }) => 100 * utilization },
-  speed: { title: "handling speed (% of an element's)", of: ({ handlingSpeed }) => 100 * handlingSpeed },
+  speed: {
+    title: "handling speed (% of an element's)",
+    of: ({ handlingSpeed }) => 100 * handlingSpeed,
+    // In RSPSIM's results, low speeds vary almost as much as high ones, until they are near 0.
+    noise: (percent, requests) => Math.min(8 * percent, Math.max(percent, 50)) / Math.sqrt(requests),
+  },
   handlingTime: { title: 'handling time (s)', of: ({ handlingTimeMs }) => handlingTimeMs / 1_000 },
   p50: { title: 'median handling time (s)', of: ({ handlingTimeP50Ms = NaN }) => handlingTimeP50Ms / 1_000 },
   p95: { title: '95th percentile (s)', of: ({ handlingTimeP95Ms = NaN }) => handlingTimeP95Ms / 1_000 },
