@@ -41,7 +41,7 @@ export const clientMutations: readonly Mutation[] = [
     name: 'removed-elements-stay-in-cache',
     broken: 'an answer does not remove the elements that it does not list any more',
     file: 'pool-user/pool-cache.ts',
-    from: '} else this.forget(poolHandle);',
-    to: '}',
+    from: '    else this.forget(poolHandle);\n',
+    to: '',
   },
 ];

@@ -19,8 +19,9 @@ interface CachedPool {
   subscribed: boolean;
   /** See {@link PoolCache.leftovers}. The first one is tried next. */
   readonly leftovers: Map<number, Leftover>;
-  /** Where a weighted round has yet to begin: with the registrar's first element, or all new users would take the same one. */
-  firstId?: number | undefined;
+  /** With weighted round robin, the first selection follows the answer: only the registrar keeps the round of all users. */
+  unusedAnswer?:
+    { readonly elements: readonly PoolElementParameter[]; readonly beginsRound: boolean } | undefined;
 }
 
 interface Leftover {
@@ -98,13 +99,10 @@ export class PoolCache {
   resolved(response: HandleResolutionResponse): void {
     const { poolHandle } = response;
     const isWeighted = response.policy?.name === 'weighted-round-robin';
-    // A round that began anew with each answer would never get to the small weights.
+    // Further selections are the user's own. A round that began anew with each answer would never get to the small weights.
     const keepsTurn = isWeighted && this.#hasSameElements(response);
-    let firstId = isWeighted ? response.elements[0]?.elementId : undefined;
-    if (keepsTurn) {
-      firstId = this.#pools.get(poolHandle)?.firstId;
-      this.#pools.delete(poolHandle);
-    } else this.forget(poolHandle);
+    if (keepsTurn) this.#pools.delete(poolHandle);
+    else this.forget(poolHandle);
     for (const [oldest] of this.#pools) {
       if (this.#pools.size < this.#settings.maxCachedPools) break;
       this.forget(oldest);
@@ -114,7 +112,7 @@ export class PoolCache {
       resolvedAtMs: this.#host.nowMs(),
       subscribed: response.subscribed,
       leftovers: new Map(),
-      firstId,
+      unusedAnswer: isWeighted ? { elements: response.elements, beginsRound: !keepsTurn } : undefined,
     });
   }
 
@@ -208,14 +206,14 @@ export class PoolCache {
 
   #inOrder(poolHandle: PoolHandle, items: number): readonly Element[] {
     const pool = this.#pools.get(poolHandle);
-    if (pool?.firstId === undefined) return this.#takeTurn(poolHandle, items);
-    const first = this.#handlespace.find(poolHandle, pool.firstId);
-    pool.firstId = undefined;
-    let elements = this.#takeTurn(poolHandle, items);
-    if (first === undefined) return elements;
-    for (let turns = 0; elements[0] !== first && turns < maxSkippedTurns; turns++)
-      elements = this.#takeTurn(poolHandle, items);
-    return elements;
+    if (pool?.unusedAnswer === undefined) return this.#takeTurn(poolHandle, items);
+    const { elements, beginsRound } = pool.unusedAnswer;
+    pool.unusedAnswer = undefined;
+    const listed = elements.flatMap(({ elementId }) => this.#handlespace.find(poolHandle, elementId) ?? []);
+    // The user's own round goes on from there, or the second choice of all new users would be the same.
+    for (let turns = 0; beginsRound && turns < maxSkippedTurns; turns++)
+      if (this.#takeTurn(poolHandle, 1)[0] === listed[0]) break;
+    return listed.slice(0, items);
   }
 
   #takeTurn(poolHandle: PoolHandle, items: number): readonly Element[] {

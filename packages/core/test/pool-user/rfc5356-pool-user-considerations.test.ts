@@ -79,12 +79,15 @@ describe('RFC 5356, pool user considerations', () => {
 
   it.each([1, 2, 7])('section 4.2.3: the weights hold with %i selections from each answer', (atOnce) => {
     const { world, registrar, user } = connected();
-    const elements = [1, 2, 3].map((id) => withPolicy(id, { name: 'weighted-round-robin', weight: id }));
-    registrar.answer = () => [response(elements, { policy: { name: 'weighted-round-robin', weight: 1 } })];
-    for (let answers = 0; answers < 60; answers++) {
+    const firsts = Array.from({ length: 10 }, () => [3, 2, 1, 3, 2, 3]).flat();
+    for (const first of firsts) {
+      const ids = [...new Set([first, 1, 2, 3])];
+      const elements = ids.map((id) => withPolicy(id, { name: 'weighted-round-robin', weight: id }));
+      registrar.answer = () => [response(elements, { policy: { name: 'weighted-round-robin', weight: 1 } })];
       for (let times = 0; times < atOnce; times++) user.select();
       world.clock.runFor(20);
     }
+    expect(user.selections.filter((_, index) => index % atOnce === 0)).toEqual(firsts);
     const counts = [1, 2, 3].map((id) => user.selections.filter((selected) => selected === id).length);
     expect(counts).toEqual([10, 20, 30].map((count) => count * atOnce));
   });
