@@ -1,4 +1,4 @@
-// The experiment of Dreibholz and Rathgeb, KiVS 2007, section 7.
+// The PlanetLab experiment of Dreibholz and Rathgeb, KiVS 2007.
 import type { Arrival } from '@rserpool/services/calcapp';
 import { RandomStream } from '@rserpool/world';
 
