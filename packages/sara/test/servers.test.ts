@@ -38,6 +38,14 @@ test('no second server gets what is being tried, is cancelled, or could be deliv
   expect(scene.wait(10_000)).toEqual([]);
 });
 
+test.each(['REGISTER', 'SUBSCRIBE', 'MESSAGE'])('a %s gets 503 if its last server dies', (method) => {
+  const scene = new Scene();
+  scene.reply(scene.ask(method), 503);
+  scene.dispatcher.onServerLost(two.elementId);
+  expect(linesOf(scene.wait(100))).toEqual(['503 to 10.0.1.7:5062']);
+  expect(scene.replicated.size).toBe(0);
+});
+
 test('silence stops new calls soon, and means death much later', () => {
   const state = new ServerHealth({ deadAfterMs: 10_000 });
   const after = (ms: number): Health => {

@@ -68,6 +68,12 @@ export class Outbox {
     if (to !== undefined && request.method !== 'ACK') this.send(answerTo(request, status), to, side);
   }
 
+  /** Answers the first request of a client in place of its server. */
+  answerFirst(call: Call, status: string): void {
+    const first = { headers: call.request };
+    this.send(answerTo(first, status), viaAddress(first) ?? call.client, 'client');
+  }
+
   sendBye(call: Call, dialog: Dialog, side: Side): void {
     const bye = dialogRequest('BYE', call, dialog, side, this.#own);
     this.sendUntilAnswered(bye, hopTo(call, dialog, side), side);

@@ -53,8 +53,12 @@ export abstract class SipProtocol extends Protocol {
 
   protected endOrphan(call: Call): void {
     // A subscriber then gets 481, and subscribes anew. A registration stays, since other servers may share it.
-    if (call.kind === 'subscription') this.calls.remove(callKey(call));
-    else if (isLiveCall(call)) this.#hangUp(call, 'server-lost', unavailable);
+    if (isLiveCall(call)) this.#hangUp(call, 'server-lost', unavailable);
+    else if (call.kind !== 'registration' && call.state === 'open') {
+      // If this answer is lost, the request comes again, and is then a new one.
+      if (callerOf(call) === 'client') this.outbox.answerFirst(call, unavailable);
+      this.calls.remove(callKey(call));
+    } else if (call.kind === 'subscription') this.calls.remove(callKey(call));
   }
 
   /** @returns undefined for a keep-alive, and for what is broken */
