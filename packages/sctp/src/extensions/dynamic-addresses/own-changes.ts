@@ -24,7 +24,7 @@ export type AddressChangeOutcome =
 export interface OwnChange {
   readonly kind: AsconfRequest['kind'];
   readonly address: string;
-  /** The request says 0.0.0.0: add the source of its packet, or delete all others (sections 4.2.1 and 4.2.2). */
+  /** The request says 0.0.0.0: add the source of its packet, or delete all others (RFC 5061 sections 4.2.1 and 4.2.2). */
   readonly isWildcard?: boolean;
   readonly onDone: (outcome: AddressChangeOutcome, causes: readonly ErrorCause[]) => void;
 }
