@@ -30,6 +30,23 @@ test.each([
   expect(scene.replicated.get('call-1')).toMatchObject({ state: 'established', server: two });
 });
 
+test('a second server that has got the INVITE from the other dispatcher is dismissed', () => {
+  const scene = new Scene();
+  const invite = scene.ask('INVITE');
+  scene.reply(invite, 200);
+  scene.reply({ ...invite, to: two }, 200, { tag: 'rival' });
+  expect(linesOf(scene.sent)).toEqual(['ACK to 10.0.0.2:5060', 'BYE to 10.0.0.2:5060']);
+  expect(scene.replicated.get('call-1')).toMatchObject({ state: 'established', server: one });
+});
+
+test('a caller who has missed the 200 of a server that then died gets 503', () => {
+  const scene = new Scene();
+  scene.reply(scene.ask('INVITE'), 200);
+  scene.dispatcher.onServerLost(one.elementId);
+  scene.wait(100);
+  expect(linesOf([scene.ask('INVITE')])).toEqual(['503 to 10.0.1.7:5062']);
+});
+
 test('no second server gets what is being tried, is cancelled, or could be delivered twice', () => {
   const scene = new Scene();
   scene.reply(scene.ask('INVITE', { callId: 'tried' }), 100);

@@ -132,6 +132,8 @@ export class Dispatcher extends SipProtocol {
     if (method === 'CANCEL' && isOver(call)) this.outbox.answer(request, '200 OK', caller);
     else if (method === 'CANCEL' || method === 'ACK')
       this.#forward(call, request, caller, call[otherSide(caller)]);
+    else if (call.state === 'ended' && call.endReason === 'server-lost' && caller === 'client')
+      this.outbox.answer(request, '503 Service Unavailable', caller); // the 200 was lost, so our BYE meant nothing to it
     else if (this.#attempts.isCopyHarmful(call) || isGivenUp(call))
       this.refusals.drop('late-copy', from, request);
     else this.#forwardFirst(call, request);
@@ -275,7 +277,7 @@ export class Dispatcher extends SipProtocol {
       outwardIn(via) !== undefined || (callerOf(call) === 'client' && response.fromTag !== call.clientTag)
         ? 'client'
         : 'server';
-    const former = side === 'server' ? call.tried?.[attempt] : undefined;
+    const former = side === 'server' ? (call.tried?.[attempt] ?? this.#rival(call, from)) : undefined;
     if ((at ?? side) !== side || (former?.host !== from.host && !isHostOf(call, side, from.host))) {
       this.refusals.drop('wrong-source', from, response);
       return;
@@ -293,6 +295,13 @@ export class Dispatcher extends SipProtocol {
         else this.#respond(this.calls.get(key) ?? call, response, side, isFirst);
       });
     else this.#respond(call, response, side, isFirst);
+  }
+
+  /** Another server than the one that has settled the call. During a takeover, each dispatcher may have chosen one. */
+  #rival(call: Call, { host }: SipAddress): SipServer | undefined {
+    if (call.state === 'open' || callerOf(call) !== 'client' || isHostOf(call, 'server', host))
+      return undefined;
+    return this.host.knownServers().find((server) => server.host === host);
   }
 
   /** RFC 3261 section 16.7. @param side that it comes from */
