@@ -41,8 +41,8 @@ export const saraMutations: readonly Mutation[] = [
     name: 'nat-forgotten',
     broken: 'an unchanged SDP replaces the address that was learned behind NAT',
     file: 'sessions/streams.ts',
-    from: 'if (isSame(end)) return end;',
-    to: '',
+    from: 'known?.announced !== undefined &&',
+    to: 'known?.announced === null &&',
   },
   {
     name: 'refused-offer-holds',
