@@ -53,5 +53,5 @@ it('rserpool run has its jobs done by our element and by one of RSPLIB, which is
   for (const value of values) equal(readFileSync(`notes${value}`, 'utf8'), 'SOME TEXT\n');
   await until(() => run.output.split('\n').length > values.length);
   match(run.output, /rspSS-Session/);
-  match(run.output, /rserpool-\w+\/job-/);
+  match(run.output, /rserpool-[\w-]+\/job-/);
 });
