@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { Socket, connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { freePorts } from '@rserpool/testkit';
 import { PoolElement, Registrar, silent } from 'rserpool';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AnsweringServer } from '../src/demo/answering-server.ts';
@@ -15,7 +16,7 @@ import { recordedAnswer, recording } from './rtsp-recording.ts';
 
 const host = '127.0.0.1';
 /** Of our own: dispatchers of other tests would take the ports of calls while one dispatcher hands them to the other. */
-const firstMediaPort = 20_000 + 1_000 * randomInt(12);
+const firstMediaPort = 12_000 + 1_000 * randomInt(8);
 const mediaPorts = [firstMediaPort, firstMediaPort + 999] as const;
 
 /** Two SIP servers in a pool. @returns the registrars that know them */
@@ -24,7 +25,7 @@ async function startServers(transport: 'udp' | 'tcp'): Promise<readonly string[]
   onTestFinished(() => registrar.stop());
   const registrars = [registrar.asapAddress];
   for (const name of ['one', 'two']) {
-    const server = await AnsweringServer.start({ host, port: 0 }, name, () => undefined);
+    const server = await AnsweringServer.start({ host, port: await freePort() }, name, () => undefined);
     const element = await PoolElement.register({
       ...{ registrars, pool: 'Sip', service: `${transport}:${host}:${server.address.port}`, log: silent },
       policy: { name: 'least-used-degradation', load: 0, degradation: 0.01 },
@@ -37,10 +38,9 @@ async function startServers(transport: 'udp' | 'tcp'): Promise<readonly string[]
   return registrars;
 }
 
+/** For UDP and TCP: the system's choice for one of them may be taken for the other. */
 async function freePort(): Promise<number> {
-  const socket = openSocket({ host, port: 0 }, false);
-  const { port } = socket.address();
-  await new Promise<void>((resolve) => socket.close(resolve));
+  const [port = 0] = await freePorts(1);
   return port;
 }
 
@@ -48,7 +48,7 @@ async function freePort(): Promise<number> {
 async function startDispatchers(
   registrars: readonly string[],
 ): Promise<Record<'first' | 'second', SaraDispatcher> & { readonly port: number }> {
-  const [port, ...partnerPorts] = [await freePort(), await freePort(), await freePort()];
+  const [port = 0, ...partnerPorts] = await freePorts(3);
   const dispatcher = (id: 1 | 2): SaraDispatcher => {
     const [listen, address] = (id === 1 ? partnerPorts : partnerPorts.toReversed()).map(
       (partnerPort) => `tcp://${host}:${partnerPort}`,
