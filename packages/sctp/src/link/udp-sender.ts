@@ -27,9 +27,20 @@ interface Departure extends PathAddress {
  */
 let due: UdpSender[] = [];
 
+/** But with offload a turn can hold a whole window. Sender and receiver would then take turns, instead of working at the same time. */
+const mostPacketsOfTurn = 128;
+let packetsOfTurn = 0;
+
+/** A datagram with this many packets has been handled. */
+export function flushIfLong(packets: number): void {
+  packetsOfTurn += packets;
+  if (packetsOfTurn >= mostPacketsOfTurn) flushAll();
+}
+
 function flushAll(): void {
   const senders = due;
   due = [];
+  packetsOfTurn = 0;
   for (const sender of senders) sender.flush();
 }
 
@@ -53,6 +64,7 @@ export class UdpSender {
 
   send(packet: Uint8Array, { address, udpPort }: PathAddress, fragmentation?: Fragmentation): void {
     if (this.#waitsForSocket && this.#departures.length >= maxWaitingPackets) return;
+    packetsOfTurn += 1;
     const isFirst = this.#departures.push({ packet, address, udpPort, fragmentation }) === 1;
     if (isFirst && due.push(this) === 1) setImmediate(flushAll);
   }

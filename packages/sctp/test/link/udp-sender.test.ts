@@ -1,0 +1,27 @@
+import { Socket } from 'node:dgram';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { UdpSocket } from '../../src/link/udp-socket.ts';
+
+test.each([
+  { answers: 3, left: 0 },
+  { answers: 200, left: 200 },
+])('of $answers answers, $left leave before the next packet of the turn', async ({ answers, left }) => {
+  const sends = vi.spyOn(Socket.prototype, 'send');
+  const sink = new UdpSocket('127.0.0.1', 0, { onPacket: () => undefined, onError: () => undefined });
+  const leftBefore: number[] = [];
+  const socket = new UdpSocket('127.0.0.1', 0, {
+    onPacket: () => {
+      leftBefore.push(sends.mock.calls.filter(([, udpPort]) => udpPort === sink.udpPort).length);
+      for (let count = 0; count < answers; count++) socket.send(Uint8Array.of(0), sink);
+    },
+    onError: () => undefined,
+  });
+  onTestFinished(() => {
+    socket.close();
+    sink.close();
+    sends.mockRestore();
+  });
+  sink.send(Uint8Array.of(1), socket);
+  sink.send(Uint8Array.of(2), socket);
+  await vi.waitFor(() => expect(leftBefore).toEqual([0, left]));
+});
