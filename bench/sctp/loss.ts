@@ -99,7 +99,8 @@ class Relay {
   readonly #arguments: readonly number[];
 
   constructor(lossRate: number, delay: number, seed: number) {
-    this.#arguments = [lossRate, delay, seed];
+    // The relay's generator ignores the lowest bit, and begins with losses if the seed is small.
+    this.#arguments = [lossRate, delay, Math.imul(seed, 0x9e37_79b1) >>> 0];
   }
 
   readonly detour: Detour = async ({ port, udpPort }): Promise<LoadAddress> => {

@@ -4,10 +4,11 @@ import type { Measured, PeerPair } from './peer-pair.ts';
 import { report, reportFigure, round } from './report.ts';
 import { usrsctp } from './usrsctp.ts';
 
+/** Runs of a second or more: in shorter ones, V8's compiler still takes a core. */
 const sizes = [
-  { messageBytes: 100, count: 320_000 },
-  { messageBytes: 1_000, count: 96_000 },
-  { messageBytes: 60_000, count: 1_920 },
+  { messageBytes: 100, count: 1_280_000 },
+  { messageBytes: 1_000, count: 384_000 },
+  { messageBytes: 60_000, count: 7_680 },
 ];
 /** Those with which usrsctp is fastest here; with its own 128 KiB it falls to half now and then. Its MTU does not count the headers of IP, UDP and SCTP. */
 const usrsctpOptions = ['--buffer-bytes', '262144', '--path-mtu', '1460'];
@@ -17,20 +18,16 @@ const longestDatagramBytes = 1_400;
 /** Messages from one process to another on one association: ours as engine and as socket, usrsctp, and the ceilings TCP and UDP. */
 export async function measureMessages(isShort: boolean): Promise<void> {
   for (const { messageBytes, count } of sizes) {
-    const messages = isShort ? count / 4 : count;
+    const messages = isShort ? count / 16 : count;
     const results = await inTurn(openersFor(messageBytes), isShort ? 1 : 3, messages, messageBytes);
     const rates = (transport: string): number[] =>
       (results.get(transport) ?? []).map(({ receiver }) => messages / (receiver.elapsedMs / 1_000));
-    const fastest = (transport: string): number => Math.max(...rates(transport));
+    const rate = (transport: string): number => median(rates(transport));
     if (messageBytes === 60_000 && results.has('usrsctp')) {
-      reportFigure(
-        '60 kB, MTU 1,500, offload: rate, times usrsctp',
-        fastest('sctp') / fastest('usrsctp'),
-        '>= 2',
-      );
+      reportFigure('60 kB, MTU 1,500, offload: rate, times usrsctp', rate('sctp') / rate('usrsctp'), '>= 2');
       reportFigure(
         '60 kB, MTU 1,500, portable: rate, times usrsctp',
-        fastest('sctp-portable') / fastest('usrsctp'),
+        rate('sctp-portable') / rate('usrsctp'),
         '>= 1',
       );
     }
@@ -40,16 +37,13 @@ export async function measureMessages(isShort: boolean): Promise<void> {
       report('messages', {
         transport,
         messageBytes,
-        perSecond: Math.round(median(rates(transport))),
-        fastest: Math.round(fastest(transport)),
-        megabytesPerSecond: round((median(rates(transport)) * messageBytes) / 1e6, 1),
+        perSecond: Math.round(rate(transport)),
+        fastest: Math.round(Math.max(...rates(transport))),
+        megabytesPerSecond: round((rate(transport) * messageBytes) / 1e6, 1),
         senderMicroseconds: microseconds('sender'),
         receiverMicroseconds: microseconds('receiver'),
-        // Of the fastest runs, as those that were disturbed least.
-        ratioToTcp: round(fastest(transport) / fastest('tcp'), 2),
-        ...(results.has('usrsctp')
-          ? { ratioToUsrsctp: round(fastest(transport) / fastest('usrsctp'), 2) }
-          : {}),
+        ratioToTcp: round(rate(transport) / rate('tcp'), 2),
+        ...(results.has('usrsctp') ? { ratioToUsrsctp: round(rate(transport) / rate('usrsctp'), 2) } : {}),
       });
     }
   }
