@@ -125,7 +125,9 @@ export class VirtualServer implements Receiver {
 
   #ring(id: string, invite: SipMessage): void {
     const { random, clock, wasCopyCut } = this.#world;
-    const busy = [...this.calls.values()].filter(({ state }) => state !== 'refused');
+    const busy = [...this.calls].filter(
+      ([key, { state }]) => state !== 'refused' && !this.#isPassedOver(key),
+    );
     if (busy.length >= callsPerServer && !wasCopyCut) this.#world.violate(id, 'its server was full');
     const port = 30_000 + 1_000 * this.elementId + this.#callIds.size;
     const call: ServerCall = { port, state: 'rings', invite, stop: () => undefined };
@@ -138,6 +140,13 @@ export class VirtualServer implements Receiver {
     clock.setTimer(random.nextBetween(0, 2_000), accept, this.node);
     if (random.nextUint32() % 4 === 0)
       clock.setTimer(random.nextBetween(3_000, 8_000), () => this.#hangUp(id, call), this.node);
+  }
+
+  /** All its responses were lost, so the call went to another server. No CANCEL may come before a response (RFC 3261 section 9.1). */
+  #isPassedOver(id: string): boolean {
+    return this.#world.dispatchers.some(({ dispatcher }) =>
+      dispatcher.calls.get(id)?.tried?.some(({ elementId }) => elementId === this.elementId),
+    );
   }
 
   #onInviteAgain(id: string, call: ServerCall, invite: SipMessage): void {
