@@ -10,7 +10,7 @@ type AnyClass = new () => Readonly<Record<string, (input?: unknown) => AsyncIter
 /** `rserpool call`: for pools whose servers use `serve` of the library. */
 export const callCommand = defineCommand({
   name: 'call',
-  summary: 'call a method of a pool, and print its result as JSON',
+  summary: 'call a method of a pool (RPC), and print its result as JSON',
   arguments: [
     { name: '<pool>', description: 'pool to call' },
     { name: '<method>', description: 'name of the method' },

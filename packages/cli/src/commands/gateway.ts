@@ -30,7 +30,7 @@ export const gatewayCommand = defineCommand({
     ['gateway orders', `then: curl -i -d '{"apples":2}' http://127.0.0.1:8500/v1/pools/orders/add`],
   ],
   notes: [
-    'POST /v1/pools/POOL/METHOD   a call; send the RSerPool-Session header back to continue its session',
+    'POST /v1/pools/POOL/METHOD   an RPC; send the RSerPool-Session header back to continue its session',
     'GET  /v1/pools/POOL/servers  all servers',
     "GET  /v1/pools/POOL/select   one server, by the pool's policy",
     "GET  /v1/prometheus          targets for Prometheus' HTTP service discovery",

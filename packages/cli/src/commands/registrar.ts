@@ -103,7 +103,7 @@ type RegistrarValues = SettingValues<typeof settings>;
 /** `rserpool registrar`: runs a registrar until it is stopped. */
 export const registrarCommand = defineCommand({
   name: 'registrar',
-  summary: 'run a registrar, where servers register and clients find them',
+  summary: 'run a registrar, where servers register and clients find them (service discovery)',
   arguments: [],
   settings,
   logLevel: isWatched ? 'warn' : 'info',

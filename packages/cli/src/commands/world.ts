@@ -16,7 +16,7 @@ import { choice, flag, integer, text } from '../settings/setting.ts';
 /** `rserpool world`: runs a conversation file in virtual time. */
 export const worldCommand = defineCommand({
   name: 'world',
-  summary: 'run a scenario file in virtual time, and check its expectations',
+  summary: 'run a scenario file as a deterministic simulation, and check its expectations',
   arguments: [{ name: '<file>', description: 'scenario file (docs/testing.md); - for standard input' }],
   settings: {
     seed: integer('<n>', 'random seed (default: the one in the file)', { min: 0 }),

@@ -33,7 +33,7 @@ const addressOr = (port: number) => (text: string) => parseAddress(text, { host:
 export const settings = {
   address: parsed(
     '<host:port>',
-    `where clients and servers reach it (default: 127.0.0.1, port ${sipPort}, or ${rtspPort} with --rtsp)`,
+    `where clients and servers reach it; with a partner, a virtual IP (default: 127.0.0.1, port ${sipPort}, or ${rtspPort} with --rtsp)`,
     addressOr(0),
   ),
   rtsp: flag('balance RTSP, the protocol of cameras and video servers, instead of SIP'),
@@ -45,7 +45,7 @@ export const settings = {
     addressOr(defaultHttp.port),
   ),
   httpName: texts('<name>', 'a further host name under which /state, /calls and /records answer'),
-  callRecords: text('<file>', 'append a line of JSON for each call that ends'),
+  callRecords: text('<file>', 'append a call detail record (CDR) in JSON for each call that ends'),
   mediaPorts: withDefault(
     parsed(
       '<first-last>',
@@ -102,7 +102,7 @@ export const settings = {
     partnerKeys: text('<file>', `keys that both dispatchers have; ${keyFileForm}`),
     interface: text(
       '<name>',
-      'network interface that gets the address while this dispatcher serves (Linux, as root)',
+      'network interface that gets the virtual IP while this dispatcher serves (Linux, as root)',
     ),
     innerInterface: text('<name>', 'the same for --inner-address'),
     handoverLimit: withDefault(

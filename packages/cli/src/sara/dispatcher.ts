@@ -38,8 +38,8 @@ export const dispatcherCommand = defineCommand({
     ],
   ],
   notes: [
-    'It relays signalling and media in both directions. Only servers of the pool may call out through it.',
-    'On different machines, two dispatchers need --interface, or something else that moves the address to the active one.',
+    'It rewrites SDP, and relays SIP and RTP in both directions. Only servers of the pool may call out through it.',
+    'On different machines, two dispatchers need --interface, or something else that moves the virtual IP to the active one.',
   ],
   async run({ output, log, interruption }, values) {
     if (values.untilStdinEnds) interruption.followStandardInput();
