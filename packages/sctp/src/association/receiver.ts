@@ -109,6 +109,7 @@ export class Receiver {
       this.#checkForDeadlock(chunk);
     } else {
       this.received.add(chunk.tsn);
+      this.#block.receivedChunks += 1;
       this.#take(chunk, path);
     }
   }

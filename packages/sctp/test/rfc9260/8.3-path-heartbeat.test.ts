@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import type { SctpAssociation } from '../../src/association/sctp-association.ts';
 import { ChunkType } from '../../src/chunks/chunk-type.ts';
 import { writeHeartbeat } from '../../src/chunks/heartbeat.ts';
 import { allStates, associationIn } from '../support/association-in.ts';
 import { rawChunk } from '../support/raw-chunk.ts';
 import { SctpBench } from '../support/sctp-bench.ts';
+import { transfer } from '../support/shaped-lines.ts';
 
 const noJitter = 0x8000_0000;
 
@@ -263,3 +265,36 @@ test.each(['shutdown-sent', 'shutdown-ack-sent'] as const)(
     expect([peer.addresses.length, a.addresses.length]).toEqual([2, 2]);
   },
 );
+
+describe('a peer whose new data keeps coming', () => {
+  const sendFor = (bench: SctpBench, sender: SctpAssociation, seconds: number): void => {
+    for (let second = 0; second < seconds; second++) {
+      sender.send({ data: new Uint8Array(100) });
+      bench.clock.run(1_000);
+    }
+  };
+  const impatient = { parameters: { associationMaxRetransmissions: 2, rtoMaxMs: 2_000 } };
+
+  test('is not lost with its answers to HEARTBEATs, until the data ends', () => {
+    const bench = new SctpBench();
+    const { endA, endZ } = bench.pair(impatient);
+    bench.lose(/Z > A HEARTBEAT ACK/, Infinity);
+    sendFor(bench, endZ.association, 120);
+    expect(endA.association.state).toBe('established');
+    bench.clock.run(10_000);
+    expect(endA.association.state).toBe('closed');
+  });
+
+  test('is lost if it hears nothing, because it then only repeats itself', () => {
+    const bench = new SctpBench();
+    const { endA, endZ } = bench.pair(impatient);
+    bench.lose(/^A > Z/, Infinity);
+    sendFor(bench, endZ.association, 45);
+    expect([endA.association.state, endZ.association.state]).toEqual(['closed', 'established']);
+  });
+
+  test.each([5, 9])('keeps its association on a slow line that it fills, seed %d', (seed) => {
+    const { flow } = transfer({ lines: [{ mbitPerSecond: 1, delayMs: 5, queueMs: 20 }] }, 'off', seed);
+    expect(flow.mbitPerSecond).toBeGreaterThan(0.9);
+  });
+});
