@@ -24,6 +24,7 @@ const reason = whyNoNetworks() ?? (missing && `this fails: ${missing.join(' ')}`
 const address = '10.9.0.100';
 const rtspPort = 554;
 const settleMs = 1_000;
+const pauseMs = 500;
 
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-direct-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -52,8 +53,12 @@ class Receiver {
   /** Waits until it gets something without pauses. */
   async begin(): Promise<void> {
     await expect.poll(() => this.#heardAtMs, { timeout: 30_000 }).toBeLessThan(Infinity);
-    await sleep(settleMs);
-    this.#silenceMs = 0;
+    const nextSilenceMs = async (): Promise<number> => {
+      this.#silenceMs = 0;
+      await sleep(settleMs);
+      return this.silenceMs;
+    };
+    await expect.poll(nextSilenceMs, { timeout: 30_000 }).toBeLessThan(pauseMs);
   }
 }
 
@@ -148,7 +153,7 @@ describe.skipIf(lacks(reason))(
         const silences = viewers.map(({ silenceMs }) => silenceMs);
         console.log(`longest silences: ${silences.map((silence) => `${silence.toFixed(0)} ms`).join(', ')}`);
         expect(viewers.map(({ hasEnded }) => hasEnded)).toEqual([false, false]);
-        expect(Math.max(...silences)).toBeLessThan(500);
+        expect(Math.max(...silences)).toBeLessThan(pauseMs);
       };
 
       first.plug('down');
