@@ -15,7 +15,7 @@ export default defineConfig(({ mode }) => ({
     maxWorkers: 2 * availableParallelism(), // many tests wait for other processes
     fileParallelism: mode !== 'slow', // those watch frames and takeovers within a third of a second
     testTimeout: 120_000, // only ends what hangs: a busy machine is slow, and CI draws more inputs
-    hookTimeout: 120_000, // also clearing away a few installs
+    hookTimeout: 120_000, // removing a few node_modules can take over the default 10 s
     experimental: { fsModuleCache: true }, // compiled sources stay between runs
     coverage: { include: ['packages/*/src/**/*.ts'] },
   },

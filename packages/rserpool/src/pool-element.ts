@@ -61,6 +61,8 @@ const leaveTimeoutMs = 5_000;
 /**
  * A server of a pool. It stays registered until it leaves, and has a session for every pool user that connects. `register` and
  * `deregister` are the primitives of RFC 5352 sections 6.1 and 6.2.
+ *
+ * The file is long because it has the whole public interface, and the start and end of what is behind it.
  */
 export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #options: Given<PoolElementOptions>;

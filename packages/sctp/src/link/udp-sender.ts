@@ -31,7 +31,7 @@ let due: UdpSender[] = [];
 const mostPacketsOfTurn = 128;
 let packetsOfTurn = 0;
 
-/** A datagram with this many packets has been handled. */
+/** Sends what waits if this turn has handled many packets. @param packets of the datagram that was just read */
 export function flushIfLong(packets: number): void {
   packetsOfTurn += packets;
   if (packetsOfTurn >= mostPacketsOfTurn) flushAll();

@@ -275,7 +275,7 @@ describe('a peer whose new data keeps coming', () => {
   };
   const impatient = { parameters: { associationMaxRetransmissions: 2, rtoMaxMs: 2_000 } };
 
-  test('is not lost with its answers to HEARTBEATs, until the data ends', () => {
+  test('survives the loss of its HEARTBEAT ACKs, until the data ends', () => {
     const bench = new SctpBench();
     const { endA, endZ } = bench.pair(impatient);
     bench.lose(/Z > A HEARTBEAT ACK/, Infinity);
