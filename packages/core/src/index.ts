@@ -49,3 +49,4 @@ export type {
 export { RegistrarStatistics } from './registrar/registrar-statistics.ts';
 export { SharedPlaces } from './structures/shared-places.ts';
 export * from './calls/index.ts';
+export * from './timer/back-off.ts';
