@@ -43,7 +43,7 @@ test('an association that is lost while its socket is shutting down leaves no so
     limits: transportLimits(),
     timing: transportTiming(),
     log: () => undefined,
-    parts: unfinishedBytes(transportLimits()),
+    budgets: { parts: unfinishedBytes(transportLimits()), held: unfinishedBytes(transportLimits()) },
     acceptBareAsap: false,
     role: {
       remote: { protocol: 'tcp', port: 1, use: 'data', addresses: ['127.0.0.1'] },

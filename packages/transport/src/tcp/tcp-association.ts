@@ -6,6 +6,7 @@ import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransp
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';
 import { Heartbeat } from './heartbeat.ts';
+import { Inbox } from './inbox.ts';
 import { Receipt } from './receipt.ts';
 import { Sender } from './sender.ts';
 import { endAfterWriting, reset } from './socket-endings.ts';
@@ -17,8 +18,8 @@ export interface TcpAssociationOptions {
   readonly limits: TransportLimits;
   readonly timing: TransportTiming;
   readonly log: TransportLog;
-  /** Bytes of incomplete messages of all associations. */
-  readonly parts: SharedPlaces;
+  /** Bytes of all associations: in incomplete messages, and in those that wait for a paused application. */
+  readonly budgets: { readonly parts: SharedPlaces; readonly held: SharedPlaces };
   /** Accept a peer that uses ASAP without framing. */
   readonly acceptBareAsap: boolean;
   readonly role: ConnectingRole | AcceptingRole;
@@ -56,6 +57,7 @@ export class TcpAssociation implements Association {
   readonly #decoder: FrameDecoder;
   readonly #heartbeat = new Heartbeat();
   readonly #receipt: Receipt;
+  readonly #inbox: Inbox;
   readonly #sender: Sender;
   #handler: AssociationHandler | undefined;
   #localTransport: MessageTransport = tcpTransportOf(undefined, undefined);
@@ -69,6 +71,10 @@ export class TcpAssociation implements Association {
   /** Received bytes of an incomplete message. */
   #partBytes = 0;
   #paused = false;
+  /** The application has paused, and no more can be kept for it, so the socket is not read. */
+  #isFull = false;
+  /** The association has broken, and the application still gets these messages, which the peer considers delivered. */
+  #lastMessages: Message[] = [];
   /** It has paused for other associations, and continues when it is its turn. */
   #waitsForTurn = false;
   /** `send` has returned false, so `onWritable` must follow. */
@@ -87,6 +93,8 @@ export class TcpAssociation implements Association {
       acceptBareAsap: options.acceptBareAsap,
     });
     this.#receipt = new Receipt(timing.acknowledgeDelayMs, () => this.#sender.schedule());
+    const [address = ''] = this.#remoteTransport.addresses;
+    this.#inbox = new Inbox({ limits, receipt: this.#receipt, budget: options.budgets.held, address });
     this.#sender = new Sender({
       socket,
       receipt: this.#receipt,
@@ -142,6 +150,7 @@ export class TcpAssociation implements Association {
     const full = outbox.bytes + message.data.length > limits.highWaterBytes;
     this.#owesWritable ||= full;
     this.#sender.add(message, full);
+    if (full) this.#inbox.makeRoomForPeer();
     if (outbox.bytes > limits.maxBufferedBytes)
       this.fail('aborted', `more than ${limits.maxBufferedBytes} bytes are waiting for the peer`);
     return !full;
@@ -149,16 +158,12 @@ export class TcpAssociation implements Association {
 
   pause(): void {
     this.#paused = true;
-    if (this.#phase === 'up' && !this.#isReading()) this.#socket.pause();
   }
 
   resume(): void {
     if (!this.#paused) return;
     this.#paused = false;
-    queueMicrotask(() => {
-      if (this.#paused || this.#phase !== 'up') return;
-      if (this.#deliver()) this.#socket.resume();
-    });
+    queueMicrotask(() => this.#readOn());
   }
 
   close(): void {
@@ -168,10 +173,10 @@ export class TcpAssociation implements Association {
   }
 
   abort(): void {
-    if (this.#phase === 'down') return;
     this.#acceptsMessages = false;
     this.#sayAbort(this.denial ?? 'aborted by the application');
     this.#finish('aborted');
+    this.#lastMessages = [];
   }
 
   deny(text: string): void {
@@ -207,20 +212,36 @@ export class TcpAssociation implements Association {
     this.#deliver();
   }
 
+  #readOn(): void {
+    if (this.#phase === 'up' && this.#deliver()) this.#socket.resume();
+  }
+
   /**
-   * Handles received frames. @returns true if there are no more, or false if other associations must be served first, or if the handler
-   * paused or ended the association
+   * Handles received frames. @returns true if there are no more, or false if other associations must be served first, if the inbox is full,
+   * or if the association has ended
    */
   #deliver(): boolean {
-    while (this.#phase === 'opening' || (this.#phase === 'up' && this.#isReading() && !this.#waitsForTurn)) {
+    while (this.#phase === 'opening' || (this.#phase === 'up' && !this.#waitsForTurn)) {
       if (this.#phase === 'up' && mustWait()) {
         this.#waitsForTurn = true;
         this.#socket.pause();
         waitForTurn(() => {
           this.#waitsForTurn = false;
-          if (this.#deliver()) this.#socket.resume();
+          this.#readOn();
         });
         return false;
+      }
+      // Without framing there is nothing but messages to read.
+      this.#isFull = this.#paused && this.#phase === 'up' && (this.#bare || this.#inbox.isFull);
+      if (this.#isFull) {
+        this.#socket.pause();
+        return false;
+      }
+      const held = this.#paused ? undefined : this.#inbox.take();
+      if (held !== undefined) {
+        this.#notify((handler) => handler.onMessage(held));
+        this.#answerClose();
+        continue;
       }
       const frame = this.#decoder.next();
       if (frame === undefined) {
@@ -239,7 +260,7 @@ export class TcpAssociation implements Association {
   #holdPart(sizeBytes: number): void {
     if (sizeBytes === this.#partBytes) return;
     const [address = ''] = this.#remoteTransport.addresses;
-    const { parts } = this.#options;
+    const { parts } = this.#options.budgets;
     const growthBytes = sizeBytes - this.#partBytes;
     const isAllowed = growthBytes < 0 || sizeBytes <= smallPartBytes;
     const refusal = isAllowed ? undefined : parts.refusalOf(address, growthBytes);
@@ -273,9 +294,8 @@ export class TcpAssociation implements Association {
         break;
       case 'close':
         this.#closedByPeer = true;
-        this.#startClosing();
-        this.#receipt.request();
         this.#acknowledged(frame.count);
+        this.#answerClose();
         break;
       case 'abort':
         if (frame.text.startsWith('access denied')) this.denial = printable(frame.text);
@@ -303,7 +323,6 @@ export class TcpAssociation implements Association {
     if (!this.#isUp()) return;
     this.#sender.open(this.#bare ? 'bare' : 'framed', hello?.maxMessageBytes ?? limits.maxMessageBytes);
     if (!this.#acceptsMessages) this.#startClosing();
-    if (!this.#isReading()) this.#socket.pause();
     this.#startHeartbeat(hello);
   }
 
@@ -317,19 +336,34 @@ export class TcpAssociation implements Association {
       intervalMs: heartbeatIntervalMs,
       timeoutMs: heartbeatTimeoutMs,
       peerTimeoutMs: hello.heartbeatTimeoutMs,
-      isReading: () => this.#isReading() && !this.#waitsForTurn,
-      sendHeartbeat: (token) => this.#sender.heartbeat(token),
+      // A side that waits for an acknowledgement which it cannot read must not wait for ever.
+      isReading: () => !this.#waitsForTurn && (!this.#isFull || this.#owesWritable),
+      sendHeartbeat: (token) => {
+        this.#sender.heartbeat(token);
+        if (this.#isFull) this.#readOn(); // other associations may have given back some of the budget
+      },
       onSilence: () => this.fail('lost', `nothing received for ${heartbeatTimeoutMs} ms`),
     });
   }
 
-  #onData({ message, ackNow }: DataFrame): void {
-    if (this.#closedByPeer) {
-      this.fail('aborted', 'DATA after CLOSE');
-      return;
+  #onData(frame: DataFrame): void {
+    const { message, ackNow } = frame;
+    if (this.#closedByPeer) this.fail('aborted', 'DATA after CLOSE');
+    else if (this.#paused) {
+      this.#inbox.add(frame);
+      if (this.#owesWritable) this.#inbox.makeRoomForPeer();
+    } else {
+      this.#notify((handler) => handler.onMessage(message));
+      if (!this.#bare && this.#isUp()) this.#receipt.received(message.data.length, ackNow);
     }
-    this.#notify((handler) => handler.onMessage(message));
-    if (!this.#bare && this.#isUp()) this.#receipt.received(message.data.length, ackNow);
+  }
+
+  /** The peer's CLOSE takes effect after its messages, which the application may still answer. */
+  #answerClose(): void {
+    if (!this.#closedByPeer || !this.#inbox.isEmpty || !this.#isUp()) return;
+    this.#startClosing();
+    this.#receipt.request();
+    this.#endWhenDone();
   }
 
   #acknowledged(count: number): void {
@@ -352,7 +386,7 @@ export class TcpAssociation implements Association {
   /** Ends the connection when both sides have sent CLOSE and acknowledged all messages. */
   #endWhenDone(): void {
     if (this.#phase !== 'up' || !this.#sender.closeSent || this.#sender.outbox.sentCount > 0) return;
-    if (!this.#bare && (!this.#closedByPeer || this.#receipt.isPending)) return;
+    if (!this.#bare && (!this.#closedByPeer || !this.#inbox.isEmpty || this.#receipt.isPending)) return;
     this.#phase = 'ended';
     this.#heartbeat.stop();
     this.#socket.resume(); // a paused socket without framing would never notice its end
@@ -396,12 +430,17 @@ export class TcpAssociation implements Association {
     this.#receipt.stop();
     this.#sender.stop();
     this.#holdPart(0);
+    this.#lastMessages = this.#inbox.clear().reverse();
     if (wasUp && this.denial !== undefined) endAfterWriting(this.#socket);
     else if (wasUp && (reason === 'lost' || this.#sender.socketFull)) reset(this.#socket);
     else this.#socket.destroy();
     queueMicrotask(() => {
-      this.#acceptsMessages = false;
-      this.#handler?.onDown(reason, this.#sender.outbox.undelivered());
+      try {
+        for (let last; (last = this.#lastMessages.pop()) !== undefined;) this.#handler?.onMessage(last);
+      } finally {
+        this.#acceptsMessages = false;
+        this.#handler?.onDown(reason, this.#sender.outbox.undelivered());
+      }
     });
   }
 
@@ -419,11 +458,6 @@ export class TcpAssociation implements Association {
     } finally {
       if (!returned) this.fail('aborted', 'the handler threw an exception');
     }
-  }
-
-  /** After the peer's CLOSE, only acknowledgements arrive. They must be read even if the application has paused. */
-  #isReading(): boolean {
-    return !this.#paused || this.#closedByPeer;
   }
 
   /** A method, because the compiler does not know that a handler can change the phase. */

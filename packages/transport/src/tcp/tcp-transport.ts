@@ -37,6 +37,7 @@ export class TcpTransport implements TransportPort {
   readonly #log: TransportLog;
   readonly #tls: TlsLayer | undefined;
   readonly #parts: SharedPlaces;
+  readonly #held: SharedPlaces;
 
   /** @throws TransportError invalid-argument for limits or timing out of range */
   constructor(options: TcpTransportOptions = {}) {
@@ -45,6 +46,7 @@ export class TcpTransport implements TransportPort {
     this.#timing = transportTiming(options.timing);
     this.#log = limitedLog(options.log);
     this.#parts = unfinishedBytes(this.#limits);
+    this.#held = unfinishedBytes(this.#limits);
     const { tls, namesOf } = options;
     const { handshakeTimeoutMs } = this.#timing;
     this.#tls = tls && new TlsLayer(tls, { log: this.#log, handshakeTimeoutMs, namesOf });
@@ -145,8 +147,8 @@ export class TcpTransport implements TransportPort {
     const timing = this.#timing;
     const log = this.#log;
     const acceptBareAsap = 'accept' in role && this.#options.acceptBareAsap === true;
-    const parts = this.#parts;
-    const association = new TcpAssociation({ socket, limits, timing, log, parts, acceptBareAsap, role });
+    const budgets = { parts: this.#parts, held: this.#held };
+    const association = new TcpAssociation({ socket, limits, timing, log, budgets, acceptBareAsap, role });
     associations?.add(association);
     socket.once('close', () => associations?.delete(association));
     return association;

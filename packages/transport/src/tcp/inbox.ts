@@ -1,0 +1,107 @@
+import { messageOverheadBytes } from '@rserpool/core';
+import type { Message, SharedPlaces } from '@rserpool/core';
+import type { DataFrame } from '@rserpool/wire';
+import type { TransportLimits } from '../limits.ts';
+import type { Receipt } from './receipt.ts';
+
+export interface InboxOptions {
+  readonly limits: TransportLimits;
+  readonly receipt: Receipt;
+  /** Bytes in the inboxes of all associations. */
+  readonly budget: SharedPlaces;
+  /** The peer's address, whose share of the budget is used. */
+  readonly address: string;
+}
+
+/**
+ * Messages that arrived for a paused application, oldest first. They are taken off the socket to reach the acknowledgements and heartbeats
+ * behind them. As a rule they stay unacknowledged, and that is what stops the peer.
+ */
+export class Inbox {
+  readonly #options: InboxOptions;
+  /** Frames before index `first` are gone, and those before index `unacknowledged` are acknowledged. */
+  #frames: (DataFrame | undefined)[] = [];
+  #first = 0;
+  #unacknowledged = 0;
+  /** Both count as the peer's outbox does. */
+  #bytes = 0;
+  #acknowledgedBytes = 0;
+  /** One of the frames says that the peer waits for room. */
+  #peerWaits = false;
+
+  constructor(options: InboxOptions) {
+    this.#options = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#bytes === 0;
+  }
+
+  /** A peer with our limits cannot fill it, since it would abort first. Many peers together can use up the budget. */
+  get isFull(): boolean {
+    const { limits, budget, address } = this.#options;
+    const isOverLimit = this.#bytes - this.#acknowledgedBytes > limits.maxBufferedBytes;
+    return isOverLimit || budget.refusalOf(address) !== undefined;
+  }
+
+  add(frame: DataFrame): void {
+    this.#frames.push(frame);
+    this.#peerWaits ||= frame.ackNow;
+    this.#count(costBytes(frame));
+  }
+
+  /** Removes the oldest message, and has it acknowledged. */
+  take(): Message | undefined {
+    const frame = this.#frames[this.#first];
+    if (frame === undefined) return undefined;
+    if (this.#first === this.#unacknowledged) this.#acknowledge(frame, frame.ackNow);
+    this.#frames[this.#first++] = undefined;
+    this.#acknowledgedBytes -= costBytes(frame);
+    this.#count(-costBytes(frame));
+    this.#peerWaits &&= !this.isEmpty;
+    // The array shrinks only when half of it is empty, so the total cost is linear.
+    if (2 * this.#first >= this.#frames.length) {
+      this.#frames = this.#frames.slice(this.#first);
+      this.#unacknowledged -= this.#first;
+      this.#first = 0;
+    }
+    return frame.message;
+  }
+
+  /**
+   * This side waits for room. If the peer does too, each may have paused until the other reads. So this acknowledges as much as a peer sends
+   * before it waits, as SCTP's receive window does.
+   */
+  makeRoomForPeer(): void {
+    const { highWaterBytes, maxMessageBytes } = this.#options.limits;
+    while (this.#peerWaits && this.#acknowledgedBytes < highWaterBytes + maxMessageBytes) {
+      const frame = this.#frames[this.#unacknowledged];
+      if (frame === undefined) return;
+      this.#acknowledge(frame, true);
+    }
+  }
+
+  /** Empties it. @returns the messages that the peer considers delivered */
+  clear(): Message[] {
+    const acknowledged = this.#frames.slice(this.#first, this.#unacknowledged);
+    this.#frames = [];
+    this.#first = this.#unacknowledged = this.#acknowledgedBytes = 0;
+    this.#count(-this.#bytes);
+    return acknowledged.flatMap((frame) => frame?.message ?? []);
+  }
+
+  #acknowledge(frame: DataFrame, atOnce: boolean): void {
+    this.#unacknowledged += 1;
+    this.#acknowledgedBytes += costBytes(frame);
+    this.#options.receipt.received(frame.message.data.length, atOnce);
+  }
+
+  #count(bytes: number): void {
+    this.#bytes += bytes;
+    this.#options.budget.take(this.#options.address, bytes);
+  }
+}
+
+function costBytes({ message }: DataFrame): number {
+  return message.data.length + messageOverheadBytes;
+}
