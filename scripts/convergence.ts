@@ -5,7 +5,7 @@ import { readOptions, refuse } from './command-line.ts';
 import { boundMs } from './convergence/bound.ts';
 import type { Cell } from './convergence/bound.ts';
 
-const help = `Prints how soon all registrars agree again after a crash, a restart and a partition, in virtual time.
+const help = `Prints how soon all registrars agree again after a crash, a restart, a partition and an outage of all, in virtual time.
 
   npm run convergence                    all rows (some 20 minutes)
   npm run convergence -- --elements N    the rows of 10, 1000 or 10000 elements only

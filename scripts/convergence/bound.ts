@@ -16,6 +16,9 @@ const transportMs = 10_000;
 /** 60,000 bytes, divided by an element of 512 bytes and a pool handle of 256, which are the limits. */
 const elementsPerPage = 77;
 
+/** The promise of docs/production.md: by then all elements are back, at every registrar. */
+const returnMs = 6_000;
+
 /** The longest time that a world may need. */
 export function boundMs({ scenario, timers, elements }: Cell): number {
   const times = timers === 'rfc' ? rfcTimers : defaultTimers;
@@ -43,6 +46,9 @@ export function boundMs({ scenario, timers, elements }: Cell): number {
         times.keepAliveTimeoutMs +
         (10 * roundTripMs + pagesMs + adoptionsMs)
       );
+    case 'Return of all registrars after their processes died':
+    case 'Return of all registrars after their machines died':
+      return returnMs;
     default:
       throw new Error(`'${scenario}' has no bound`);
   }

@@ -37,7 +37,7 @@ export interface PoolElementEngineOptions extends RegistrarHuntOptions {
   readonly deregistrationTimeoutMs?: number;
   /**
    * MAX-REG-ATTEMPT (RFC 5352 section 7.3): after more failed registrations in a row than this, the application gets an event. The RFC
-   * then stops; ours keeps trying, at most once every RETRAN-MAX.
+   * then stops; ours keeps trying.
    */
   readonly maxRegistrationAttempts?: number;
 }

@@ -9,6 +9,8 @@ import type {
 import { denialIn } from '../access/denial.ts';
 import type { Timer } from '../port/host.ts';
 import { addressesOf, reachableTransport, transportKey } from '../port/addresses.ts';
+import { retryPausesMs, timeoutsMs } from '../registrar-hunt/registrar-hunt-options.ts';
+import { backOffMs } from '../timer/back-off.ts';
 import { randomElementId } from './element-context.ts';
 import type { ElementContext } from './element-context.ts';
 import { rsplibReregistrationIntervalMs } from './pool-element-options.ts';
@@ -217,9 +219,12 @@ export class Registration {
     return isSourceOfAssociation ? {} : { asapTransport };
   }
 
-  #awaitResponse(): void {
+  /** Starts T2-registration. */
+  #awaitResponse(atMostMs = Infinity): void {
+    const { settings } = this.#context;
+    const timeoutMs = backOffMs(timeoutsMs(settings.registrationTimeoutMs, settings), this.#failedAttempts);
     this.#phase = 'requested';
-    this.#setTimer(this.#withBackoff(this.#context.settings.registrationTimeoutMs), () => {
+    this.#setTimer(Math.min(timeoutMs, atMostMs), () => {
       this.#countFailure([]);
       if (this.#phase !== 'requested') return; // the application has stopped it
       this.#context.hunt.seekAnother();
@@ -244,7 +249,10 @@ export class Registration {
     }
     this.#phase = 'retrying';
     this.#registered = false;
-    this.#setTimer(this.#withBackoff(this.#context.settings.retryDelayMs), () => this.#retry(remedy));
+    // Wrong rules are an outage, whose end is to be noticed soon. A registrar that is full is spared.
+    const { settings } = this.#context;
+    const pausesMs = hasLostAccess ? retryPausesMs(settings) : timeoutsMs(settings.retryDelayMs, settings);
+    this.#setTimer(backOffMs(pausesMs, this.#failedAttempts), () => this.#retry(remedy));
     if (remedy === 'other-element-id' && ownChoice) {
       this.#context.elementId = randomElementId(this.#context.host);
       this.#context.emit({ type: 'element-id-changed', elementId: this.#context.elementId });
@@ -254,7 +262,8 @@ export class Registration {
 
   #retry(remedy: 'other-element-id' | 'other-registrar'): void {
     // Registers with another registrar when one is found. If none is found in time, this one is asked again.
-    if (remedy === 'other-registrar' && this.#context.hunt.seekAnother()) this.#awaitResponse();
+    const { hunt, settings } = this.#context;
+    if (remedy === 'other-registrar' && hunt.seekAnother()) this.#awaitResponse(retryPausesMs(settings).max);
     else this.#send();
   }
 
@@ -274,12 +283,6 @@ export class Registration {
     )
       return;
     this.#context.emit({ type: 'registration-failing', attempts: this.#failedAttempts, causes });
-  }
-
-  /** Doubled after every consecutive failure, up to RETRAN-MAX (RFC 5352 section 7.3) or to `delayMs` if that is longer. */
-  #withBackoff(delayMs: number): number {
-    const ceilingMs = Math.max(delayMs, this.#context.settings.maxRetryDelayMs);
-    return Math.min(delayMs * 2 ** this.#failedAttempts, ceilingMs);
   }
 
   #setTimer(delayMs: number, onExpiry: () => void): void {

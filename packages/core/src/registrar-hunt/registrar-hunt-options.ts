@@ -1,6 +1,7 @@
 import type { AsapMessage } from '@rserpool/wire';
 import type { NamingHost, Place } from '../names/looked-up-name.ts';
 import type { Channel, ChannelConnector } from '../port/channel.ts';
+import type { BackOffMs } from '../timer/back-off.ts';
 
 /** The host of an engine that talks to registrars. */
 export interface RegistrarUserHost extends NamingHost {
@@ -13,11 +14,14 @@ export interface RegistrarHuntOptions {
   readonly registrars: readonly Place[];
   /** T5-Serverhunt (RFC 5352 section 7.1): time to find a registrar in one round of attempts; doubled after each round. */
   readonly huntTimeoutMs?: number;
-  /** RETRAN-MAX (RFC 5352 section 7.3): the longest pause between two attempts to reach a registrar. */
-  readonly maxRetryDelayMs?: number;
+  /**
+   * RETRAN-MAX (RFC 5352 section 7.3): the longest pause between two attempts to reach a registrar, and the limit up to which timeouts
+   * double. Default: 3 s for pauses, so that a registrar that returns is found soon, and the RFC's 60 s for timeouts.
+   */
+  readonly maxRetryDelayMs?: number | undefined;
   /**
    * First pause after a round in which no registrar was reached, or after a registrar that left without answering anything; doubled each
-   * time, and varied by a quarter.
+   * time, and shortened at random by up to half.
    */
   readonly retryDelayMs?: number;
   /** After losing its registrar, a client waits a random time up to this, so that not all clients connect to the next one at once. */
@@ -36,7 +40,7 @@ export interface RegistrarHuntOptions {
 
 export const registrarHuntDefaults = {
   huntTimeoutMs: 10_000,
-  maxRetryDelayMs: 60_000,
+  maxRetryDelayMs: undefined,
   retryDelayMs: 500,
   lossJitterMs: 100,
   announceLifeMs: 5_000,
@@ -44,6 +48,19 @@ export const registrarHuntDefaults = {
   maxAnnounced: 64,
   maxAccepted: 16,
 } as const;
+
+/** The pauses between attempts to reach a registrar. */
+export function retryPausesMs({
+  retryDelayMs = registrarHuntDefaults.retryDelayMs,
+  maxRetryDelayMs,
+}: RegistrarHuntOptions): BackOffMs {
+  return { min: retryDelayMs, max: maxRetryDelayMs ?? Math.max(retryDelayMs, 3_000) };
+}
+
+/** A timeout that doubles up to RETRAN-MAX. One that is longer from the start stays as it is. */
+export function timeoutsMs(firstMs: number, { maxRetryDelayMs = 60_000 }: RegistrarHuntOptions): BackOffMs {
+  return { min: firstMs, max: Math.max(firstMs, maxRetryDelayMs) };
+}
 
 export interface RegistrarHuntEvents {
   /** There is a home registrar, perhaps a new one. Send all requests to it. */

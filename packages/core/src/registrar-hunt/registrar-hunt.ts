@@ -3,8 +3,9 @@ import { denialIn, scopeConflict } from '../access/denial.ts';
 import type { Channel, ChannelHandler, DownReason } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
 import { shareAddress } from '../port/addresses.ts';
+import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { KnownRegistrars } from './known-registrars.ts';
-import { registrarHuntDefaults } from './registrar-hunt-options.ts';
+import { registrarHuntDefaults, retryPausesMs, timeoutsMs } from './registrar-hunt-options.ts';
 import type {
   RegistrarHuntEvents,
   RegistrarHuntOptions,
@@ -14,12 +15,18 @@ import type {
 /** Registrars that a client tries to connect to at the same time (RFC 5352 section 3.6, SH1). */
 const maxHuntAttempts = 3;
 
+/** However short the pauses are, an attempt has this long before it gives way to another. */
+const shortestPassMs = 100;
+
 type RegistrarChannel = Channel<AsapMessage>;
 
 /**
  * Finds a home registrar, and a new one whenever it is lost (RFC 5352 section 3.6). It hunts in rounds and tries up to
- * three registrars at a time, starting with those that earlier rounds did not try. When one fails, the next takes its
- * place. The first one that connects becomes the home registrar, and the other attempts are dropped.
+ * three registrars at a time, starting with those that have waited longest. When one fails, the next takes its place.
+ * The first one that connects becomes the home registrar, and the other attempts are dropped.
+ *
+ * A silent host keeps a round going for ten seconds or more, and another registrar may return meanwhile. So a long
+ * round consists of passes, each of which looks up the names and tries every registrar again.
  */
 export class RegistrarHunt {
   readonly #host: RegistrarUserHost;
@@ -30,14 +37,21 @@ export class RegistrarHunt {
   readonly #attempts = new Map<RegistrarChannel, string>();
   /** Channels that registrars opened, the oldest first. */
   readonly #accepted = new Set<RegistrarChannel>();
-  #triedThisRound = new Set<string>();
-  #triedInEarlierRounds = new Set<string>();
+  readonly #triedThisPass = new Set<string>();
+  /** When registrars were last tried or lost, since the last home registrar was found. */
+  readonly #triedAtMs = new Map<string, number>();
   /** Home registrars that did not serve us, one after the other. The next round leaves them out. */
   readonly #didNotServe = new Set<string>();
   /** 'waiting' for the next round, or until a registrar becomes known; 'round' during one. */
   #phase: 'stopped' | 'settled' | 'waiting' | 'round' = 'stopped';
   #timer: Timer | undefined;
-  #roundTimeoutMs: number;
+  /** Starts the next pass of a long round. */
+  #passTimer: Timer | undefined;
+  #passBeganAtMs = 0;
+  /** A pass began while a name server was silent, so the names are looked up again as soon as that lookup ends. */
+  #isLookupDue = false;
+  /** Expiries of T5-Serverhunt since the last home registrar was found. */
+  #timedOutRounds = 0;
   /** Consecutive failures: rounds without success, and registrars that were lost before they answered. */
   #failures = 0;
   #home: RegistrarChannel | undefined;
@@ -55,7 +69,6 @@ export class RegistrarHunt {
     this.#host = host;
     this.#options = Object.assign({ scope: undefined }, registrarHuntDefaults, options); // V8 takes ten times as long for two spreads
     this.#events = events;
-    this.#roundTimeoutMs = this.#options.huntTimeoutMs;
     this.#known = new KnownRegistrars(host, this.#options);
   }
 
@@ -137,33 +150,55 @@ export class RegistrarHunt {
   }
 
   #beginRound(): void {
-    this.#abortAttempts();
-    this.#timer?.cancel();
-    this.#triedThisRound = new Set();
+    this.#endHunt();
     this.#phase = 'round';
-    this.#timer = this.#host.setTimer(this.#roundTimeoutMs, () => this.#roundTimedOut());
+    const timeoutMs = backOffMs(timeoutsMs(this.#options.huntTimeoutMs, this.#options), this.#timedOutRounds);
+    this.#timer = this.#host.setTimer(timeoutMs, () => this.#roundTimedOut());
+    this.#beginPass(timeoutMs > retryPausesMs(this.#options).max);
+  }
+
+  #beginPass(isRoundLong: boolean): void {
+    // As long as the longest pause is on average.
+    const passMs = Math.max(shortestPassMs, 0.75 * retryPausesMs(this.#options).max);
+    if (isRoundLong) this.#passTimer = this.#host.setTimer(passMs, () => this.#passEnded());
+    this.#passBeganAtMs = this.#host.nowMs();
+    this.#triedThisPass.clear();
+    this.#isLookupDue = this.#known.isLookingUp;
     this.#known.lookUpNames(() => this.#lookedUp());
     this.#fillAttempts();
+  }
+
+  /**
+   * Attempts give way to registrars for which there was no room. The oldest one stays, because a slow line or a busy
+   * registrar may need longer than a pass.
+   */
+  #passEnded(): void {
+    this.#forgetFailures();
+    const wanted = this.#attempts.size === maxHuntAttempts ? this.#candidates().length : 0;
+    const givingWay = [...this.#attempts].slice(1, 1 + wanted);
+    for (const [, key] of givingWay) this.#triedAtMs.set(key, this.#host.nowMs());
+    this.#abortAttempts(givingWay);
+    this.#beginPass(true);
   }
 
   /** A name has been looked up, and its registrars may have moved. */
   #lookedUp(): void {
     if (this.#phase !== 'round' && this.#phase !== 'waiting') return;
-    for (const [channel, key] of this.#attempts) {
-      if (this.#known.has(key)) continue;
-      this.#attempts.delete(channel);
-      channel.abort();
-    }
+    this.#abortAttempts([...this.#attempts].filter(([, key]) => !this.#known.has(key)));
     if (this.#phase === 'round') this.#fillAttempts();
-    else if (this.#candidates().some(([key]) => !this.#triedThisRound.has(key))) this.#beginRound();
+    else if (this.#candidates().some(([key]) => !this.#triedThisPass.has(key))) this.#beginRound();
+    if (!this.#isLookupDue) return;
+    this.#isLookupDue = false;
+    this.#known.lookUpNames(() => this.#lookedUp());
   }
 
   /** SH1 and SH4. */
   #fillAttempts(): void {
     for (const [key, transport] of this.#candidates()) {
       if (this.#attempts.size >= maxHuntAttempts) return;
-      if (this.#triedThisRound.has(key)) continue;
-      this.#triedThisRound.add(key);
+      if (this.#triedThisPass.has(key)) continue;
+      this.#triedThisPass.add(key);
+      this.#triedAtMs.set(key, this.#host.nowMs());
       const channel: RegistrarChannel = this.#host.connectRegistrar(
         transport,
         this.#handlerOf(() => channel),
@@ -171,62 +206,61 @@ export class RegistrarHunt {
       this.#attempts.set(channel, key);
     }
     // Waits for a slow lookup only if there is nothing else to try.
-    const isWaitingForNames = this.#triedThisRound.size === 0 && this.#known.isLookingUp;
+    const isWaitingForNames = this.#triedThisPass.size === 0 && this.#known.isLookingUp;
     if (this.#attempts.size === 0 && !isWaitingForNames) this.#roundFailed();
   }
 
-  /** Registrars to try, those without an earlier attempt first. The home registrar is never among them. */
+  /** Registrars to try, those that have waited longest first; never the home registrar, or one that is being tried. */
   #candidates(): [string, MessageTransport][] {
     const callerAt = this.#incomingHome === 'unchecked' ? this.#home?.remote.addresses : undefined;
-    const candidates = [...this.#known.inRandomOrder()].filter(([key, { addresses }]) =>
-      callerAt === undefined
-        ? key !== this.#homeKey && !this.#didNotServe.has(key)
-        : shareAddress(addresses, callerAt),
-    );
-    const isNew = ([key]: [string, MessageTransport]): boolean => !this.#triedInEarlierRounds.has(key);
-    return [...candidates.filter(isNew), ...candidates.filter((entry) => !isNew(entry))];
+    const opening = [...this.#attempts.values()];
+    const triedAtMs = (key: string): number => this.#triedAtMs.get(key) ?? -Number.MAX_VALUE;
+    return [...this.#known.inRandomOrder()]
+      .filter(([key]) => !opening.includes(key))
+      .filter(([key, { addresses }]) =>
+        callerAt === undefined
+          ? key !== this.#homeKey && !this.#didNotServe.has(key)
+          : shareAddress(addresses, callerAt),
+      )
+      .sort(([one], [other]) => triedAtMs(one) - triedAtMs(other));
   }
 
   /** SH5: T5-Serverhunt has expired. */
   #roundTimedOut(): void {
-    this.#roundTimeoutMs = Math.min(this.#roundTimeoutMs * 2, this.#options.maxRetryDelayMs);
-    this.#failures++;
-    this.#rememberRound();
+    this.#timedOutRounds++;
+    this.#countFailedRound(this.#attempts.size > 0);
     this.#beginRound();
   }
 
-  /** Every known registrar has failed before T5 expired, or none is known. */
+  /** Every known registrar has failed before T5 expired, or none is known. The time that they took is part of the pause. */
   #roundFailed(): void {
-    const noneKnown = this.#triedThisRound.size === 0;
+    this.#countFailedRound(this.#triedThisPass.size > 0);
+    this.#wait(Math.max(0, this.#passBeganAtMs + this.#backoffMs() - this.#host.nowMs()));
+  }
+
+  #countFailedRound(hasTried: boolean): void {
     this.#failures++;
-    this.#rememberRound();
-    this.#wait(this.#backoffMs());
-    this.#host.log('info', noneKnown ? 'no registrar is known' : 'no registrar can be reached', {
+    this.#forgetFailures();
+    if (this.#incomingHome !== undefined) this.#incomingHome = 'doubtful';
+    this.#host.log('info', hasTried ? 'no registrar can be reached' : 'no registrar is known', {
       failures: this.#failures,
     });
   }
 
-  #rememberRound(): void {
+  /** Gives registrars that did not serve another chance, and drops the records of those that are no longer known. */
+  #forgetFailures(): void {
     this.#didNotServe.clear();
-    if (this.#incomingHome !== undefined) this.#incomingHome = 'doubtful';
-    const triedAll = this.#candidates().every(
-      ([key]) => this.#triedInEarlierRounds.has(key) || this.#triedThisRound.has(key),
-    );
-    this.#triedInEarlierRounds = triedAll
-      ? new Set()
-      : new Set([...this.#triedInEarlierRounds, ...this.#triedThisRound]);
+    for (const key of this.#triedAtMs.keys()) if (!this.#known.has(key)) this.#triedAtMs.delete(key);
   }
 
   #wait(delayMs: number): void {
-    this.#timer?.cancel();
+    this.#endHunt();
     this.#phase = 'waiting';
     this.#timer = this.#host.setTimer(delayMs, () => this.#beginRound());
   }
 
   #backoffMs(): number {
-    const { retryDelayMs, maxRetryDelayMs } = this.#options;
-    const fullMs = Math.min(retryDelayMs * 2 ** (this.#failures - 1), maxRetryDelayMs);
-    return fullMs * (0.75 + this.#randomFraction() / 2);
+    return withJitterMs(backOffMs(retryPausesMs(this.#options), this.#failures - 1), this.#host);
   }
 
   #handlerOf(channel: () => RegistrarChannel): ChannelHandler<AsapMessage> {
@@ -282,8 +316,8 @@ export class RegistrarHunt {
     this.#home = channel;
     this.#homeKey = key;
     this.#homeSinceMs = this.#host.nowMs();
-    this.#roundTimeoutMs = this.#options.huntTimeoutMs; // SH3
-    this.#triedInEarlierRounds = new Set();
+    this.#timedOutRounds = 0; // SH3
+    this.#triedAtMs.clear();
     this.#endHunt();
     this.#incomingHome = undefined;
     if (key === undefined) {
@@ -306,7 +340,7 @@ export class RegistrarHunt {
     this.#home = undefined;
     this.#homeKey = undefined;
     if (this.#phase === 'settled' || this.#incomingHome !== undefined) {
-      if (key !== undefined) this.#triedInEarlierRounds.add(key); // SH5.2: others first
+      if (key !== undefined) this.#triedAtMs.set(key, this.#host.nowMs()); // SH5.2: others first
       this.#wait(
         this.#failures === 0 ? this.#options.lossJitterMs * this.#randomFraction() : this.#backoffMs(),
       );
@@ -318,14 +352,14 @@ export class RegistrarHunt {
 
   #endHunt(): void {
     this.#timer?.cancel();
+    this.#passTimer?.cancel();
     this.#abortAttempts();
     this.#phase = 'settled';
   }
 
-  #abortAttempts(): void {
-    const channels = [...this.#attempts.keys()];
-    this.#attempts.clear();
-    for (const channel of channels) channel.abort();
+  #abortAttempts(attempts = [...this.#attempts]): void {
+    for (const [channel] of attempts) this.#attempts.delete(channel);
+    for (const [channel] of attempts) channel.abort();
   }
 
   #dropOldestAccepted(): void {

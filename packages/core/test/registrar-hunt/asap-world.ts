@@ -15,7 +15,7 @@ import type {
   Profile,
 } from '@rserpool/wire';
 import { VirtualClock, VirtualNetwork, VirtualProtocol } from '@rserpool/world';
-import type { VirtualNode } from '@rserpool/world';
+import type { VirtualNetworkOptions, VirtualNode } from '@rserpool/world';
 
 export const testPool = poolHandle('test pool');
 export const otherPool = poolHandle('other pool');
@@ -52,10 +52,12 @@ export class AsapWorld {
   /** Where names lead; others are unknown. */
   readonly names = new Map<string, readonly string[]>();
   lookupMs = 1;
+  /** Lookups that begin meanwhile find nothing. */
+  isNameServerDown = false;
 
-  constructor(seed = 1) {
+  constructor(seed = 1, network: VirtualNetworkOptions = {}) {
     this.clock = new VirtualClock(seed);
-    this.network = new VirtualNetwork(this.clock);
+    this.network = new VirtualNetwork(this.clock, network);
   }
 
   /** A host for an engine, that counts its attempts to connect. */
@@ -88,10 +90,14 @@ export class CountingHost implements PoolElementHost {
 
   constructor(world: AsapWorld, node: VirtualNode) {
     this.#host = node.host();
-    this.lookUp = (name, onResult) =>
-      void this.#host.setTimer(world.lookupMs, () =>
-        onResult((world.names.get(name) ?? []).map((address) => transportOf(address))),
+    this.lookUp = (name, onResult) => {
+      const { isNameServerDown } = world;
+      this.#host.setTimer(world.lookupMs, () =>
+        onResult(
+          isNameServerDown ? [] : (world.names.get(name) ?? []).map((address) => transportOf(address)),
+        ),
       );
+    };
     const profile = (): Profile => this.profile;
     this.connectRegistrar = (remote, handler) => {
       const attempt: Attempt = {

@@ -91,21 +91,25 @@ describe('RFC 5352 section 3.6, server hunt', () => {
     expect((rounds[1] ?? 0) - (rounds[0] ?? 0)).toBeCloseTo(1_000);
   });
 
-  it('waits longer and longer, with jitter, while all fail at once, and is never idle for good', () => {
+  it.each([
+    { options: {}, longestMs: 3_000 },
+    { options: { maxRetryDelayMs: 60_000 }, longestMs: 60_000 },
+    { options: { maxRetryDelayMs: 1_000 }, longestMs: 1_000 },
+  ])('waits longer and longer, with jitter, while all fail at once: $options', ({ options, longestMs }) => {
     const world = new AsapWorld();
     world.network.node('a');
-    const { hunt, host, homes } = hunter(world, { registrars: [transportOf('a')] });
+    const { hunt, host, homes } = hunter(world, { registrars: [transportOf('a')], ...options });
     hunt.start();
     world.clock.runFor(120_000);
     const gaps = host.attempts.slice(1).map(({ atMs }, index) => atMs - (host.attempts[index]?.atMs ?? 0));
     expect(gaps.length).toBeGreaterThan(6);
     gaps.forEach((gap, index) => {
-      const fullMs = Math.min(500 * 2 ** index, 60_000);
-      expect(gap).toBeGreaterThanOrEqual(fullMs * 0.75);
-      expect(gap).toBeLessThanOrEqual(fullMs * 1.25 + 10);
+      const fullMs = Math.min(500 * 2 ** index, longestMs);
+      expect(gap).toBeGreaterThanOrEqual(fullMs / 2);
+      expect(gap).toBeLessThanOrEqual(fullMs);
     });
     new FakeRegistrar(world, 'a');
-    world.until(() => homes.length === 1, 75_010);
+    world.until(() => homes.length === 1, longestMs + 10);
   });
 });
 
@@ -219,7 +223,7 @@ describe('RFC 5352 section 3.6, list of registrars', () => {
 
   it('outdated ones take no room, and are news when they are announced again', () => {
     const world = new AsapWorld();
-    const { hunt, homes } = hunter(world, { maxAnnounced: 1 });
+    const { hunt, homes } = hunter(world, { maxAnnounced: 1, maxRetryDelayMs: 60_000 });
     hunt.start();
     world.clock.runFor(60_000); // waits are long now
     for (const round of [1, 2]) {
@@ -276,7 +280,7 @@ describe('RFC 5352 section 3.6, loss of the home registrar', () => {
     me.hunt.start();
     world.clock.runFor(60_000);
     expect(me.homes.length).toBeGreaterThan(4);
-    expect(me.homes.length).toBeLessThan(10);
+    expect(me.homes.length).toBeLessThan(3 + 60_000 / 1_500);
   });
 
   it('starts over with short waits after a registrar that served', () => {

@@ -10,8 +10,10 @@ export interface Scenario {
 /** How long a supervisor takes to restart a dead process. */
 const restartDelayMs = 1_000;
 const partitionMs = 30_000;
+/** Long enough for the pauses of elements to reach their limit. */
+const outageMs = 45_000;
 
-/** The faults after which registrars must agree again. They always hit the first registrar, whose identifier is as random as the others'. */
+/** The faults after which registrars must agree again. Those of one registrar hit the first, whose identifier is as random as the others'. */
 export const scenarios: readonly Scenario[] = [
   {
     name: 'Crash of a process',
@@ -37,6 +39,14 @@ export const scenarios: readonly Scenario[] = [
     name: 'Split in halves',
     happen: split,
   },
+  {
+    name: 'Return of all registrars after their processes died',
+    happen: (convergence) => outage(convergence, 'process'),
+  },
+  {
+    name: 'Return of all registrars after their machines died',
+    happen: (convergence) => outage(convergence, 'machine'),
+  },
 ];
 
 function restart(convergence: ConvergenceWorld, registrarId: number): void {
@@ -45,6 +55,13 @@ function restart(convergence: ConvergenceWorld, registrarId: number): void {
   world.kill(victim, 'process');
   world.clock.runFor(restartDelayMs);
   convergence.startRegistrar(victim, registrarId);
+}
+
+function outage(convergence: ConvergenceWorld, how: 'process' | 'machine'): void {
+  const { world, registrarNames } = convergence;
+  for (const name of registrarNames) world.kill(name, how);
+  world.clock.runFor(outageMs);
+  for (const name of registrarNames) convergence.startRegistrar(name, convergence.newRegistrarId());
 }
 
 function split(convergence: ConvergenceWorld): void {

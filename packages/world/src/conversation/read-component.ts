@@ -78,7 +78,7 @@ function readElement(words: Words, name: string, names: Names): Component {
   let serviceTimeMs = { min: 0, max: 0 };
   const values = new OptionValues();
   const elementId = readAll(words, names, 'element', name, {
-    ...values.readers({ ...clientDefaults, ...elementDefaults }),
+    ...values.readers({ ...clientDefaults, ...elementDefaults, maxRetryDelayMs: 0 }),
     pool: () => (pool = words.next('a pool handle')),
     policy: () => (policy = readPolicy(words)),
     registrars: () => (registrars = names.readSome(words, 'registrar', 'peer')),
@@ -98,7 +98,7 @@ function readUser(words: Words, name: string, names: Names): Component {
   const [values, session] = [new OptionValues(), new OptionValues()];
   readAll(words, names, 'user', name, {
     ...session.readers(sessionDefaults),
-    ...values.readers({ ...clientDefaults, ...poolUserDefaults, items: 0 }),
+    ...values.readers({ ...clientDefaults, ...poolUserDefaults, items: 0, maxRetryDelayMs: 0 }),
     registrars: () => (registrars = names.readSome(words, 'registrar', 'peer')),
   });
   const options = { ...values.numbers, ...values.flags, registrars };
