@@ -1,4 +1,5 @@
 import type { Host } from '../port/host.ts';
+import { StallWatch } from './stall-watch.ts';
 
 /** Limits of a server, over all its clients. */
 export interface CallLimits {
@@ -46,6 +47,7 @@ export class CallScheduler {
   /** Oldest first. */
   readonly sessions = new Set<HeldSession>();
   streams = 0;
+  readonly stalls: StallWatch;
   readonly #host: Host;
   readonly #queue = new Set<ScheduledCall>();
   /** Moving average, by method. */
@@ -56,6 +58,7 @@ export class CallScheduler {
 
   constructor(host: Host, limits: Partial<CallLimits> = {}) {
     this.#host = host;
+    this.stalls = new StallWatch(host);
     this.limits = { ...callLimitDefaults, ...limits };
   }
 

@@ -7,6 +7,7 @@ import type { CallFailure } from './call-failures.ts';
 import { callVersion, probeId, readRequest, sealMethod } from './call-messages.ts';
 import type { CallHead, CallRequest, Hello, Open, Received } from './call-messages.ts';
 import type { CallScheduler } from './call-scheduler.ts';
+import { CallerClock } from './caller-clock.ts';
 import { ClientLink } from './client-link.ts';
 import { HostedSession } from './hosted-session.ts';
 import { IncomingCall } from './incoming-call.ts';
@@ -36,6 +37,8 @@ export class CallServer implements ServedSessionHandler {
   readonly #connection: ServedSession;
   readonly #options: CallServerOptions;
   #link: ClientLink | undefined;
+  /** Set by the first call. */
+  #clock: CallerClock | undefined;
   /** Under `undefined`: the calls that name no session. In version 1 these are all. */
   readonly #sessions = new Map<number | undefined, HostedSession>();
   /** Version 1: what the caller has echoed. */
@@ -76,6 +79,7 @@ export class CallServer implements ServedSessionHandler {
     for (const call of this.#link?.calls.values() ?? []) if (call.phase === 'waiting') call.abandon();
     for (const session of this.#sessions.values()) session.drop();
     this.#link?.onDown();
+    this.#clock?.stop();
     for (const timer of this.#timers) timer.cancel();
   }
 
@@ -197,7 +201,8 @@ export class CallServer implements ServedSessionHandler {
     const session = this.#sessions.get(head.session);
     if (session === undefined) return; // it has been sent away, and takes its calls along
     const refusal = this.#refusalOf(head, session, link);
-    if (refusal === undefined) session.add(new IncomingCall(request, link, session));
+    this.#clock ??= new CallerClock(link.scheduler.stalls);
+    if (refusal === undefined) session.add(new IncomingCall(request, link, session, this.#clock));
     else session.answer('error', id, JSON.stringify(refusal));
   }
 

@@ -6,6 +6,7 @@ import type { CallFailure } from './call-failures.ts';
 import { sealMethod, streamWindow, uploadWindow } from './call-messages.ts';
 import type { CallHead, CallMeta, Received } from './call-messages.ts';
 import type { ScheduledCall } from './call-scheduler.ts';
+import type { CallerClock } from './caller-clock.ts';
 import type { ClientLink } from './client-link.ts';
 import type { HostedSession } from './hosted-session.ts';
 import { ItemChecksum } from './item-checksum.ts';
@@ -22,6 +23,8 @@ export class IncomingCall implements ServedCall, ScheduledCall {
   readonly head: CallHead;
   readonly session: HostedSession;
   readonly #link: ClientLink;
+  readonly #clock: CallerClock;
+  readonly #readAtMs: number;
   readonly #encoded: EncodedValue;
   input: unknown;
   readyAtMs: number;
@@ -44,13 +47,20 @@ export class IncomingCall implements ServedCall, ScheduledCall {
   #parts = 0;
   #partsAllowed = 0;
 
-  constructor({ head, value, encoded }: Received<CallHead>, link: ClientLink, session: HostedSession) {
+  constructor(
+    { head, value, encoded }: Received<CallHead>,
+    link: ClientLink,
+    session: HostedSession,
+    clock: CallerClock,
+  ) {
     this.head = head;
     this.session = session;
     this.#link = link;
     this.#encoded = encoded;
     this.input = value;
-    this.readyAtMs = link.sentAtMs(head.at);
+    this.#clock = clock;
+    this.#readAtMs = link.options.host.nowMs();
+    this.readyAtMs = head.at === undefined ? this.#readAtMs : clock.sentAtMs(head.at, this.#readAtMs);
     this.deadlineMs = this.readyAtMs + (head.left ?? Infinity);
     this.received = head.received;
     this.#expected = head.checksum;
@@ -288,6 +298,7 @@ export class IncomingCall implements ServedCall, ScheduledCall {
     if (last === 'running') scheduler.finish(this.method, link.options.host.nowMs() - this.#startedAtMs);
     if (last !== 'waiting') return;
     scheduler.remove(this);
+    this.#clock.onHeldUp(link.options.host.nowMs() - this.#readAtMs); // a full connection is not read
     link.countWaiting(-this.#sizeBytes);
   }
 

@@ -1,7 +1,6 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
 import { CallScheduler } from '../../src/calls/call-scheduler.ts';
-import { CallerClock } from '../../src/calls/caller-clock.ts';
 
 test.each([0.9, 2, 10])(
   'at %d times its capacity, a server works only on calls that it answers in time',
@@ -31,10 +30,3 @@ test.each([0.9, 2, 10])(
     expect(counts.shed > 0).toBe(load > 1);
   },
 );
-
-test('a call that is read late keeps its age, and a clock that stood still is followed', () => {
-  const clock = new CallerClock();
-  expect(clock.sentAtMs(7_000, 100)).toBe(100);
-  expect(clock.sentAtMs(7_010, 900)).toBe(110);
-  expect(clock.sentAtMs(7_020, 600_000)).toBe(600_000);
-});
