@@ -27,6 +27,20 @@ interface Parts {
   readonly first?: SelectedElement | undefined;
 }
 
+/** One connection to an element. */
+interface Attempt {
+  readonly remote: MessageTransport;
+  readonly association: Association;
+  /** Of the attempt before it at the same address. */
+  readonly earlierDenial: string | undefined;
+  wasUp: boolean;
+  /** Infinity while it lasts. */
+  endedAtMs: number;
+}
+
+/** A search tries every element again within this time, by default. An attempt that ended earlier says nothing about the present. */
+const attemptLifeMs = 45_000;
+
 /** Watches a session's search for an element, and records what prevents it from finding one. */
 export class ElementAttempts {
   readonly what: string;
@@ -34,13 +48,10 @@ export class ElementAttempts {
   readonly connect: ElementConnector;
   readonly #registrars: RegistrarAttempts;
   /** Elements that this search has tried to connect to. */
-  readonly #tried = new Map<
-    string,
-    { readonly association: Association; readonly earlierDenial: string | undefined }
-  >();
+  readonly #tried = new Map<string, Attempt>();
   readonly #labels: LabelSelector | undefined;
   #denial: string | undefined;
-  #lastFound: Association | undefined;
+  #lastFound: Attempt | undefined;
   #failure: SelectionFailure = 'no-registrar';
   /** What an element speaks that has no sessions, such as `udp`. */
   #otherProtocol: string | undefined;
@@ -76,7 +87,10 @@ export class ElementAttempts {
             this.#failure = selection.ok ? 'no-element' : selection.reason;
             const protocol = selection.ok ? selection.element.userTransport.protocol : 'sctp';
             if (protocol !== 'sctp' && protocol !== 'tcp') this.#otherProtocol = protocol;
-            if (this.#failure === 'unknown-pool') onUnknownPool?.();
+            if (this.#failure === 'unknown-pool') {
+              this.#forgetEndedBefore(Infinity);
+              onUnknownPool?.();
+            }
             this.#denial = selection.ok ? undefined : registrars.denialOf(pool);
             if (this.#denial !== undefined) onDenied?.(denied(this.#denial));
             onResult(selection);
@@ -87,9 +101,22 @@ export class ElementAttempts {
       reportFailure: (pool, elementId) => selector.reportFailure(pool, elementId),
     };
     this.connect = (remote, handler) => {
-      const association = connect(remote, handler);
+      const association = connect(remote, {
+        onUp: () => {
+          attempt.wasUp = true;
+          handler.onUp();
+        },
+        onMessage: (message) => handler.onMessage(message),
+        onWritable: () => handler.onWritable(),
+        onDown: (reason, undelivered) => {
+          attempt.endedAtMs = performance.now();
+          handler.onDown(reason, undelivered);
+        },
+      });
       const address = addressOf(remote);
-      this.#tried.set(address, { association, earlierDenial: this.#tried.get(address)?.association.denial });
+      const earlierDenial = this.#tried.get(address)?.association.denial;
+      const attempt: Attempt = { remote, association, earlierDenial, wasUp: false, endedAtMs: Infinity };
+      this.#tried.set(address, attempt);
       return association;
     };
   }
@@ -97,22 +124,24 @@ export class ElementAttempts {
   /** An element was found, so the next attempt belongs to a new search. */
   found(): void {
     // A server denies access only after its connection is up.
-    this.#lastFound = [...this.#tried.values()].at(-1)?.association ?? this.#lastFound;
+    this.#lastFound = [...this.#tried.values()].at(-1) ?? this.#lastFound;
     this.#tried.clear();
   }
 
   get obstacle(): Obstacle {
-    const denial = this.#denial ?? this.#lastFound?.denial;
+    this.#forgetEndedBefore(performance.now() - attemptLifeMs);
+    const denial = this.#denial ?? this.#lastFound?.association.denial;
     if (denial !== undefined) return denied(denial);
     const tried = Array.from(this.#tried, ([address, { association, earlierDenial }]) => {
       const cause = association.denial ?? earlierDenial;
       return cause === undefined ? address : `${address} (${cause})`;
     });
+    const unreached = [...this.#tried.values()].filter(({ wasUp }) => !wasUp).map(({ remote }) => remote);
     if (tried.length > 0)
       return {
         code: ErrorCode.noElement,
         event: 'no element answers',
-        text: `the registrar lists ${tried.join(', ')}`,
+        text: `the registrar lists ${tried.join(', ')}${this.#registrars.adviceOn(unreached)}`,
       };
     if (this.#failure === 'unknown-pool') return unknownPool;
     if (this.#failure === 'no-registrar') return noRegistrar(this.#registrars.text);
@@ -121,5 +150,10 @@ export class ElementAttempts {
         ? (noLabelsText(this.#labels) ?? 'the pool has none that can be used')
         : `its servers speak ${this.#otherProtocol}, which has no sessions: find them by 'resolve', and connect to them yourself`;
     return { code: ErrorCode.noElement, event: 'no element', text };
+  }
+
+  #forgetEndedBefore(atMs: number): void {
+    for (const [address, { endedAtMs }] of this.#tried) if (endedAtMs < atMs) this.#tried.delete(address);
+    if (this.#lastFound !== undefined && this.#lastFound.endedAtMs < atMs) this.#lastFound = undefined;
   }
 }

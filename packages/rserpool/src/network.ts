@@ -218,6 +218,11 @@ export class Network {
     return `${scheme}://${addressText(transport)}${udp}`;
   }
 
+  /** Whether packets to this endpoint travel inside UDP. */
+  isOverUdp({ protocol }: Protocol): boolean {
+    return protocol === 'sctp' && this.#choice.sctp === 'sctp-udp';
+  }
+
   /** @throws RSerPoolError listen-failed */
   async listen(
     local: MessageTransport,

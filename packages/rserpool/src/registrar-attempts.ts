@@ -12,6 +12,8 @@ const otherProtocolAfterMs = 500;
 const maxDeniedPools = 1_024;
 
 const noAnswer = 'no answer';
+const udpAdvice =
+  "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere";
 const closedAtOnce =
   'closes the connection when asked: is this its port for other registrars (ENRP, 9901) instead of the one for clients (ASAP, 3863)?';
 
@@ -20,6 +22,9 @@ export class RegistrarAttempts {
   readonly #network: Network;
   readonly #onChange: (text: string) => void;
   readonly #outcomes = new Map<string, string>();
+  /** Registrars that the last attempt has not reached, by address. */
+  readonly #unreached = new Map<string, MessageTransport>();
+  /** What the registrar that answers has denied. */
   readonly #deniedPools = new Map<PoolHandle, string>();
 
   /** @param onChange called whenever the text changes */
@@ -35,7 +40,13 @@ export class RegistrarAttempts {
     const invalidity = invalidityText(this.#network.security.validity);
     if (invalidity !== undefined) return `${invalidity}; tried ${tried.join(', ')}`;
     const isSilent = [...this.#outcomes.values()].every((outcome) => outcome === noAnswer);
-    return `tried ${tried.join(', ')}${isSilent ? "; 'npx rserpool registrar' starts one" : ''}`;
+    const startAdvice = isSilent ? "; 'npx rserpool registrar' starts one" : '';
+    return `tried ${tried.join(', ')}${startAdvice}${this.adviceOn([...this.#unreached.values()])}`;
+  }
+
+  /** What to add to a message about registrars or elements that cannot be reached; empty if there is nothing to say. */
+  adviceOn(unreached: readonly MessageTransport[]): string {
+    return unreached.some((transport) => this.#network.isOverUdp(transport)) ? udpAdvice : '';
   }
 
   /** Why the last resolution of a pool was denied, if it was. */
@@ -71,7 +82,8 @@ export class RegistrarAttempts {
     const address = this.#network.addressOf(remote);
     let phase: 'opening' | 'up' | 'answering' = 'opening';
     const isFirst = !this.#outcomes.has(address);
-    if (isFirst) this.#note(address, noAnswer);
+    this.#unreached.set(address, remote);
+    this.#note(address, this.#outcomes.get(address) ?? noAnswer);
     const tryOtherProtocol = (): void => {
       otherProtocolTimer.cancel();
       if (isFirst && phase === 'opening') this.#tryOtherProtocol(remote, address);
@@ -80,12 +92,18 @@ export class RegistrarAttempts {
     return {
       onUp: () => {
         phase = 'up';
+        this.#unreached.delete(address);
         otherProtocolTimer.cancel();
-        this.#note(address, 'connected, but does not answer');
+        const outcome = this.#outcomes.get(address);
+        this.#note(address, outcome === closedAtOnce ? outcome : 'connected, but does not answer');
         handler.onUp();
       },
       onMessage: (message) => {
-        if (phase !== 'answering') this.#outcomes.clear();
+        if (phase !== 'answering') {
+          this.#outcomes.clear();
+          this.#unreached.clear();
+          this.#note(address, 'has answered before, but is silent');
+        }
         phase = 'answering';
         if (message.type === 'error') denial = denialIn(message.causes);
         if (message.type === 'handle-resolution-response')
@@ -94,6 +112,7 @@ export class RegistrarAttempts {
       },
       onDown: (reason) => {
         denial ??= channel().denial;
+        if (phase === 'answering') this.#deniedPools.clear();
         if (denial !== undefined) this.#note(address, denial);
         else if (phase === 'up') this.#note(address, closedAtOnce);
         else if (phase === 'answering') this.#note(address, `connection ${reason}`);

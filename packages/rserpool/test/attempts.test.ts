@@ -1,0 +1,110 @@
+import type { Association, AssociationHandler, Channel, ChannelHandler, Selection } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import type { AsapMessage, MessageTransport } from '@rserpool/wire';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { denialCause } from '../../core/src/access/denial.ts';
+import { ElementAttempts } from '../src/element-attempts.ts';
+import { Network } from '../src/network.ts';
+import { RegistrarAttempts } from '../src/registrar-attempts.ts';
+
+const pool = poolHandle('Orders');
+const udpAdvice = /nothing answers over UDP.*firewall.*'tcp'/;
+const at = (protocol: 'sctp' | 'tcp'): MessageTransport => ({
+  protocol,
+  port: 1,
+  use: 'data',
+  addresses: ['127.0.0.1'],
+});
+const ignore = (): void => undefined;
+const ignoring = { onUp: ignore, onMessage: ignore, onWritable: ignore, onDown: ignore };
+
+/** The records of a client, whose connections do what the test says. Nothing is sent. */
+async function newClient() {
+  const network = await Network.open({ environment: false });
+  vi.spyOn(network.host, 'setTimer').mockReturnValue({ cancel: ignore });
+  const registrars = new RegistrarAttempts(network);
+  const tryRegistrar = (remote: MessageTransport): ChannelHandler<AsapMessage> => {
+    let watched: ChannelHandler<AsapMessage> = ignoring;
+    registrars.connector((_, handler) => {
+      watched = handler;
+      return {} as Channel<AsapMessage>;
+    })(remote, ignoring);
+    return watched;
+  };
+  let selection: Selection = { ok: false, reason: 'no-registrar' };
+  let last = { handler: ignoring as AssociationHandler, association: {} };
+  const elements = new ElementAttempts({
+    what: "pool 'Orders'",
+    registrars,
+    labels: undefined,
+    addressOf: (transport) => network.addressOf(transport),
+    connect: (_, handler) => (last = { handler, association: {} }).association as Association,
+    selector: {
+      select: (_, onResult) => (onResult(selection), { cancel: ignore }),
+      prepare: ignore,
+      reportFailure: ignore,
+    },
+  });
+  const tryElement = (remote: MessageTransport): typeof last => (elements.connect(remote, ignoring), last);
+  const failToSelect = (reason: 'no-registrar' | 'unknown-pool'): void => {
+    selection = { ok: false, reason };
+    elements.selector.select(pool, ignore);
+  };
+  return { registrars, elements, tryRegistrar, tryElement, failToSelect };
+}
+
+test('firewalls are named for what cannot be reached over UDP, and for nothing else', async () => {
+  const { registrars, elements, tryRegistrar, tryElement } = await newClient();
+  const texts = (): boolean[] =>
+    [registrars.text, elements.obstacle.text].map((text) => udpAdvice.test(text));
+  tryRegistrar(at('tcp'));
+  tryElement(at('tcp'));
+  expect(texts()).toEqual([false, false]);
+  const handlers = [tryRegistrar(at('sctp')), tryElement(at('sctp')).handler];
+  expect(texts()).toEqual([true, true]);
+  for (const handler of handlers) handler.onUp();
+  expect(texts()).toEqual([false, false]);
+});
+
+test('a registrar that has answered and then hangs is named', async () => {
+  const { registrars, tryRegistrar } = await newClient();
+  const registrar = tryRegistrar(at('tcp'));
+  registrar.onUp();
+  registrar.onMessage({ type: 'error', causes: [] });
+  expect(registrars.text).toBe('tried tcp://127.0.0.1:1 (has answered before, but is silent)');
+});
+
+test("a registrar's denial ends with its connection", async () => {
+  const { elements, tryRegistrar, failToSelect } = await newClient();
+  const registrar = tryRegistrar(at('tcp'));
+  const causes = [denialCause('access denied: not this pool')];
+  registrar.onUp();
+  registrar.onMessage({
+    type: 'handle-resolution-response',
+    poolHandle: pool,
+    subscribed: false,
+    elements: [],
+    causes,
+  });
+  failToSelect('no-registrar');
+  expect(elements.obstacle.code).toBe('access-denied');
+  registrar.onDown('lost');
+  failToSelect('no-registrar');
+  expect(elements.obstacle.code).toBe('no-registrar');
+});
+
+test.each(['the pool is gone', 'a minute has passed'])("a server's denial ends when %s", async (why) => {
+  const { elements, tryElement, failToSelect } = await newClient();
+  const { handler, association } = tryElement(at('tcp'));
+  handler.onUp();
+  elements.found();
+  Object.assign(association, { denial: 'access denied: not this identity' });
+  handler.onDown('closed', []);
+  expect(elements.obstacle.code).toBe('access-denied');
+  if (why === 'the pool is gone') failToSelect('unknown-pool');
+  else {
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
+    onTestFinished(() => clock.mockRestore());
+  }
+  expect(elements.obstacle.code).toBe(why === 'the pool is gone' ? 'unknown-pool' : 'no-registrar');
+});
