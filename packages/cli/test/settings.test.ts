@@ -5,7 +5,7 @@ import { Command } from 'commander';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parsePolicy } from '@rserpool/wire';
 import { CommandError, ExitCode } from '../src/exit-code.ts';
-import { addSettings, givenSettings, settingValues } from '../src/settings/read-settings.ts';
+import { addSettings, givenSettings, settingValues, writtenName } from '../src/settings/read-settings.ts';
 import {
   choice,
   duration,
@@ -13,6 +13,7 @@ import {
   integer,
   numbers,
   parsed,
+  type SettingTable,
   text,
   texts,
   withDefault,
@@ -38,13 +39,14 @@ async function read(
   argv: readonly string[],
   file?: string,
   environment: Readonly<Record<string, string>> = {},
+  settings: SettingTable = table,
 ): Promise<unknown> {
   const command = new Command('test').exitOverride();
-  addSettings(command, table);
+  addSettings(command, settings);
   const path = join(folder, 'test.yaml');
   if (file !== undefined) writeFileSync(path, file);
   command.parse([...argv, ...(file === undefined ? [] : ['--config', path])], { from: 'user' });
-  return settingValues(await givenSettings(command, table, environment), table);
+  return settingValues(await givenSettings(command, settings, environment), settings);
 }
 
 const defaults = {
@@ -262,4 +264,36 @@ describe('the error for a wrong setting says where it is, what was expected and 
 test('a file from a template may have quoted values, empty entries and any line ends', async () => {
   const file = '# generated\rcount: "7"\rjson: "true"\rregistrar:\rpool: ""\rtimer: { lifeMs: "5" }\r';
   expect(await read([], file)).toEqual({ ...defaults, count: 7, json: true, timer: { lifeMs: 5 } });
+});
+
+describe('a setting that protects something must not be empty', () => {
+  const guarded = {
+    credential: text('<folder>', ''),
+    tlsPskFile: text('<file>', ''),
+    tls: flag(''),
+    scope: text('<name>', ''),
+    allow: texts('<network>', ''),
+    tokenFile: text('<file>', ''),
+    token: parsed('<text>', '', String),
+    sipTlsCertificate: text('<file>', ''),
+    partnerKeys: text('<file>', ''),
+    cookieKeys: text('<file>', ''),
+    sign: text('<key>', ''),
+  };
+  const cases = Object.keys(guarded).flatMap((name) => ['', ' \t'].map((gap) => [writtenName(name), gap]));
+
+  test.each(cases)('%s as %j', async (name, gap) => {
+    const variable = `RSERPOOL_${name.toUpperCase().replaceAll('-', '_')}`;
+    const error = (place: string): string => `${place}: expected a value, but it is empty`;
+    await expect(read([], undefined, { [variable]: gap }, guarded)).rejects.toThrow(error(variable));
+    await expect(read([], `${name}: "${gap}"`, {}, guarded)).rejects.toThrow(error(`test.yaml: ${name}`));
+    await expect(read([], `${name}:`, {}, guarded)).rejects.toThrow(error(`test.yaml: ${name}`));
+    if (name !== 'tls')
+      await expect(read([`--${name}`, gap], undefined, {}, guarded)).rejects.toThrow(error(`--${name}`));
+  });
+
+  test('unless the command line has replaced it', async () => {
+    const values = await read(['--scope', 'a'], undefined, { RSERPOOL_SCOPE: '' }, guarded);
+    expect(values).toMatchObject({ scope: 'a' });
+  });
 });

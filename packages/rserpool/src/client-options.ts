@@ -46,6 +46,9 @@ export function registrarPlaces({ registrars = ['127.0.0.1'] }: ClientOptions, n
   return registrars.map((text) => network.place(text, 'registrars', 'asap'));
 }
 
+/** A setting that protects something. White space is what a template leaves of a lost value. */
+const guard = check('a text that is not empty', (value) => typeof value === 'string' && value.trim() !== '');
+
 /** Checks for the options that every component has. */
 export const networkChecks: Checks<NetworkOptions> = {
   log: callback,
@@ -54,16 +57,16 @@ export const networkChecks: Checks<NetworkOptions> = {
   transport: oneOf(transportNames),
   tls: anObject,
   tlsFiles: optionSet<TlsFiles>({
-    certificate: text,
-    key: text,
-    ca: text,
+    certificate: guard,
+    key: guard,
+    ca: guard,
     clientCertificates: flag,
-    serverName: text,
-    pskFile: text,
-    pskIdentity: text,
+    serverName: guard,
+    pskFile: guard,
+    pskIdentity: guard,
   }),
-  credential: text,
-  access: text,
+  credential: guard,
+  access: guard,
   scope: check(
     'a name of 1 to 63 letters, digits and . _ / -',
     (value) => typeof value === 'string' && isPlainName(value),

@@ -4,49 +4,48 @@ import type { OrUndefined } from './check-options.ts';
 import { networkChecks } from './client-options.ts';
 import { parseLabels } from './labels.ts';
 import type { NetworkOptions } from './network.ts';
+import { readVariable, severalValues, variableName } from './variables.ts';
 
 type Options = OrUndefined<NetworkOptions>;
 type Parse = (text: string, variable: string) => unknown;
-/** For each option its variable without RSERPOOL_, and how to read it. */
+/** For each option its name on the command line, and how to read it. */
 type Variables = Readonly<Record<string, readonly [name: string, parse?: Parse]>>;
 
 const flag: Parse = (text, variable) => {
   if (text !== 'true' && text !== 'false') throw wrongArgument(variable, 'true or false', text);
   return text === 'true';
 };
-const several = (text: string): string[] =>
-  text.split(text.includes('://') ? /\s+/ : /[\s,]+/).filter(Boolean); // sctp://10.1.1.1,10.2.1.1 is one
-const labels: Parse = (text, variable) => parseLabels(several(text), variable);
+const labels: Parse = (text, variable) => parseLabels(severalValues(text), variable);
 
 const tlsVariables: Variables = {
-  certificate: ['TLS_CERTIFICATE'],
-  key: ['TLS_KEY'],
-  ca: ['TLS_CA'],
+  certificate: ['tls-certificate'],
+  key: ['tls-key'],
+  ca: ['tls-ca'],
   clientCertificates: [
-    'TLS_CLIENT_CERTIFICATES',
+    'tls-client-certificates',
     (text, variable) => flag(text, variable) === true || undefined,
   ],
-  serverName: ['TLS_SERVER_NAME'],
-  pskFile: ['TLS_PSK_FILE'],
-  pskIdentity: ['TLS_PSK_IDENTITY'],
+  serverName: ['tls-server-name'],
+  pskFile: ['tls-psk-file'],
+  pskIdentity: ['tls-psk-identity'],
 };
 
 const networkVariables: Variables = {
-  access: ['ACCESS'],
-  scope: ['SCOPE', networkChecks.scope],
-  transport: ['TRANSPORT', networkChecks.transport],
-  announce: ['ANNOUNCE', (text, variable) => (flag(text, variable) === true ? {} : undefined)],
+  access: ['access'],
+  scope: ['scope', networkChecks.scope],
+  transport: ['transport', networkChecks.transport],
+  announce: ['announce', (text, variable) => (flag(text, variable) === true ? {} : undefined)],
 };
 
 const clientVariables: Variables = {
-  registrars: ['REGISTRAR', (text, variable) => addressList(several(text), variable)],
+  registrars: ['registrar', (text, variable) => addressList(severalValues(text), variable)],
 };
 
-export const elementVariables: Variables = { labels: ['LABEL', labels], allowDrain: ['ALLOW_DRAIN', flag] };
+export const elementVariables: Variables = { labels: ['label', labels], allowDrain: ['allow-drain', flag] };
 
 export const userVariables: Variables = {
-  requireLabels: ['REQUIRE_LABEL', labels],
-  preferLabels: ['PREFER_LABEL', labels],
+  requireLabels: ['require-label', labels],
+  preferLabels: ['prefer-label', labels],
 };
 
 /**
@@ -70,7 +69,7 @@ export function withClientEnvironment<Given extends Options>(options: Given, mor
 
 function tlsOfEnvironment(): object {
   const tlsFiles = read(tlsVariables);
-  const { tls, ...credential } = read({ tls: ['TLS', flag], credential: ['CREDENTIAL'] });
+  const { tls, ...credential } = read({ tls: ['tls', flag], credential: ['credential'] });
   const hasFiles = Object.keys(tlsFiles).length > 0 || (tls === true && !('credential' in credential));
   return hasFiles ? { ...credential, tlsFiles } : credential;
 }
@@ -78,9 +77,9 @@ function tlsOfEnvironment(): object {
 function read(variables: Variables, given: object = {}): Record<string, unknown> {
   const values: Record<string, unknown> = {};
   for (const [option, [name, parse]] of Object.entries(variables)) {
-    const text = process.env[`RSERPOOL_${name}`]?.trim() ?? '';
-    if (text === '' || Reflect.get(given, option) !== undefined) continue;
-    const value = parse === undefined ? text : parse(text, `RSERPOOL_${name}`);
+    const text = Reflect.get(given, option) === undefined ? readVariable(name)?.trim() : undefined;
+    if (text === undefined) continue;
+    const value = parse === undefined ? text : parse(text, variableName(name));
     if (value !== undefined) values[option] = value;
   }
   return values;

@@ -36,6 +36,7 @@ export type { RequestOptions, SessionEvents, SessionOptions } from './session.ts
 export type { DeriveState } from './state-parts.ts';
 export { transportNames } from './transport-choice.ts';
 export type { TransportName } from './transport-choice.ts';
+export { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from './variables.ts';
 
 // Types that the exports above refer to, so that an application needs no other package.
 export type {

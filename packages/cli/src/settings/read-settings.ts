@@ -1,7 +1,8 @@
 import { type Command, Option } from 'commander';
+import { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from 'rserpool';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
-import { readOptionFile } from './option-file.ts';
+import { readOptionFile, wrongOption } from './option-file.ts';
 import { type Setting, type SettingTable, type SettingValues, unknownEntryText } from './setting.ts';
 
 /** Adds `--config` and one option for each setting. */
@@ -32,38 +33,36 @@ export async function givenSettings(
   environment: NodeJS.ProcessEnv = process.env,
 ): Promise<GivenSettings> {
   const options: Record<string, unknown> = command.opts();
-  const path = options['config'] ?? environment[variableName('config')];
+  const path = options['config'] ?? readVariable('config', environment);
   const hasFile = typeof path === 'string' && path !== '';
   return { options, environment, file: hasFile ? await readConfigFile(path, table) : {} };
 }
 
 /**
  * Parses the settings of a table. The command line takes precedence over the environment, and the environment over the file.
- * @throws CommandError usage, as {@link givenSettings}
+ * @throws CommandError usage, as {@link givenSettings}; RSerPoolError invalid-argument for an empty variable that protects something
  */
 export function settingValues<Table extends SettingTable>(
   given: GivenSettings,
   table: Table,
 ): SettingValues<Table> {
   const values = Object.entries(table).map(([name, setting]) => {
+    const written = writtenName(name);
     const texts = given.options[name];
     if (texts !== undefined) {
       const checked = z.array(z.string()).safeParse(texts).data ?? [];
-      return [name, fromTexts(`--${writtenName(name)}`, setting, checked)];
+      if (isEmptyGuard(written, checked)) throw wrongOption(`--${written}`, emptyGuardText);
+      return [name, fromTexts(`--${written}`, setting, checked)];
     }
-    const variable = given.environment[variableName(name)];
-    if (variable !== undefined && variable !== '' && setting.ignoresEnvironment !== true) {
-      const split = setting.repeatable === true ? severalTexts(variable) : [variable];
-      return [name, fromTexts(variableName(name), setting, split)];
+    const variable =
+      setting.ignoresEnvironment === true ? undefined : readVariable(written, given.environment);
+    if (variable !== undefined) {
+      const split = setting.repeatable === true ? severalValues(variable) : [variable];
+      return [name, fromTexts(variableName(written), setting, split)];
     }
     return [name, Object.hasOwn(given.file, name) ? given.file[name] : setting.initial];
   });
   return Object.fromEntries(values) as SettingValues<Table>; // each value was parsed with the schema of its setting
-}
-
-/** Splits at commas and spaces, but only at spaces if there is an address with a scheme, because such addresses can contain commas. */
-function severalTexts(variable: string): readonly string[] {
-  return variable.trim().split(variable.includes('://') ? /\s+/ : /[\s,]+/);
 }
 
 /** Options of the command line for these values, so that another process gets the same. */
@@ -82,11 +81,6 @@ export function optionTexts(values: Readonly<Record<string, unknown>>): readonly
 /** `maxSessions` is written `max-sessions`. */
 export function writtenName(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-}
-
-/** `maxSessions` is `RSERPOOL_MAX_SESSIONS` in the environment. */
-function variableName(name: string): string {
-  return `RSERPOOL_${writtenName(name).replaceAll('-', '_').toUpperCase()}`;
 }
 
 function optionOf(name: string, setting: Setting<unknown>): Option {
@@ -120,7 +114,10 @@ function fromTexts(source: string, setting: Setting<unknown>, given: readonly st
 }
 
 async function readConfigFile(path: string, table: SettingTable): Promise<Readonly<Record<string, unknown>>> {
-  const content = withoutEmptyEntries((await parseConfig(path, readOptionFile('--config', path))) ?? {});
+  const content = withoutEmptyEntries(
+    path,
+    (await parseConfig(path, readOptionFile('--config', path))) ?? {},
+  );
   const names = Object.keys(table).map(writtenName);
   const schema = z.strictObject(
     Object.fromEntries(
@@ -146,14 +143,12 @@ async function readConfigFile(path: string, table: SettingTable): Promise<Readon
 }
 
 /** Templates write `peer:` or `peer: ""` when they have no value. */
-function withoutEmptyEntries(content: unknown): unknown {
+function withoutEmptyEntries(path: string, content: unknown): unknown {
   if (typeof content !== 'object' || content === null || Array.isArray(content)) return content;
-  // A secret that a template has lost must not leave the process open.
-  const isGuard = (name: string): boolean =>
-    /^(credential|access|allow|scope|require-label|tls|cookie)|key/.test(name);
-  return Object.fromEntries(
-    Object.entries(content).filter(([name, value]) => (value !== null && value !== '') || isGuard(name)),
-  );
+  const entries = Object.entries(content);
+  const lost = entries.find(([name, value]) => isEmptyGuard(name, value));
+  if (lost !== undefined) throw wrongOption(`${path}: ${lost[0]}`, emptyGuardText);
+  return Object.fromEntries(entries.filter(([, value]) => value !== null && value !== ''));
 }
 
 /** One parser reads both, because JSON is a subset of YAML. It is imported only if there is a file, to keep the start fast. */

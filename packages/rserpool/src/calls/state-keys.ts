@@ -7,6 +7,7 @@ import type { Log } from '../log.ts';
 import { cookieSeal } from '../pool-element-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { credentialStateKey } from '../security/credential.ts';
+import { readVariable } from '../variables.ts';
 import type { ServeOptions } from './serve-options.ts';
 
 /** The fingerprint of a pool without a key. */
@@ -24,7 +25,7 @@ export class StateKeys implements StateSealing {
 
   /** @throws RSerPoolError invalid-argument */
   constructor(pool: string, options: ServeOptions<object, unknown>) {
-    const { key = options.environment === false ? '' : (process.env['RSERPOOL_KEY'] ?? '') } = options;
+    const { key = options.environment === false ? '' : (readVariable('key') ?? '') } = options;
     this.poolHandle = poolHandle(pool);
     this.maxTokenAgeMs = options.maxTokenAgeMs ?? Infinity;
     this.#followsCredential = key === '';
