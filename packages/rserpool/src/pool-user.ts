@@ -1,5 +1,12 @@
 import { EventEmitter } from 'node:events';
-import { asapCodec, denialIn, policyDefinitions, PolicyRegistry, PoolUserEngine } from '@rserpool/core';
+import {
+  asapCodec,
+  denialIn,
+  policyDefinitions,
+  PolicyRegistry,
+  PoolUserEngine,
+  unknownPoolReason,
+} from '@rserpool/core';
 import type {
   PolicyDefinition,
   PoolUserEvent,
@@ -36,6 +43,7 @@ import {
   obstacleError,
   timeoutMsBeside,
   unknownPool,
+  unknownPoolBecause,
   waitFor,
 } from './waiting.ts';
 import type { Obstacle } from './waiting.ts';
@@ -359,9 +367,12 @@ function resolutionError(
   if (denial !== undefined) return obstacleError(what, denied(denial));
   switch (reason) {
     case 'unknown-pool':
-      return obstacleError(what, unknownPool);
+      return obstacleError(what, unknownPoolBecause(causes));
     case 'no-element':
-      return new RSerPoolError(ErrorCode.noElement, `${what}: ${noLabelsText(selector) ?? 'has no element'}`);
+      return new RSerPoolError(
+        ErrorCode.noElement,
+        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? 'has no element'}`,
+      );
     case 'stopped':
       return new RSerPoolError(ErrorCode.closed, `${what}: the pool user was closed while it resolved`);
     case 'no-registrar':

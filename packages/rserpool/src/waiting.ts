@@ -1,5 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { unknownPoolReason } from '@rserpool/core';
 import type { Host } from '@rserpool/core';
+import type { ErrorCause } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 /** A promise with the functions that settle it; Node 20 has no Promise.withResolvers. */
 export interface Deferred<T> {
@@ -51,6 +53,11 @@ export const unknownPool: Obstacle = {
   event: 'unknown pool',
   text: 'no element is registered under this name',
 };
+
+/** The same, with the registrar's reason if it gives one. */
+export function unknownPoolBecause(causes: readonly ErrorCause[]): Obstacle {
+  return { ...unknownPool, text: unknownPoolReason(causes) ?? unknownPool.text };
+}
 
 /** @param what the thing that was waited for */
 export function obstacleError(what: string, { code, event, text }: Obstacle): RSerPoolError {

@@ -1,5 +1,6 @@
 import type { AsapMessage, PoolElementParameter, PoolHandle, Profile } from '@rserpool/wire';
 import { CauseCode } from '@rserpool/wire';
+import { elementWithoutLoopback, isFromThisMachine } from '../access/loopback.ts';
 import { PayloadProtocol } from '../port/association.ts';
 import type { Association, AssociationHandler, Message } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
@@ -200,7 +201,10 @@ export class ServedSession implements AssociationHandler {
    * message would be malformed.
    * @throws WireEncodeError if it does not fit into a message
    */
-  sendBusinessCard(elements: readonly PoolElementParameter[]): void {
+  sendBusinessCard(recommended: readonly PoolElementParameter[]): void {
+    const elements = isFromThisMachine(this.#association)
+      ? recommended
+      : recommended.flatMap((element) => elementWithoutLoopback(element) ?? []);
     if (this.#ended || elements.length === 0) return;
     this.#control.send({ type: 'business-card', poolHandle: this.#options.poolHandle, elements });
   }

@@ -1,8 +1,12 @@
+import type { MessageTransport } from '@rserpool/wire';
+import { withoutLoopback } from '../../access/loopback.ts';
 import { reachableTransport } from '../../port/addresses.ts';
 import { Alarm } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { firstOf } from '../sliced-work.ts';
 import type { AsapLink } from './asap-link.ts';
+import { isSameMachine, machineAt, machineOfPeer } from './machines.ts';
+import type { Machine } from './machines.ts';
 
 /** Addresses of registrars that clients are told about; more are not listed. Clients try three at a time. */
 const maxListedTransports = 32;
@@ -58,16 +62,29 @@ export class RegistrarList {
 
   /** Lists only transports with the protocol that the client uses here: it may not support the other one. */
   #send(link: AsapLink): void {
-    const { host, id, settings } = this.#core;
+    const core = this.#core;
+    const { host, id, settings } = core;
     const { local, remote } = link.channel;
-    const { protocol } = remote;
-    const others = this.#core.enrp.peers
-      .asapTransports()
-      .filter((transport) => transport.protocol === protocol);
+    const client = machineAt(core, link.channel);
+    // A registrar of another machine would refuse a loopback element, which then stays out of its pool for good.
+    const staysLocal = [...link.elements].some(
+      ({ userTransport }) => withoutLoopback(userTransport) === undefined,
+    );
+    const usable = (all: readonly MessageTransport[], machine: Machine): MessageTransport[] => {
+      const spoken = all.filter(({ protocol }) => protocol === remote.protocol);
+      if (isSameMachine(client, machine)) return spoken;
+      return staysLocal && client === 'here'
+        ? []
+        : spoken.flatMap((transport) => withoutLoopback(transport) ?? []);
+    };
+    const others = [...core.enrp.peers.all()].flatMap((peer) =>
+      peer.state === 'active' ? usable(peer.asapTransports, machineOfPeer(core, peer)) : [],
+    );
     if (others.length === 0) return;
-    const own = settings.asapTransports
-      .filter((transport) => transport.protocol === protocol)
-      .map((transport) => reachableTransport(transport, local, host));
+    const own = usable(
+      settings.asapTransports.map((transport) => reachableTransport(transport, local, host)),
+      'here',
+    );
     const transports = [...own, ...others].slice(0, maxListedTransports);
     link.send({ type: 'server-announce', registrarId: id, transports, listsRegistrars: true });
   }

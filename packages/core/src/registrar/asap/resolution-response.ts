@@ -4,10 +4,33 @@ import type {
   PoolElementParameter,
   PoolHandle,
 } from '@rserpool/wire';
-import { CauseCode, descriptionSizeBytes } from '@rserpool/wire';
+import { CauseCode, descriptionSizeBytes, poolHandleText, textBytes } from '@rserpool/wire';
+import {
+  elementWithoutLoopback,
+  hasLoopback,
+  onlyLoopbackText,
+  withoutLoopback,
+} from '../../access/loopback.ts';
 import type { Element } from '../../handlespace/element.ts';
+import type { Pool } from '../../handlespace/pool.ts';
 import { elementBytes, elementBytesPerMessage } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
+import type { AsapLink } from './asap-link.ts';
+import { isSameMachine, machineAt, machineOfElement } from './machines.ts';
+
+/** How often a policy is asked again because its first choice is out of the client's reach. */
+const maxSkippedTurns = 8;
+
+/** Pools whose loopback elements the log has named. */
+const reportedPools = new WeakSet<Pool>();
+
+interface Selection {
+  readonly elements: readonly Element[];
+  /** Only with a selector: how many of the first elements have the preferred labels. */
+  readonly preferredCount?: number;
+  /** The policy chose elements that listen only on loopback of another machine than the client's. */
+  readonly hasWithheld?: boolean;
+}
 
 /**
  * A selection of elements, or a negative response if the pool is unknown or has no usable one. A positive response
@@ -16,19 +39,20 @@ import type { RegistrarCore } from '../registrar-core.ts';
  */
 export function resolutionResponse(
   core: RegistrarCore,
+  link: AsapLink,
   request: HandleResolution,
   others: readonly Element[] = [],
 ): HandleResolutionResponse {
-  const { handlespace, settings } = core;
+  const { handlespace } = core;
   const elements: PoolElementParameter[] = [];
   let roomBytes = elementBytesPerMessage;
-  const { poolHandle, selector, wantsLabels = false } = request;
-  const items = Math.min(request.items ?? settings.defaultResolutionItems, settings.limits.resolutionItems);
-  const labelled = selector && handlespace.selectLabelled(poolHandle, items, selector);
-  const selected = labelled?.elements ?? handlespace.select(poolHandle, items);
+  const { poolHandle, wantsLabels = false } = request;
+  const { elements: selected, preferredCount, hasWithheld } = reachableSelection(core, link, request);
   for (const element of others.length === 0 ? selected : joined(selected, others)) {
     const description = wantsLabels ? element.description : undefined;
-    const view = handlespace.toUserView(element);
+    const whole = handlespace.toUserView(element);
+    const view = isLoopbackElsewhere(core, link, element) ? elementWithoutLoopback(whole) : whole;
+    if (view === undefined) continue;
     const parameter = description === undefined ? view : { ...view, description };
     roomBytes -= elementBytes(parameter) + descriptionSizeBytes(description);
     if (roomBytes < 0) break;
@@ -37,14 +61,67 @@ export function resolutionResponse(
   const policy = elements[0]?.policy;
   if (policy === undefined)
     return {
-      ...negativeResponse(poolHandle, CauseCode.unknownPoolHandle),
-      ...(labelled && { preferredCount: 0 }),
+      ...negativeResponse(poolHandle, CauseCode.unknownPoolHandle, hasWithheld ? onlyLoopbackText : ''),
+      ...(preferredCount !== undefined && { preferredCount: 0 }),
     };
   const type = 'handle-resolution-response';
-  const preferredCount = labelled?.preferredCount;
   return preferredCount === undefined
     ? { type, subscribed: false, poolHandle, policy, elements, causes: [] }
     : { type, subscribed: false, poolHandle, policy, elements, causes: [], preferredCount };
+}
+
+/** What the pool's policy selects among the elements that the client can reach. */
+function reachableSelection(core: RegistrarCore, link: AsapLink, request: HandleResolution): Selection {
+  const { handlespace, settings } = core;
+  const { poolHandle, selector } = request;
+  const items = Math.min(request.items ?? settings.defaultResolutionItems, settings.limits.resolutionItems);
+  const select = (count: number): Selection =>
+    (selector && handlespace.selectLabelled(poolHandle, count, selector)) ?? {
+      elements: handlespace.select(poolHandle, count),
+    };
+  const isWithheld = (element: Element | undefined): boolean =>
+    element !== undefined &&
+    isLoopbackElsewhere(core, link, element) &&
+    withoutLoopback(element.userTransport) === undefined;
+  let selection = select(items);
+  const example = selection.elements.find(isWithheld);
+  if (example === undefined) return selection;
+  report(core, link, example);
+  const withheld = new Set([...example.pool.elements()].filter(isWithheld));
+  // Only to filter would give the turns of withheld elements to their neighbours in a round robin.
+  const turns = withheld.size === example.pool.size ? 0 : Math.min(withheld.size, maxSkippedTurns);
+  for (let turn = 0; turn < turns && isWithheld(selection.elements[0]); turn++)
+    selection = select(items + withheld.size);
+  const reachable = (count: number): Element[] =>
+    selection.elements
+      .slice(0, count)
+      .filter((element) => !withheld.has(element))
+      .slice(0, items);
+  const { preferredCount } = selection;
+  return {
+    elements: reachable(Infinity),
+    ...(preferredCount !== undefined && { preferredCount: reachable(preferredCount).length }),
+    hasWithheld: true,
+  };
+}
+
+/** Whether the element has a loopback address, and runs on another machine than the client. */
+function isLoopbackElsewhere(core: RegistrarCore, link: AsapLink, element: Element): boolean {
+  return (
+    hasLoopback(element.userTransport) &&
+    !isSameMachine(machineAt(core, link.channel), machineOfElement(core, element))
+  );
+}
+
+function report({ host }: RegistrarCore, link: AsapLink, { pool, userTransport }: Element): void {
+  if (reportedPools.has(pool)) return;
+  reportedPools.add(pool);
+  host.log('warn', 'server withheld from another machine', {
+    text: "it listens only on loopback; let it listen on the network, and give it a registrar's network address",
+    pool: poolHandleText(pool.handle),
+    server: userTransport,
+    client: link.channel.remote,
+  });
 }
 
 /** The selection with the others in it, without making it longer. */
@@ -53,7 +130,11 @@ function joined(selected: readonly Element[], others: readonly Element[]): reado
   return [...new Set([...first, ...others, ...selected])].slice(0, selected.length);
 }
 
-export function negativeResponse(poolHandle: PoolHandle, causeCode: number): HandleResolutionResponse {
-  const causes = [{ code: causeCode, data: new Uint8Array() }];
+export function negativeResponse(
+  poolHandle: PoolHandle,
+  causeCode: number,
+  reason = '',
+): HandleResolutionResponse {
+  const causes = [{ code: causeCode, data: textBytes(reason) }];
   return { type: 'handle-resolution-response', subscribed: false, poolHandle, elements: [], causes };
 }

@@ -31,7 +31,7 @@ export class Resolutions {
       return;
     }
     const others = items === Infinity && selector === undefined ? this.#spread(poolHandle) : [];
-    const response = resolutionResponse(this.#core, message, others);
+    const response = resolutionResponse(this.#core, link, message, others);
     if (response.causes.length > 0) {
       this.#reject(link, response);
       return;

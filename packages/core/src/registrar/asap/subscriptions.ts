@@ -91,7 +91,7 @@ export class Subscriptions {
 
   #send(subscription: Subscription): void {
     const { link, request } = subscription;
-    const response = resolutionResponse(this.#core, request);
+    const response = resolutionResponse(this.#core, link, request);
     this.#core.statistics.dynamicUpdates++;
     if (response.causes.length === 0) {
       link.send({ ...response, subscribed: true });

@@ -1,6 +1,8 @@
 import type { ListRequest, ListResponse, ServerInformation } from '@rserpool/wire';
+import { withoutLoopback } from '../../access/loopback.ts';
 import { sameEndpoint } from '../../port/addresses.ts';
 import { Alarm, jittered } from '../alarm.ts';
+import { machineAt } from '../asap/machines.ts';
 import { elementBytesPerMessage, transportBytes } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
@@ -56,7 +58,7 @@ export class ListExchange {
       senderId: this.#core.id,
       receiverId: message.senderId,
       rejected,
-      servers: rejected ? [] : [...this.#namesakes(link), ...this.#servers(message.senderId)],
+      servers: rejected ? [] : [...this.#namesakes(link), ...this.#servers(link, message.senderId)],
     });
   }
 
@@ -83,10 +85,12 @@ export class ListExchange {
   }
 
   /** Lists only living peers, or dead ones would circulate for ever. */
-  #servers(askerId: number): ServerInformation[] {
+  #servers(link: EnrpLink, askerId: number): ServerInformation[] {
+    const isAskerHere = machineAt(this.#core, link.channel) === 'here';
     const servers: ServerInformation[] = [];
     let roomBytes = elementBytesPerMessage;
-    for (const { id, state, transport } of this.#core.enrp.peers.all()) {
+    for (const { id, state, transport: known } of this.#core.enrp.peers.all()) {
+      const transport = isAskerHere ? known : known && withoutLoopback(known);
       if (id === askerId || state !== 'active' || transport === undefined) continue;
       roomBytes -= serverHeaderBytes + transportBytes(transport);
       if (roomBytes < 0) break; // there are no further pages; the asker hears about the rest from others

@@ -1,4 +1,5 @@
-import type { EnrpMessage, MessageTransport } from '@rserpool/wire';
+import type { EnrpMessage } from '@rserpool/wire';
+import { rememberMachines } from '../asap/machines.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
 import { Peer } from './peer.ts';
@@ -18,11 +19,6 @@ export class PeerList {
 
   all(): Iterable<Peer> {
     return this.#peers.values();
-  }
-
-  /** Where pool elements and users can reach the active peers. */
-  asapTransports(): readonly MessageTransport[] {
-    return [...this.#peers.values()].flatMap((peer) => (peer.state === 'active' ? peer.asapTransports : []));
   }
 
   /**
@@ -64,7 +60,9 @@ export class PeerList {
 
   /** Removes the peer but keeps its associations. If it is alive after all, its next message adds it again. */
   drop(peer: Peer, reason: 'dead' | 'taken-over'): void {
-    if (!this.#peers.delete(peer.id)) return;
+    if (!this.#peers.has(peer.id)) return;
+    rememberMachines(this.#core, peer);
+    this.#peers.delete(peer.id);
     peer.alarm.cancel();
     this.#core.statistics.peersDown++;
     this.#core.enrp.peerDropped(peer, reason);
