@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { isLoopback } from '@rserpool/core';
+import { isOnThisMachine, reportWithheld } from './client-machine.ts';
 import { type DnsCarrier, dnsResponse } from './engines/dns-response.ts';
 import type { HostAndPort } from './engines/server.ts';
 import type { Zone } from './engines/zone.ts';
@@ -13,13 +14,16 @@ const lengthBytes = 2;
 
 /** Answers for a zone, over UDP and TCP at the same port. @throws RSerPoolError listen-failed */
 export async function startDnsServer(zone: Zone, options: ListenOptions<HostAndPort>): Promise<Listener> {
-  const respond = (query: Buffer, carrier: DnsCarrier): Buffer | undefined => {
-    const response = dnsResponse(zone, query, carrier);
+  const outward = zone.forOtherMachines((pool) => reportWithheld(options.log, pool));
+  const respond = (query: Buffer, carrier: DnsCarrier, client: string | undefined): Buffer | undefined => {
+    const response = dnsResponse(isOnThisMachine(client) ? zone : outward, query, carrier);
     if (response !== undefined) options.metrics.responses.inc({ code: response.code });
     return response?.bytes;
   };
   // TCP first: for port 0 the system picks a number, and far fewer are taken in UDP.
-  const tcp = await listenStream(options, (socket) => serveTcp(socket, (query) => respond(query, 'tcp')));
+  const tcp = await listenStream(options, (socket) =>
+    serveTcp(socket, (query) => respond(query, 'tcp', socket.remoteAddress)),
+  );
   const udp = await listenUdp({ ...options, listen: tcp.bound as HostAndPort }).catch(
     async (thrown: unknown) => {
       await tcp.close(0);
@@ -27,7 +31,7 @@ export async function startDnsServer(zone: Zone, options: ListenOptions<HostAndP
     },
   );
   udp.on('message', (query, { address, port }) => {
-    const response = respond(query, isLoopback(address) ? 'loopback-udp' : 'udp');
+    const response = respond(query, isLoopback(address) ? 'loopback-udp' : 'udp', address);
     if (response !== undefined && port !== 0) udp.send(response, port, address);
   });
   return {

@@ -5,7 +5,7 @@ import type { Listener, ListenOptions } from '../listener.ts';
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { ApiError } from './api-error.ts';
 import { ApiGuard, type GuardOptions } from './api-guard.ts';
-import { listServers, prometheusTargets, selectServer } from './discovery.ts';
+import { listServers, prometheusTargets, selectServer, serversFor } from './discovery.ts';
 import { HttpCalls } from './http-calls.ts';
 import { jsonLine } from './json.ts';
 
@@ -34,7 +34,7 @@ export async function startHttpApi(
     const target = targetOf(request, pools);
     if (request.method === 'GET' || request.method === 'HEAD') {
       await Promise.all(pools.map(({ ready }) => ready));
-      response.end(jsonLine(lookUp(target, pools)));
+      response.end(jsonLine(lookUp(target, pools, request.socket.remoteAddress)));
     } else if (request.method === 'POST' && target.pool !== undefined) {
       if (target.pool.balancer.servers.some(({ protocol }) => protocol !== 'session'))
         throw new ApiError(404, 'unknown-method', 'these servers have no methods: use rserpool proxy');
@@ -82,15 +82,20 @@ function decoded(segment: string): string {
   }
 }
 
-function lookUp({ pool, name, query }: Target, pools: readonly FollowedPool[]): object {
-  if (name === 'prometheus') return (pool === undefined ? pools : [pool]).flatMap(prometheusTargets);
+function lookUp(
+  { pool, name, query }: Target,
+  pools: readonly FollowedPool[],
+  client: string | undefined,
+): object {
+  if (name === 'prometheus')
+    return (pool === undefined ? pools : [pool]).flatMap((each) => prometheusTargets(each, client));
   if (pool === undefined && name === 'pools')
     return pools.map((each) => ({
       name: each.name,
-      servers: each.balancer.servers.length,
+      servers: serversFor(each, client).servers.length,
       stale: each.isStale,
     }));
-  if (pool !== undefined && name === 'servers') return listServers(pool);
-  if (pool !== undefined && name === 'select') return selectServer(pool, query.getAll('exclude'));
+  if (pool !== undefined && name === 'servers') return listServers(pool, client);
+  if (pool !== undefined && name === 'select') return selectServer(pool, query.getAll('exclude'), client);
   throw new ApiError(404, 'not-found', routesText);
 }

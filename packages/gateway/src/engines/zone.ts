@@ -1,12 +1,12 @@
 import type { Answer, Question } from 'dns-packet';
 import { invalid } from '../gateway-error.ts';
-import type { Balancer } from './balancer.ts';
+import { forOtherMachines, type ServerChoice } from './reachable-servers.ts';
 import { priorityOf, type Server } from './server.ts';
 
 /** What a zone needs of a pool. */
 export interface ZonePool {
   readonly isKnown: boolean;
-  readonly balancer: Pick<Balancer, 'servers' | 'select'>;
+  readonly balancer: ServerChoice;
 }
 
 export interface ZoneAnswer {
@@ -44,6 +44,22 @@ export class Zone {
       if (this.#pools.has(name)) throw invalid(`two pools would be '${name}'; ${remedy}`);
       this.#pools.set(name, pool);
     }
+  }
+
+  /** The same zone without loopback addresses. @param onWithheld gets the name of a pool whose answer lacks a server */
+  forOtherMachines(onWithheld: (pool: string) => void): Zone {
+    const pools = [...this.#pools].map(([name, pool]): [string, ZonePool] => [
+      name.slice(0, -this.#origin.length - 1),
+      {
+        get isKnown() {
+          return pool.isKnown;
+        },
+        get balancer() {
+          return forOtherMachines(pool.balancer, () => onWithheld(name));
+        },
+      },
+    ]);
+    return new Zone(this.#origin, this.#ttl, pools);
   }
 
   answer(question: Question): ZoneAnswer {
