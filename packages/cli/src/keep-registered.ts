@@ -1,17 +1,23 @@
 import { ErrorCode, PoolElement, RSerPoolError } from 'rserpool';
-import type { PoolElementOptions } from 'rserpool';
+import type { PoolElementOptions, ServerAddress } from 'rserpool';
 import type { Output } from './output/output.ts';
 
 /**
  * Puts a server into its pool as soon as it works, and says whenever it leaves and returns.
+ * @param check whether the server works at the address that clients are told
  * @returns undefined if the signal fired before
  */
 export async function keepRegistered(
   options: PoolElementOptions & { readonly signal: AbortSignal },
+  check: (server: ServerAddress) => Promise<boolean>,
   { output, json }: { readonly output: Output; readonly json: boolean },
 ): Promise<PoolElement | undefined> {
   try {
-    const element = await PoolElement.register({ ...options, timeoutMs: Infinity });
+    const element = await PoolElement.registerGuarded(
+      { ...options, timeoutMs: Infinity },
+      () => undefined,
+      check,
+    );
     const { pool } = options;
     const tell = (isHealthy: boolean): void => {
       const { address } = element;

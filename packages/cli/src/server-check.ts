@@ -1,61 +1,39 @@
 import { exec } from 'node:child_process';
-import { createSocket } from 'node:dgram';
-import { connect } from 'node:net';
-import { parseServiceAddress } from 'rserpool';
+import { addressText, parseServiceAddress, portProblem } from 'rserpool';
+import type { ServerAddress } from 'rserpool';
 import { CommandError, ExitCode } from './exit-code.ts';
 
 const timeoutMs = 5_000;
-/** An answer to a datagram that nobody takes comes at once on one machine. */
-const refusalMs = 100;
+const maxOutputLength = 200;
 
 /**
  * How to see whether a server on this machine works.
  * @param command succeeds while it does; default: its port is open
+ * @returns the check, which rejects with the cause of a failure
  * @throws RSerPoolError invalid-argument, CommandError usage
  */
-export function serverCheck(service: string, command: string | undefined): () => Promise<boolean> {
-  const { protocol, hosts, port } = parseServiceAddress(service, '<server>');
-  if (command !== undefined) return () => succeeds(command);
-  const [host = '127.0.0.1'] = hosts;
-  if (protocol === 'tcp') return () => accepts(host, port);
-  if (protocol === 'udp') return () => isBound(host, port);
+export function serverCheck(
+  service: string,
+  command: string | undefined,
+): (server: ServerAddress) => Promise<true> {
+  const { protocol } = parseServiceAddress(service, '<server>');
+  if (command !== undefined) return (server) => passes(commandProblem(command, server));
+  if (protocol !== 'sctp') return (server) => passes(portProblem(protocol, server, timeoutMs));
   throw new CommandError(ExitCode.usage, '--check: SCTP ports cannot be checked without a command');
 }
 
-function succeeds(command: string): Promise<boolean> {
-  return new Promise((resolve) => {
-    exec(command, { timeout: timeoutMs, killSignal: 'SIGKILL' }, (error) => resolve(error === null));
-  });
+async function passes(finding: Promise<string | undefined>): Promise<true> {
+  const problem = await finding;
+  if (problem === undefined) return true;
+  throw new Error(`the server does not pass its check: ${problem}`);
 }
 
-function accepts(host: string, port: number): Promise<boolean> {
+function commandProblem(command: string, { host, port }: ServerAddress): Promise<string | undefined> {
+  const env = { ...process.env, RSERPOOL_SERVER_HOST: host, RSERPOOL_SERVER_PORT: String(port) };
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: timeoutMs });
-    const end = (isOpen: boolean): void => {
-      socket.destroy();
-      resolve(isOpen);
-    };
-    socket.once('connect', () => end(true));
-    socket.once('timeout', () => end(false));
-    socket.on('error', () => end(false));
-  });
-}
-
-/** Sends an empty datagram: the system refuses it if nobody has the port. */
-function isBound(host: string, port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
-    let isOver = false;
-    const end = (isOpen: boolean): void => {
-      if (isOver) return;
-      isOver = true;
-      socket.close();
-      resolve(isOpen);
-    };
-    socket.on('error', () => end(false));
-    socket.connect(port, host, () => {
-      socket.send('', (error) => error !== null && end(false));
-      setTimeout(() => end(true), refusalMs);
+    exec(command, { env, timeout: timeoutMs, killSignal: 'SIGKILL' }, (error, _output, errors) => {
+      const failure = `the command for ${addressText({ addresses: [host], port })} failed (${String(error?.code ?? error?.signal)})`;
+      resolve(error === null ? undefined : `${failure} ${errors.trim().slice(0, maxOutputLength)}`.trim());
     });
   });
 }

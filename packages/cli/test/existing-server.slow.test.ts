@@ -30,11 +30,12 @@ test('a web server joins a pool, and leaves it while it does not answer', async 
 test('a UDP port is open while somebody has it, and a command says more', async () => {
   const server = createSocket('udp4').bind(0, '127.0.0.1');
   await once(server, 'listening');
-  const service = `udp:${server.address().port}`;
-  expect(await serverCheck(service, undefined)()).toBe(true);
-  expect(await serverCheck(service, 'exit 3')()).toBe(false);
+  const at = { host: '127.0.0.1', port: server.address().port };
+  const check = (command?: string): Promise<true> => serverCheck(`udp:${at.port}`, command)(at);
+  expect(await check()).toBe(true);
+  await expect(check('echo sick >&2; exit 3')).rejects.toThrow(`127.0.0.1:${at.port} failed (3) sick`);
   await new Promise<void>((resolve) => server.close(resolve));
-  expect(await serverCheck(service, undefined)()).toBe(false);
-  expect(await serverCheck(service, 'true')()).toBe(true);
+  await expect(check()).rejects.toThrow(`udp://127.0.0.1:${at.port} is not open`);
+  expect(await check('true')).toBe(true);
   expect(() => serverCheck('sctp:5060', undefined)).toThrow('--check: SCTP ports cannot be checked');
 });

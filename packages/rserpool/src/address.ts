@@ -1,6 +1,6 @@
 import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
-import type { IpAddress, Transport } from '@rserpool/wire';
+import type { IpAddress } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 
 /** Registered ports, of SCTP and of TCP (RFC 5352 section 8.2, RFC 5353 section 5.3). */
@@ -77,22 +77,6 @@ export function parseServiceAddress(text: string, what: string): ServiceAddress 
   if (!isKnown || port < 1 || port > 0xffff)
     throw wrongAddress(what, "a protocol and a port, like 'udp:5060' or 'tcp:10.0.0.7:8080'", text);
   return { protocol, hosts, port };
-}
-
-/**
- * The transport to register for such a server.
- * @param everywhere the addresses for a server without a host
- * @throws RSerPoolError invalid-argument for an unknown host name
- */
-export async function serviceTransport(text: string, everywhere: readonly IpAddress[]): Promise<Transport> {
-  const { protocol, hosts, port } = parseServiceAddress(text, 'service');
-  const found = await Promise.all(hosts.map((host) => lookUpHost(host, 'service')));
-  const addresses = hosts.length === 0 ? everywhere : found.flatMap(([first = []]) => first);
-  if (protocol === 'sctp') return { protocol, port, use: 'data', addresses };
-  const [address = ''] = addresses;
-  return protocol === 'tcp'
-    ? { protocol, port, use: 'data', addresses: [address] }
-    : { protocol, port, addresses: [address] };
 }
 
 /**

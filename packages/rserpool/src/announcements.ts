@@ -1,5 +1,5 @@
 import { isLoopback, isWildcard } from '@rserpool/core';
-import type { EnrpMessage, MessageTransport, ServerAnnounce } from '@rserpool/wire';
+import type { EnrpMessage, IpAddress, MessageTransport, ServerAnnounce } from '@rserpool/wire';
 import { decodeAsap, decodeEnrp } from '@rserpool/wire';
 import { openAnnounceGroup } from '@rserpool/transport';
 import type { AnnounceGroup, DatagramSource } from '@rserpool/transport';
@@ -19,6 +19,16 @@ export interface AnnounceOptions {
 }
 
 const defaultGroups = { asap: '224.0.1.185:3863', enrp: '224.0.1.184:9901' } as const;
+
+/** Whether no announcement leaves this machine. */
+export function staysHere({ interfaces, ttl }: AnnounceOptions): boolean {
+  return ttl === 0 || interfaces?.every((name) => /^lo0?$/.test(name) || isLoopback(name)) === true;
+}
+
+/** The wildcard at which all members of the group can connect. */
+export function everywhereFor({ asapGroup }: AnnounceOptions): IpAddress {
+  return asapGroup?.startsWith('[') === true ? '::' : '0.0.0.0';
+}
 
 type Heard<M> = (message: M, source: MessageTransport) => void;
 

@@ -35,7 +35,7 @@ export interface ClientOptions
    * tried. Default: the environment variable RSERPOOL_REGISTRAR, or 127.0.0.1 at the registered port.
    */
   readonly registrars?: readonly string[];
-  /** Also find registrars that announce themselves by multicast. Default: no. */
+  /** Also find registrars that announce themselves by multicast. A server then listens on all interfaces. Default: no. */
   readonly announce?: AnnounceOptions;
   /** Stops waiting for a registrar. */
   readonly signal?: AbortSignal;

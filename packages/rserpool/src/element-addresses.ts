@@ -3,9 +3,15 @@ import type { Place, PoolElementState } from '@rserpool/core';
 import { CauseCode, poolHandle } from '@rserpool/wire';
 import type { ErrorCause, IpAddress, MessageTransport } from '@rserpool/wire';
 import { addressText, lookUpHost, parseAddress } from './address.ts';
+import { everywhereFor, staysHere } from './announcements.ts';
+import type { ClientOptions } from './client-options.ts';
+import type { Network } from './network.ts';
 import { ErrorCode } from './rserpool-error.ts';
 import type { Obstacle } from './waiting.ts';
 import { denied } from './waiting.ts';
+
+/** An endpoint of this machine that has not answered after this time counts as closed. */
+const localAnswerMs = 1_000;
 
 /**
  * Where to listen so that these registrars can connect: on loopback if all of them run on this machine, else on all
@@ -19,8 +25,66 @@ export async function listenAddressFor(registrars: readonly Place[]): Promise<Ip
   return isIpv6 ? '::' : '0.0.0.0';
 }
 
+/**
+ * The same for an element, which may also find its registrars by multicast. Those may run on any machine.
+ * @param registrars the default one, unless the options name some
+ */
+export async function listenAddressOf(
+  { announce, registrars: named }: Pick<ClientOptions, 'announce' | 'registrars'>,
+  registrars: readonly Place[],
+  network: Network,
+): Promise<IpAddress> {
+  const isOnlyAnnounced = announce !== undefined && (named === undefined || named.length === 0);
+  if (!isOnlyAnnounced) return listenAddressFor(registrars);
+  const [local] = registrars;
+  if (typeof local === 'object') {
+    // Nothing is opened to the network for a pool that only this machine can see.
+    if (staysHere(announce)) return listenAddressFor(registrars);
+    if ((await answers(local, network)) && (await networkAddressesOf([local], network)).length === 0)
+      return listenAddressFor(registrars);
+  }
+  return everywhereFor(announce);
+}
+
+/** The network addresses of this machine at which one of these registrars, known by a loopback address, answers too. */
+export async function networkAddressesOf(
+  registrars: readonly Place[],
+  network: Network,
+): Promise<IpAddress[]> {
+  const found = registrars.map(async (place) =>
+    typeof place === 'string'
+      ? new Promise<readonly MessageTransport[]>((resolve) => network.lookUp(place, resolve))
+      : [place],
+  );
+  const locals = (await Promise.all(found)).flat();
+  const open = network.host.ownAddresses().map(async (address) => {
+    const probes = locals.map((local) => answers({ ...local, addresses: [address] }, network));
+    return (await Promise.all(probes)).includes(true) ? [address] : [];
+  });
+  return (await Promise.all(open)).flat();
+}
+
+/** Whether an endpoint of this machine accepts a connection. */
+function answers(endpoint: MessageTransport, { host, transport }: Network): Promise<boolean> {
+  return new Promise((resolve) => {
+    const end = (isUp: boolean): void => {
+      timer.cancel();
+      resolve(isUp);
+      association.abort();
+    };
+    const ignore = (): void => undefined;
+    const association = transport.connect(endpoint, {
+      onUp: () => end(true),
+      onDown: () => end(false),
+      onMessage: ignore,
+      onWritable: ignore,
+    });
+    const timer = host.setTimer(localAnswerMs, () => end(false));
+  });
+}
+
 /** A name that is still unknown may turn out to be any machine. */
-async function addressesNow(place: Place): Promise<readonly IpAddress[]> {
+export async function addressesNow(place: Place): Promise<readonly IpAddress[]> {
   if (typeof place !== 'string') return place.addresses;
   const { hosts } = parseAddress(place, 'registrars');
   const found = hosts.map((host) => lookUpHost(host, 'registrars').catch(() => ['0.0.0.0']));

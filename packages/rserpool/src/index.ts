@@ -11,6 +11,8 @@ export { NodeHost } from './node-host.ts';
 export { logLine, silent } from './log.ts';
 export type { Log } from './log.ts';
 export { nodeCookieCrypto } from './node-cookie-crypto.ts';
+export { portProblem } from './port-probe.ts';
+export type { ServerAddress } from './port-probe.ts';
 export { PoolElement } from './pool-element.ts';
 export type { PoolElementEvents } from './pool-element.ts';
 export type { AdvertisedAddresses, CookieKeys, PoolElementOptions } from './pool-element-options.ts';

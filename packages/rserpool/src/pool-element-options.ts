@@ -74,7 +74,7 @@ export interface PoolElementOptions
   readonly elementId?: number | undefined;
   /**
    * Where pool users connect to. For 0.0.0.0 and [::], users are told the addresses at which the registrar reaches this machine.
-   * Port 0 picks a free one. Default: 127.0.0.1:0 if all registrars run on this machine, else 0.0.0.0:0. All elements of a pool must use the same protocol, SCTP or TCP (RFC 5352 section 3.1).
+   * Port 0 picks a free one. Default: 127.0.0.1:0 if all registrars have loopback addresses, else 0.0.0.0:0. All elements of a pool must use the same protocol, SCTP or TCP (RFC 5352 section 3.1).
    */
   readonly listen?: string | undefined;
   /**
@@ -94,8 +94,9 @@ export interface PoolElementOptions
   readonly serve?: ((session: ServedSession) => void | Promise<void>) | undefined;
   /**
    * Registers a server that is already there, instead of `serve`: `udp:5060`, `tcp:10.0.0.7:8080`, or `sctp:` likewise. It must run on
-   * this machine. Users find it by `PoolUser.resolve`, and connect to it themselves. Without a host, they are told the addresses at
-   * which the registrar reaches this machine.
+   * this machine. Users find it by `PoolUser.resolve`, and connect to it themselves. Without a host, they are told the address at
+   * which the registrar reaches this machine; a server that listens only on loopback then stays out of its pool. With a registrar at a
+   * loopback address they are told a network address if registrar and server both listen there, and else the loopback address.
    */
   readonly service?: string | undefined;
   /**

@@ -12,15 +12,17 @@ import type {
 } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import type { Policy, ServiceState } from '@rserpool/wire';
-import { addressText, serviceTransport } from './address.ts';
+import { addressText } from './address.ts';
 import { checkOptions, milliseconds, pick, wrongArgument, wrongConstructor } from './check-options.ts';
 import type { Given } from './check-options.ts';
 import { registrarPlaces } from './client-options.ts';
 import { isListenerArgument } from './compatibility.ts';
-import { asapAddresses, listenAddressFor } from './element-addresses.ts';
+import { asapAddresses, listenAddressOf } from './element-addresses.ts';
 import { elementSeal } from './element-seal.ts';
 import { drainTimeoutMs, ElementService, sessionEnd } from './element-service.ts';
 import { elementVariables, withClientEnvironment } from './environment.ts';
+import { ExistingServer } from './existing-server.ts';
+import type { ServerCheck } from './existing-server.ts';
 import { Network, boundAt } from './network.ts';
 import { HealthCheck } from './health-check.ts';
 import { fromWirePolicy, isSamePolicy, policy as policyCheck } from './policy.ts';
@@ -78,6 +80,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   #registration: Registration;
   #policy: Policy | undefined;
   #endpoint: Endpoint | undefined;
+  /** What the option `service` names. */
+  #server: ExistingServer | undefined;
   #acceptsSessions = true;
 
   private constructor(options: Given<PoolElementOptions>, network: Network) {
@@ -120,8 +124,16 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     return PoolElement.registerGuarded(options, () => undefined);
   }
 
-  /** @param guard may throw when it learns whether only this machine reaches the element, before anybody does @internal */
-  static async registerGuarded(given: PoolElementOptions, guard: ListenGuard): Promise<PoolElement> {
+  /**
+   * @param guard may throw when it learns whether only this machine reaches the element, before anybody does
+   * @param check with `service`: replaces `healthy`, and gets the address that users are told
+   * @internal
+   */
+  static async registerGuarded(
+    given: PoolElementOptions,
+    guard: ListenGuard,
+    check?: ServerCheck,
+  ): Promise<PoolElement> {
     const checked = checkOptions('PoolElement.register', given, poolElementChecks, ['pool']);
     const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
@@ -134,11 +146,18 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const element = new PoolElement(options, network);
     const registrars = registrarPlaces(options, network);
     try {
-      if (service === undefined) await element.#join(await element.#listen(registrars, guard));
-      else {
-        const asapAddresses = [await listenAddressFor(registrars)];
-        const userTransport = await serviceTransport(service, asapAddresses);
-        await element.#join({ userTransport, asapAddresses, registrars });
+      if (service === undefined) {
+        const where = await element.#listen(registrars, guard);
+        await element.#join(() => where);
+      } else {
+        const server = await ExistingServer.find(service, options, registrars, network);
+        const { healthy = () => true } = options;
+        const works = check ?? (() => healthy());
+        element.#server = server;
+        await element.#join(
+          () => server.publish(),
+          () => server.works(works, element.#registration.state?.userTransport),
+        );
       }
     } catch (thrown) {
       element.#leave();
@@ -248,6 +267,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const policy = this.#policy ?? this.#options.policy;
     const options = { ...this.#options, ...(policy && { policy }) };
     const onEvent = (event: PoolElementEvent): void => {
+      if (event.type === 'home-found') this.#server?.lookAgain();
       if (event.type === 'ordered') this.#service.ordered(event);
       this.emit('event', event);
     };
@@ -257,10 +277,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   /** Registers as soon as the application works. From then on, the element is in its pool only while that is so. */
-  async #join(where: Whereabouts): Promise<void> {
-    const { healthy, healthCheckIntervalMs, signal, timeoutMs = timeoutMsBeside(signal) } = this.#options;
+  async #join(where: () => Whereabouts, healthy = this.#options.healthy): Promise<void> {
+    const { healthCheckIntervalMs, signal, timeoutMs = timeoutMsBeside(signal) } = this.#options;
     if (healthy === undefined) {
-      await this.#registration.start(where, timeoutMs);
+      await this.#registration.start(where(), timeoutMs);
       return;
     }
     const { host } = this.#network;
@@ -274,13 +294,17 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       what: `element of pool '${this.#options.pool}'`,
       timeoutMs,
       signal,
-      obstacle: () => ({ code: ErrorCode.timeout, event: 'not healthy', text: "option 'healthy' says no" }),
+      obstacle: () => ({
+        code: ErrorCode.timeout,
+        event: 'not healthy',
+        text: this.#server?.problem ?? "option 'healthy' says no",
+      }),
     });
-    await this.#registration.start(where, timeoutMs);
+    await this.#registration.start(where(), timeoutMs);
     void this.#followHealth(check, where);
   }
 
-  async #followHealth(check: HealthCheck, where: Whereabouts): Promise<void> {
+  async #followHealth(check: HealthCheck, where: () => Whereabouts): Promise<void> {
     const { pool } = this.#options;
     for (let isInPool = true; ;) {
       await check.until(isInPool ? 'sick' : 'healthy');
@@ -289,9 +313,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
         const text = 'the server leaves its pool until it works again';
         this.#network.host.log('warn', 'not healthy', { text, pool });
         await this.#leavePool(await this.#drainSessions(leaveTimeoutMs));
+        this.#server?.withdrawn();
         isInPool = false;
         this.emit('health', false);
-      } else if (await this.#comeBack(where)) {
+      } else if (await this.#comeBack(where())) {
         isInPool = true;
         this.emit('health', true);
       }
@@ -347,7 +372,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const { listen, advertise } = this.#options;
     const asked =
       listen === undefined
-        ? network.transportAt([await listenAddressFor(registrars)], 0)
+        ? network.transportAt([await listenAddressOf(this.#options, registrars, network)], 0)
         : await network.resolve(listen, 'listen', 'any port');
     guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
     const need = { role: 'use', pool: this.#sessionOptions.poolHandle } as const;

@@ -4,7 +4,7 @@ import type { AnnounceGroup } from '@rserpool/transport';
 import { encodeAsap, encodeEnrp } from '@rserpool/wire';
 import type { MessageTransport, Presence, ServerAnnounce } from '@rserpool/wire';
 import { parseAddress } from './address.ts';
-import { openAsapGroup, openEnrpGroup } from './announcements.ts';
+import { everywhereFor, openAsapGroup, openEnrpGroup, staysHere } from './announcements.ts';
 import type { AnnounceOptions } from './announcements.ts';
 import type { Network } from './network.ts';
 import type { ServiceAddresses } from './registrar-service.ts';
@@ -19,8 +19,7 @@ export function announcedAddresses(options: ServiceAddresses, announce: Announce
   const [asap = [], enrp = []] = [options.asap, options.enrp].map((texts) => [texts ?? []].flat());
   const like = [...asap, ...enrp].map((text) => parseAddress(text, 'asap, enrp'));
   const { scheme, hosts } = like.find((address) => !address.hosts.every(isLoopback)) ?? like[0] ?? {};
-  const everywhere = announce.asapGroup?.startsWith('[') === true ? '::' : '0.0.0.0';
-  const place = (hosts ?? [staysHere(announce) ? '127.0.0.1' : everywhere]).map((host) =>
+  const place = (hosts ?? [staysHere(announce) ? '127.0.0.1' : everywhereFor(announce)]).map((host) =>
     host.includes(':') ? `[${host}]` : host,
   );
   const fallback = `${scheme === undefined ? '' : `${scheme}://`}${place.join(',')}`;
@@ -67,10 +66,6 @@ export class RegistrarMulticast {
     this.#asap?.close();
     this.#enrp?.close();
   }
-}
-
-function staysHere({ interfaces, ttl }: AnnounceOptions): boolean {
-  return ttl === 0 || interfaces?.every((name) => /^lo0?$/.test(name) || isLoopback(name)) === true;
 }
 
 function beyondMachine(transports: readonly MessageTransport[]): MessageTransport[] {

@@ -1,6 +1,6 @@
 import { commandLoad, httpCheck, machineLoad, ServerMonitor } from '@rserpool/gateway';
 import { parsePolicy } from '@rserpool/wire';
-import { fromWirePolicy, type PoolElement } from 'rserpool';
+import { fromWirePolicy, type PoolElement, type ServerAddress } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { metricsSetting, serveMetrics } from '../gateway-service.ts';
 import { shutDownWithin } from '../interruption.ts';
@@ -58,7 +58,8 @@ export const registerCommand = defineCommand({
     ],
   ],
   notes: [
-    'A server leaves the pool after two failed checks, and comes back when one succeeds.',
+    'A server leaves the pool after two failed checks, and comes back when one succeeds. Checks go to the address that clients',
+    'are told; a --check command finds it in RSERPOOL_SERVER_HOST and RSERPOOL_SERVER_PORT.',
     ...addressNotes,
   ],
   async run({ output, log, interruption }, values, [pool = '', service = '']) {
@@ -68,7 +69,7 @@ export const registerCommand = defineCommand({
     if (load !== undefined && loadCommand !== undefined)
       throw wrongOption('--load-command', 'cannot be combined with --load');
     if (values.untilStdinEnds) interruption.followStandardInput();
-    const monitor = new ServerMonitor({
+    const monitor = new ServerMonitor<ServerAddress>({
       check: checkHttp === undefined ? serverCheck(service, check) : httpCheck(service, checkHttp),
       load: loadCommand === undefined ? load && machineLoad(load) : commandLoad(loadCommand),
       policy: values.policy,
@@ -80,7 +81,6 @@ export const registerCommand = defineCommand({
       service,
       log,
       signal: interruption.signal,
-      healthy: () => monitor.isHealthy(),
       healthCheckIntervalMs: values.checkInterval ?? (check === undefined ? 500 : 1_000),
       policy: await monitor.policy(),
     };
@@ -88,7 +88,10 @@ export const registerCommand = defineCommand({
     const isReady = (): boolean => element?.state.phase === 'registered';
     const http = values.metrics && (await serveMetrics(values.metrics, monitor.registry, isReady));
     try {
-      element = await keepRegistered(options, { output, json: values.json });
+      element = await keepRegistered(options, (server) => monitor.isHealthy(server), {
+        output,
+        json: values.json,
+      });
       if (element !== undefined) void monitor.report(element, values.loadInterval);
       await interruption.wait();
       await shutDownWithin(values.leaveLimit, log, [async () => element?.deregister(values.leaveLimit)]);

@@ -7,7 +7,7 @@ import {
   sipServerCheck,
   untilCallsEnd,
 } from '@rserpool/sara';
-import { parseServiceAddress } from 'rserpool';
+import { parseServiceAddress, type ServerAddress } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { keepRegistered } from '../keep-registered.ts';
 import { defineCommand } from '../program/define-command.ts';
@@ -90,9 +90,15 @@ export const nodeCommand = defineCommand({
     const service =
       found === undefined ? values.service : `${protocol}:${hostAndPortText({ host: found, port })}`;
     const policy = { name: 'least-used-degradation', load: 0, degradation: values.callLoad } as const;
-    const healthy = sipServerCheck({ ...local, host: hosts[0] ?? found ?? '127.0.0.1' });
+    let last: { readonly host: string; readonly check: () => Promise<boolean> } | undefined;
+    const check = ({ host }: ServerAddress): Promise<boolean> => {
+      // A check remembers whether its server has ever answered.
+      if (last?.host !== host) last = { host, check: sipServerCheck({ ...local, host }) };
+      return last.check();
+    };
     const element = await keepRegistered(
-      { pool, service, log, signal, healthy, policy, ...elementOptions(values) },
+      { pool, service, log, signal, policy, ...elementOptions(values) },
+      check,
       { output, json },
     );
     if (element === undefined) return ExitCode.ok;

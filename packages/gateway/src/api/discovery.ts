@@ -31,7 +31,7 @@ export function selectServer(pool: FollowedPool, exclude: readonly string[], cli
 }
 
 /** Target groups for Prometheus' `http_sd_configs`. It can scrape only plain TCP servers. */
-export function prometheusTargets(pool: FollowedPool, client: Client): object[] {
+export function prometheusTargets(pool: FollowedPool, client?: Client): object[] {
   const servers = listServers(pool, client).filter(({ protocol }) => protocol === 'tcp');
   return servers.map(({ address, labels }) => ({
     targets: [address],

@@ -1,6 +1,6 @@
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
-import { parseServiceAddress } from 'rserpool';
+import { parseServiceAddress, type ServerAddress } from 'rserpool';
 import { addressOf } from '../engines/server.ts';
 import { invalid } from '../gateway-error.ts';
 
@@ -10,18 +10,22 @@ const timeoutMs = 2_000;
  * A check like Kubernetes' HTTP probe: a status from 200 to 399 passes, and certificates are not verified,
  * since they do not name the local address.
  * @param target a path at the server itself, or a URL
- * @returns the check, which rejects with the cause of a failure
+ * @returns the check, which asks for a path at the server's published address, and rejects with the cause of a failure
  * @throws RSerPoolError invalid-argument
  */
-export function httpCheck(service: string, target: string): () => Promise<true> {
+export function httpCheck(service: string, target: string): (server?: ServerAddress) => Promise<true> {
   const url = checkedUrl(service, target);
   const get = url.protocol === 'https:' ? httpsGet : httpGet;
-  const options = { agent: false, rejectUnauthorized: false, headers: { 'User-Agent': 'rserpool-check' } };
-  return () =>
+  // Servers that list their allowed names know the one in the URL, but seldom their network address.
+  const headers = { 'User-Agent': 'rserpool-check', Host: url.host };
+  const options = { agent: false, rejectUnauthorized: false, headers };
+  return (server) =>
     new Promise((resolve, reject) => {
+      const asked = new URL(url);
+      if (server !== undefined && target.startsWith('/')) asked.host = addressOf(server);
       const signal = AbortSignal.timeout(timeoutMs);
-      const fail = (text: string): void => reject(new Error(`GET ${url.origin}${url.pathname}: ${text}`));
-      const request = get(url, { ...options, signal }, (response) => {
+      const fail = (text: string): void => reject(new Error(`GET ${asked.origin}${asked.pathname}: ${text}`));
+      const request = get(asked, { ...options, signal }, (response) => {
         const { statusCode = 0 } = response.resume();
         if (statusCode >= 200 && statusCode < 400) resolve(true);
         else fail(`status ${statusCode}`);

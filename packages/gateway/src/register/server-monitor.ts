@@ -4,9 +4,9 @@ import type { Log, Policy, PoolElement } from 'rserpool';
 import { invalid, messageOf } from '../gateway-error.ts';
 import type { LoadSource } from './load.ts';
 
-export interface ServerMonitorOptions {
+export interface ServerMonitorOptions<Server = void> {
   /** Whether the server works; may reject to say why it does not. */
-  readonly check: () => Promise<boolean>;
+  readonly check: (server: Server) => Promise<boolean>;
   readonly load: LoadSource | undefined;
   readonly policy: Policy | undefined;
   readonly log: Log;
@@ -16,7 +16,7 @@ export interface ServerMonitorOptions {
 const defaultLoadPolicy: Policy = { name: 'randomized-least-used', load: 0 };
 
 /** The health and load of a server that `register` stands for, with their logs and metrics. */
-export class ServerMonitor {
+export class ServerMonitor<Server = void> {
   readonly registry = new Registry();
   readonly #checks = new Counter({
     name: 'rserpool_register_checks_total',
@@ -29,16 +29,16 @@ export class ServerMonitor {
     help: 'The last load, from 0 to 1',
     registers: [this.registry],
   });
-  readonly #options: ServerMonitorOptions;
+  readonly #options: ServerMonitorOptions<Server>;
   readonly #problems = new Map<string, string | undefined>();
 
-  constructor(options: ServerMonitorOptions) {
+  constructor(options: ServerMonitorOptions<Server>) {
     this.#options = options;
   }
 
-  async isHealthy(): Promise<boolean> {
+  async isHealthy(server: Server): Promise<boolean> {
     const problem = await this.#options
-      .check()
+      .check(server)
       .then((works) => (works ? undefined : 'the server does not pass its check'), messageOf);
     this.#checks.inc({ result: problem === undefined ? 'passed' : 'failed' });
     this.#note('check failed', problem);
