@@ -9,7 +9,7 @@ import type { LabelSelector, MessageTransport } from '@rserpool/wire';
 import { noLabelsText } from './labels.ts';
 import type { RegistrarAttempts } from './registrar-attempts.ts';
 import { ErrorCode } from './rserpool-error.ts';
-import { denied, noRegistrar, unknownPool } from './waiting.ts';
+import { denied, noRegistrar, unknownPoolBecause } from './waiting.ts';
 import type { Obstacle } from './waiting.ts';
 
 interface Parts {
@@ -20,7 +20,7 @@ interface Parts {
   readonly addressOf: (transport: MessageTransport) => string;
   readonly registrars: RegistrarAttempts;
   readonly labels: LabelSelector | undefined;
-  readonly onUnknownPool?: () => void;
+  readonly onUnknownPool?: (obstacle: Obstacle) => void;
   /** A registrar says that this identity may not use the pool. */
   readonly onDenied?: (obstacle: Obstacle) => void;
   /** To be tried before the selector is asked. */
@@ -51,6 +51,8 @@ export class ElementAttempts {
   readonly #tried = new Map<string, Attempt>();
   readonly #labels: LabelSelector | undefined;
   #denial: string | undefined;
+  /** Why the registrar gives this machine none of the pool's servers. */
+  #withheld: string | undefined;
   #lastFound: Attempt | undefined;
   #failure: SelectionFailure = 'no-registrar';
   /** What an element speaks that has no sessions, such as `udp`. */
@@ -84,12 +86,13 @@ export class ElementAttempts {
         select(
           pool,
           (selection) => {
+            this.#withheld = registrars.whyWithheld(pool);
             this.#failure = selection.ok ? 'no-element' : selection.reason;
             const protocol = selection.ok ? selection.element.userTransport.protocol : 'sctp';
             if (protocol !== 'sctp' && protocol !== 'tcp') this.#otherProtocol = protocol;
             if (this.#failure === 'unknown-pool') {
               this.#forgetEndedBefore(Infinity);
-              onUnknownPool?.();
+              onUnknownPool?.(unknownPoolBecause(this.#withheld));
             }
             this.#denial = selection.ok ? undefined : registrars.denialOf(pool);
             if (this.#denial !== undefined) onDenied?.(denied(this.#denial));
@@ -143,11 +146,11 @@ export class ElementAttempts {
         event: 'no element answers',
         text: `the registrar lists ${tried.join(', ')}${this.#registrars.adviceOn(unreached)}`,
       };
-    if (this.#failure === 'unknown-pool') return unknownPool;
+    if (this.#failure === 'unknown-pool') return unknownPoolBecause(this.#withheld);
     if (this.#failure === 'no-registrar') return noRegistrar(this.#registrars.text);
     const text =
       this.#otherProtocol === undefined
-        ? (noLabelsText(this.#labels) ?? 'the pool has none that can be used')
+        ? (this.#withheld ?? noLabelsText(this.#labels) ?? 'the pool has none that can be used')
         : `its servers speak ${this.#otherProtocol}, which has no sessions: find them by 'resolve', and connect to them yourself`;
     return { code: ErrorCode.noElement, event: 'no element', text };
   }

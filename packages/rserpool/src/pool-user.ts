@@ -367,7 +367,7 @@ function resolutionError(
   if (denial !== undefined) return obstacleError(what, denied(denial));
   switch (reason) {
     case 'unknown-pool':
-      return obstacleError(what, unknownPoolBecause(causes));
+      return obstacleError(what, unknownPoolBecause(unknownPoolReason(causes)));
     case 'no-element':
       return new RSerPoolError(
         ErrorCode.noElement,

@@ -1,6 +1,7 @@
 import type { Channel, ChannelConnector, ChannelHandler, NameLookup } from '@rserpool/core';
-import { denialIn } from '@rserpool/core';
-import type { AsapMessage, MessageTransport, PoolHandle } from '@rserpool/wire';
+import { denialIn, unknownPoolReason } from '@rserpool/core';
+import { poolHandleText } from '@rserpool/wire';
+import type { AsapMessage, ErrorCause, MessageTransport, PoolHandle } from '@rserpool/wire';
 import type { Network } from './network.ts';
 import { invalidityText } from './security/validity.ts';
 
@@ -24,8 +25,8 @@ export class RegistrarAttempts {
   readonly #outcomes = new Map<string, string>();
   /** Registrars that the last attempt has not reached, by address. */
   readonly #unreached = new Map<string, MessageTransport>();
-  /** What the registrar that answers has denied. */
-  readonly #deniedPools = new Map<PoolHandle, string>();
+  /** The pools that the registrar that answers has denied or withheld, with its causes. */
+  readonly #deniedPools = new Map<PoolHandle, readonly ErrorCause[]>();
 
   /** @param onChange called whenever the text changes */
   constructor(network: Network, onChange: (text: string) => void = () => undefined) {
@@ -51,7 +52,12 @@ export class RegistrarAttempts {
 
   /** Why the last resolution of a pool was denied, if it was. */
   denialOf(pool: PoolHandle): string | undefined {
-    return this.#deniedPools.get(pool);
+    return denialIn(this.#deniedPools.get(pool) ?? []);
+  }
+
+  /** Why the registrar has no server of a pool for this machine, if its last answer said so. */
+  whyWithheld(pool: PoolHandle): string | undefined {
+    return unknownPoolReason(this.#deniedPools.get(pool) ?? []);
   }
 
   /** Wraps `connect` to record what becomes of its associations. */
@@ -106,8 +112,7 @@ export class RegistrarAttempts {
         }
         phase = 'answering';
         if (message.type === 'error') denial = denialIn(message.causes);
-        if (message.type === 'handle-resolution-response')
-          this.#resolved(message.poolHandle, denialIn(message.causes));
+        if (message.type === 'handle-resolution-response') this.#resolved(message.poolHandle, message.causes);
         handler.onMessage(message);
       },
       onDown: (reason) => {
@@ -137,10 +142,13 @@ export class RegistrarAttempts {
     });
   }
 
-  #resolved(pool: PoolHandle, denial: string | undefined): void {
+  #resolved(pool: PoolHandle, causes: readonly ErrorCause[]): void {
+    const text = unknownPoolReason(causes);
+    if (text !== undefined && text !== this.whyWithheld(pool))
+      this.#network.host.log('warn', 'no server for this machine', { text, pool: poolHandleText(pool) });
     if (this.#deniedPools.size >= maxDeniedPools) this.#deniedPools.clear();
-    if (denial === undefined) this.#deniedPools.delete(pool);
-    else this.#deniedPools.set(pool, denial);
+    if ((text ?? denialIn(causes)) === undefined) this.#deniedPools.delete(pool);
+    else this.#deniedPools.set(pool, causes);
   }
 
   #note(address: string, outcome: string): void {

@@ -1,7 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { unknownPoolReason } from '@rserpool/core';
 import type { Host } from '@rserpool/core';
-import type { ErrorCause } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 /** A promise with the functions that settle it; Node 20 has no Promise.withResolvers. */
 export interface Deferred<T> {
@@ -55,8 +53,8 @@ export const unknownPool: Obstacle = {
 };
 
 /** The same, with the registrar's reason if it gives one. */
-export function unknownPoolBecause(causes: readonly ErrorCause[]): Obstacle {
-  return { ...unknownPool, text: unknownPoolReason(causes) ?? unknownPool.text };
+export function unknownPoolBecause(reason: string | undefined): Obstacle {
+  return { ...unknownPool, text: reason ?? unknownPool.text };
 }
 
 /** @param what the thing that was waited for */
