@@ -37,6 +37,7 @@ export class RegistrarCore {
       host,
       limits,
       policies,
+      increments: 1, // a user takes only the first element, and counting all that are listed would cancel out
       onExpired: (element) => this.changes.left(element, 'expired'),
     });
     this.changes = new ElementChanges(this);
