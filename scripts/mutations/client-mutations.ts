@@ -40,8 +40,8 @@ export const clientMutations: readonly Mutation[] = [
   {
     name: 'removed-elements-stay-in-cache',
     broken: 'an answer does not remove the elements that it does not list any more',
-    file: 'pool-user/pool-cache.ts',
-    from: '    else this.forget(poolHandle);\n',
-    to: '',
+    file: 'pool-user/pool-view.ts',
+    from: '    this.#members = members;\n',
+    to: '    this.#members = members = [...this.#members.slice(0, isAnswer ? 8 : 0), ...members];\n',
   },
 ];

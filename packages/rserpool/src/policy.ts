@@ -4,6 +4,8 @@ import { check, checkOptions, integer, oneOf, pick, uint32, wrongArgument } from
 import type { Check } from './check-options.ts';
 import { asFraction } from './compatibility.ts';
 
+export { isSamePolicy } from '@rserpool/core';
+
 /** The fraction 1 on the wire (RFC 5356 section 3.1). */
 const whole = 0xffffffff;
 
@@ -39,12 +41,6 @@ export const policy: Check = (value, what) => {
     `${what}.`,
   );
 };
-
-/** Whether two policies are the same apart from their values. */
-export function isSamePolicy(one: Policy, other: Policy): boolean {
-  if (one.name === 'other' && other.name === 'other') return one.type === other.type;
-  return one.name === other.name;
-}
 
 /** Converts fractions to the 32-bit integers that registrars exchange. @internal */
 export function toWirePolicy(given: Policy): Policy {

@@ -1,6 +1,7 @@
 import type { Timer } from '../port/host.ts';
 import type { SelectedElement } from '../session/element-selector.ts';
 import type { FailoverReason } from '../session/session-handler.ts';
+import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import type { CallClient } from './call-client.ts';
 import { callFailures } from './call-failures.ts';
 import type { CallSession } from './call-session.ts';
@@ -157,8 +158,7 @@ export class ServerSearch {
       return;
     }
     const { host } = this.#client.options;
-    const fullMs = Math.min(retryDelayMs.max, retryDelayMs.min * 2 ** this.#rounds++);
-    const timer = host.setTimer(fullMs * (0.5 + host.randomUint32() / 2 ** 33), () => {
+    const timer = host.setTimer(withJitterMs(backOffMs(retryDelayMs, this.#rounds++), host), () => {
       this.#tried = [];
       this.#wait(undefined);
       this.#session.pump();

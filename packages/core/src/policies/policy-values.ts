@@ -74,3 +74,15 @@ export function unload(value: number): number {
 export function withDistance(policy: Policy, distanceMs: number): Policy {
   return 'distanceMs' in policy ? { ...policy, distanceMs: Math.round(distanceMs) } : policy;
 }
+
+/** Whether two policies are the same apart from their values. */
+export function isSamePolicy(one: Policy, other: Policy): boolean {
+  return one.name === 'other' ? other.name === 'other' && one.type === other.type : one.name === other.name;
+}
+
+/** Whether two reports of an element say the same about its load. */
+export function hasSameValues(one: Policy, other: Policy): boolean {
+  if (one.name === 'other' && other.name === 'other')
+    return one.data.length === other.data.length && one.data.every((byte, at) => byte === other.data[at]);
+  return load(one) === load(other) && degradation(one) === degradation(other);
+}

@@ -14,10 +14,10 @@ import { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import type { RegistrarUserHost } from '../registrar-hunt/registrar-hunt-options.ts';
 import type { ElementSelector, Selection } from '../session/element-selector.ts';
 import { FailureReports } from './failure-reports.ts';
-import { PoolCache } from './pool-cache.ts';
-import type { Pick } from './pool-cache.ts';
 import type { PoolUserEvent, PoolUserEngineOptions, PoolUserSettings } from './pool-user-options.ts';
 import { poolUserDefaults } from './pool-user-options.ts';
+import { PoolView } from './pool-view.ts';
+import type { Contact, PoolMember } from './pool-view.ts';
 import { ResolutionRequests, failedResolution } from './resolution-requests.ts';
 import type { Resolution } from './resolution-requests.ts';
 import { ignoresRequiredLabels, withPreferredLabels } from './selected-labels.ts';
@@ -34,6 +34,9 @@ export interface PoolUserState {
   readonly cachedPools: number;
 }
 
+/** Why a pool is resolved: for its members in the order of its policy, or only to know who they are. */
+type Purpose = 'selection' | 'membership';
+
 const nothingToCancel: Timer = { cancel: () => undefined };
 const none: ReadonlySet<number> = new Set();
 
@@ -46,12 +49,15 @@ export class PoolUserEngine implements ElementSelector {
   readonly #settings: PoolUserSettings;
   readonly #hunt: RegistrarHunt;
   readonly #requests: ResolutionRequests;
-  readonly #cache: PoolCache;
+  /** The pool that was resolved longest ago comes first. */
+  readonly #views = new Map<PoolHandle, PoolView>();
   readonly #reports: FailureReports;
   readonly #observe: (event: PoolUserEvent) => void;
   #phase: 'new' | 'running' | 'stopped' = 'new';
   /** Since when requests have been unanswered or no registrar was there; undefined if the last request was answered. */
   #silentSinceMs: number | undefined;
+  /** Undefined until the next answer begins one. A registrar that hung may have dropped its elements, as if it had restarted. */
+  #contact: Contact | undefined;
 
   /** @param observe may call the engine */
   constructor(
@@ -70,9 +76,11 @@ export class PoolUserEngine implements ElementSelector {
       },
       onMessage: (message) => this.#onMessage(message),
     });
-    this.#requests = new ResolutionRequests(host, this.#settings, this.#hunt);
-    this.#cache = new PoolCache(host, this.#settings);
-    this.#reports = new FailureReports(host, this.#hunt, this.#settings.maxFailureReports);
+    this.#requests = new ResolutionRequests(host, this.#settings, this.#hunt, () => {
+      this.#contact = undefined;
+      this.#hunt.seekAnother();
+    });
+    this.#reports = new FailureReports(this.#hunt, this.#settings.maxFailureReports);
   }
 
   get state(): PoolUserState {
@@ -82,7 +90,7 @@ export class PoolUserEngine implements ElementSelector {
       phase: this.#phase === 'running' ? running : this.#phase,
       home,
       outstandingRequests: this.#requests.size,
-      cachedPools: this.#cache.poolCount,
+      cachedPools: [...this.#views.values()].filter(({ members }) => members.length > 0).length,
     };
   }
 
@@ -98,28 +106,26 @@ export class PoolUserEngine implements ElementSelector {
     if (this.#phase === 'stopped') return;
     this.#phase = 'stopped';
     this.#hunt.stop();
-    this.#cache.close();
     this.#requests.stop();
   }
 
   /**
-   * Resolves a pool handle (RFC 5352 section 3.3). Uses the cache if it is fresh, or if no registrar answers.
+   * Resolves a pool handle (RFC 5352 section 3.3). Uses the cache if it is fresh, if no registrar answers, or if a young
+   * one knows no element.
    * @param onResult called once unless cancelled, perhaps inside this call
    */
   resolve(poolHandle: PoolHandle, onResult: (resolution: Resolution) => void): Timer {
-    if (this.#phase === 'stopped') {
-      onResult(failedResolution('stopped'));
-      return nothingToCancel;
-    }
-    const elements = this.#isFresh(poolHandle) ? this.#cache.select(poolHandle) : [];
-    if (elements.length === 0)
-      return this.#askOrUseCache(
-        (onAnswer) => this.#requests.ask(poolHandle, this.#settings.items, onAnswer),
-        () => this.#cachedElements(poolHandle),
-        onResult,
-      );
-    onResult({ ok: true, elements });
-    return nothingToCancel;
+    return this.#resolve(poolHandle, 'selection', onResult);
+  }
+
+  /** Brings {@link members} up to date as {@link resolve} does, but takes no turn of the policy from the cache. */
+  refresh(poolHandle: PoolHandle, onResult: (resolution: Resolution) => void): Timer {
+    return this.#resolve(poolHandle, 'membership', onResult);
+  }
+
+  /** All that is known of a pool, however old: in the order of the newest answer, then the unconfirmed elements. */
+  members(poolHandle: PoolHandle): readonly PoolMember[] {
+    return this.#views.get(poolHandle)?.members ?? [];
   }
 
   /**
@@ -133,11 +139,16 @@ export class PoolUserEngine implements ElementSelector {
     onResult: (selection: Selection) => void,
     options: { readonly exclude: ReadonlySet<number> } = { exclude: none },
   ): Timer {
-    const cached = this.#isFresh(poolHandle) ? this.#pick(poolHandle, options.exclude) : undefined;
-    if (cached?.isDoubtful !== false && this.#phase !== 'stopped') {
+    const { exclude } = options;
+    const cached = this.#freshView(poolHandle, 'selection')?.pick(exclude);
+    const mayKnowBetter = cached === undefined || cached.isInDoubt;
+    if (mayKnowBetter && this.#phase !== 'stopped') {
       return this.#askOrUseCache(
-        (onAnswer) => this.#askForOne(poolHandle, onAnswer, options.exclude),
-        () => this.#cachedElement(poolHandle, options.exclude),
+        (onAnswer) => this.#askForOne(poolHandle, onAnswer, exclude),
+        (): Selection | undefined => {
+          const known = this.#views.get(poolHandle)?.pick(exclude);
+          return known && { ok: true, element: known.element };
+        },
         onResult,
       );
     }
@@ -152,19 +163,17 @@ export class PoolUserEngine implements ElementSelector {
    * more than a business card.
    */
   prepare(poolHandle: PoolHandle): void {
-    if (this.#phase === 'stopped' || this.#cache.has(poolHandle)) return;
+    if (this.#phase === 'stopped' || this.members(poolHandle).length > 0) return;
     this.#requests.ask(poolHandle, this.#settings.items, () => undefined);
   }
 
   /**
-   * Removes an unreachable element from the cache and reports it (RFC 5352 section 3.5). Call it for every failure to
-   * reach an element from `select` or `resolve`. Further calls have no effect until a registrar lists the element
-   * again.
+   * Makes an unreachable element the last choice and reports it (RFC 5352 section 3.5). Call it for every failure to
+   * reach an element from `select` or `resolve`. It is not reported again until a registrar has listed it again.
    */
   reportFailure(poolHandle: PoolHandle, elementId: number): void {
-    const addresses = this.#cache.addressesOf(poolHandle, elementId);
-    this.#cache.remove(poolHandle, elementId);
-    if (this.#phase !== 'stopped') this.#reports.report(poolHandle, elementId, addresses);
+    this.#viewOf(poolHandle).failed(elementId);
+    if (this.#phase !== 'stopped') this.#reports.report(poolHandle, elementId);
   }
 
   /** A registrar's multicast announcement was received. */
@@ -172,8 +181,35 @@ export class PoolUserEngine implements ElementSelector {
     this.#hunt.serverAnnounced(message, source);
   }
 
-  #isFresh(poolHandle: PoolHandle): boolean {
-    return this.#cache.isFresh(poolHandle, this.#hunt.home !== undefined);
+  #freshView(poolHandle: PoolHandle, purpose: Purpose): PoolView | undefined {
+    const view = this.#views.get(poolHandle);
+    if (purpose === 'selection' && view?.lacksPolicy === true) return undefined;
+    return view?.isFresh(this.#hunt.home !== undefined) === true ? view : undefined;
+  }
+
+  #resolve(poolHandle: PoolHandle, purpose: Purpose, onResult: (resolution: Resolution) => void): Timer {
+    const recall = (view: PoolView | undefined): Resolution | undefined => {
+      const elements =
+        purpose === 'selection' ? view?.pickAll() : view?.members.map(({ element }) => element);
+      return elements !== undefined && elements.length > 0 ? { ok: true, elements } : undefined;
+    };
+    const fresh = this.#freshView(poolHandle, purpose);
+    const usable =
+      fresh?.members.some(({ standing }) => standing !== 'reported') === true ? fresh : undefined;
+    const known = this.#phase === 'stopped' ? failedResolution('stopped') : recall(usable);
+    if (known !== undefined) {
+      onResult(known);
+      return nothingToCancel;
+    }
+    return this.#askOrUseCache(
+      (onAnswer) =>
+        this.#requests.ask(poolHandle, this.#settings.items, (answer) => {
+          const isEmpty = !answer.ok && selectionFailure(answer) !== 'no-registrar';
+          onAnswer((isEmpty ? recall(this.#views.get(poolHandle)) : undefined) ?? answer);
+        }),
+      () => recall(this.#views.get(poolHandle)),
+      onResult,
+    );
   }
 
   /**
@@ -207,21 +243,6 @@ export class PoolUserEngine implements ElementSelector {
     };
   }
 
-  #cachedElements(poolHandle: PoolHandle): Resolution | undefined {
-    const cached = this.#cache.select(poolHandle);
-    const elements = cached.length > 0 ? cached : this.#cache.leftovers(poolHandle, none);
-    return elements.length > 0 ? { ok: true, elements } : undefined;
-  }
-
-  #cachedElement(poolHandle: PoolHandle, exclude: ReadonlySet<number>): Selection | undefined {
-    const element = this.#pick(poolHandle, exclude)?.element ?? this.#cache.leftovers(poolHandle, exclude)[0];
-    return element && { ok: true, element };
-  }
-
-  #pick(poolHandle: PoolHandle, exclude: ReadonlySet<number>): Pick | undefined {
-    return this.#cache.pick(poolHandle, exclude, this.#reports.failures(poolHandle));
-  }
-
   #askForOne(
     poolHandle: PoolHandle,
     onResult: (selection: Selection) => void,
@@ -230,8 +251,8 @@ export class PoolUserEngine implements ElementSelector {
     let waiting = nothingToCancel;
     const ask = (items: number | undefined): void => {
       waiting = this.#requests.ask(poolHandle, items, (resolution) => {
-        const found = this.#pick(poolHandle, exclude);
-        const wantsMore = found?.isDoubtful ?? exclude.size > 0;
+        const found = this.#views.get(poolHandle)?.pick(exclude);
+        const wantsMore = found?.standing === 'listed' ? found.isSuspect : exclude.size > 0;
         if (resolution.ok && items !== Infinity && wantsMore)
           ask(Infinity); // the pool may have more elements than the last answer listed
         else if (found !== undefined) onResult({ ok: true, element: found.element });
@@ -244,12 +265,14 @@ export class PoolUserEngine implements ElementSelector {
 
   #onHome(channel: Channel<AsapMessage>): void {
     this.#silentSinceMs = undefined;
+    this.#contact = { beganAtMs: this.#host.nowMs() };
     this.#requests.onHome();
     this.#reports.onHome();
     // RFC 5352 section 2.2.5: registrars do not share subscriptions.
-    const pools = this.#cache.endSubscriptions();
+    const pools = [...this.#views].flatMap(([poolHandle, view]) => (view.isSubscribed ? poolHandle : []));
+    for (const view of this.#views.values()) view.isSubscribed = false;
     // The registrar tells only clients that ask for it where the other registrars are. An idle user may need that next.
-    if (pools.length === 0 && this.#requests.size === 0) pools.push(...this.#cache.newest());
+    if (pools.length === 0 && this.#requests.size === 0) pools.push(...[...this.#views.keys()].slice(-1));
     for (const poolHandle of pools) this.#requests.ask(poolHandle, this.#settings.items, () => undefined);
     this.#observe({ type: 'home-found', registrar: channel.remote });
   }
@@ -267,8 +290,8 @@ export class PoolUserEngine implements ElementSelector {
    * cache.
    */
   #isExpectedUpdate({ poolHandle, subscribed }: HandleResolutionResponse): boolean {
-    if (this.#cache.isSubscribed(poolHandle)) return true;
-    return subscribed && this.#settings.subscribe && this.#cache.has(poolHandle);
+    const view = this.#views.get(poolHandle);
+    return view !== undefined && (view.isSubscribed || (subscribed && this.#settings.subscribe));
   }
 
   #onResponse(received: HandleResolutionResponse): void {
@@ -289,7 +312,7 @@ export class PoolUserEngine implements ElementSelector {
     const resolution = resolutionOf(response);
     if (!resolution.ok && resolution.reason === 'rejected') {
       const denial = denialIn(resolution.causes);
-      if (denial !== undefined) this.#cache.forget(poolHandle);
+      if (denial !== undefined) this.#views.delete(poolHandle);
       this.#host.log('warn', 'handle resolution rejected', {
         ...(denial !== undefined && { text: denial }),
         codes: resolution.causes.map(({ code }) => code),
@@ -297,13 +320,30 @@ export class PoolUserEngine implements ElementSelector {
       this.#hunt.seekAnother();
     } else {
       this.#hunt.homeServed();
-      if (!resolution.ok) this.#cache.forget(poolHandle);
-      else if (waiters === undefined) this.#cache.changed(response);
-      else this.#cache.resolved(response);
+      this.#take(response, waiters !== undefined);
     }
     for (const { elementId } of response.elements) this.#reports.listed(poolHandle, elementId);
     for (const waiter of waiters ?? []) waiter(resolution);
     if (waiters === undefined) this.#observe({ type: 'pool-changed', poolHandle });
+  }
+
+  #take(response: HandleResolutionResponse, isAnswer: boolean): void {
+    const { poolHandle, elements } = response;
+    if (elements.length === 0 && !this.#views.has(poolHandle)) return;
+    const view = this.#viewOf(poolHandle);
+    view.update(response, (this.#contact ??= { beganAtMs: this.#host.nowMs() }), isAnswer);
+    this.#views.delete(poolHandle);
+    if (view.members.length > 0) this.#views.set(poolHandle, view);
+  }
+
+  #viewOf(poolHandle: PoolHandle): PoolView {
+    const view = this.#views.get(poolHandle) ?? new PoolView(this.#host, this.#settings);
+    this.#views.set(poolHandle, view);
+    for (const oldest of this.#views.keys()) {
+      if (this.#views.size <= this.#settings.maxCachedPools) break;
+      this.#views.delete(oldest);
+    }
+    return view;
   }
 }
 

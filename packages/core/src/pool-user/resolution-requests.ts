@@ -46,12 +46,15 @@ export class ResolutionRequests {
   readonly #host: Host;
   readonly #settings: PoolUserSettings;
   readonly #hunt: RegistrarHunt;
+  readonly #onSilence: () => void;
   readonly #requests = new Map<PoolHandle, Request>();
 
-  constructor(host: Host, settings: PoolUserSettings, hunt: RegistrarHunt) {
+  /** @param onSilence a request has not been answered in time */
+  constructor(host: Host, settings: PoolUserSettings, hunt: RegistrarHunt, onSilence: () => void) {
     this.#host = host;
     this.#settings = settings;
     this.#hunt = hunt;
+    this.#onSilence = onSilence;
   }
 
   get size(): number {
@@ -131,7 +134,7 @@ export class ResolutionRequests {
   #timedOut(poolHandle: PoolHandle): void {
     const request = this.#requests.get(poolHandle);
     if (request === undefined) return;
-    this.#hunt.seekAnother();
+    this.#onSilence();
     if (request.retransmissions >= this.#settings.maxRequestRetransmissions) {
       this.#fail(poolHandle, 'no-registrar');
       return;

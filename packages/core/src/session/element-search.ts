@@ -1,6 +1,7 @@
 import type { PoolElementParameter, PoolHandle } from '@rserpool/wire';
 import type { Host, Timer } from '../port/host.ts';
 import type { DownReason } from '../port/channel.ts';
+import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { ElementConnection } from './element-connection.ts';
 import type { ElementConnector } from './element-connection.ts';
 import type { ElementSelector, SelectedElement, Selection, SelectionFailure } from './element-selector.ts';
@@ -163,9 +164,7 @@ export class ElementSearch {
 
   #endRound(): void {
     const { host, retryDelayMs } = this.#options;
-    const fullMs = Math.min(retryDelayMs.max, retryDelayMs.min * 2 ** this.#roundsWithoutSuccess);
-    this.#roundsWithoutSuccess++;
-    const delayMs = fullMs * (0.5 + host.randomUint32() / 2 ** 33);
+    const delayMs = withJitterMs(backOffMs(retryDelayMs, this.#roundsWithoutSuccess++), host);
     host.log('info', 'no element to connect to, waiting', { reason: this.#lastFailure, delayMs });
     this.#retryTimer = host.setTimer(delayMs, () => {
       this.#avoided.clear();

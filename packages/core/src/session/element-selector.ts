@@ -36,6 +36,6 @@ export interface ElementSelector {
   ): Timer;
   /** Resolves an unknown pool in advance, for later selections (RFC 5352 section 3.9, BC1). */
   prepare(poolHandle: PoolHandle): void;
-  /** Reports an unreachable element to the registrar and removes it from the cache (RFC 5352 section 3.5). */
+  /** Reports an unreachable element to the registrar and makes it the last choice (RFC 5352 section 3.5). */
   reportFailure(poolHandle: PoolHandle, elementId: number): void;
 }

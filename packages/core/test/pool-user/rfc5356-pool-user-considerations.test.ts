@@ -149,7 +149,7 @@ describe('RFC 5356, pool user considerations', () => {
     expect(user.selections).toEqual([1, 2, 3, 1]);
   });
 
-  it('a policy that is not known here: the elements as listed', () => {
+  it('a policy that is not known here: the registrar selects, and those who share its answer take turns', () => {
     const { world, registrar, user } = connected({ staleCacheMs: Infinity });
     const policy: Policy = { name: 'other', type: 0x80001234, data: Uint8Array.of(1, 2, 3, 4) };
     registrar.answer = () => [
@@ -158,11 +158,39 @@ describe('RFC 5356, pool user considerations', () => {
         { policy },
       ),
     ];
-    for (let times = 0; times < 4; times++) {
-      user.select();
+    for (const atOnce of [1, 1, 4]) {
+      for (let times = 0; times < atOnce; times++) user.select();
       world.clock.runFor(20);
     }
-    expect(user.selections).toEqual([3, 1, 2, 3]);
+    expect(user.selections).toEqual([3, 3, 3, 1, 2, 3]);
+  });
+
+  it('section 5.2.3: selections count against an element until its next report, and for at most 10 s', () => {
+    const { world, registrar, user } = connected({ subscribe: true });
+    const report = (...loads: number[]): void => {
+      const policies = loads.map(
+        (load) => ({ name: 'least-used-degradation', load, degradation: 100 }) as const,
+      );
+      const elements = policies.map((policy, index) => withPolicy(index + 1, policy));
+      const message = response(elements, {
+        policy: { name: 'least-used-degradation', load: 0, degradation: 0 },
+        subscribed: true,
+      });
+      registrar.answer = () => [message];
+      registrar.send(message);
+      world.clock.runFor(20);
+      user.select();
+      world.clock.runFor(20);
+    };
+    report(10, 20, 30);
+    report(10, 20, 30);
+    report(11, 20, 30);
+    report(11, 20, 30);
+    world.clock.runFor(10_000);
+    report(11, 5, 30);
+    report(11, 5, 30);
+    report(11, 5, 30);
+    expect(user.selections).toEqual([1, 2, 1, 3, 2, 1, 3]);
   });
 
   it('those who wait for the same answer get different elements of it', () => {

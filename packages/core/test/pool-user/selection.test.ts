@@ -79,6 +79,8 @@ describe('RFC 5352 section 3.3, cache', () => {
     user.engine.reportFailure(testPool, 2);
     expect([next(), next()]).toEqual([3, 3]);
     user.engine.reportFailure(testPool, 3);
+    expect([next(), next()], 'its failure is long ago').toEqual([1, 1]);
+    user.engine.reportFailure(testPool, 1);
     expect(new Set([next(), next(), next()])).toEqual(new Set([1, 2, 3]));
   });
 
@@ -87,8 +89,10 @@ describe('RFC 5352 section 3.3, cache', () => {
     registrar.answer = resolvesTo(element(1, { registrationLifeMs: 5_000 }), element(2));
     user.select();
     world.clock.runFor(5_020);
+    registrar.answer = resolvesTo(2);
     user.select();
     user.select();
+    world.clock.runFor(20);
     expect(user.selections).toEqual([1, 2, 2]);
   });
 

@@ -104,11 +104,14 @@ interface Listing {
   /** When the next one came. */
   untilMs: number;
   readonly elementIds: ReadonlySet<number>;
+  /** When the user last found a registrar, or heard from a silent one, since this answer. */
+  newContactMs: number;
 }
 
 /**
  * A user connects only to elements that the last answer for their pool listed when it chose them. An answer that it may not have
- * waited for any more (it has another home registrar since, or has given the request up) may be the last one or not.
+ * waited for any more (it has another home registrar since, or has given the request up) may be the last one or not. What a
+ * young registrar omits of an earlier one's answer stays possible.
  */
 export class SelectedWasListed extends Invariant {
   readonly name = 'selected-was-listed';
@@ -116,6 +119,8 @@ export class SelectedWasListed extends Invariant {
   readonly #listings = new Map<WorldProcess, Map<string, Listing[]>>();
   /** By user: pools that it has asked for and got no answer. */
   readonly #asked = new WeakMap<WorldProcess, Set<string>>();
+  /** By user: those of these pools that it has asked for again. */
+  readonly #askedAgain = new WeakMap<WorldProcess, Set<string>>();
   readonly #suspendedMs = new WeakMap<WorldProcess, number>();
 
   /** While a user hangs, so does its attempt to connect. */
@@ -130,11 +135,16 @@ export class SelectedWasListed extends Invariant {
   override onAsapSent(by: WorldProcess, _to: MessageTransport, message: AsapMessage): void {
     if (message.type !== 'handle-resolution') return;
     const asked = this.#asked.get(by) ?? new Set();
+    if (asked.has(message.poolHandle))
+      this.#askedAgain.set(by, (this.#askedAgain.get(by) ?? new Set<string>()).add(message.poolHandle));
     this.#asked.set(by, asked.add(message.poolHandle));
   }
 
   override onAsapReceived(by: WorldProcess, from: MessageTransport, message: AsapMessage): void {
     if (message.type !== 'handle-resolution-response') return;
+    const askedAgain = this.#askedAgain.get(by);
+    if (askedAgain !== undefined && askedAgain.size > 0) this.#onNewContact(by);
+    askedAgain?.delete(message.poolHandle);
     const isWaitedFor = this.#isWaitedFor(by, from, message);
     const elementIds = new Set(message.elements.map(({ elementId }) => elementId));
     if (message.causes.length > 0 && elementIds.size === 0) return; // a stale cache is better than nothing
@@ -144,9 +154,20 @@ export class SelectedWasListed extends Invariant {
     const earlier = (ofUser.get(message.poolHandle) ?? []).filter(
       ({ untilMs }) => untilMs > nowMs - longestAttemptMs,
     );
-    if (isWaitedFor) for (const listing of earlier) listing.untilMs = Math.min(listing.untilMs, nowMs);
-    earlier.push({ untilMs: Infinity, elementIds });
+    for (const listing of isWaitedFor ? [...earlier] : []) {
+      const omitted = new Set([...listing.elementIds].filter((id) => !elementIds.has(id)));
+      const isYoung = nowMs - listing.newContactMs < youngRegistrarMs;
+      if (isYoung && listing.untilMs === Infinity && omitted.size > 0)
+        earlier.push({ ...listing, elementIds: omitted });
+      listing.untilMs = Math.min(listing.untilMs, nowMs);
+    }
+    earlier.push({ untilMs: Infinity, elementIds, newContactMs: -Infinity });
     ofUser.set(message.poolHandle, earlier);
+  }
+
+  #onNewContact(user: WorldProcess): void {
+    for (const listings of this.#listings.get(user)?.values() ?? [])
+      for (const listing of listings) listing.newContactMs = this.world.clock.nowMs;
   }
 
   /** Whether the user is sure to accept the answer. */
@@ -160,6 +181,7 @@ export class SelectedWasListed extends Invariant {
   }
 
   override onEvent(by: WorldProcess, event: ProcessEvent): void {
+    if (event.type === 'home-found') this.#onNewContact(by);
     if (event.type !== 'session-opened' && event.type !== 'resumed') return;
     const user = this.world.process(by.name);
     if (user?.kind !== 'user') return;
@@ -174,3 +196,5 @@ export class SelectedWasListed extends Invariant {
 
 /** An attempt to connect begins with the choice, and may take this long: the default of `connectTimeoutMs`, by a slow clock. */
 const longestAttemptMs = 5_500;
+/** 90 s by a slow clock. */
+const youngRegistrarMs = 99_000;

@@ -1,0 +1,265 @@
+import type { IpAddress, Policy } from '@rserpool/wire';
+import type { PolicyDefinition, PolicyMember, PolicyOrder } from '../policies/policy-definition.ts';
+import type { PolicyRegistry } from '../policies/policy-registry.ts';
+import { isSamePolicy, hasSameValues, reportedDistanceMs } from '../policies/policy-values.ts';
+import type { Host } from '../port/host.ts';
+
+/** A server that a {@link Picker} can pick. */
+export interface Candidate<Key> {
+  /** Identifies the server from one list to the next. */
+  readonly key: Key;
+  readonly elementId: number;
+  /** As on the wire. */
+  readonly policy: Policy;
+  /** It lacks a preferred label. */
+  readonly isFallback: boolean;
+  /** The registrar's newest word does not speak for it. */
+  readonly isLastResort: boolean;
+  /** Where two servers with one of these addresses have failed, their machine is suspect. Empty to judge the server alone. */
+  readonly addresses: readonly IpAddress[];
+}
+
+/** What speaks against a server, the lightest first. A server's rank is their sum, and the lowest rank is picked. */
+const demerit = { fallback: 1, lastResort: 2, suspectMachine: 4, avoided: 8 } as const;
+
+/** A report that repeats a server's values cannot be seen here, so selections count against a server only for this long. */
+const countLifeMs = 10_000;
+/** Only a server with less than about a thousandth of the pool's weight can be further away in a round. */
+const maxSkippedTurns = 1_000;
+
+interface Member<C> extends PolicyMember {
+  candidate: C;
+  elementId: number;
+  policy: Policy;
+  distanceMs: number;
+  /** When `degradationCounter` was last set to 0. */
+  countedSinceMs: number;
+  /** The tier whose order has this member; undefined while none has. */
+  tier: Tier<C> | undefined;
+}
+
+/** The members of one rank. Each rank has its own order, or the neighbour of a failed server would get all its turns. */
+interface Tier<C> {
+  readonly rank: number;
+  readonly order: PolicyOrder<Member<C>>;
+  size: number;
+  /** Nobody has been picked from it yet. */
+  isUnused: boolean;
+}
+
+/**
+ * Picks among the servers of one pool with the policy code that registrars run (RFC 5356, "Pool User Considerations").
+ * The first pick after a registrar's answer follows that answer, since only the registrar knows the selections of all
+ * users. Further picks are the user's own.
+ */
+export class Picker<Key, C extends Candidate<Key>> {
+  /** The pool has a custom policy that was not given here, so own picks only take turns in the order of the list. */
+  lacksPolicy = false;
+  readonly #host: Host;
+  readonly #policies: PolicyRegistry;
+  readonly #maxAvoided: number;
+  #definition: PolicyDefinition | undefined;
+  /** The policy remembers more than an answer's order and values tell, so its orders outlast answers. */
+  #keepsRound = false;
+  #members = new Map<Key, Member<C>>();
+  readonly #freeSlots: number[] = [];
+  #slotCount = 0;
+  /** By ascending rank. */
+  #tiers: Tier<C>[] = [];
+  /** `#members` is in the order of an answer that no pick has followed yet. */
+  #hasUnusedAnswer = false;
+  /** The oldest first. Entries outlast membership, since an answer may list only a part of the pool. */
+  readonly #avoided = new Map<Key, { readonly untilMs: number; readonly addresses: readonly IpAddress[] }>();
+  /** The earliest end in `#avoided`. */
+  #nextRankingMs = Infinity;
+  #suspects: ReadonlySet<IpAddress> = new Set();
+
+  /** @param maxAvoided for one more avoided server, the oldest is forgotten */
+  constructor(host: Host, policies: PolicyRegistry, maxAvoided = Infinity) {
+    this.#host = host;
+    this.#policies = policies;
+    this.#maxAvoided = maxAvoided;
+  }
+
+  /**
+   * Replaces the servers. Unless the list is an answer, those that stay keep their turn.
+   * @param isAnswer a registrar has just selected the first candidate for this user
+   */
+  update(candidates: readonly C[], poolPolicy: Policy, isAnswer: boolean): void {
+    this.lacksPolicy = this.#policies.find(poolPolicy) === undefined;
+    const overall: Policy = this.lacksPolicy ? { name: 'round-robin' } : poolPolicy;
+    this.#usePolicy(overall);
+    const nowMs = this.#host.nowMs();
+    const before = this.#members;
+    this.#members = new Map();
+    for (const candidate of candidates) {
+      const policy = isSamePolicy(candidate.policy, overall) ? candidate.policy : overall;
+      if (this.#definition?.accepts(policy) !== true || this.#members.has(candidate.key)) continue;
+      const member = before.get(candidate.key) ?? this.#newMember(candidate);
+      before.delete(candidate.key);
+      this.#members.set(candidate.key, member);
+      // RFC 5356 section 5.2.2: a report resets the counter.
+      if (!hasSameValues(member.policy, policy) || nowMs - member.countedSinceMs >= countLifeMs) {
+        member.degradationCounter = 0;
+        member.countedSinceMs = nowMs;
+      }
+      const takesNewPlace = isAnswer && !this.#keepsRound && !candidate.isLastResort;
+      if (takesNewPlace || member.elementId !== candidate.elementId) this.#leave(member);
+      member.candidate = candidate;
+      member.elementId = candidate.elementId;
+      member.policy = policy;
+      member.distanceMs = reportedDistanceMs(policy);
+      member.tier?.order.update(member);
+    }
+    for (const member of before.values()) {
+      this.#leave(member);
+      this.#freeSlots.push(member.slot);
+    }
+    this.#hasUnusedAnswer = isAnswer;
+    this.#rank();
+  }
+
+  /** One server of the best rank that has any besides the excluded ones. */
+  pick(exclude: ReadonlySet<Key>): C | undefined {
+    this.#rankIfDue();
+    const answered = this.#hasUnusedAnswer ? this.#followAnswer(exclude) : undefined;
+    if (answered !== undefined) return answered;
+    for (const tier of this.#tiers) {
+      for (const { candidate } of this.#select(tier, exclude.size + 1))
+        if (!exclude.has(candidate.key)) return candidate;
+    }
+    return undefined;
+  }
+
+  /** All servers, the best first. It counts as one pick. */
+  pickAll(): C[] {
+    this.#rankIfDue();
+    return this.#tiers.flatMap((tier) => this.#select(tier, tier.size).map(({ candidate }) => candidate));
+  }
+
+  /** Makes a server the last choice for a while; 0 ends that. */
+  avoid(key: Key, forMs: number): void {
+    this.#avoided.delete(key);
+    const addresses = this.#members.get(key)?.candidate.addresses ?? [];
+    this.#avoided.set(key, { untilMs: this.#host.nowMs() + forMs, addresses });
+    for (const oldest of this.#avoided.keys()) {
+      if (this.#avoided.size <= this.#maxAvoided) break;
+      this.#avoided.delete(oldest);
+    }
+    this.#nextRankingMs = -Infinity;
+  }
+
+  isAvoided(key: Key): boolean {
+    this.#rankIfDue();
+    return this.#avoided.has(key);
+  }
+
+  /** Whether several servers have failed at its address. The machine is gone, or somebody registers servers that do not exist. */
+  isSuspect({ addresses }: C): boolean {
+    return this.#suspects.size > 0 && addresses.some((address) => this.#suspects.has(address));
+  }
+
+  #followAnswer(exclude: ReadonlySet<Key>): C | undefined {
+    this.#hasUnusedAnswer = false;
+    let first: Member<C> | undefined;
+    for (const [key, member] of this.#members)
+      if (!exclude.has(key) && (member.tier?.rank ?? 0) < (first?.tier?.rank ?? Infinity)) first = member;
+    if (first?.tier === undefined || first.candidate.isLastResort) return undefined;
+    const { tier } = first;
+    if (!this.#keepsRound) {
+      tier.order.remove(first);
+      first.degradationCounter++;
+      tier.order.add(first);
+    } else if (tier.isUnused) {
+      // The user's own round goes on from there, or the second choice of all new users would be the same.
+      const maxTurns = first.policy.name === 'other' ? tier.size : maxSkippedTurns;
+      for (let turns = 0; turns < maxTurns && this.#select(tier, 1)[0] !== first; turns++);
+    }
+    return first.candidate;
+  }
+
+  #select(tier: Tier<C>, items: number): readonly Member<C>[] {
+    if (tier.size === 0) return [];
+    tier.isUnused = false;
+    return tier.order.select(items, 1);
+  }
+
+  /** A pool that was empty can come back with another policy. */
+  #usePolicy(policy: Policy): void {
+    const definition = this.#policies.find(policy);
+    if (definition === this.#definition) return;
+    this.#definition = definition;
+    this.#keepsRound = policy.name === 'weighted-round-robin' || policy.name === 'other';
+    this.#tiers = [];
+    for (const member of this.#members.values()) member.tier = undefined;
+  }
+
+  #newMember(candidate: C): Member<C> {
+    return {
+      slot: this.#freeSlots.pop() ?? this.#slotCount++,
+      candidate,
+      elementId: candidate.elementId,
+      policy: candidate.policy,
+      distanceMs: 0,
+      degradationCounter: 0,
+      countedSinceMs: -Infinity,
+      tier: undefined,
+    };
+  }
+
+  #rankIfDue(): void {
+    if (this.#nextRankingMs !== Infinity && this.#host.nowMs() >= this.#nextRankingMs) this.#rank();
+  }
+
+  /** Ends what has been avoided long enough, and puts each member into the tier of its rank. */
+  #rank(): void {
+    if (this.#avoided.size > 0) this.#reviewAvoided();
+    for (const [key, member] of this.#members) {
+      const { candidate } = member;
+      const rank =
+        (candidate.isFallback ? demerit.fallback : 0) +
+        (candidate.isLastResort ? demerit.lastResort : 0) +
+        (this.#avoided.has(key) ? demerit.avoided : this.isSuspect(candidate) ? demerit.suspectMachine : 0);
+      if (rank === member.tier?.rank) continue;
+      this.#leave(member);
+      member.tier = this.#tierOf(rank);
+      if (member.tier === undefined) continue;
+      member.tier.order.add(member);
+      member.tier.size++;
+    }
+  }
+
+  #reviewAvoided(): void {
+    const nowMs = this.#host.nowMs();
+    const [once, twice] = [new Set<IpAddress>(), new Set<IpAddress>()];
+    this.#nextRankingMs = Infinity;
+    for (const [key, { untilMs, addresses }] of this.#avoided) {
+      if (untilMs <= nowMs) this.#avoided.delete(key);
+      else {
+        this.#nextRankingMs = Math.min(this.#nextRankingMs, untilMs);
+        for (const address of addresses) (once.has(address) ? twice : once).add(address);
+      }
+    }
+    this.#suspects = twice;
+  }
+
+  #tierOf(rank: number): Tier<C> | undefined {
+    const known = this.#tiers.find((tier) => tier.rank === rank);
+    if (known !== undefined || this.#definition === undefined) return known;
+    const tier = {
+      rank,
+      order: this.#definition.createOrder<Member<C>>(this.#host),
+      size: 0,
+      isUnused: true,
+    };
+    this.#tiers = [...this.#tiers, tier].sort((one, other) => one.rank - other.rank);
+    return tier;
+  }
+
+  #leave(member: Member<C>): void {
+    if (member.tier === undefined) return;
+    member.tier.order.remove(member);
+    member.tier.size--;
+    member.tier = undefined;
+  }
+}
