@@ -53,15 +53,18 @@ test('connections are cut after the drain time, unless their server is back unde
   expect(cut).toEqual([1]);
 });
 
-test('a registrar that restarts with no servers does not empty the pool at once', () => {
+test('unconfirmed servers are the last resort, and keep their connections', () => {
   const balancer = balancerOf([server(1), server(2)]);
-  balancer.registrarChanged();
-  balancer.update([]);
+  const cut = vi.fn();
+  balancer.attach(server(1), cut);
+  balancer.update([], [server(1), server(2)]);
   expect(shares(balancer, 4)).toEqual({ 1: 2, 2: 2 });
-  balancer.update([server(2)]);
+  balancer.update([server(2)], [server(1)]);
   expect(shares(balancer, 4)).toEqual({ 2: 4 });
-  vi.advanceTimersByTime(91_000);
-  expect(balancer.select(new Set([server(2).address]))).toBeUndefined();
+  expect(balancer.servers).toEqual([server(2)]);
+  vi.advanceTimersByTime(60_000);
+  expect(balancer.select(new Set([server(2).address]))?.port).toBe(1);
+  expect(cut).not.toHaveBeenCalled();
 });
 
 test('a server that a full list has no room for keeps its connections', () => {

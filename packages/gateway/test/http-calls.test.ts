@@ -16,7 +16,7 @@ class Cart {
 }
 
 async function gatewayTo(...services: object[]) {
-  const { client, options } = await poolOf([]);
+  const { client, options, registrar } = await poolOf([]);
   for (const service of services) {
     const server = await serve('shop', service, { ...client, transport: 'tcp', signals: false });
     onTestFinished(() => server.abort());
@@ -34,8 +34,16 @@ async function gatewayTo(...services: object[]) {
     const session = { 'rserpool-session': response.headers.get('rserpool-session') ?? '' };
     return { status: response.status, lines, session };
   };
-  return { url, post };
+  return { url, post, pool, registrar };
 }
+
+test('the first call goes to the known servers while no registrar runs', async () => {
+  const { post, pool, registrar } = await gatewayTo(Cart);
+  await pool.ready;
+  await registrar.stop();
+  await eventually(() => expect(pool.isStale).toBe(true));
+  expect((await post('add', '2')).lines).toEqual([2]);
+});
 
 test('the token carries the session, and a failed call leaves it as it is', async () => {
   const { post } = await gatewayTo(Cart, Cart);

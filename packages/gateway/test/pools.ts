@@ -52,17 +52,14 @@ export async function poolOf(
 ): Promise<TestPool> {
   const registrar = await startRegistrar();
   const client = { registrars: [registrar.asapAddress], log: silent };
-  const elements = await Promise.all(
-    ports.map((port, index) =>
-      PoolElement.register({
-        ...client,
-        pool: 'Web',
-        service: `${protocol}:${port}`,
-        elementId: index + 1,
-        labels: { 'my-zone': index % 2 === 0 ? 'a' : 'b' },
-      }),
-    ),
-  );
+  const elements: PoolElement[] = [];
+  for (const [index, port] of ports.entries()) {
+    const service = `${protocol}:${port}`;
+    const labels = { 'my-zone': index % 2 === 0 ? 'a' : 'b' };
+    elements.push(
+      await PoolElement.register({ ...client, pool: 'Web', service, elementId: index + 1, labels }),
+    );
+  }
   const pool = new FollowedPool('Web', { ...client, ...following });
   onTestFinished(async () => {
     await Promise.all([pool.close(), ...elements.map((element) => element.deregister(0))]);

@@ -70,9 +70,10 @@ test('it works without a registrar, and with one that has forgotten the pool', a
   await elements[0]?.deregister(0);
   await eventually(() => expect(pool.isStale).toBe(true));
   expect(await text(open(port).end('alone'))).toBe('alone');
-  const update = vi.spyOn(pool.balancer, 'update');
   await startRegistrar(registrar.asapAddress);
-  await eventually(() => expect(update).toHaveBeenCalledWith([]));
+  await eventually(() =>
+    expect(pool.balancer.servers.map((each) => pool.balancer.isUnconfirmed(each))).toEqual([true]),
+  );
   expect(await text(open(port).end('still'))).toBe('still');
 });
 

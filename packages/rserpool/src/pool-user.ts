@@ -9,6 +9,7 @@ import {
 } from '@rserpool/core';
 import type {
   PolicyDefinition,
+  PoolMember,
   PoolUserEvent,
   PoolUserEngineOptions,
   PoolUserState,
@@ -153,24 +154,28 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
    * @throws RSerPoolError unknown-pool, no-element, no-registrar, access-denied, aborted, closed, invalid-argument, transport-unavailable
    */
   async resolve(pool: string, options: ResolveOptions = {}): Promise<readonly PoolElementParameter[]> {
-    poolName(pool, 'pool');
-    const { signal, timeoutMs = timeoutMsBeside(signal) } = checkOptions('resolve', options, resolveChecks);
-    const { engine, network, attempts } = await this.#start();
-    const answer = deferred<Resolution>();
-    const pending = engine.resolve(poolHandle(pool), (resolution) => answer.resolve(resolution));
-    const resolution = await waitFor(network.host, answer.promise, {
-      what: `pool '${pool}'`,
-      timeoutMs,
-      signal,
-      obstacle: () => noRegistrar(attempts.text),
-    }).finally(() => pending.cancel());
+    const [resolution, { attempts }] = await this.#ask('resolve', pool, options);
     if (resolution.ok) return resolution.elements.map((element) => withPolicy(element, fromWirePolicy));
     throw resolutionError(pool, resolution, attempts.text, this.#selector);
   }
 
   /**
+   * Like {@link resolve}, for those who follow a whole pool: with the unconfirmed members, and empty for an unknown pool.
+   * @internal
+   */
+  async members(pool: string, options: ResolveOptions = {}): Promise<readonly PoolMember[]> {
+    const [resolution, { engine, attempts }] = await this.#ask('refresh', pool, options);
+    if (!resolution.ok && resolution.reason !== 'unknown-pool' && resolution.reason !== 'no-element')
+      throw resolutionError(pool, resolution, attempts.text, this.#selector);
+    return engine
+      .members(poolHandle(pool))
+      .map(({ element, standing }) => ({ element: withPolicy(element, fromWirePolicy), standing }));
+  }
+
+  /**
    * Follows the members of a pool: gives all of them, and then again whenever one comes, goes, or moves. Their loads are those of that
-   * moment. A pool that nobody knows is empty. Uses a connection of its own.
+   * moment. A pool that nobody knows is empty. Members that a new registrar has not heard from stay for up to 90 s. Uses a connection of
+   * its own.
    * @param options.signal ends it, as does leaving the loop
    * @throws RSerPoolError invalid-argument, transport-unavailable
    */
@@ -307,6 +312,25 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     started?.engine.stop();
     started?.network.security.close();
     this.#group?.close();
+  }
+
+  async #ask(
+    method: 'resolve' | 'refresh',
+    pool: string,
+    options: ResolveOptions,
+  ): Promise<[Resolution, Started]> {
+    poolName(pool, 'pool');
+    const { signal, timeoutMs = timeoutMsBeside(signal) } = checkOptions('resolve', options, resolveChecks);
+    const started = await this.#start();
+    const answer = deferred<Resolution>();
+    const pending = started.engine[method](poolHandle(pool), (resolution) => answer.resolve(resolution));
+    const resolution = await waitFor(started.network.host, answer.promise, {
+      what: `pool '${pool}'`,
+      timeoutMs,
+      signal,
+      obstacle: () => noRegistrar(started.attempts.text),
+    }).finally(() => pending.cancel());
+    return [resolution, started];
   }
 
   #start(): Promise<Started> {

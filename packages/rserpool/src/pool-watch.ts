@@ -17,17 +17,21 @@ export async function* watchPool(
 ): AsyncGenerator<readonly PoolElementParameter[], undefined> {
   let pause = new AbortController();
   user.on('event', ({ type }) => {
-    if (type === 'pool-changed') pause.abort();
+    if (type === 'pool-changed' || type === 'home-found') pause.abort();
   });
   let known: string | undefined;
   try {
     while (!signal.aborted) {
       pause = new AbortController(); // before the question, so that no change is missed
-      const members = await membersOf(user, pool, signal);
+      const view = await user.members(pool, { signal }).catch(unlessSilent);
+      const members = view
+        ?.map(({ element }) => element)
+        .sort((one, other) => one.elementId - other.elementId);
       const now = JSON.stringify(members?.map(({ elementId, userTransport }) => [elementId, userTransport]));
       if (members !== undefined && now !== known) yield members;
       known = members === undefined ? known : now;
-      const waitMs = members?.length === 0 ? askIntervalMs.unknown : askIntervalMs.known;
+      const isUnknown = view?.every(({ standing }) => standing === 'unconfirmed') === true;
+      const waitMs = isUnknown ? askIntervalMs.unknown : askIntervalMs.known;
       const either = AbortSignal.any([signal, pause.signal]);
       await sleep(waitMs, undefined, { signal: either }).catch(() => undefined); // a change ends the pause
     }
@@ -37,19 +41,8 @@ export async function* watchPool(
   return undefined;
 }
 
-/** @returns undefined if no registrar answers; the log says so */
-async function membersOf(
-  user: PoolUser,
-  pool: string,
-  signal: AbortSignal,
-): Promise<readonly PoolElementParameter[] | undefined> {
-  try {
-    const members = await user.resolve(pool, { signal });
-    return members.toSorted((one, other) => one.elementId - other.elementId);
-  } catch (thrown) {
-    const { code } = RSerPoolError.from(thrown);
-    if (code === ErrorCode.unknownPool || code === ErrorCode.noElement) return [];
-    if (code === ErrorCode.noRegistrar || code === ErrorCode.aborted) return undefined;
-    throw thrown;
-  }
+/** The log says when no registrar answers. */
+function unlessSilent(thrown: unknown): undefined {
+  const { code } = RSerPoolError.from(thrown);
+  if (code !== ErrorCode.noRegistrar && code !== ErrorCode.aborted) throw thrown;
 }

@@ -38,7 +38,7 @@ export async function startHttpApi(
     } else if (request.method === 'POST' && target.pool !== undefined) {
       if (target.pool.balancer.servers.some(({ protocol }) => protocol !== 'session'))
         throw new ApiError(404, 'unknown-method', 'these servers have no methods: use rserpool proxy');
-      await calls.serve(target.pool.name, target.name, request, response);
+      await calls.serve(target.pool, target.name, request, response);
     } else {
       response.setHeader('Allow', target.pool === undefined ? 'GET, HEAD' : 'GET, HEAD, POST');
       throw new ApiError(405, 'wrong-method', routesText);

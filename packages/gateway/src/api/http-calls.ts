@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { callFailures } from '@rserpool/core';
 import { CallError, connect, saveSession } from 'rserpool';
 import type { CallOptions, ConnectOptions, Pool } from 'rserpool';
+import type { FollowedPool } from '../pools/followed-pool.ts';
 import { ApiError } from './api-error.ts';
 import { jsonLine, readJson } from './json.ts';
 
@@ -35,7 +36,7 @@ export class HttpCalls {
 
   /** @throws ApiError, CallError */
   async serve(
-    pool: string,
+    { name: pool, user }: FollowedPool,
     method: string,
     request: IncomingMessage,
     response: ServerResponse,
@@ -46,7 +47,8 @@ export class HttpCalls {
     if (token !== undefined) response.setHeader(sessionHeader, token); // a failed call leaves it as it is
     if (this.#openCalls >= maxCalls)
       throw new CallError(callFailures.overloaded, `the gateway has ${maxCalls} calls under way`);
-    const client = this.#clients.get(pool) ?? connect<new () => object>(pool, this.#options);
+    const client =
+      this.#clients.get(pool) ?? connect<new () => object>(pool, { ...this.#options, sharedUser: user });
     this.#clients.set(pool, client);
     const left = new AbortController();
     response.on('close', () => left.abort());

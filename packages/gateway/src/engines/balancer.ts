@@ -1,138 +1,108 @@
-import { defaultRegistrarLimits } from '@rserpool/core';
-import type { Host, PolicyDefinition, PolicyOrder, PolicyRegistry, Timer } from '@rserpool/core';
-import type { Policy } from '@rserpool/wire';
+import { backOffMs, defaultRegistrarLimits, Picker } from '@rserpool/core';
+import type { Candidate, Host, PolicyRegistry, Timer } from '@rserpool/core';
 import { toWirePolicy } from 'rserpool';
-import { priorityOf, type Server } from './server.ts';
+import type { Server } from './server.ts';
 
-/** A server that could not be reached is the last choice for this long; twice as long each time. */
-const penaltyMs = { first: 1_000, max: 16_000 };
-/** Servers look for a lost registrar at least once a minute, so a restarted one knows them after this time. */
-const confirmationMs = 90_000;
+/** How long a server that could not be reached is the last choice. */
+const avoidMs = { min: 1_000, max: 16_000 };
 
-/**
- * - listed: the registrar names it.
- * - unconfirmed: only an earlier registrar did. The present one may have just restarted, with no servers.
- * - draining: it has left the pool, and its connections may finish.
- */
-type Standing = 'listed' | 'unconfirmed' | 'draining';
-
-interface Member {
-  server: Server;
-  standing: Standing;
-  /** Ends a standing other than 'listed'. */
-  deadline?: Timer;
-  penalty?: Timer | undefined;
+/** What outlasts the lists of servers, for one address. */
+interface Usage {
+  /** Connects that have failed in a row. */
   failures: number;
-  /** Its place in the policy's order, while it is listed and has no penalty. */
-  turn?: Turn | undefined;
+  /** Each function cuts one connection. */
   readonly connections: Set<() => void>;
+  /** Runs while the server is not in the pool, and cuts its connections. */
+  drain: Timer | undefined;
 }
 
-interface Turn {
-  readonly slot: number;
-  readonly member: Member;
-  readonly order: PolicyOrder<Turn>;
-  elementId: number;
-  policy: Policy;
-  distanceMs: number;
-  degradationCounter: number;
+interface ServerCandidate extends Candidate<string> {
+  readonly server: Server;
 }
 
 const none: ReadonlySet<string> = new Set();
 
-/**
- * Selects among the last known servers of one pool, with the registrars' own policy code. Unlike a pool
- * user's cache it never expires, and it knows which connections a leaving server still has.
- */
+/** Picks among the servers of one pool by their addresses, and knows which connections a leaving server still has. */
 export class Balancer {
+  /** The servers to tell clients about, in a stable order. The unconfirmed ones count only if none is listed. */
+  servers: Server[] = [];
   readonly #host: Host;
-  readonly #policies: PolicyRegistry;
   readonly #drainMs: number;
-  readonly #members = new Map<string, Member>();
-  readonly #freeSlots: number[] = [];
-  #slotCount = 0;
-  #definition: PolicyDefinition | undefined;
-  /** Of the preferred servers, and of the fallbacks. */
-  #orders: readonly PolicyOrder<Turn>[] = [];
-  #isNewRegistrar = false;
-  #lastResorts = 0;
+  readonly #picker: Picker<string, ServerCandidate>;
+  readonly #usages = new Map<string, Usage>();
+  #unconfirmed: readonly Server[] = [];
 
   /** @param drainMs how long connections outlive their server's membership */
   constructor(host: Host, policies: PolicyRegistry, drainMs: number) {
     this.#host = host;
-    this.#policies = policies;
     this.#drainMs = drainMs;
+    this.#picker = new Picker(host, policies);
   }
 
-  /** The servers to tell clients about. */
-  get servers(): Server[] {
-    const listed = this.#with('listed');
-    return listed.length > 0 ? listed : this.#with('unconfirmed');
+  /** Only a registrar can select as the pool's policy does. */
+  get lacksPolicy(): boolean {
+    return this.#picker.lacksPolicy;
   }
 
-  /** The next list comes from another registrar, or from one that has restarted. */
-  registrarChanged(): void {
-    this.#isNewRegistrar = true;
-  }
-
-  /** Gives up all servers, also as a last resort, until they are listed again. */
-  drainAll(): void {
-    for (const member of this.#members.values())
-      if (member.standing !== 'draining') this.#stand(member, 'draining');
-  }
-
-  /** Takes a registrar's list. Servers that stay keep their turn. */
-  update(servers: readonly Server[]): void {
-    const addresses = new Set(servers.map(({ address }) => address));
-    for (const [address, member] of this.#members) {
-      if (addresses.has(address) || member.standing !== 'listed') continue;
-      // A full list is only a part of the pool, so a missing server need not have left.
-      if (servers.length >= defaultRegistrarLimits.resolutionItems) member.connections.clear();
-      this.#stand(member, this.#isNewRegistrar ? 'unconfirmed' : 'draining');
+  /** Takes the pool user's view. @param isAnswer the next selection follows the order of `listed` */
+  update(listed: readonly Server[], unconfirmed: readonly Server[] = [], isAnswer = false): void {
+    const candidates = [...listed, ...unconfirmed].map((server, index) => ({
+      server,
+      key: server.address,
+      elementId: server.elementId,
+      policy: toWirePolicy(server.policy),
+      isFallback: server.isFallback,
+      isLastResort: index >= listed.length,
+      addresses: [],
+    }));
+    this.#picker.update(candidates, candidates[0]?.policy ?? { name: 'round-robin' }, isAnswer);
+    this.#unconfirmed = unconfirmed;
+    this.servers = (listed.length > 0 ? listed : unconfirmed).toSorted(
+      (one, other) => one.elementId - other.elementId,
+    );
+    const addresses = new Set(candidates.map(({ key }) => key));
+    for (const address of addresses) {
+      const usage = this.#usages.get(address) ?? { failures: 0, connections: new Set(), drain: undefined };
+      this.#usages.set(address, usage);
+      usage.drain?.cancel();
+      usage.drain = undefined;
     }
-    this.#isNewRegistrar = false;
-    if (servers[0] !== undefined) this.#usePolicy(servers[0].policy);
-    for (const server of servers) {
-      const known = this.#members.get(server.address);
-      const member: Member = known ?? { server, standing: 'listed', failures: 0, connections: new Set() };
-      this.#members.set(server.address, member);
-      member.server = server;
-      this.#stand(member, 'listed');
+    for (const [address, usage] of this.#usages) {
+      if (addresses.has(address) || usage.drain !== undefined) continue;
+      // A full list is only a part of the pool, so a missing server need not have left.
+      if (listed.length >= defaultRegistrarLimits.resolutionItems) usage.connections.clear();
+      usage.drain = this.#host.setTimer(this.#drainMs, () => {
+        this.#usages.delete(address);
+        for (const cut of usage.connections) cut();
+      });
     }
   }
 
   /**
-   * One server by the pool's policy. Failed and unconfirmed ones come only when there is no other.
+   * One server by the pool's policy. Unconfirmed and failed ones come only when there is no other.
    * @param exclude addresses
    */
   select(exclude = none): Server | undefined {
-    for (const order of this.#orders) {
-      for (const { member } of order.select(exclude.size + 1, 1))
-        if (!exclude.has(member.server.address)) return member.server;
-    }
-    const others = [...this.#with('listed'), ...this.#with('unconfirmed')].filter(
-      ({ address }) => !exclude.has(address),
-    );
-    const best = Math.max(...others.map(priorityOf));
-    const equals = others.filter((server) => priorityOf(server) === best);
-    return equals[this.#lastResorts++ % equals.length];
+    return this.#picker.pick(exclude)?.server;
+  }
+
+  isUnconfirmed({ address }: Server): boolean {
+    return this.#unconfirmed.some((server) => server.address === address);
   }
 
   /** The server could not be reached. @returns whether that is news */
   failed({ address }: Server): boolean {
-    const member = this.#members.get(address);
-    if (member === undefined || member.penalty !== undefined) return false;
-    const delayMs = Math.min(penaltyMs.max, penaltyMs.first * 2 ** member.failures++);
-    member.penalty = this.#host.setTimer(delayMs, () => this.#pardon(member));
-    this.#place(member);
+    const usage = this.#usages.get(address);
+    if (usage === undefined || this.#picker.isAvoided(address)) return false;
+    this.#picker.avoid(address, backOffMs(avoidMs, usage.failures++));
     return true;
   }
 
   reached({ address }: Server): void {
-    const member = this.#members.get(address);
-    if (member === undefined || member.failures === 0) return;
-    member.failures = 0;
-    this.#pardon(member);
+    const usage = this.#usages.get(address);
+    if (usage === undefined || usage.failures === 0) return;
+    usage.failures = 0;
+    this.#picker.avoid(address, 0);
   }
 
   /**
@@ -140,73 +110,13 @@ export class Balancer {
    * @returns to be called when the connection has ended
    */
   attach({ address }: Server, cut: () => void): () => void {
-    const connections = this.#members.get(address)?.connections.add(cut);
+    const connections = this.#usages.get(address)?.connections.add(cut);
     return () => connections?.delete(cut);
   }
 
   close(): void {
-    for (const member of this.#members.values()) this.#forget(member);
-  }
-
-  #with(wanted: Standing): Server[] {
-    const members = [...this.#members.values()];
-    return members.filter(({ standing }) => standing === wanted).map(({ server }) => server);
-  }
-
-  #stand(member: Member, standing: Standing): void {
-    member.standing = standing;
-    member.deadline?.cancel();
-    if (standing === 'unconfirmed') {
-      member.deadline = this.#host.setTimer(confirmationMs, () => this.#stand(member, 'draining'));
-    } else if (standing === 'draining') {
-      member.deadline = this.#host.setTimer(this.#drainMs, () => {
-        this.#forget(member);
-        for (const cut of member.connections) cut();
-      });
-    }
-    this.#place(member);
-  }
-
-  #pardon(member: Member): void {
-    member.penalty?.cancel();
-    member.penalty = undefined;
-    this.#place(member);
-  }
-
-  #forget(member: Member): void {
-    member.deadline?.cancel();
-    member.penalty?.cancel();
-    this.#leaveOrder(member);
-    this.#members.delete(member.server.address);
-  }
-
-  /** A pool that was empty can come back with another policy. Unknown ones count as round robin. */
-  #usePolicy(policy: Policy): void {
-    const definition = this.#policies.find(policy) ?? this.#policies.find({ name: 'round-robin' });
-    if (definition === this.#definition) return;
-    for (const member of this.#members.values()) this.#leaveOrder(member);
-    this.#definition = definition;
-    this.#orders = definition ? [definition.createOrder(this.#host), definition.createOrder(this.#host)] : [];
-  }
-
-  #place(member: Member): void {
-    const { elementId, policy, isFallback } = member.server;
-    const isUsable = member.standing === 'listed' && member.penalty === undefined;
-    const order = isUsable ? this.#orders[Number(isFallback)] : undefined;
-    if (order !== member.turn?.order) this.#leaveOrder(member);
-    if (order === undefined) return;
-    const distanceMs = 'distanceMs' in policy ? policy.distanceMs : 0;
-    const values = { elementId, policy: toWirePolicy(policy), distanceMs, degradationCounter: 0 };
-    if (member.turn === undefined) {
-      member.turn = { ...values, member, order, slot: this.#freeSlots.pop() ?? this.#slotCount++ };
-      order.add(member.turn);
-    } else order.update(Object.assign(member.turn, values));
-  }
-
-  #leaveOrder(member: Member): void {
-    if (member.turn === undefined) return;
-    member.turn.order.remove(member.turn);
-    this.#freeSlots.push(member.turn.slot);
-    member.turn = undefined;
+    this.update([]);
+    for (const { drain } of this.#usages.values()) drain?.cancel();
+    this.#usages.clear();
   }
 }

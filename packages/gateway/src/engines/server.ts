@@ -28,10 +28,10 @@ export function addressOf({ host, port }: HostAndPort): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
-/** The elements that have an address, one for each address, in a stable order. */
+/** The elements that have an address, one for each address, in their order. */
 export function serversOf(elements: readonly PoolElementParameter[], preferred: Labels): Server[] {
   const servers = new Map<string, Server>();
-  for (const element of elements.toSorted((one, other) => one.elementId - other.elementId)) {
+  for (const element of elements) {
     const { elementId, policy, userTransport: transport } = element;
     if (transport.protocol === 'opaque') continue;
     const { addresses: hosts, port } = transport;

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
+import type { PoolMember } from '@rserpool/core';
 import type { Labels } from '@rserpool/wire';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
 import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
@@ -27,15 +28,16 @@ const maxTimeouts = 5;
 /** Node's timers fire at once beyond this. */
 const maxTimerMs = 2 ** 31 - 1;
 
-/** A subscription to one pool, and connections to its servers. No client waits for a registrar. */
+/** A subscription to one pool, and connections to its servers. Clients wait for a registrar only if it alone has the policy. */
 export class FollowedPool {
   readonly name: string;
   readonly balancer: Balancer;
   readonly log: Log;
+  /** Has the view of the pool. */
+  readonly user: PoolUser;
   /** Resolves when a registrar has answered, or has failed to for 5 s. */
   readonly ready: Promise<void>;
   connectFailures = 0;
-  readonly #user: PoolUser;
   readonly #connectTimeoutMs: number;
   readonly #preferred: Labels;
   #problem: RSerPoolError | undefined;
@@ -58,10 +60,10 @@ export class FollowedPool {
     this.#preferred = options.preferLabels ?? {};
     this.log = options.log ?? silent;
     this.#connectTimeoutMs = connectTimeoutMs;
-    this.#user = new PoolUser({ maxRetryDelayMs: 5_000, ...userOptions, subscribe: true, items: Infinity });
+    this.user = new PoolUser({ ...userOptions, subscribe: true, items: Infinity });
     const policies = new PolicyRegistry([...policyDefinitions, ...(options.policies ?? [])]);
     this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs);
-    this.#user.on('event', (event) => this.#onEvent(event));
+    this.user.on('event', (event) => this.#onEvent(event));
     options.signal?.addEventListener('abort', () => void this.close(), { once: true });
     this.ready = this.#refresh();
   }
@@ -94,6 +96,10 @@ export class FollowedPool {
     avoid: Iterable<string> = [],
   ): Promise<T> {
     if (!this.#isKnown) await this.ready;
+    if (this.balancer.lacksPolicy && !this.isStale) {
+      await this.user.resolve(this.name).catch(() => undefined); // the refresh says why
+      await this.#refresh(true);
+    }
     const endMs = performance.now() + maxTimeouts * this.#connectTimeoutMs;
     const tried = new Set<string>();
     let reason: string | undefined;
@@ -139,58 +145,64 @@ export class FollowedPool {
     throw failure;
   }
 
-  /** Registrars are not told: they would ask the server's `register` process, which checks it anyway. */
+  /** A listed server is not reported: its registrar would ask its `register` process, which checks it anyway. */
   failed(server: Server, text: string): void {
     this.connectFailures++;
     if (this.balancer.failed(server))
       this.log('warn', 'server not reached', { text, pool: this.name, server: server.address });
+    if (this.balancer.isUnconfirmed(server) && !this.#isClosed)
+      void this.user.reportFailure(this.name, server.elementId).then(() => this.#refresh());
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#next);
     this.balancer.close();
-    await this.#user.close();
+    await this.user.close();
   }
 
   #onEvent({ type }: PoolUserEvent): void {
     if (type === 'pool-changed') void this.#refresh();
-    else if (type === 'home-found') {
-      this.#hasRegistrar = true;
-      this.balancer.registrarChanged();
-    } else if (type === 'home-lost') {
+    else if (type === 'home-found') this.#hasRegistrar = true;
+    else if (type === 'home-lost') {
       this.#hasRegistrar = false;
       this.log('warn', 'registrar lost', { text: 'using the last known servers', pool: this.name });
     }
   }
 
-  async #refresh(): Promise<void> {
-    const servers = await this.#ask();
+  /** @param isForClient the registrar's first choice is for the next client */
+  async #refresh(isForClient = !this.#isKnown): Promise<void> {
+    const members = await this.#ask();
     if (this.#isClosed) return;
-    // Without a registrar the answer comes from a cache, from which servers expire one by one.
-    if (servers !== undefined && this.#hasRegistrar) {
+    if (members !== undefined) {
+      const servers = (isUnconfirmed: boolean): Server[] => {
+        const some = members.filter(({ standing }) => (standing === 'unconfirmed') === isUnconfirmed);
+        return serversOf(
+          some.map(({ element }) => element),
+          this.#preferred,
+        );
+      };
       this.#isKnown = true;
       this.#problem = undefined;
-      this.balancer.update(servers);
+      this.balancer.update(servers(false), servers(true), isForClient);
     }
     clearTimeout(this.#next);
     const isDenied = this.#problem?.code === ErrorCode.accessDenied;
     this.#next = setTimeout(() => void this.#refresh(), isDenied ? deniedIntervalMs : askIntervalMs);
   }
 
-  async #ask(): Promise<Server[] | undefined> {
+  async #ask(): Promise<readonly PoolMember[] | undefined> {
     try {
-      return serversOf(await this.#user.resolve(this.name), this.#preferred);
+      return await this.user.members(this.name);
     } catch (thrown) {
       const error = RSerPoolError.from(thrown);
-      if (error.code === ErrorCode.unknownPool || error.code === ErrorCode.noElement) return [];
       if (error.code !== this.#problem?.code && !this.#isClosed)
         this.log('warn', 'pool not resolved', { text: error.message });
       this.#problem = error;
       if (error.code === ErrorCode.accessDenied && !this.#isClosed) {
         // Unlike silence, this is an answer: the last known servers are no longer ours to use.
         this.#isKnown = false;
-        this.balancer.drainAll();
+        this.balancer.update([]);
       }
       return undefined;
     }

@@ -17,6 +17,7 @@ export interface CallingPoolOptions {
   readonly silenceTimeoutMs: number;
   readonly onFailover: ((event: FailoverCompleted) => void) | undefined;
   readonly user: Given<PoolUserOptions>;
+  readonly sharedUser: PoolUser | undefined;
 }
 
 /** Servers that have joined get calls after this time at the latest. */
@@ -30,6 +31,7 @@ export class CallingPool implements ElementSelector {
   readonly host: NodeHost;
   readonly client: CallClient;
   readonly #user: PoolUser;
+  readonly #ownsUser: boolean;
   #starting: Promise<void> | undefined;
   #attempts: ElementAttempts | undefined;
   #explanation: Timer | undefined;
@@ -37,13 +39,17 @@ export class CallingPool implements ElementSelector {
   #hasWarnedOfKey = false;
   #closed: Promise<void> | undefined;
 
-  constructor(name: string, { timeoutMs, silenceTimeoutMs, onFailover, user }: CallingPoolOptions) {
+  constructor(
+    name: string,
+    { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser }: CallingPoolOptions,
+  ) {
     const log = guardedLog(user.log ?? consoleLog);
     this.name = name;
     this.timeoutMs = timeoutMs;
     this.host = new NodeHost(log);
     user.signal?.addEventListener('abort', () => void this.close(), { once: true });
-    this.#user = new PoolUser({ staleCacheMs, ...user, log });
+    this.#user = sharedUser ?? new PoolUser({ staleCacheMs, ...user, log });
+    this.#ownsUser = sharedUser === undefined;
     this.client = new CallClient({
       host: this.host,
       poolHandle: poolHandle(name),
@@ -109,7 +115,7 @@ export class CallingPool implements ElementSelector {
   close(): Promise<void> {
     this.#explanation?.cancel();
     this.#closed ??= new Promise<void>((resolve) => this.client.close(resolve)).then(() =>
-      this.#user.close(),
+      this.#ownsUser ? this.#user.close() : undefined,
     );
     return this.#closed;
   }

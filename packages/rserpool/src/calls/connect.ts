@@ -2,7 +2,7 @@ import { callFailures } from '@rserpool/core';
 import type { FailoverCompleted } from '@rserpool/core';
 import { callback, check, checkOptions, milliseconds, poolName, wrongArgument } from '../check-options.ts';
 import type { Checks } from '../check-options.ts';
-import { poolUserChecks } from '../pool-user.ts';
+import { PoolUser, poolUserChecks } from '../pool-user.ts';
 import type { PoolUserOptions } from '../pool-user.ts';
 import { CallError } from './call-error.ts';
 import type { Methods } from './call-types.ts';
@@ -25,6 +25,8 @@ export interface ConnectOptions extends PoolUserOptions {
   readonly onFailover?: ((event: FailoverCompleted) => void) | undefined;
   /** Runs around each call. Of several hooks the first one is the outermost. */
   readonly around?: ClientHook | readonly ClientHook[] | undefined;
+  /** Finds the servers in place of a new pool user, so that calls share its view of the pool. It stays open. @internal */
+  readonly sharedUser?: PoolUser | undefined;
 }
 
 /** What callers see of a pool: for a class its sessions, else the methods. */
@@ -65,6 +67,7 @@ const connectChecks: Checks<ConnectOptions> = {
   silenceTimeoutMs: milliseconds,
   onFailover: callback,
   around: hookOrList,
+  sharedUser: check('a PoolUser', (value) => value instanceof PoolUser),
 };
 const resumeChecks: Checks<ResumeOptions> = {
   from: check("a token from 'save'", (value) => typeof value === 'string' || value === null),
@@ -86,9 +89,10 @@ export function connect<H extends object>(pool: string, given: ConnectOptions = 
     silenceTimeoutMs = 5_000,
     onFailover,
     around,
+    sharedUser,
     ...user
   } = checkOptions('connect', given, connectChecks);
-  const calling = new CallingPool(pool, { timeoutMs, silenceTimeoutMs, onFailover, user });
+  const calling = new CallingPool(pool, { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser });
   const hook = around && nested(around);
   const openSession = (resume?: ResumeOptions): object => sessionOf(calling, hook, resume);
   // Only the caller can know what is served there.

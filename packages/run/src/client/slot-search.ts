@@ -76,17 +76,15 @@ export class SlotSearch {
 
   async #members(): Promise<readonly PoolElementParameter[]> {
     const { pool, signal } = this.#options;
-    const passing: readonly ErrorCode[] = [ErrorCode.unknownPool, ErrorCode.noElement, ErrorCode.noRegistrar];
-    const members = await this.#user
-      .resolve(pool, { signal, timeoutMs: patienceMs })
+    this.#whyNoMachine = `no machine runs 'rserpool serve scripting' (pool '${pool}')`;
+    const view = await this.#user
+      .members(pool, { signal, timeoutMs: patienceMs })
       .catch((thrown: unknown) => {
-        if (!(thrown instanceof RSerPoolError) || !passing.includes(thrown.code)) throw thrown;
-        this.#whyNoMachine =
-          thrown.code === ErrorCode.noRegistrar
-            ? thrown.message
-            : `no machine runs 'rserpool serve scripting' (pool '${pool}')`;
+        if (!(thrown instanceof RSerPoolError) || thrown.code !== ErrorCode.noRegistrar) throw thrown;
+        this.#whyNoMachine = thrown.message;
         return [];
       });
+    const members = view.map(({ element }) => element);
     this.#health.setMembers(members.map(({ elementId }) => elementId));
     return members;
   }

@@ -1,9 +1,11 @@
+import { backOffMs } from '@rserpool/core';
+
 /** Failures in a row before a machine can be suspected. */
 const leastStreak = 3;
 /** Many programs fail for some values, as grep does. A machine is suspected when its streak would be less likely than this at the others. */
 const chance = 0.001;
 /** A suspected machine gets no job for this time. It doubles whenever the machine fails again. */
-const restMs = { first: 1_000, longest: 300_000 };
+const restMs = { min: 1_000, max: 300_000 };
 
 /** What a run knows of an element. */
 export interface Machine {
@@ -46,7 +48,7 @@ export class MachineHealth {
     return machine;
   }
 
-  /** @param ids what the registrar lists */
+  /** @param ids the members of the pool */
   setMembers(ids: readonly number[]): void {
     this.#members = new Set(ids.map((id) => this.get(id).id));
   }
@@ -86,7 +88,7 @@ export class MachineHealth {
     const standsOut =
       others.length > 0 && machine.streak >= leastStreak && failureRate ** machine.streak < chance;
     if (standsOut && nowMs >= machine.restsUntilMs)
-      machine.restsUntilMs = nowMs + Math.min(restMs.first * 2 ** machine.rests++, restMs.longest);
+      machine.restsUntilMs = nowMs + backOffMs(restMs, machine.rests++);
     return (standsOut && sum('succeeded') + sum('sessions') > 0) || (!hasBegun && machine.succeeded === 0);
   }
 

@@ -1,5 +1,5 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { ErrorCode, PoolUser, RSerPoolError } from 'rserpool';
+import { PoolUser } from 'rserpool';
 import type { PoolElementParameter, PoolUserOptions } from 'rserpool';
 import { Shell } from '../selection/shell.ts';
 import type { SipServer } from '../sessions/call.ts';
@@ -19,31 +19,22 @@ export interface PoolServer extends SipServer {
   readonly load: number | undefined;
 }
 
-/** A registrar that has just started knows no servers yet, so an empty pool is not believed before this time. */
-const newRegistrarMs = 5_000;
-
 /** The servers of the pool, as the registrars know them. */
 export class ServerPool {
   readonly #pool: string;
-  /** Selects the server of each call by the pool's policy. It need not ask a registrar for that, which tells it all changes of the pool. */
-  readonly #selector: PoolUser;
-  /** Knows all servers. */
-  readonly #watcher: PoolUser;
+  /** It need not ask a registrar for each call, since it is told all changes of the pool. */
+  readonly #user: PoolUser;
   readonly #shell: Shell | undefined;
   #servers: readonly PoolServer[] = [];
-  /** When it last connected to a registrar. */
-  #connectedAtMs = 0;
+  /** Those of {@link servers} that a young registrar has not heard from. They are the last choice. */
+  #unconfirmed: ReadonlySet<number> = new Set();
   #isRefreshing = false;
   #hasResolved = false;
   #turns = 0;
 
   constructor({ pool, user, selection }: ServerPoolOptions) {
     this.#pool = pool;
-    this.#selector = new PoolUser({ ...user, subscribe: true });
-    this.#watcher = new PoolUser(user);
-    this.#watcher.on('event', ({ type }) => {
-      if (type === 'home-found') this.#connectedAtMs = performance.now();
-    });
+    this.#user = new PoolUser({ ...user, subscribe: true, items: Infinity });
     this.#shell = selection === 'shell' ? new Shell() : undefined;
   }
 
@@ -56,16 +47,21 @@ export class ServerPool {
   async refresh(): Promise<boolean> {
     if (this.#isRefreshing) return false;
     this.#isRefreshing = true;
-    const servers = await this.#resolve(this.#watcher);
+    const members = await this.#user.members(this.#pool).catch(() => undefined); // the log says why
     this.#isRefreshing = false;
-    const isNewRegistrar = performance.now() - this.#connectedAtMs < newRegistrarMs;
-    if (servers === undefined || (servers.length === 0 && isNewRegistrar)) return false;
+    // The other dispatcher's servers are better than none, while a young registrar waits for them.
+    if (members === undefined || (members.length === 0 && !this.#hasResolved)) return false;
+    const servers = members.flatMap(({ element }) => {
+      const server = serverOf(element);
+      const load = 'load' in element.policy ? element.policy.load : undefined;
+      return server === undefined ? [] : { ...server, load };
+    });
+    this.#unconfirmed = new Set(
+      members.flatMap(({ element, standing }) => (standing === 'unconfirmed' ? element.elementId : [])),
+    );
     const before = new Set(this.#servers.map(({ elementId }) => elementId));
     const hasChanged =
       before.size !== servers.length || servers.some(({ elementId }) => !before.has(elementId));
-    // The selector learns the pool now, in case that no registrar lives when the first call comes.
-    if (!this.#hasResolved && servers.length > 0)
-      void this.#selector.select(this.#pool).catch(() => undefined);
     this.#hasResolved ||= servers.length > 0;
     this.#servers = servers;
     this.#shell?.observe(new Map(servers.map(({ elementId, load = 0 }) => [elementId, load])));
@@ -81,9 +77,10 @@ export class ServerPool {
 
   /** All servers for a new call, the best first. It waits for a registrar only if it knows none. */
   async select(): Promise<readonly SipServer[]> {
-    if (this.#shell !== undefined) return this.#shell.order(this.#servers).map(withoutLoad);
-    const selection = this.#selector.select(this.#pool).catch(() => undefined);
-    // What the selector has in its cache comes within this turn of the event loop.
+    if (this.#shell !== undefined)
+      return this.#listedFirst(this.#shell.order(this.#servers).map(withoutLoad));
+    const selection = this.#user.select(this.#pool).catch(() => undefined);
+    // What the pool user has in its cache comes within this turn of the event loop.
     const element = await (this.#servers.length === 0 ? selection : Promise.race([selection, nextTurn()]));
     const selected = element === undefined ? undefined : serverOf(element);
     const others = this.#servers
@@ -91,31 +88,22 @@ export class ServerPool {
       .map(withoutLoad);
     if (selected !== undefined) return [selected, ...others];
     const first = this.#turns++ % Math.max(1, others.length);
-    return [...others.slice(first), ...others.slice(0, first)];
+    return this.#listedFirst([...others.slice(first), ...others.slice(0, first)]);
   }
 
   reportFailure(elementId: number): void {
-    void this.#selector.reportFailure(this.#pool, elementId).catch(() => undefined); // registrars notice it themselves
+    void this.#user.reportFailure(this.#pool, elementId).catch(() => undefined); // registrars notice it themselves
   }
 
-  async close(): Promise<void> {
-    await Promise.all([this.#selector.close(), this.#watcher.close()]);
+  close(): Promise<void> {
+    return this.#user.close();
   }
 
-  /** @returns undefined if no registrar answers, which the log explains */
-  async #resolve(user: PoolUser): Promise<readonly PoolServer[] | undefined> {
-    const elements = await user.resolve(this.#pool).catch((error: unknown) => {
-      const { unknownPool, noElement } = ErrorCode;
-      const isEmpty =
-        error instanceof RSerPoolError && (error.code === unknownPool || error.code === noElement);
-      return isEmpty ? [] : undefined;
-    });
-    return elements?.flatMap((element) => {
-      const server = serverOf(element);
-      return server === undefined
-        ? []
-        : [{ ...server, load: 'load' in element.policy ? element.policy.load : undefined }];
-    });
+  #listedFirst(servers: readonly SipServer[]): readonly SipServer[] {
+    const rankOf = ({ elementId }: SipServer): number => Number(this.#unconfirmed.has(elementId));
+    return this.#unconfirmed.size === 0
+      ? servers
+      : servers.toSorted((one, other) => rankOf(one) - rankOf(other));
   }
 }
 

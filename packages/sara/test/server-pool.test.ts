@@ -1,0 +1,43 @@
+import { PoolElement, Registrar, silent } from 'rserpool';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { ServerPool } from '../src/availability/server-pool.ts';
+
+test.each(['pool', 'shell'] as const)(
+  'servers that a restarted registrar lacks are the last choice until they fail (selection %s)',
+  async (selection) => {
+    const start = async (asap: string): Promise<Registrar> => {
+      const registrar = await Registrar.start({ asap, enrp: '127.0.0.1:0', transport: 'tcp', log: silent });
+      onTestFinished(() => registrar.stop());
+      return registrar;
+    };
+    const first = await start('127.0.0.1:0');
+    const user = { registrars: [first.asapAddress], retryDelayMs: 20, log: silent };
+    const register = async (elementId: number): Promise<PoolElement> => {
+      const element = await PoolElement.register({
+        ...user,
+        pool: 'Sip',
+        elementId,
+        service: `udp:${elementId}`,
+      });
+      onTestFinished(() => element.abort());
+      return element;
+    };
+    const early = await register(1);
+    const pool = new ServerPool({ pool: 'Sip', user, selection });
+    onTestFinished(() => pool.close());
+    const becomes = (ids: number[]): Promise<void> =>
+      vi.waitFor(async () => {
+        await pool.refresh();
+        expect((await pool.select()).map(({ elementId }) => elementId)).toEqual(ids);
+      }, 20_000);
+    await becomes([1]);
+
+    await first.stop();
+    await early.abort();
+    await start(first.asapAddress);
+    await register(2);
+    await becomes([2, 1]);
+    pool.reportFailure(1);
+    await becomes([2]);
+  },
+);
