@@ -20,6 +20,8 @@ export interface CliProcessOptions {
   readonly within?: readonly string[];
   /** A program to run instead of the command. */
   readonly program?: string;
+  /** Gets each line of its output as it arrives. */
+  readonly onLine?: (line: string) => void;
 }
 
 /** A real `rserpool` process, which runs the built command. Its standard input stays open until `endInput`. */
@@ -32,7 +34,7 @@ export class CliProcess {
 
   constructor(
     args: readonly string[],
-    { nodeOptions = [], within = [], program = launcher }: CliProcessOptions = {},
+    { nodeOptions = [], within = [], program = launcher, onLine }: CliProcessOptions = {},
   ) {
     const [command = '', ...others] = [...within, process.execPath, ...nodeOptions, program, ...args];
     this.#child = spawn(command, others, { stdio: ['pipe', 'pipe', 'pipe'] });
@@ -42,12 +44,17 @@ export class CliProcess {
       this.#wake();
     });
     this.#child.stdin?.on('error', () => undefined); // EPIPE if it has already exited
-    this.#read(this.#child.stdout, this.#lines);
-    this.#read(this.#child.stderr, this.#errorLines);
+    this.#read(this.#child.stdout, this.#lines, onLine);
+    this.#read(this.#child.stderr, this.#errorLines, onLine);
   }
 
   get pid(): number {
     return this.#child.pid ?? 0;
+  }
+
+  /** The signal that has ended it. */
+  get signal(): NodeJS.Signals | null {
+    return this.#child.signalCode;
   }
 
   get stdout(): string {
@@ -102,10 +109,11 @@ export class CliProcess {
     return { code: this.#child.exitCode, stdout: this.stdout, stderr: this.stderr };
   }
 
-  #read(stream: NodeJS.ReadableStream | null, lines: string[]): void {
+  #read(stream: NodeJS.ReadableStream | null, lines: string[], onLine: CliProcessOptions['onLine']): void {
     if (stream === null) return;
     createInterface({ input: stream }).on('line', (line) => {
       lines.push(line);
+      onLine?.(line);
       this.#wake();
     });
   }

@@ -2,6 +2,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { CliProcess } from '../cli-process.ts';
+import type { CliProcessOptions } from '../cli-process.ts';
 
 let lans = 0;
 
@@ -116,6 +117,13 @@ export class Machine {
     ip('-n', this.#switch, 'link', 'set', this.#port, 'mtu', sizeBytes);
   }
 
+  /** Limits the rate from and to this machine. Packets that would wait for longer than `queueMs` are dropped. */
+  limitRate(bitsPerSecond: number, queueMs: number): void {
+    const bucket = ['root', 'tbf', 'rate', `${bitsPerSecond}bit`, 'burst', '16k', 'latency', `${queueMs}ms`];
+    this.exec('tc', 'qdisc', 'replace', 'dev', 'eth0', ...bucket);
+    ip('netns', 'exec', this.#switch, 'tc', 'qdisc', 'replace', 'dev', this.#port, ...bucket);
+  }
+
   /** Writes the /etc/hosts of this machine. Call it before the first process starts. */
   setHosts(...lines: readonly string[]): void {
     mkdirSync(this.#etc, { recursive: true });
@@ -133,23 +141,28 @@ export class Machine {
 
   /** Starts an `rserpool` process on this machine. */
   run(...args: readonly string[]): CliProcess {
-    return this.#start(args);
+    return this.runNode(args);
   }
 
   /** Starts an `rserpool` process with these variables. */
   runWith(environment: Readonly<Record<string, string>>, ...args: readonly string[]): CliProcess {
-    return this.#start(args, undefined, environment);
+    return this.runNode(args, environment);
   }
 
   /** Starts another program for Node. */
   runProgram(program: string, environment: Readonly<Record<string, string>>): CliProcess {
-    return this.#start([], program, environment);
+    return this.runNode([], environment, { program });
   }
 
-  #start(args: readonly string[], program?: string, environment = {}): CliProcess {
-    const variables = Object.entries(environment).map(([name, value]) => `${name}=${String(value)}`);
+  /** Starts `rserpool`, or the program of the options. */
+  runNode(
+    args: readonly string[],
+    environment: Readonly<Record<string, string>> = {},
+    options: Omit<CliProcessOptions, 'within'> = {},
+  ): CliProcess {
+    const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
     const within = ['ip', 'netns', 'exec', this.#name, 'env', ...variables];
-    const started = new CliProcess(args, program === undefined ? { within } : { within, program });
+    const started = new CliProcess(args, { ...options, within });
     this.#processes.push(started);
     return started;
   }

@@ -9,13 +9,7 @@ export interface Impairments {
   /** A packet that waits so long that later ones pass it. */
   readonly reorderingRate?: number;
   readonly delayMs?: number;
-  /** A packet with one bit flipped. */
-  readonly corruptionRate?: number;
-  /** Packets in the other direction are left alone. Default: both have all this. */
-  readonly only?: Direction;
 }
-
-type Direction = 'to-server' | 'to-client';
 
 const reorderedMs = 5;
 
@@ -28,7 +22,7 @@ export class LossyRelay {
   readonly udpPort: number;
   /** May change at any time. */
   impairments: Impairments;
-  readonly counts = { forwarded: 0, lost: 0, duplicated: 0, reordered: 0, corrupted: 0 };
+  readonly counts = { forwarded: 0, lost: 0, duplicated: 0, reordered: 0 };
   readonly #front: Socket;
   readonly #target: { readonly address: string; readonly udpPort: number };
   readonly #random: () => number;
@@ -85,31 +79,21 @@ export class LossyRelay {
     const opening = known ?? this.#openBack(address, udpPort);
     if (known === undefined) this.#backs.set(key, opening);
     const back = await opening;
-    this.#carry(packet, 'to-server', () => back.send(packet, this.#target.udpPort, this.#target.address));
+    this.#carry(() => back.send(packet, this.#target.udpPort, this.#target.address));
   }
 
   async #openBack(address: string, udpPort: number): Promise<Socket> {
     const back = await bound(address);
-    back.on('message', (packet) =>
-      this.#carry(packet, 'to-client', () => this.#front.send(packet, udpPort, address)),
-    );
+    back.on('message', (packet) => this.#carry(() => this.#front.send(packet, udpPort, address)));
     return back;
   }
 
-  #carry(packet: Uint8Array, direction: Direction, send: () => void): void {
-    const { only = direction } = this.impairments;
-    const impairments = only === direction ? this.impairments : {};
-    const { lossRate = 0, duplicationRate = 0, reorderingRate = 0, delayMs = 0 } = impairments;
-    const { corruptionRate = 0 } = impairments;
+  #carry(send: () => void): void {
+    const { lossRate = 0, duplicationRate = 0, reorderingRate = 0, delayMs = 0 } = this.impairments;
     if (this.#isClosed) return;
     if (this.#isCut || this.#random() < lossRate) {
       this.counts.lost += 1;
       return;
-    }
-    if (corruptionRate > 0 && this.#random() < corruptionRate) {
-      this.counts.corrupted += 1;
-      const at = Math.floor(this.#random() * packet.length);
-      packet[at] = (packet[at] ?? 0) ^ (1 << Math.floor(this.#random() * 8));
     }
     const isDuplicated = this.#random() < duplicationRate;
     const isReordered = this.#random() < reorderingRate;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { growthProblems, userProblems, viewProblem } from './judge.ts';
+import { growthProblems, ledgerProblems, userProblems, viewProblem } from './judge.ts';
 
 const user = {
   ...{ user: 'user 1', sent: 10, answered: 10, lost: 0, resent: 2, duplicated: 2, unknown: 0 },
@@ -25,16 +25,39 @@ test.each([
 });
 
 const mebibyte = 1024 * 1024;
-const memory = { heapBytes: 10 * mebibyte, residentBytes: 80 * mebibyte, descriptors: 30 };
+const memory = {
+  heapBytes: 10 * mebibyte,
+  bufferBytes: mebibyte,
+  residentBytes: 80 * mebibyte,
+  descriptors: 30,
+};
 
-test('temporary memory is not growth, but lasting memory is', () => {
-  const peak = { ...memory, heapBytes: 20 * mebibyte };
-  expect(growthProblems('p', [memory], [memory, peak])).toEqual([]);
-  expect(growthProblems('p', [memory], [peak, peak])).toEqual([expect.stringContaining('heapBytes grew')]);
-  expect(growthProblems('p', [memory], [{ ...memory, descriptors: 47 }])).toEqual([
-    'p: descriptors grew from 30 to 47, allowed 46',
+test('finds growth of memory and descriptors', () => {
+  const grown = (more: Partial<typeof memory>): readonly string[] =>
+    growthProblems('p', memory, { ...memory, ...more });
+  expect(grown({ heapBytes: 11 * mebibyte, descriptors: 46 })).toEqual([]);
+  expect(grown({ heapBytes: 20 * mebibyte })).toEqual([expect.stringContaining('heapBytes grew')]);
+  expect(grown({ bufferBytes: 6 * mebibyte })).toEqual([expect.stringContaining('bufferBytes grew')]);
+  expect(grown({ residentBytes: 300 * mebibyte })).toEqual([expect.stringContaining('residentBytes grew')]);
+  expect(grown({ descriptors: 47 })).toEqual(['p: descriptors grew from 30 to 47, allowed 46']);
+});
+
+test('each order has one charge of its own, with its amount', () => {
+  const charges = new Map(Object.entries({ a: 450, b: 900 }));
+  const [a, b] = [
+    ['a', 450],
+    ['b', 900],
+  ] as const;
+  expect(ledgerProblems(charges, [a, b], 0)).toEqual([]);
+  expect(ledgerProblems(charges, [a], 1)).toEqual([]);
+  expect(ledgerProblems(charges, [a], 0)).toEqual(['1 charges have no receipt, allowed 0: b']);
+  expect(ledgerProblems(charges, [a, b, a], 0)).toEqual(['two orders have the charge a']);
+  expect(ledgerProblems(charges, [a, b, ['c', 1]], 0)).toEqual([
+    'order c: expected a charge of 1 cents, got none',
   ]);
-  expect(growthProblems('p', [memory], [])).toEqual(['p: did not report its memory']);
+  expect(ledgerProblems(charges, [a, ['b', 800]], 1)).toEqual([
+    'order b: expected a charge of 800 cents, got 900',
+  ]);
 });
 
 test('registrars agree if each knows all living components and the same homes', () => {

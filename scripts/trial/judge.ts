@@ -1,13 +1,7 @@
+// Judges the end of a run. `blame.ts` judges what happens on the way.
 import { z } from 'zod';
-import type { DemoUserResult } from '../../src/demo/demo-result.ts';
-
-/** Resources of a process after garbage collection. */
-export const memorySchema = z.object({
-  heapBytes: z.number(),
-  residentBytes: z.number(),
-  descriptors: z.number(),
-});
-export type Memory = z.infer<typeof memorySchema>;
+import type { DemoUserResult } from '../../packages/cli/src/demo/demo-result.ts';
+import type { Memory } from './events.ts';
 
 /** There is always a healthy element, so a session without a reply for half a minute hangs. */
 const maxAnswerMs = 30_000;
@@ -34,27 +28,44 @@ export function userProblems(result: DemoUserResult): readonly string[] {
 
 /** How much a process may grow until the end of the run. docs/testing.md explains the values. */
 const tolerances = {
-  heapBytes: { part: 0.1, more: 1.5 * 1024 * 1024 },
-  residentBytes: { part: 0.35, more: 32 * 1024 * 1024 },
+  heapBytes: { part: 0.1, more: 4 * 1024 * 1024 },
+  bufferBytes: { part: 0, more: 4 * 1024 * 1024 },
+  residentBytes: { part: 0.35, more: 128 * 1024 * 1024 },
   descriptors: { part: 0, more: 16 },
 } as const;
 
-/** Finds growth above the tolerances. To ignore temporary memory, it compares the maximum of `before` with the minimum of `after`. */
-export function growthProblems(
-  name: string,
-  before: readonly Memory[],
-  after: readonly Memory[],
-): readonly string[] {
-  if (before.length === 0 || after.length === 0) return [`${name}: did not report its memory`];
-  return (['heapBytes', 'residentBytes', 'descriptors'] as const).flatMap((what) => {
-    const from = Math.max(...before.map((memory) => memory[what]));
-    const to = Math.min(...after.map((memory) => memory[what]));
+/** Finds growth above the tolerances between two times without traffic. */
+export function growthProblems(name: string, before: Memory, after: Memory): readonly string[] {
+  return (Object.keys(tolerances) as (keyof Memory)[]).flatMap((what) => {
+    const [from, to] = [before[what], after[what]];
     const allowed = Math.floor(from * (1 + tolerances[what].part) + tolerances[what].more);
     return to > allowed ? [`${name}: ${what} grew from ${from} to ${to}, allowed ${allowed}`] : [];
   });
 }
 
-/** The state that a registrar serves at `/state`. */
+/**
+ * Holds the ledger of the payment service against the receipts of the visitors. Both have cents by idempotency key.
+ * @param unanswered orders that may have been charged, although their visitors never got a receipt
+ */
+export function ledgerProblems(
+  charges: ReadonlyMap<string, number>,
+  receipts: readonly (readonly [key: string, cents: number])[],
+  unanswered: number,
+): readonly string[] {
+  const unclaimed = new Map(charges);
+  const problems = receipts.flatMap(([key, cents]) => {
+    if (charges.get(key) !== cents)
+      return `order ${key}: expected a charge of ${cents} cents, got ${charges.get(key) ?? 'none'}`;
+    return unclaimed.delete(key) ? [] : `two orders have the charge ${key}`;
+  });
+  if (unclaimed.size > unanswered)
+    problems.push(
+      `${unclaimed.size} charges have no receipt, allowed ${unanswered}: ${[...unclaimed.keys()].slice(0, 5).join(' ')}`,
+    );
+  return problems;
+}
+
+/** What `rserpool dump --json` prints. */
 export const viewSchema = z.object({
   registrarId: z.number(),
   pools: z.array(
@@ -88,6 +99,7 @@ export function viewProblem(
     homes.map((elements) =>
       elements
         .map((element) => `${ids([element.elementId])} at ${ids([element.homeRegistrarId])}`)
+        .sort()
         .join(', '),
     ),
   );

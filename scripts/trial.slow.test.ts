@@ -1,0 +1,35 @@
+// One round of the trial, on all transports side by side: docs/testing.md.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { beforeAll, describe, test } from 'vitest';
+import { whyNoNetworks } from '../packages/cli/test/network/lan.ts';
+import { install } from './trial/install.ts';
+import { runTrial } from './trial/run-trial.ts';
+import { transports } from './trial/schedule.ts';
+
+describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('the trial', () => {
+  let project = '';
+
+  beforeAll(async () => {
+    const cwd = fileURLToPath(new URL('..', import.meta.url));
+    execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts'], { cwd });
+    project = mkdtempSync(join(tmpdir(), 'rserpool-project-'));
+    await install(project);
+    return () => rmSync(project, { recursive: true });
+  });
+
+  test.concurrent.for(transports)(
+    'nothing is wrong, lost or stuck on %s',
+    { timeout: 900_000 },
+    async (transport, { expect, signal }) => {
+      const { failure, counts } = await runTrial({ transport, minutes: 2, seed: 1, project, signal });
+      if (failure !== undefined) expect.fail(failure);
+      // Without these, the judge has seen nothing.
+      for (const name of ['operations', 'orders', 'failovers']) expect(counts[name], name).toBeGreaterThan(0);
+    },
+  );
+});

@@ -1,0 +1,112 @@
+import { expect, test } from 'vitest';
+import { unexcused } from './blame.ts';
+import type { History, Party } from './blame.ts';
+import type { Mishap, TimedReport } from './events.ts';
+import type { Fault, LineFaultKind, ProcessFaultKind } from './schedule.ts';
+
+const client = { name: 'client-1', host: 1 };
+const [near, far] = [
+  { name: 'files-1', host: 1 },
+  { name: 'files-2', host: 2 },
+];
+const times = { atMs: 0, durationMs: 0 };
+const server = (kind: ProcessFaultKind, member: string): Fault => ({ ...times, on: 'server', kind, member });
+const line = (kind: LineFaultKind, host: number): Fault => ({ ...times, on: 'line', kind, host });
+const outage: Fault = { ...times, on: 'all registrars', kind: 'kill' };
+const now = { sinceMs: 20_000, atMs: 20_000 };
+const left = (elementId: number, reason = 'silent'): TimedReport => ({
+  event: 'left',
+  elementId,
+  reason,
+  ...now,
+});
+const mishap = (more: Partial<Mishap>): TimedReport => ({
+  event: 'mishap',
+  episode: 'reads 1',
+  kind: 'lost',
+  text: 'read()',
+  ...now,
+  ...more,
+});
+
+/** Faults last from 10 s to 15 s. The element 3 has ended. */
+function complaints(
+  report: TimedReport,
+  faults: readonly Fault[] = [],
+  ...others: [Party, TimedReport][]
+): readonly string[] {
+  const history: History = {
+    faults: faults.map((fault) => ({ fault, fromMs: 10_000, toMs: 15_000 })),
+    reports: [...others.map(([by, other]) => ({ by, report: other })), { by: client, report }],
+    elements: new Map([
+      [1, { server: near, toMs: Infinity }],
+      [2, { server: far, toMs: Infinity }],
+      [3, { server: far, toMs: 1_000 }],
+    ]),
+  };
+  return unexcused(history).map(({ text }) => text);
+}
+
+test.each<[string, TimedReport, Fault[]]>([
+  ['it was stopped', left(2), [server('stop', 'files-2')]],
+  ['it was drained', left(2, 'closed'), [server('drain', 'files-2')]],
+  ['it has ended, however long ago', left(3), []],
+  ['its line was cut', left(2), [line('cut', 2)]],
+  ['the line of the client was cut', left(2), [line('cut-inward', 1)]],
+])('a client may leave a server if %s', (_, report, faults) => {
+  expect(complaints(report, faults)).toEqual([]);
+});
+
+test.each<[string, TimedReport, Fault[]]>([
+  ['nothing has happened', left(2), []],
+  ['another one was stopped', left(2), [server('stop', 'files-1')]],
+  ['it is only slow', left(2), [server('slow', 'files-2')]],
+  ['its line is only slow', left(2), [line('throttle', 2)]],
+  ['no line is between them', left(1), [line('cut', 1)]],
+  ['another line was cut', left(2), [line('cut', 3)]],
+  ['the registrars are down', left(2), [outage]],
+  [
+    'the fault is long over',
+    { ...left(2), sinceMs: 28_000, atMs: 28_000 } as TimedReport,
+    [server('stop', 'files-2')],
+  ],
+  [
+    'the fault comes later',
+    { ...left(2), sinceMs: 9_000, atMs: 9_000 } as TimedReport,
+    [server('stop', 'files-2')],
+  ],
+])('a server is healthy if %s', (_, report, faults) => {
+  expect(complaints(report, faults)).toEqual([expect.stringContaining('client-1: left the healthy server')]);
+});
+
+test('a server without a processor may be left', () => {
+  const starved: TimedReport = { event: 'starved', sinceMs: 14_000, atMs: 21_000 };
+  expect(complaints(left(2), [], [far, starved])).toEqual([]);
+  expect(complaints(left(2), [], [near, starved])).toHaveLength(1);
+});
+
+test('no fault of registrars excuses a pool that does not answer', () => {
+  const silence: TimedReport = { event: 'outage', pool: 'carts', sinceMs: 14_000, atMs: 20_000 };
+  expect(complaints(silence, [outage])).toEqual([
+    'client-1: no answer from the healthy pool carts for 6000 ms',
+  ]);
+  expect(complaints(silence, [server('stop', 'carts-2')])).toEqual([]);
+});
+
+test('only the documented errors are excused, and only by their causes', () => {
+  const all = [server('kill', 'files-2'), line('reset', 2), outage];
+  for (const kind of ['wrong', 'lost', 'stuck'] as const)
+    expect(complaints(mishap({ kind }), all)).toEqual([`client-1: ${kind} in 'reads 1': read()`]);
+  const upload = (uploadBytes: number): TimedReport => mishap({ code: 'upload-lost', uploadBytes });
+  expect(complaints(upload(17_000_000), all)).toEqual([]);
+  expect(complaints(upload(16_000_000), all)).toHaveLength(1);
+  expect(complaints(upload(17_000_000), [outage])).toHaveLength(1);
+  expect(complaints(mishap({ code: 'gave-up' }), all)).toEqual([]);
+  expect(complaints(mishap({ code: 'gave-up' }), [server('kill', 'files-2')])).toHaveLength(1);
+});
+
+test('a command may exceed its time to leave only if a peer may be out of reach', () => {
+  const haste: TimedReport = { event: 'left-in-haste', ...now };
+  expect(complaints(haste, [line('cut', 1)])).toEqual([]);
+  expect(complaints(haste, [server('restart', 'client-1')])).toEqual(['client-1: could not leave in order']);
+});

@@ -1,0 +1,72 @@
+// Makes the seeded traffic. The lines "go" and "rest" on standard input start and stop it, and the end of the input ends the process.
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cart } from '../../../examples/shop/carts.ts';
+import { Draw } from '../draw.ts';
+import { report } from '../events.ts';
+import { Examiner } from '../traffic/examiner.ts';
+import type { Episode } from '../traffic/examiner.ts';
+import type { Folder, files } from '../traffic/file-service.ts';
+import { fileEpisodes } from '../traffic/file-episodes.ts';
+import { shopEpisodes } from '../traffic/shop-episodes.ts';
+import { connect } from './observed.ts';
+
+/** The average of a lane. It leaves a small machine room for three trials at once. */
+const laneBytesPerMs = 1_000;
+/** What an operation counts as in that. */
+const operationBytes = 6_000;
+/** After an episode, a lane also rests for as long as that took, up to this time. So a busy machine gets less traffic. */
+const breatherMs = 5_000;
+
+const [seed = '', name = ''] = process.argv.slice(2);
+const pools = {
+  carts: connect<typeof Cart>('carts'),
+  files: connect<typeof files>('files'),
+  folders: connect<typeof Folder>('folders'),
+};
+const shop = shopEpisodes(pools.carts, Cart, report);
+const file = fileEpisodes(pools);
+const examiner = new Examiner(report);
+
+/** Lanes run side by side. Each plays its episodes one after the other, in shuffled rounds. Another kind of traffic is another lane. */
+const lanes = Object.entries({
+  shop: [shop.visitors, shop.bigCart],
+  calls: [file.reads, file.writes, file.folders],
+  streams: [file.downloads, file.uploads],
+  // Small and steady, so that no time without an answer goes unseen.
+  pulse: [shop.glance],
+}).map(([lane, episodes]) => rounds(lane, episodes));
+
+/** An episode depends only on the seed and its name, not on how those before it went. */
+function* rounds(lane: string, episodes: readonly Episode[]): Generator<readonly [string, Episode], never> {
+  const draw = new Draw(Number(seed), `${name} ${lane}`);
+  for (let round = 1; ; round++)
+    for (const episode of draw.shuffled(episodes)) yield [`${name} ${episode.name} ${round}`, episode];
+}
+
+async function play(lane: (typeof lanes)[number], signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const [title, episode] = lane.next().value;
+    const startMs = performance.now();
+    const { operations, sizeBytes } = await examiner.run(title, episode, new Draw(Number(seed), title));
+    report({ event: 'episode', name: episode.name, operations, sizeBytes });
+    const shareMs = (sizeBytes + operations * operationBytes) / laneBytesPerMs;
+    const tookMs = performance.now() - startMs;
+    const pauseMs = Math.max(250, shareMs - tookMs, Math.min(breatherMs, tookMs));
+    await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+  }
+}
+
+let rest = new AbortController();
+let playing: Promise<unknown> = Promise.resolve();
+report({ event: 'resting' });
+for await (const line of createInterface({ input: process.stdin })) {
+  rest.abort();
+  await playing;
+  if (line === 'rest') report({ event: 'resting' });
+  else {
+    rest = new AbortController();
+    playing = Promise.all(lanes.map((lane) => play(lane, rest.signal)));
+  }
+}
+await Promise.all(Object.values(pools).map((pool) => pool.close()));

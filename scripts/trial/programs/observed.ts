@@ -1,0 +1,56 @@
+// `serve` and `connect` with observers. The bundler gives examples/shop this module for 'rserpool', so the shop runs unchanged.
+import * as library from 'rserpool';
+import type { Log, Pool, ServeOptions } from 'rserpool';
+import { nowMs, report } from '../events.ts';
+import { patienceMs } from '../traffic/examiner.ts';
+
+export { CallError } from 'rserpool';
+
+function reportLeft(elementId: number, reason: string): void {
+  report({ event: 'left', elementId, reason, sinceMs: nowMs() });
+}
+
+const log: Log = (level, event, fields) => {
+  // `onFailover` tells of a session only when that goes on, which may be much later, and not of a server that never answered.
+  if (event === 'failover') reportLeft(Number(fields?.['elementId']), String(fields?.['reason']));
+  if (level !== 'debug') console.error(level, event, JSON.stringify(fields));
+};
+
+/** @returns a function to call for each call that a server of the pool gets */
+export function workReporter(pool: string): () => void {
+  let reportedMs = 0;
+  return () => {
+    if (nowMs() - reportedMs < 1_000) return;
+    reportedMs = nowMs();
+    report({ event: 'work', pool });
+  };
+}
+
+/** Does nothing unless TRIAL_POOLS names the pool, so that any process can import a service for its class. */
+export async function serve(
+  pool: string,
+  handlers: object,
+  options: ServeOptions<object, unknown>,
+): Promise<void> {
+  if (process.env['TRIAL_POOLS']?.split(',').includes(pool) !== true) return;
+  const onWork = workReporter(pool);
+  const around: library.ServerHook = (_, next) => (onWork(), next());
+  // The file service reports its work itself, so that servers without hooks are tried too.
+  const hooks = pool === 'carts' || pool === 'payments' ? { around } : {};
+  const { id: elementId } = await library.serve<object>(pool, handlers, {
+    ...options,
+    ...hooks,
+    log,
+    timeoutMs: patienceMs, // all registrars may be down
+  });
+  report({ event: 'joined', pool, elementId });
+}
+
+export function connect<H extends object>(pool: string): Pool<H> {
+  return library.connect<H>(pool, {
+    log,
+    timeoutMs: 10 * patienceMs, // the examiner judges by progress, which depends less on the machine
+    // A server that sheds a session keeps its connection.
+    onFailover: ({ from, reason }) => reason === 'rejected' && reportLeft(from.elementId, reason),
+  });
+}

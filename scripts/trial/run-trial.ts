@@ -1,0 +1,186 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { demoUserSummary } from '../../packages/cli/src/demo/demo-result.ts';
+import type { History } from './blame.ts';
+import { nowMs } from './events.ts';
+import type { Memory, TimedReport } from './events.ts';
+import { runRound, slowLine } from './faults.ts';
+import { Journal } from './journal.ts';
+import { growthProblems, ledgerProblems, userProblems, viewProblem } from './judge.ts';
+import { until } from './member.ts';
+import { schedule, slowHost } from './schedule.ts';
+import type { Transport } from './schedule.ts';
+import { Site, registrarId } from './site.ts';
+
+export interface TrialOptions {
+  readonly transport: Transport;
+  /** Of traffic with faults. */
+  readonly minutes: number;
+  readonly seed: number;
+  /** A folder that `install` has filled. Runs can share it. */
+  readonly project: string;
+  /** Gets a line for each step of the run. */
+  readonly progress?: (line: string) => void;
+  readonly signal?: AbortSignal;
+  /** Keeps the log of a run that passes. */
+  readonly keepsLog?: boolean;
+}
+
+export interface TrialResult {
+  /** For people: what went wrong, how to repeat the run, and where its log is. Undefined if all is well. */
+  readonly failure: string | undefined;
+  readonly counts: Readonly<Record<string, number>>;
+  /** By process: after the warm-up, and at the end. */
+  readonly memory: Readonly<Record<string, readonly Memory[]>>;
+}
+
+const warmUpMs = 8_000;
+/** Clients avoid a server that has failed for 30 s, and chance decides which one gets a call. */
+const workLimitMs = 90_000;
+const shownProblems = 12;
+
+/** Runs seeded traffic under seeded faults, and judges it: see docs/testing.md. */
+export async function runTrial(options: TrialOptions): Promise<TrialResult> {
+  const { transport, minutes, seed, project, progress = () => undefined } = options;
+  const folder = mkdtempSync(join(tmpdir(), `rserpool-trial-${transport}-`));
+  const journal = new Journal(join(folder, 'all.log'), progress);
+  const site = new Site({ transport, seed, project, folder, journal });
+  const over = new AbortController();
+  const signal = AbortSignal.any([over.signal, ...(options.signal ? [options.signal] : [])]);
+  const memory: Record<string, Memory[]> = {};
+  const interrupted = new Promise<never>((_, reject) =>
+    signal.addEventListener('abort', () => reject(new Error('interrupted'))),
+  );
+  await Promise.race([conduct(site, journal, memory, { ...options, signal }), interrupted]).catch(
+    (thrown: unknown) => journal.problem(thrown instanceof Error ? thrown.message : String(thrown)),
+  );
+  over.abort();
+  await site.close();
+  const problems = journal.verdict();
+  const result = { failure: undefined, counts: countsOf(journal.history), memory };
+  for (const problem of problems) journal.write('VERDICT', problem);
+  if (problems.length === 0) {
+    if (options.keepsLog === true) progress(`the output of every process: ${journal.file}`);
+    else rmSync(folder, { recursive: true });
+    return result;
+  }
+  const failure = [
+    `The trial has failed on ${transport} with ${problems.length} problems. The first ones:`,
+    ...problems.slice(0, shownProblems),
+    `All problems, and the output of every process: ${journal.file}`,
+    `The same traffic and faults: npm run trial -- --transport ${transport} --seed ${seed} --minutes ${minutes}`,
+  ];
+  return { ...result, failure: failure.join('\n') };
+}
+
+async function conduct(
+  site: Site,
+  journal: Journal,
+  memory: Record<string, Memory[]>,
+  { transport, seed, minutes, signal }: TrialOptions & { readonly signal: AbortSignal },
+): Promise<void> {
+  const clients = site.of('client');
+  const complain = (thrown: unknown): void => journal.problem((thrown as Error).message);
+  site.machine(slowHost).limitRate(...slowLine.usual);
+  await site.start();
+  await until(() => disagreement(site), 1_000);
+  journal.note(`${site.members.length} processes are ready`);
+  for (const client of clients) client.go();
+  await Promise.all([sleep(warmUpMs), transport === 'tls' && checkRoles(site, journal)]);
+  await Promise.all(clients.map((client) => client.rest()));
+  await Promise.all(site.members.map(async (member) => (memory[member.name] = [await member.memory()])));
+
+  for (const client of clients) client.go();
+  for (const tracks of schedule(transport, seed, minutes)) await runRound(site, tracks, journal, signal);
+  journal.note('all faults are over');
+  const calmSinceMs = nowMs();
+  await until(() => disagreement(site), 2_000, 30_000).catch(complain);
+  await until(() => idleServer(site, journal.history, calmSinceMs), 500, workLimitMs).catch(complain);
+  await Promise.all(clients.map((client) => client.rest()));
+  journal.note('the traffic is over');
+
+  // Servers hold idle sessions and closed connections for some seconds.
+  const shrunk = site.members.map((member) =>
+    until(
+      async () => {
+        const [before] = memory[member.name] ?? [];
+        const after = await member.memory();
+        if (before === undefined) return undefined;
+        memory[member.name] = [before, after];
+        return growthProblems(member.name, before, after)[0];
+      },
+      2_000,
+      30_000,
+    ).catch(complain),
+  );
+  await Promise.all(shrunk);
+  for (const roles of [['client', 'ping'], ['server'], ['registrar']] as const)
+    await Promise.all(roles.flatMap((role) => site.of(role)).map((member) => member.end()));
+  const receipts = reportsOf(journal.history, 'receipt').map(({ key, cents }) => [key, cents] as const);
+  const unanswered = reportsOf(journal.history, 'ordering').length - receipts.length;
+  const problems = [
+    ...site.of('ping').flatMap((ping) => userProblems(demoUserSummary(ping.name, ping.last('summary')))),
+    ...ledgerProblems(site.charges(), receipts, unanswered),
+  ];
+  for (const problem of problems) journal.problem(problem);
+  journal.note('all processes have ended');
+}
+
+/** Only the carts may charge. */
+async function checkRoles(site: Site, journal: Journal): Promise<void> {
+  const { stderr } = await site.run(1, 'web', 'call', 'payments', 'charge', '1');
+  if (!stderr.includes('access denied'))
+    journal.problem(`a client without the role was not denied: ${stderr}`);
+}
+
+async function disagreement(site: Site): Promise<string | undefined> {
+  const registrars = site.of('registrar');
+  const views = await Promise.all(registrars.map((registrar) => site.viewOf(registrar)));
+  const elements = site.of('server').flatMap(({ elementIds }) => elementIds);
+  return viewProblem(views, { registrars: registrars.map(registrarId), elements });
+}
+
+/** Names the servers of calls that have had none since a time. */
+function idleServer(site: Site, { reports }: History, sinceMs: number): string | undefined {
+  const recent = reports.filter(({ report }) => report.atMs > sinceMs);
+  const idle = site
+    .of('server')
+    .filter((server) => server.last('joined') !== undefined)
+    .flatMap((server) =>
+      server.pools
+        .filter(
+          (pool) =>
+            !recent.some(
+              ({ by, report }) => by === server && report.event === 'work' && report.pool === pool,
+            ),
+        )
+        .map((pool) => `${server.name} in ${pool}`),
+    );
+  return idle.length === 0 ? undefined : `healthy servers get no work: ${idle.join(', ')}`;
+}
+
+function reportsOf<Name extends TimedReport['event']>(
+  { reports }: History,
+  name: Name,
+): (TimedReport & { event: Name })[] {
+  return reports
+    .map(({ report }) => report)
+    .filter((report): report is TimedReport & { event: Name } => report.event === name);
+}
+
+/** In a run that passes, all failovers, outages and errors are excused ones. */
+function countsOf(history: History): TrialResult['counts'] {
+  const episodes = reportsOf(history, 'episode');
+  return {
+    faults: history.faults.length,
+    operations: episodes.reduce((sum, { operations }) => sum + operations, 0),
+    megabytes: Math.round(episodes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 1e6),
+    orders: reportsOf(history, 'receipt').length,
+    failovers: reportsOf(history, 'left').length,
+    outages: reportsOf(history, 'outage').length,
+    errors: reportsOf(history, 'mishap').length,
+    starved: reportsOf(history, 'starved').length,
+  };
+}

@@ -1,0 +1,110 @@
+// The faults of a run, drawn from its seed.
+import { Draw } from './draw.ts';
+
+export const transports = ['tls', 'tcp', 'sctp-udp'] as const;
+export type Transport = (typeof transports)[number];
+
+export const hosts = [1, 2, 3] as const;
+export const slowHost = 3;
+/** Each host has a server of each. */
+export const services = ['carts', 'payments', 'files', 'ping-pong'] as const;
+export const clientHosts = [1, 2] as const;
+/** Nothing is killed there but the registrar, so that growth has time to show. */
+const lastingHost = 1;
+
+export type ProcessFaultKind = 'kill' | 'replace' | 'stop' | 'slow' | 'restart' | 'drain';
+export type LineFaultKind = 'throttle' | 'cut' | 'cut-inward' | 'cut-outward' | 'loss' | 'corrupt' | 'reset';
+
+export type Fault = { readonly atMs: number; readonly durationMs: number } & (
+  | {
+      readonly on: 'server' | 'registrar' | 'client';
+      readonly kind: ProcessFaultKind;
+      readonly member: string;
+    }
+  | { readonly on: 'line'; readonly kind: LineFaultKind; readonly host: number }
+  | { readonly on: 'all registrars'; readonly kind: 'kill' }
+);
+
+/** Faults that follow each other. The tracks of a round run side by side, and have no target in common. */
+export type Track = readonly Fault[];
+
+export const roundMs = 120_000;
+/** Without faults, until nothing of the last round can excuse anything. */
+const calmMs = 15_000;
+/** All registrars are down for a part of this time. The rest shows what their return does. */
+const outageSlotMs = 25_000;
+
+export function lineFaults(transport: Transport): readonly LineFaultKind[] {
+  const common = ['throttle', 'cut', 'cut-inward', 'cut-outward', 'loss'] as const;
+  // Nothing protects plain TCP from a wrong bit, and UDP has no resets.
+  const own = { tls: ['corrupt', 'reset'], tcp: ['reset'], 'sctp-udp': ['corrupt'] } as const;
+  return [...common, ...own[transport]];
+}
+
+/** Each round has every kind of fault. Times count from the start of their round. */
+export function schedule(transport: Transport, seed: number, minutes: number): readonly (readonly Track[])[] {
+  const rounds = Math.ceil((minutes * 60_000) / roundMs);
+  return Array.from({ length: rounds }, (_, round) => {
+    const leftMs = minutes * 60_000 - round * roundMs;
+    // The registrar that lasts does so in the second half.
+    const tracks = roundOf(new Draw(seed, `round ${round}`), transport, round, round < rounds / 2);
+    return tracks.map((track) => track.filter(({ atMs }) => atMs < leftMs));
+  });
+}
+
+function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boolean): readonly Track[] {
+  const afterOutageMs = calmMs + outageSlotMs;
+  // In every other round nothing else happens during the outage, so that nothing excuses a pause.
+  const fromMs = hasOutage && round % 2 === 0 ? afterOutageMs : calmMs;
+  const slots = <Kind>(
+    kinds: readonly Kind[],
+    startMs = fromMs,
+  ): { kind: Kind; atMs: number; durationMs: number }[] => {
+    const slotMs = Math.floor((roundMs - startMs) / kinds.length);
+    return draw.shuffled(kinds).map((kind, index) => {
+      const longestMs = Math.min(14_000, slotMs - 2_000);
+      // A line must be slow for longer than any timeout for silence, and a stop is most telling if it is.
+      const durationMs = draw.integer(kind === 'throttle' || kind === 'stop' ? 8_000 : 2_000, longestMs);
+      return { kind, atMs: startMs + index * slotMs + draw.integer(0, longestMs - durationMs), durationMs };
+    });
+  };
+  const hostFor = (kind: ProcessFaultKind, among: readonly number[] = hosts): number =>
+    draw.oneOf(among.filter((host) => host !== lastingHost || ['stop', 'slow', 'drain'].includes(kind)));
+  const servers = (among: readonly string[]): Track =>
+    slots<ProcessFaultKind>(['kill', 'stop', 'slow', 'restart', 'drain']).map((slot) => ({
+      ...slot,
+      on: 'server',
+      member: `${draw.oneOf(among)}-${hostFor(slot.kind)}`,
+    }));
+  const outage: Fault = {
+    on: 'all registrars',
+    kind: 'kill',
+    atMs: calmMs,
+    durationMs: draw.integer(8_000, 15_000),
+  };
+  const registrars = slots<ProcessFaultKind>(
+    ['kill', 'replace', 'stop', 'slow', 'restart'],
+    hasOutage ? afterOutageMs : calmMs,
+  ).map((slot): Fault => ({ ...slot, on: 'registrar', member: `registrar-${hostFor(slot.kind)}` }));
+  return [
+    hasOutage ? [outage, ...registrars] : registrars,
+    servers(['files']),
+    servers(services.filter((service) => service !== 'files')),
+    slots(lineFaults(transport)).map((slot) => ({
+      ...slot,
+      on: 'line',
+      host: slot.kind === 'throttle' ? slowHost : draw.oneOf(hosts),
+    })),
+    slots<ProcessFaultKind>(['kill', 'stop']).map((slot) => ({
+      ...slot,
+      on: 'client',
+      member: `client-${hostFor(slot.kind, clientHosts)}`,
+    })),
+  ];
+}
+
+export function faultText(fault: Fault): string {
+  const target =
+    fault.on === 'line' ? `the line of host ${fault.host}` : 'member' in fault ? fault.member : fault.on;
+  return `${fault.kind} ${target}`;
+}

@@ -1,0 +1,201 @@
+// The system on trial, set up as the guide says, with default timers.
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { CliEnd, CliProcess } from '../../packages/cli/test/cli-process.ts';
+import { Lan } from '../../packages/cli/test/network/lan.ts';
+import type { Machine } from '../../packages/cli/test/network/lan.ts';
+import type { Journal } from './journal.ts';
+import { viewSchema } from './judge.ts';
+import type { RegistrarView } from './judge.ts';
+import { Member } from './member.ts';
+import { clientHosts, hosts, services, slowHost } from './schedule.ts';
+import type { Transport } from './schedule.ts';
+
+const access = `registrar registrar
+carts serve carts
+carts use payments
+payments serve payments
+files serve files folders
+ping-pong serve PingPongPool
+web use carts files folders PingPongPool
+operator operate
+`;
+const poolsOf = {
+  carts: ['carts'],
+  payments: ['payments'],
+  files: ['files', 'folders'],
+  'ping-pong': ['PingPongPool'],
+};
+const command = 'node_modules/rserpool/bin/rserpool.js';
+
+export interface SiteOptions {
+  readonly transport: Transport;
+  readonly seed: number;
+  /** A folder that `install` has filled. */
+  readonly project: string;
+  /** An empty folder for this run. */
+  readonly folder: string;
+  readonly journal: Journal;
+}
+
+/** Three hosts and their processes. Another kind of process joins in the constructor, and gets its role in `access`. */
+export class Site {
+  readonly members: Member[] = [];
+  readonly #options: SiteOptions;
+  readonly #lan = new Lan();
+  readonly #machines = hosts.map((host) => this.#lan.machine(host));
+  readonly #stateKey = randomBytes(32).toString('hex');
+
+  constructor(options: SiteOptions) {
+    this.#options = options;
+    const { seed, folder } = options;
+    for (const host of hosts) {
+      const { address } = this.machine(host);
+      const peers = this.#machines.flatMap((other) =>
+        other.address === address ? [] : ['--peer', other.address],
+      );
+      this.#add('registrar', 'registrar', host, (member) => [
+        ...[command, 'registrar', '--json', '--id', String(registrarId(member))],
+        ...['--asap', address, '--enrp', address, ...peers],
+      ]);
+      const pingPong = [
+        command,
+        'serve',
+        'ping-pong',
+        '--json',
+        '--cookie-keys',
+        join(folder, 'cookie-keys.txt'),
+        '--cookie-encrypt',
+      ];
+      for (const service of services)
+        this.#add('server', service, host, () => (service === 'ping-pong' ? pingPong : ['server.js']));
+    }
+    let lives = 0;
+    for (const host of clientHosts)
+      this.#add('client', 'client', host, () => ['client.js', String(seed), `life ${++lives}`]);
+    this.#add('ping', 'ping', slowHost, () => [
+      command,
+      'ping',
+      '--json',
+      '--interval',
+      '50',
+      '--silence',
+      '5000',
+      '--wait',
+      '30000',
+    ]);
+  }
+
+  of(role: Member['role']): readonly Member[] {
+    return this.members.filter((member) => member.role === role);
+  }
+
+  member(name: string): Member {
+    const member = this.members.find((each) => each.name === name);
+    if (member === undefined) throw new RangeError(`there is no ${name}`);
+    return member;
+  }
+
+  machine(host: number): Machine {
+    const machine = this.#machines[host - 1];
+    if (machine === undefined) throw new RangeError(`there is no host ${host}`);
+    return machine;
+  }
+
+  /** @throws Error if a process does not start */
+  async start(): Promise<void> {
+    const { folder, transport } = this.#options;
+    for (const name of ['keys', 'ledger']) mkdirSync(join(folder, name));
+    writeFileSync(join(folder, 'cookie-keys.txt'), `1:${this.#stateKey}\n`, { mode: 0o600 });
+    if (transport === 'tls') {
+      writeFileSync(join(folder, 'keys/access.txt'), access);
+      const { code, stderr } = await this.run(1, undefined, 'keys', join(folder, 'keys'));
+      if (code !== 0) throw new Error(`rserpool keys: ${stderr}`);
+    }
+    for (const roles of [['registrar'], ['server'], ['client', 'ping']] as const)
+      await Promise.all(roles.flatMap((role) => this.of(role)).map((member) => member.start()));
+  }
+
+  /** Runs an `rserpool` command to its end. */
+  run(host: number, identity: string | undefined, ...args: readonly string[]): Promise<CliEnd> {
+    const { journal, project } = this.#options;
+    const environment = identity === undefined ? {} : this.#environment(identity);
+    journal.write(`host-${host}`, `rserpool ${args.join(' ')}`);
+    const onLine = (line: string): void => journal.write(`host-${host}`, line);
+    return this.machine(host)
+      .runNode(args, environment, { program: join(project, command), onLine })
+      .end();
+  }
+
+  async viewOf({ host }: Member): Promise<RegistrarView> {
+    const { code, stdout, stderr } = await this.run(
+      host,
+      'operator',
+      'dump',
+      this.machine(host).address,
+      '--json',
+    );
+    if (code !== 0) throw new Error(`registrar-${host} does not tell its state: ${stderr}`);
+    return viewSchema.parse(JSON.parse(stdout));
+  }
+
+  /** Cents by idempotency key. */
+  charges(): ReadonlyMap<string, number> {
+    const ledger = join(this.#options.folder, 'ledger');
+    const keys = readdirSync(ledger).filter((name) => !name.startsWith('.'));
+    return new Map(keys.map((key) => [key, Number(readFileSync(join(ledger, key), 'utf8'))]));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.members.map((member) => member.kill()));
+    await this.#lan.close();
+  }
+
+  #add(
+    role: Member['role'],
+    kind: string,
+    host: number,
+    commandLine: (member: Member) => readonly string[],
+  ): void {
+    const { journal, folder, project } = this.#options;
+    const name = `${kind}-${host}`;
+    const pools = role === 'server' ? poolsOf[kind as keyof typeof poolsOf] : [];
+    const environment = {
+      ...this.#environment(role === 'client' || role === 'ping' ? 'web' : kind),
+      ...(role === 'server' && {
+        TRIAL_POOLS: pools.join(),
+        LEDGER: join(folder, 'ledger'),
+        RSERPOOL_LABEL: `name=${name}`,
+      }),
+    };
+    const nodeOptions = ['--expose-gc', '--import', join(project, 'monitor.js')];
+    const spawn = (member: Member, onLine: (line: string) => void): CliProcess => {
+      const [program = '', ...args] = commandLine(member);
+      return this.machine(host).runNode(args, environment, {
+        program: join(project, program),
+        nodeOptions,
+        onLine,
+      });
+    };
+    this.members.push(new Member({ name, host, role, pools, journal, spawn }));
+  }
+
+  #environment(identity: string): Record<string, string> {
+    const { transport, folder } = this.#options;
+    return {
+      RSERPOOL_REGISTRAR: this.#machines.map(({ address }) => address).join(),
+      ...(transport === 'tls'
+        ? { RSERPOOL_CREDENTIAL: join(folder, 'keys', identity) }
+        : {
+            RSERPOOL_TRANSPORT: transport,
+            RSERPOOL_ALLOW_DRAIN: 'true',
+            ...(identity in poolsOf && { RSERPOOL_KEY: this.#stateKey }),
+          }),
+    };
+  }
+}
+
+export function registrarId({ host, replacements }: Member): number {
+  return 0x1000 * host + replacements;
+}
