@@ -138,8 +138,10 @@ test('errors are counted by their code, and a stream lasts until its end', async
 });
 
 test('a call without a trace does not join the span in which its server was started', async () => {
-  const registrars = [(await startRegistrar()).asapAddress];
-  const options = { registrars, around: telemetry, listen: 'tcp://127.0.0.1:0' };
+  const { asapAddress } = await startRegistrar();
+  const registrars = [asapAddress];
+  const listen = asapAddress.startsWith('tls:') ? 'tls://127.0.0.1:0' : 'tcp://127.0.0.1:0';
+  const options = { registrars, around: telemetry, listen };
   const server = await trace
     .getTracer('shop')
     .startActiveSpan('start', () => serve('Orders', Order, options));

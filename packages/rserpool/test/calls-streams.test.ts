@@ -135,7 +135,7 @@ test('an upload survives its server, and one whose source fails changes nothing'
 });
 
 test('an upload that is too large to be sent again fails with its server', async () => {
-  const { pool, replace } = await servedPool(Files, { listen: 'tcp://127.0.0.1:0' });
+  const { pool, replace } = await servedPool(Files);
   const data = async function* (): AsyncGenerator<Buffer> {
     for (let count = 0; count < 17; count++) yield Buffer.alloc(1_000_000);
     await replace('abort');

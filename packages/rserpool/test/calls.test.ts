@@ -241,7 +241,7 @@ test('a call waits for the first server of its pool, and says what it waits for'
 
 test('without the option, registrars come from RSERPOOL_REGISTRAR', async () => {
   const registrar = await startRegistrar();
-  vi.stubEnv('RSERPOOL_REGISTRAR', `tcp://127.0.0.1:1 ${registrar.asapAddress}`);
+  vi.stubEnv('RSERPOOL_REGISTRAR', `${registrar.asapAddress.replace(/\d+$/, '1')} ${registrar.asapAddress}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   await using server = await serve('Pool', Order, { registrars: undefined });
   await using orders = connect<typeof Order>('Pool');

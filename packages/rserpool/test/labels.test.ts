@@ -54,6 +54,7 @@ test('a required label holds against the recommendations of a server', async () 
 
 test('every class reads the environment, and options take precedence', async () => {
   vi.stubEnv('RSERPOOL_TRANSPORT', 'tcp');
+  vi.stubEnv('RSERPOOL_TLS_PSK_FILE', undefined);
   vi.stubEnv('RSERPOOL_SCOPE', 'production\n');
   vi.stubEnv('RSERPOOL_LABEL', 'zone=a, rack=7');
   const registrar = await startRegistrar({ log: silent });

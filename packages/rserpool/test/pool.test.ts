@@ -88,8 +88,9 @@ test('a full element rejects, its user tries another, and nobody is reported', a
 test.skipIf(lacks(missingLinux('127.0.0.3')))(
   'one client cannot hold all sessions of an element',
   async () => {
-    const registrar = await startRegistrar();
+    const registrar = await startRegistrar({ environment: false });
     const element = await startElement([registrar], {
+      environment: false,
       listen: 'tcp://127.0.0.1',
       maxSessions: 22,
       reserveSessions: true,
@@ -107,7 +108,7 @@ test.skipIf(lacks(missingLinux('127.0.0.3')))(
     const port = Number(element.address.split(':').at(-1));
     for (let count = 0; count < 30; count++) greedy.connect(at('127.0.0.1', port), handler);
     await until(() => element.sessions.size === 20);
-    const session = await newUser([registrar]).openSession('TestPool');
+    const session = await newUser([registrar], { environment: false }).openSession('TestPool');
     expect(await ask(session, 'x')).toBe('one:x');
     greedy.close();
   },

@@ -19,22 +19,19 @@ test('two callers at once each get their own reply', async () => {
   expect(replies.map((reply) => reply.text())).toEqual(['waited 30', 'waited 0', 'waited 10']);
 });
 
-test.each(['sctp-udp', 'tcp'] as const)(
-  'a request is answered although its element is killed before it replies: %s',
-  async (transport) => {
-    const registrar = await startRegistrar({ transport });
-    const options = { transport, registrars: [registrar.asapAddress], pool: 'TestPool' };
-    const victim = new TestProcess('silent-element', options);
-    await victim.report();
-    const session = await newUser([registrar], { transport }).openSession('TestPool');
-    const reply = session.request('please');
-    expect(await victim.report()).toEqual({ received: 'please' });
-    await startElement([registrar], { transport, serve: echo('second') });
-    victim.kill('SIGKILL');
-    expect((await reply).text()).toBe('second:please');
-    expect(session.state.failovers).toBe(1);
-  },
-);
+test('a request is answered although its element is killed before it replies', async () => {
+  const registrar = await startRegistrar();
+  const options = { registrars: [registrar.asapAddress], pool: 'TestPool' };
+  const victim = new TestProcess('silent-element', options);
+  await victim.report();
+  const session = await newUser([registrar]).openSession('TestPool');
+  const reply = session.request('please');
+  expect(await victim.report()).toEqual({ received: 'please' });
+  await startElement([registrar], { serve: echo('second') });
+  victim.kill('SIGKILL');
+  expect((await reply).text()).toBe('second:please');
+  expect(session.state.failovers).toBe(1);
+});
 
 test('after a time-out the session is of use, and a late reply is nobody’s', async () => {
   const registrar = await startRegistrar();
