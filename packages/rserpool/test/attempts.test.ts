@@ -48,7 +48,7 @@ async function newClient() {
   const tryElement = (remote: MessageTransport): typeof last => (elements.connect(remote, ignoring), last);
   const failToSelect = (reason: 'no-registrar' | 'unknown-pool'): void => {
     selection = { ok: false, reason };
-    elements.selector.select(pool, ignore);
+    elements.selector.select(pool, ignore, { exclude: new Set() });
   };
   return { registrars, elements, tryRegistrar, tryElement, failToSelect };
 }
