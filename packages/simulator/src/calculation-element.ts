@@ -149,6 +149,7 @@ class ElementProcess implements JobElement {
         minimumReregistrationIntervalMs: scenario.loadReportIntervalMs,
         registrationTimeoutMs: 5_000,
         deregistrationTimeoutMs: 5_000,
+        ...(scenario.profile === 'paper' && { maxRetryDelayMs: 60_000 }), // RETRAN-MAX of RFC 5352
       },
       ({ type }) => {
         if (type === 'registered' && this.#registeredAtMs === undefined) this.#onRegistered();

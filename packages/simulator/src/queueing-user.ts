@@ -46,6 +46,7 @@ export class QueueingUser {
         maxRequestRetransmissions: 3,
         staleCacheMs: scenario.staleCacheMs,
         ...(isPaper && scenario.staleCacheMs === 0 && { items: 1 }),
+        ...(isPaper && { maxRetryDelayMs: 60_000 }), // RETRAN-MAX of RFC 5352
         ...(isPaper && { maxFailureReports: 1 }), // the fewest: it avoids elements that it remembers
       },
       () => undefined,
