@@ -43,7 +43,6 @@ import {
   noRegistrar,
   obstacleError,
   timeoutMsBeside,
-  unknownPool,
   unknownPoolBecause,
   waitFor,
 } from './waiting.ts';
@@ -105,7 +104,7 @@ const resolveChecks: Checks<ResolveOptions> = { timeoutMs: milliseconds, signal:
 
 interface Search {
   readonly first?: SelectedElement | undefined;
-  readonly onUnknownPool?: () => void;
+  readonly onUnknownPool?: (obstacle: Obstacle) => void;
   readonly onDenied?: (obstacle: Obstacle) => void;
 }
 
@@ -208,8 +207,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     unknown.promise.catch(() => undefined); // once the session is open, it waits for the pool to come back
     const session = await this.newSession(pool, behaviour, {
       onDenied: (obstacle) => unknown.reject(obstacleError(what, obstacle)),
-      onUnknownPool: () => {
-        if (!waitForPool) unknown.reject(obstacleError(what, unknownPool));
+      onUnknownPool: (obstacle) => {
+        if (!waitForPool) unknown.reject(obstacleError(what, obstacle));
       },
     });
     try {
