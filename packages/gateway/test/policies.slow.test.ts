@@ -161,7 +161,10 @@ describe.each(Object.entries(ways))('through %s', (_name, way) => {
   );
   test.each(cases)('$name does what its page says, $atOnce at once', async ({ name, rule, atOnce }) => {
     const policyOf = (server: Server): Policy => {
-      const values = policyValues[name].map((field) => [field, { ...server }[field as keyof Server] ?? 0]);
+      const values = policyValues[name].map((field) => [
+        field,
+        field in server ? server[field as keyof Server] : 0,
+      ]);
       return { name, ...Object.fromEntries(values) } as Policy;
     };
     const selections = 'lowest' in rule ? 24 : 200;

@@ -5,12 +5,13 @@ import { cause, element, testPool } from '../registrar-hunt/asap-world.ts';
 import { connected, withPolicy } from './connected-user.ts';
 import { resolvesTo, response } from './test-user.ts';
 
+type Listed = (number | ReturnType<typeof element>)[];
 const knowsNothing = () => [response([], { causes: [cause(CauseCode.unknownPoolHandle)] })];
 
 /** A user that has resolved the pool once. */
-function acquainted(...elements: Parameters<typeof resolvesTo>) {
+function acquainted(...elements: Listed) {
   const { world, registrar, user } = connected({ requestTimeoutMs: 2_000 });
-  const lists = (...listed: Parameters<typeof resolvesTo>): void => {
+  const lists = (...listed: Listed): void => {
     registrar.answer = listed.length > 0 ? resolvesTo(...listed) : knowsNothing;
   };
   const select = (...exclude: number[]): unknown => {
