@@ -97,7 +97,7 @@ export const notes: Readonly<Record<string, string>> = {
   '5354 3.16': 'Registered and resolved, but no session can be opened to it',
   '5354 4': 'Profile `rsplib` counts the padding at the end of a message into its length',
   '5356 5.2.2':
-    'RSPLIB counts only the first of the elements returned; `increments` of the handlespace does that',
+    'Only the first of the elements returned is counted, as in RSPLIB: equal counts for all would cancel out',
   '5356 5.4.2':
     'A fully loaded element still has the smallest weight, as in RSPLIB: where all are, the formula would be 0 / 0',
   '5356 7.1': "Beside these RSPLIB's private types, and an application's own from 0x80000000 on",
