@@ -28,6 +28,8 @@ export interface ScheduledCall {
   /** Since when it could have run. */
   readonly readyAtMs: number;
   readonly deadlineMs: number;
+  /** @returns true if it cannot run for a reason of its own; it is then added again later */
+  defer?(): boolean;
   start(): void;
   /** It will not run here. */
   shed(): void;
@@ -101,6 +103,7 @@ export class CallScheduler {
     for (const call of this.#queue) {
       if (this.#running >= this.limits.maxConcurrentCalls || this.#begunMs >= sliceMs) break;
       this.#queue.delete(call);
+      if (call.defer?.() === true) continue;
       const usualMs = this.#durationsMs.get(call.method) ?? sliceMs;
       if (this.#isTooLate(call, usualMs)) call.shed();
       else this.#start(call, usualMs);

@@ -5,13 +5,17 @@ import { callMessage, callVersion } from './call-messages.ts';
 import type { CallReply, Hello } from './call-messages.ts';
 import { CallScheduler } from './call-scheduler.ts';
 import type { CallServerOptions } from './call-server.ts';
-import { CallerClock } from './caller-clock.ts';
 import type { IncomingCall } from './incoming-call.ts';
 import { shortMessage } from './short-heads.ts';
 import type { EncodedValue } from './values.ts';
 
 /** Calls of one connection that wait: their inputs, and 512 bytes for each. Then its server stops reading until half of that is left. */
 const maxWaitingBytes = 4 * 1_048_576;
+/** The same while an upload is under way: its parts come behind these calls, which may be waiting for it to end. */
+const maxWaitingBytesBesideUpload = 32 * 1_048_576;
+/** Answers that wait for room. A connection above the first limit is aborted if all of a server together are above the second. */
+const maxBacklogBytes = { ofLink: 16 * 1_048_576, ofServer: 1_024 * 1_048_576 };
+const backlogBytesOfServer = new WeakMap<CallScheduler, number>();
 /** A caller that wants signs of life more often gets them this often. */
 const shortestWorkingMs = 100;
 /** How long a handler may go on after its call was withdrawn, if other calls wait for it, and if none does. */
@@ -27,8 +31,14 @@ export class ClientLink {
   readonly isShared: boolean;
   /** Those without an answer, by their number. */
   readonly calls = new Map<number, IncomingCall>();
-  readonly #clock = new CallerClock();
+  /** Calls whose turn came while there was no room for an answer. */
+  readonly #deferred = new Set<IncomingCall>();
+  /** Numbers of calls that have asked for parts. One that is over stays until the next sign of life is due. */
+  readonly #uploads = new Set<number>();
+  #backlogBytes = 0;
   #waitingBytes = 0;
+  /** A call has stopped waiting since the last sign of life was due. */
+  #hasMoved = false;
   #isCongested = false;
   #isPaused = false;
   #workingTimer: Timer | undefined;
@@ -39,45 +49,78 @@ export class ClientLink {
     this.hello = hello;
     this.scheduler = options.scheduler ?? new CallScheduler(options.host);
     this.isShared = (hello.version ?? 1) >= callVersion && options.scheduler !== undefined;
+    connection.keepBacklog(); // calls that run cannot be stopped from answering
   }
 
   get isCongested(): boolean {
     return this.#isCongested;
   }
 
-  /** On this server's clock, when a call that arrives now was sent. */
-  sentAtMs(callerMs: number | undefined): number {
-    const nowMs = this.options.host.nowMs();
-    return callerMs === undefined ? nowMs : this.#clock.sentAtMs(callerMs, nowMs);
-  }
-
   send(reply: CallReply, value?: EncodedValue, cookie?: Uint8Array): void {
     const short = this.isShared ? shortMessage(reply, value, cookie) : undefined;
+    if (reply.type === 'pull') {
+      this.#uploads.add(reply.id);
+      this.#steer();
+    }
     if (this.connection.send(short ?? callMessage(reply, value, cookie))) return;
     this.#isCongested = true;
+    this.#countBacklog();
     this.#steer();
+  }
+
+  /** @returns true if a call must not start, because its answer would only pile up. It is scheduled again when there is room. */
+  defer(call: IncomingCall): boolean {
+    if (this.#isCongested) this.#deferred.add(call);
+    return this.#isCongested;
   }
 
   countWaiting(bytes: number): void {
     this.#waitingBytes += bytes;
     this.#steer();
     if (bytes > 0) this.#tellWorking();
+    else this.#hasMoved = true;
   }
 
   onWritable(): void {
     this.#isCongested = false;
+    this.#countBacklog();
     this.#steer();
-    for (const call of this.calls.values()) call.onTaken(0);
+    for (const call of [...this.#deferred]) {
+      this.#deferred.delete(call);
+      if (call.phase === 'waiting') this.scheduler.add(call);
+    }
+    // Streams would fill the connection again before the messages that have waited are read.
+    this.options.host.setTimer(0, () => {
+      for (const call of this.calls.values()) call.onTaken(0);
+    });
   }
 
   onDown(): void {
     this.#workingTimer?.cancel();
+    this.#countBacklog();
+  }
+
+  get #hasTooManyCalls(): boolean {
+    const mostBytes = this.#uploads.size > 0 ? maxWaitingBytesBesideUpload : maxWaitingBytes;
+    return this.#waitingBytes > (this.#isPaused ? mostBytes / 2 : mostBytes);
+  }
+
+  #countBacklog(): void {
+    const { backlogBytes, remote } = this.connection;
+    const allBytes = (backlogBytesOfServer.get(this.scheduler) ?? 0) + backlogBytes - this.#backlogBytes;
+    backlogBytesOfServer.set(this.scheduler, allBytes);
+    this.#backlogBytes = backlogBytes;
+    if (backlogBytes <= maxBacklogBytes.ofLink || allBytes <= maxBacklogBytes.ofServer) return;
+    this.options.host.log('warn', 'association aborted: too many answers wait', {
+      peer: remote,
+      backlogBytes,
+    });
+    this.connection.abort();
   }
 
   /** Reads on only while there is room for answers and for further calls. */
   #steer(): void {
-    const mostBytes = this.#isPaused ? maxWaitingBytes / 2 : maxWaitingBytes;
-    const isFull = this.#isCongested || this.#waitingBytes > mostBytes;
+    const isFull = this.#isCongested || this.#hasTooManyCalls;
     if (isFull === this.#isPaused) return;
     this.#isPaused = isFull;
     if (isFull) this.connection.pause();
@@ -91,11 +134,22 @@ export class ClientLink {
       () => {
         this.#workingTimer = undefined;
         this.#abandonOverdue();
+        for (const id of this.#uploads) if (!this.calls.has(id)) this.#uploads.delete(id);
+        if (!this.#hasMoved && this.#hasTooManyCalls) this.#shedBlocking();
+        this.#hasMoved = false;
         if (this.calls.size === 0) return;
-        this.send({ type: 'working' });
+        if (this.connection.backlogBytes === 0) this.send({ type: 'working' });
         this.#tellWorking();
       },
     );
+  }
+
+  /** Calls that wait keep parts and cancellations from being read, and those may be what the running calls need to end. */
+  #shedBlocking(): void {
+    for (const call of [...this.calls.values()].reverse()) {
+      const isInTheWay = this.#uploads.size > 0 && !this.#isCongested && this.#hasTooManyCalls;
+      if (call.phase === 'waiting' && (call.leftMs <= 0 || isInTheWay)) call.shed();
+    }
   }
 
   #abandonOverdue(): void {

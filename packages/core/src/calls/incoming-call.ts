@@ -115,6 +115,10 @@ export class IncomingCall implements ServedCall, ScheduledCall {
     return this.phase === 'over';
   }
 
+  defer(): boolean {
+    return this.#link.defer(this);
+  }
+
   start(): void {
     const { host, service } = this.#link.options;
     const { kept } = this.session;

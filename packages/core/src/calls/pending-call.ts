@@ -130,6 +130,7 @@ export class PendingCall {
       this.link !== undefined &&
       !this.isWithdrawn &&
       !upload.isEnded &&
+      upload.sent === upload.parts.length &&
       upload.sent < upload.allowed
     );
   }
@@ -232,6 +233,12 @@ export class PendingCall {
   onPull(taken: number): void {
     if (this.#upload === undefined) return;
     this.#upload.allowed = taken + uploadWindow;
+    this.pump();
+  }
+
+  /** Goes on with an upload, as far as the server and the connection have room. */
+  pump(): void {
+    if (this.#upload === undefined || this.link === undefined || this.isWithdrawn) return;
     this.#sendParts(this.#upload);
     this.observer.onPull?.();
   }
@@ -259,8 +266,9 @@ export class PendingCall {
   #sendParts(upload: Upload): void {
     const { parts } = upload;
     for (; upload.sent < Math.min(upload.allowed, parts.length + Number(upload.isEnded)); upload.sent++) {
+      if (this.link?.hasRoomFor(this) !== true) return;
       const isEnd = upload.sent === parts.length;
-      this.link?.send({ type: isEnd ? 'end' : 'part', id: this.id }, parts[upload.sent]);
+      this.link.send({ type: isEnd ? 'end' : 'part', id: this.id }, parts[upload.sent]);
       if (!isEnd && upload.sizeBytes > maxKeptUploadBytes) parts[upload.sent] = undefined;
     }
   }

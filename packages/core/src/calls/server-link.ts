@@ -1,7 +1,7 @@
 import { CauseCode } from '@rserpool/wire';
 import type { AsapMessage } from '@rserpool/wire';
 import { PayloadProtocol } from '../port/association.ts';
-import type { Association, AssociationHandler, Message } from '../port/association.ts';
+import type { Association, AssociationHandler, Message, ProgressDirection } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
 import { ControlChannel } from '../session/control-channel.ts';
@@ -9,6 +9,7 @@ import type { SessionElement } from '../session/element-connection.ts';
 import type { SelectedElement } from '../session/element-selector.ts';
 import type { FailoverReason } from '../session/session-handler.ts';
 import { sessionDefaults } from '../session/session-options.ts';
+import { bulkBytes } from '../session/silence-watchdog.ts';
 import type { CallClient } from './call-client.ts';
 import { callMessage, callVersion, probeId, readReply, sealMethod } from './call-messages.ts';
 import type { Answer, CallHead, CallReply, CallRequest, Received, Welcome } from './call-messages.ts';
@@ -48,8 +49,8 @@ export class ServerLink implements AssociationHandler {
   readonly #association: Association;
   readonly #control: ControlChannel;
   #phase: 'connecting' | 'greeting' | 'ready' | 'over' = 'connecting';
-  /** Sessions that have something to send when there is room. */
-  readonly #blocked = new Set<CallSession>();
+  /** Sessions and uploads that have something to send when there is room, in the order of their turns. */
+  readonly #blocked = new Set<CallSession | PendingCall>();
   #isCongested = false;
   #released: number[] = [];
   #heardAtMs = 0;
@@ -90,10 +91,10 @@ export class ServerLink implements AssociationHandler {
     return this.#sole === undefined;
   }
 
-  /** If not, the session is told when there is. */
-  hasRoomFor(session: CallSession): boolean {
+  /** If not, the sender is told when there is. */
+  hasRoomFor(sender: CallSession | PendingCall): boolean {
     if (this.isReady && !this.#isCongested) return true;
-    this.#blocked.add(session);
+    this.#blocked.add(sender);
     return false;
   }
 
@@ -159,13 +160,13 @@ export class ServerLink implements AssociationHandler {
   onMessage(message: Message): void {
     if (this.#phase === 'over') return;
     const { host } = this.#client.options;
+    const isControl = message.payloadProtocolId === PayloadProtocol.asap;
+    const reply = isControl ? undefined : readReply(message);
+    // A stalled server says for ever that it is working. Its streams go on only on another connection.
+    if (reply?.head.type === 'working' && this.#association.isPeerStalled === true) return;
     this.#heardAtMs = host.nowMs();
-    if (message.payloadProtocolId === PayloadProtocol.asap) {
-      this.#control.receive(message);
-      return;
-    }
-    const reply = readReply(message);
-    if (reply === undefined) {
+    if (isControl) this.#control.receive(message);
+    else if (reply === undefined) {
       host.log('warn', 'the server does not answer calls', { bytes: message.data.length });
       this.abort('requested');
     } else if (this.isReady) this.#take(reply);
@@ -174,11 +175,17 @@ export class ServerLink implements AssociationHandler {
 
   onWritable(): void {
     this.#isCongested = false;
-    for (const session of this.#blocked) {
-      if (!this.hasRoomFor(session)) return;
-      this.#blocked.delete(session);
-      session.pump();
+    for (const sender of this.#blocked) {
+      if (!this.hasRoomFor(sender)) return;
+      this.#blocked.delete(sender);
+      sender.pump();
     }
+  }
+
+  /** A server is not silent while its answer arrives, or while it cannot know of a call that is still leaving. */
+  onProgress(direction: ProgressDirection): void {
+    if (direction === 'in' || this.#association.unreadBytes > bulkBytes)
+      this.#heardAtMs = this.#client.options.host.nowMs();
   }
 
   onDown(reason: DownReason): void {
@@ -230,8 +237,16 @@ export class ServerLink implements AssociationHandler {
       let losses = 0;
       for (const call of this.calls.values()) losses = Math.max(losses, call.losses);
       const leftMs = this.#heardAtMs + silenceTimeoutMs * (1 + losses) - host.nowMs();
-      if (leftMs > 0) this.#watch(leftMs);
-      else this.abort('silent');
+      if (leftMs > 0) {
+        this.#watch(leftMs);
+        return;
+      }
+      if (this.#association.isPeerStalled === true) {
+        const text =
+          'its release stops reading when more than 1 MiB is on its way over TCP or TLS: upgrade it';
+        host.log('warn', 'server stalled', { elementId: this.element.elementId, text });
+      }
+      this.abort('silent');
     });
   }
 

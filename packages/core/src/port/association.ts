@@ -82,7 +82,22 @@ export interface Association {
   roundTripTimeMs(): number | undefined;
   /** Only our own SCTP reports them. */
   paths?(): readonly NetworkPath[];
-  /** Stops and resumes reading, so that a slow application slows its peer (backpressure inward). */
+  /**
+   * The peer waits for room, has not read since, and is of a release whose `pause` also stops acknowledgements. If it has
+   * paused until there is room, it will never read again. Only TCP and TLS have such peers.
+   */
+  readonly isPeerStalled?: boolean;
+  /**
+   * Stops `onMessage` until `resume`, so that a slow application slows its peer (backpressure inward). It stops nothing else:
+   *
+   * - Acknowledgements pass, so `onWritable` comes. An application may pause until it has room. If both sides do, each must
+   *   let the waiting messages in before it sends more.
+   * - Heartbeats pass, so neither side takes the other for dead, and a dead peer is noticed.
+   * - The transport keeps a bounded amount of messages, and then the peer has to wait.
+   *
+   * Messages that the transport has acknowledged come before `onDown`. If the association ends while the application waits
+   * for room, they come in spite of the pause, since there will be no room.
+   */
   pause(): void;
   resume(): void;
   /** Delivers queued messages, then closes gracefully. */
@@ -91,6 +106,8 @@ export interface Association {
   abort(): void;
 }
 
+export type ProgressDirection = 'in' | 'out';
+
 /** Callbacks of an association. They are never called inside a call of the association's own methods. */
 export interface AssociationHandler {
   /** An opened association is up. Not called for accepted associations, which are up from the start. */
@@ -98,6 +115,12 @@ export interface AssociationHandler {
   onMessage(message: Message): void;
   /** There is room again after `send` returned false. */
   onWritable(): void;
+  /**
+   * Bytes are moving, which on a slow line is the only sign of life for a long time. Heartbeats do not count. It comes before
+   * an `onWritable` with the same cause.
+   * @param direction 'in': a part of a message has arrived; 'out': the peer has got more of what was sent
+   */
+  onProgress?(direction: ProgressDirection): void;
   /**
    * The last callback.
    * @param undelivered messages that the peer's transport has not acknowledged, oldest first

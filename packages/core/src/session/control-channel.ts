@@ -11,6 +11,8 @@ const maxBadMessagesPerSecond = 1;
 /** Senseless control messages that a peer may send at once, above that average rate. */
 const maxBadMessagesAtOnce = 16;
 
+type Sender = Pick<Association, 'send' | 'remote'>;
+
 export interface ControlChannelOptions {
   readonly host: Host;
   /** Message format for a peer whose own format is not known yet. */
@@ -42,14 +44,14 @@ export function checkIsNotControl({ payloadProtocolId }: Message): void {
  * association with the application's messages (RFC 5352 section 5).
  */
 export class ControlChannel {
-  readonly #association: Association;
+  readonly #association: Sender;
   readonly #handler: ControlChannelHandler;
   readonly #host: Host;
   readonly #allLimit: RateLimit | undefined;
   readonly #badLimit: RateLimit;
   #profile: Profile;
 
-  constructor(association: Association, handler: ControlChannelHandler, options: ControlChannelOptions) {
+  constructor(association: Sender, handler: ControlChannelHandler, options: ControlChannelOptions) {
     this.#association = association;
     this.#handler = handler;
     this.#host = options.host;

@@ -1,5 +1,5 @@
 import type { MessageTransport } from '@rserpool/wire';
-import type { Association, AssociationHandler, Message } from '../port/association.ts';
+import type { Association, AssociationHandler, Message, ProgressDirection } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
 
 /** A pool element that a session uses, has used or may use. */
@@ -46,6 +46,10 @@ export class ElementConnection implements AssociationHandler {
 
   onWritable(): void {
     this.#handler?.onWritable();
+  }
+
+  onProgress(direction: ProgressDirection): void {
+    this.#handler?.onProgress?.(direction);
   }
 
   onDown(reason: DownReason, undelivered: readonly Message[]): void {

@@ -2,7 +2,7 @@ import type { AsapMessage, PoolElementParameter, PoolHandle, Profile } from '@rs
 import { CauseCode } from '@rserpool/wire';
 import { elementWithoutLoopback, isFromThisMachine } from '../access/loopback.ts';
 import { PayloadProtocol } from '../port/association.ts';
-import type { Association, AssociationHandler, Message } from '../port/association.ts';
+import type { Association, AssociationHandler, Message, ProgressDirection } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
 import { ControlChannel, checkIsNotControl } from './control-channel.ts';
@@ -19,6 +19,7 @@ import type {
 import { IssuedCookies } from './issued-cookies.ts';
 import { joinOffer } from './parted-cookie-format.ts';
 import { sameBytes } from './sealed-cookie-format.ts';
+import { SendBacklog } from './send-backlog.ts';
 import { SilenceWatchdog } from './silence-watchdog.ts';
 
 export interface ServedSessionOptions {
@@ -119,6 +120,7 @@ export class ServedSession implements AssociationHandler {
   #closeTimer: Timer | undefined;
   readonly #cookies: IssuedCookies;
   #userJoins = false;
+  #backlog: SendBacklog | undefined;
 
   /**
    * @param handlerOf creates the handler, which may store the session; until the constructor returns it may only call
@@ -138,7 +140,8 @@ export class ServedSession implements AssociationHandler {
       onFlood: () => this.abort(),
     };
     const controlOptions = { host, profile, maxMessagesPerSecond: maxControlMessagesPerSecond };
-    this.#control = new ControlChannel(association, controlHandler, controlOptions);
+    const sender = { send: (message: Message) => this.#transmit(message), remote: association.remote };
+    this.#control = new ControlChannel(sender, controlHandler, controlOptions);
     const sessionId = (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32());
     this.#cookies = new IssuedCookies(options.seal, options.poolHandle, sessionId);
     if (businessCard !== undefined) this.sendBusinessCard(businessCard);
@@ -168,7 +171,16 @@ export class ServedSession implements AssociationHandler {
    */
   send(message: Message): boolean {
     checkIsNotControl(message);
-    return this.#ended || this.#association.send(message);
+    return this.#ended || this.#transmit(message);
+  }
+
+  /** From now on, what is sent without room waits in this session, and not in the transport, which has a limit. The caller must set its own. */
+  keepBacklog(): void {
+    this.#backlog ??= new SendBacklog(this.#association);
+  }
+
+  get backlogBytes(): number {
+    return this.#backlog?.sizeBytes ?? 0;
   }
 
   /**
@@ -245,7 +257,7 @@ export class ServedSession implements AssociationHandler {
     this.#ended = true;
     this.#watchdog.stop();
     this.#association.resume(); // otherwise the user's part of the closing would never be read
-    this.#association.close();
+    (this.#backlog ?? this.#association).close();
     const { host, closeTimeoutMs } = this.#options;
     this.#closeTimer = host.setTimer(closeTimeoutMs, () => this.#association.abort());
   }
@@ -273,17 +285,25 @@ export class ServedSession implements AssociationHandler {
   }
 
   onWritable(): void {
-    if (!this.#ended) this.#handler.onWritable();
+    if (this.#backlog?.onWritable() !== false && !this.#ended) this.#handler.onWritable();
+  }
+
+  onProgress(direction: ProgressDirection): void {
+    if (direction === 'in' && !this.#messageSeen) this.#watchdog.heard();
   }
 
   onDown(reason: DownReason, undelivered: readonly Message[]): void {
     this.#ended = true;
     this.#watchdog.stop();
     this.#closeTimer?.cancel();
-    const messages = undelivered.filter(
+    const messages = [...undelivered, ...(this.#backlog?.takeAll() ?? [])].filter(
       ({ payloadProtocolId }) => payloadProtocolId !== PayloadProtocol.asap,
     );
     this.#handler.onDown(reason, messages);
+  }
+
+  #transmit(message: Message): boolean {
+    return (this.#backlog ?? this.#association).send(message);
   }
 
   #onControlMessage(message: AsapMessage): void {

@@ -24,7 +24,7 @@ import type {
 } from './session-handler.ts';
 import { sessionDefaults } from './session-options.ts';
 import type { SessionEngineOptions } from './session-options.ts';
-import { SilenceWatchdog } from './silence-watchdog.ts';
+import { SilenceWatchdog, bulkBytes } from './silence-watchdog.ts';
 
 interface Departure {
   readonly reason: FailoverReason;
@@ -211,6 +211,10 @@ export class SessionEngine {
       onUp: () => undefined, // it was up before it became the session's
       onMessage: (message) => this.#received(link, message),
       onWritable: () => this.#writable(link),
+      onProgress: (direction) => {
+        if (direction === 'in') this.#watchdog.heard();
+        else this.#watchdog.taken(link.congested || association.unreadBytes > bulkBytes);
+      },
       onDown: (reason, handedBack) => this.#down(link, reason, handedBack),
     });
     this.#link = link;

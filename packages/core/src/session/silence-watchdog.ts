@@ -1,5 +1,8 @@
 import type { Host, Timer } from '../port/host.ts';
 
+/** With more than this unacknowledged, a line is busy. Less is ordinary talk, whose acknowledgements say nothing about the peer's application. */
+export const bulkBytes = 16_384;
+
 /** Detects that nothing was heard for some time. It needs only one timer, because hearing something just records the time. */
 export class SilenceWatchdog {
   readonly #host: Host;
@@ -7,6 +10,8 @@ export class SilenceWatchdog {
   readonly #onSilence: () => void;
   #timer: Timer | undefined;
   #heardAtMs = 0;
+  /** The first bulk of messages since something was heard. */
+  #bulk: 'none' | 'leaving' | 'arrived' = 'none';
 
   /** @param timeoutMs Infinity: never call `onSilence` */
   constructor(host: Host, timeoutMs: number, onSilence: () => void) {
@@ -29,6 +34,19 @@ export class SilenceWatchdog {
 
   heard(): void {
     this.#heardAtMs = this.#host.nowMs();
+    this.#bulk = 'none';
+  }
+
+  /**
+   * The peer has got more of what was sent. It cannot answer what is still leaving. That excuses it only once, or a peer that takes
+   * messages and never answers would go unnoticed as long as it gets some.
+   * @param isBulkLeft much more is on its way
+   */
+  taken(isBulkLeft: boolean): void {
+    if (isBulkLeft && this.#bulk !== 'arrived') {
+      this.#heardAtMs = this.#host.nowMs();
+      this.#bulk = 'leaving';
+    } else if (this.#bulk === 'leaving') this.#bulk = 'arrived';
   }
 
   #arm(delayMs: number): void {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import type { AssociationHandler } from '../../src/port/association.ts';
 import { message } from './support/messages.ts';
 import { echo } from './support/services.ts';
 import { SessionWorld } from './support/session-world.ts';
@@ -90,5 +91,61 @@ describe('an element that falls silent', () => {
     session.awaitReply(true);
     world.clock.runFor(1_100);
     expect(user.events).toEqual(['open 1', 'left 1: silent [a]', 'resumed at 2', 'message re a']);
+  });
+});
+
+describe('an element on a slow line', () => {
+  /** The session awaits a reply from an element that reads nothing, and the test says when bytes move. */
+  function waiting() {
+    const world = new SessionWorld();
+    const element = world.startElement(1);
+    let transport: AssociationHandler | undefined;
+    const { session, user } = world.openSession({
+      silenceTimeoutMs: 1_000,
+      connectElement: (remote, handler) => world.sessionOptions.connectElement(remote, (transport = handler)),
+    });
+    world.clock.runFor(100);
+    const served = element.sessions[0]?.session;
+    served?.pause();
+    session.awaitReply(true);
+    return {
+      served,
+      send: (sizeBytes: number) => session.send({ ...message('a'), data: new Uint8Array(sizeBytes) }),
+      /** @returns whether the element was kept */
+      move(direction: 'in' | 'out', forMs: number): boolean {
+        for (let ms = 0; ms < forMs; ms += 100) {
+          world.clock.runFor(100);
+          transport?.onProgress?.(direction);
+        }
+        return !user.events.some((event) => event.startsWith('left'));
+      },
+    };
+  }
+
+  it('is not silent while its message arrives', () => {
+    expect(waiting().move('in', 5_000)).toBe(true);
+  });
+
+  it('is not silent while a large message is leaving', () => {
+    const line = waiting();
+    line.send(50_000);
+    expect(line.move('out', 5_000)).toBe(true);
+  });
+
+  it('is silent if it only acknowledges small messages', () => {
+    const line = waiting();
+    line.send(100);
+    expect(line.move('out', 1_100)).toBe(false);
+  });
+
+  it('is silent if it has got one large message and does not answer, whatever follows', () => {
+    const line = waiting();
+    line.send(50_000);
+    line.move('out', 500);
+    line.served?.resume();
+    line.move('out', 100);
+    line.served?.pause();
+    line.send(50_000);
+    expect(line.move('out', 1_000)).toBe(false);
   });
 });

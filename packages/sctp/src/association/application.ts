@@ -10,6 +10,8 @@ export class Application {
   handler: AssociationHandler | undefined;
   #owesPeerShutdown = false;
   #owedDown: (() => void) | undefined;
+  #receivedChunks = 0;
+  #acknowledgedChunks = 0;
 
   /** @param hasUnread whether messages wait until it resumes reading */
   constructor(hasUnread: () => boolean, abort: (reason: string) => void) {
@@ -28,6 +30,16 @@ export class Application {
     }
   }
 
+  /** Compares the counts of chunks with those of the last time. @param isHolding some received data is not delivered yet */
+  tellProgress(receivedChunks: number, acknowledgedChunks: number, isHolding: boolean): void {
+    const hasReceived = isHolding && receivedChunks !== this.#receivedChunks;
+    const isAcknowledged = acknowledgedChunks !== this.#acknowledgedChunks;
+    this.#receivedChunks = receivedChunks;
+    this.#acknowledgedChunks = acknowledgedChunks;
+    if (hasReceived) this.guarded(() => this.handler?.onProgress?.('in'));
+    if (isAcknowledged) this.guarded(() => this.handler?.onProgress?.('out'));
+  }
+
   peerShutsDown(): void {
     this.#owesPeerShutdown = true;
     this.tellWhatWaits();
@@ -40,6 +52,7 @@ export class Application {
 
   isDown(tell: () => void): void {
     this.#owedDown = tell;
+    if (this.#hasUnread()) this.handler?.onOver?.();
     this.tellWhatWaits();
   }
 

@@ -22,6 +22,10 @@ export interface AssociationHandler {
   onMessage(message: ReceivedMessage): void;
   /** There is room again after `send` returned false. */
   onWritable?(): void;
+  /** A packet has brought data that cannot be delivered yet ('in'), or has acknowledged data ('out'). */
+  onProgress?(direction: 'in' | 'out'): void;
+  /** The association is over, and `onDown` waits until the application has resumed and read the remaining messages. */
+  onOver?(): void;
   /** A path of the peer has become active or inactive, or was confirmed; or, with an extension for that, its addresses have changed. */
   onPathChange?(path: PathStatus, change: PathChange): void;
   /** The peer reports errors (ERROR chunk). */

@@ -107,6 +107,8 @@ export class DataTransfer {
   progressed(): void {
     for (const attached of this.#extensions.values()) attached.onProgress();
     this.shutdown.proceed();
+    const { queue, isPeerFull } = this.transmitter;
+    if (queue.isBacklogged && isPeerFull && this.#block.maySend) this.receiver.makeRoomForPeer();
     this.#owner.progressed();
   }
 

@@ -30,7 +30,7 @@ export class ReceiveWindow {
     this.#readBytes += messageBytes;
     if (this.#readBytes <= this.sizeBytes || state === 'closed') return;
     this.#readBytes = 0;
-    if (host.nowMs() - this.#readingSinceMs < roundTripsHeld * this.#longestRoundTripMs) this.#grow();
+    if (host.nowMs() - this.#readingSinceMs < roundTripsHeld * this.#longestRoundTripMs) this.grow();
   }
 
   end(): void {
@@ -44,7 +44,8 @@ export class ReceiveWindow {
     return Math.max(...this.#block.paths.all.map(({ timeout }) => timeout.leastRoundTripTimeMs ?? 0));
   }
 
-  #grow(): void {
+  /** Doubles the size, as far as the limits allow. */
+  grow(): void {
     const { link, limits } = this.#block;
     const { maxWindowBytes = 0 } = limits;
     const takenBytes = grownBytesOfLink.get(link) ?? 0;

@@ -76,6 +76,16 @@ export class Receiver {
     return this.#unread.size > 0;
   }
 
+  /**
+   * The application waits for room, and the peer's window is closed. If ours is filling too, each side may have paused until the other reads. A larger
+   * window lets the peer go on.
+   */
+  makeRoomForPeer(): void {
+    if (!this.#paused || 2 * this.#heldBytes < this.#window.sizeBytes) return;
+    this.#window.grow();
+    this.acknowledgement.windowOpened();
+  }
+
   /** Unread messages stay after the end of the association, because the peer considers them delivered. */
   get hasUnread(): boolean {
     return this.#unread.size > 0;

@@ -23,6 +23,8 @@ export class SendQueue {
   firstStreamSequence = 0;
   /** The application was asked to wait, so it has more to send than is here. */
   isBacklogged = false;
+  /** Number of all chunks that were cumulatively acknowledged. */
+  acknowledgedChunks = 0;
 
   /** User bytes not yet in a chunk. */
   get unsentBytes(): number {
@@ -110,6 +112,7 @@ export class SendQueue {
   /** A chunk was cumulatively acknowledged. */
   acknowledged({ message, userData }: OutboundChunk): void {
     if (message.isAbandoned) return;
+    this.acknowledgedChunks += 1;
     message.unacknowledgedBytes -= userData.length;
     this.#bufferedBytes -= userData.length;
     this.#letGo();

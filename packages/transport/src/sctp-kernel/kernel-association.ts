@@ -299,7 +299,7 @@ export class KernelAssociation implements Association {
       this.#pieces = [];
       this.#piecesBytes = 0;
       if (first !== undefined) this.#notify((handler) => handler.onMessage(joined(first, others)));
-    }
+    } else this.#notify((handler) => handler.onProgress?.('in'));
   }
 
   #onChange({ state, isAborted }: AssociationChange): void {

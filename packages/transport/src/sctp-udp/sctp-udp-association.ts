@@ -48,6 +48,8 @@ export class SctpUdpAssociation implements Association {
   #phase: 'opening' | 'up' | 'down' = 'opening';
   #isClosing = false;
   #isPaused = false;
+  /** `send` has returned false, and `onWritable` has not followed. */
+  #waitsForRoom = false;
   /** The reason if this side ended the association. SCTP reports it less precisely. */
   #ownReason: DownReason | undefined;
   /** Messages that were sent after the association ended, but before the application knew. They are handed back. */
@@ -68,7 +70,12 @@ export class SctpUdpAssociation implements Association {
     this.sctpHandler = {
       onUp: () => this.#onUp(),
       onMessage: (message) => this.#handler?.onMessage(messageOf(message)),
-      onWritable: () => this.#handler?.onWritable(),
+      onWritable: () => {
+        this.#waitsForRoom = false;
+        this.#handler?.onWritable();
+      },
+      onProgress: (direction) => this.#handler?.onProgress?.(direction),
+      onOver: () => this.#readOnIfNoRoomComes(),
       onPathChange: () => this.#markBackups(),
       onPeerShutdown: () => this.#limitTime(options.timing.closeTimeoutMs),
       onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
@@ -117,9 +124,12 @@ export class SctpUdpAssociation implements Association {
   send(message: Message): boolean {
     checkMessage(message, this.#options.limits.maxMessageBytes);
     if (this.#isClosing || this.#phase === 'down') return true;
-    if (this.#association.state === 'established' || this.#isOpening()) return this.#sendNow(message);
-    this.#late.push(message);
-    return false; // no room will follow, because the association is ending
+    const isEnding = this.#association.state !== 'established' && !this.#isOpening();
+    if (isEnding) this.#late.push(message);
+    else if (this.#sendNow(message)) return true;
+    this.#waitsForRoom = true;
+    this.#readOnIfNoRoomComes();
+    return false;
   }
 
   get unreadBytes(): number {
@@ -146,6 +156,7 @@ export class SctpUdpAssociation implements Association {
   pause(): void {
     this.#isPaused = true;
     this.#association.pause();
+    this.#readOnIfNoRoomComes();
   }
 
   resume(): void {
@@ -162,6 +173,11 @@ export class SctpUdpAssociation implements Association {
 
   abort(): void {
     this.#endAs('aborted');
+  }
+
+  /** `onDown` waits behind unread messages, so an application that has paused until there is room would never hear it. */
+  #readOnIfNoRoomComes(): void {
+    if (this.#waitsForRoom && this.#isPaused && this.#association.state === 'closed') this.resume();
   }
 
   #markBackups(): void {

@@ -7,15 +7,18 @@ import type { Receipt } from './receipt.ts';
 export interface InboxOptions {
   readonly limits: TransportLimits;
   readonly receipt: Receipt;
-  /** Bytes in the inboxes of all associations. */
-  readonly budget: SharedPlaces;
-  /** The peer's address, whose share of the budget is used. */
+  /** Bytes of all associations: in incomplete messages, and in those that wait for a paused application. */
+  readonly budgets: { readonly parts: SharedPlaces; readonly held: SharedPlaces };
+  /** The peer's address, whose shares of the budgets are used. */
   readonly address: string;
 }
 
+/** An incomplete message up to this size is always accepted, even if the peer's address has used up its share. */
+const smallPartBytes = 4_096;
+
 /**
  * Messages that arrived for a paused application, oldest first. They are taken off the socket to reach the acknowledgements and heartbeats
- * behind them. As a rule they stay unacknowledged, and that is what stops the peer.
+ * behind them. As a rule they stay unacknowledged, and that is what stops the peer. The incomplete message after them is counted here too.
  */
 export class Inbox {
   readonly #options: InboxOptions;
@@ -28,6 +31,8 @@ export class Inbox {
   #acknowledgedBytes = 0;
   /** One of the frames says that the peer waits for room. */
   #peerWaits = false;
+  /** Received bytes of an incomplete message. */
+  #partBytes = 0;
 
   constructor(options: InboxOptions) {
     this.#options = options;
@@ -39,9 +44,25 @@ export class Inbox {
 
   /** A peer with our limits cannot fill it, since it would abort first. Many peers together can use up the budget. */
   get isFull(): boolean {
-    const { limits, budget, address } = this.#options;
+    const { limits, budgets, address } = this.#options;
     const isOverLimit = this.#bytes - this.#acknowledgedBytes > limits.maxBufferedBytes;
-    return isOverLimit || budget.refusalOf(address) !== undefined;
+    return isOverLimit || budgets.held.refusalOf(address) !== undefined;
+  }
+
+  /**
+   * Counts the incomplete message. Small ones are always accepted, because otherwise nobody at this address could communicate any more.
+   * @returns why it must not grow to this size
+   */
+  holdPart(sizeBytes: number): string | undefined {
+    if (sizeBytes === this.#partBytes) return undefined;
+    const { budgets, address } = this.#options;
+    const growthBytes = sizeBytes - this.#partBytes;
+    const isAllowed = growthBytes < 0 || sizeBytes <= smallPartBytes;
+    const refusal = isAllowed ? undefined : budgets.parts.refusalOf(address, growthBytes);
+    if (refusal !== undefined) return refusal;
+    budgets.parts.take(address, growthBytes);
+    this.#partBytes = sizeBytes;
+    return undefined;
   }
 
   add(frame: DataFrame): void {
@@ -87,6 +108,7 @@ export class Inbox {
     this.#frames = [];
     this.#first = this.#unacknowledged = this.#acknowledgedBytes = 0;
     this.#count(-this.#bytes);
+    this.holdPart(0);
     return acknowledged.flatMap((frame) => frame?.message ?? []);
   }
 
@@ -98,7 +120,7 @@ export class Inbox {
 
   #count(bytes: number): void {
     this.#bytes += bytes;
-    this.#options.budget.take(this.#options.address, bytes);
+    this.#options.budgets.held.take(this.#options.address, bytes);
   }
 }
 

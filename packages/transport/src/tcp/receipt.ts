@@ -2,10 +2,12 @@ import { acknowledgeEveryBytes, acknowledgeEveryMessages } from '../limits.ts';
 
 /** Counts received messages, and decides when to acknowledge them. */
 export class Receipt {
-  /** DATA frames passed to the application, modulo 2^32. */
+  /** DATA frames taken for the application, modulo 2^32. */
   count = 0;
   #pendingMessages = 0;
   #pendingBytes = 0;
+  /** A part of a message has arrived since the last acknowledgement. */
+  #hasPart = false;
   /** When the first unacknowledged message arrived. */
   #pendingSinceMs = 0;
   #immediate = false;
@@ -19,9 +21,9 @@ export class Receipt {
     this.#onDue = onDue;
   }
 
-  /** There are unacknowledged messages. */
+  /** There are unacknowledged messages, or parts of one. */
   get isPending(): boolean {
-    return this.#pendingMessages > 0;
+    return this.#pendingMessages > 0 || this.#hasPart;
   }
 
   /** An acknowledgement must be sent now, even if this side has no messages to send. */
@@ -31,7 +33,7 @@ export class Receipt {
 
   received(sizeBytes: number, ackNow: boolean): void {
     this.count = (this.count + 1) >>> 0;
-    if (this.#pendingMessages === 0) this.#pendingSinceMs = performance.now();
+    if (!this.isPending) this.#pendingSinceMs = performance.now();
     this.#pendingMessages += 1;
     this.#pendingBytes += sizeBytes;
     if (
@@ -41,6 +43,13 @@ export class Receipt {
     )
       this.request();
     else this.#timer ??= setTimeout(this.#onTimer, this.#delayMs);
+  }
+
+  /** A message is incomplete. If it stays so, the old count is sent again, which tells the peer that its bytes are arriving. */
+  receivedPart(): void {
+    if (!this.isPending) this.#pendingSinceMs = performance.now();
+    this.#hasPart = true;
+    this.#timer ??= setTimeout(this.#onTimer, this.#delayMs);
   }
 
   /** Acknowledges all messages now. */
@@ -53,7 +62,7 @@ export class Receipt {
   /** Returns the count for a frame that is sent now. The timer keeps running, because restarting it would cost more than a message. */
   acknowledge(): number {
     this.#pendingMessages = this.#pendingBytes = 0;
-    this.#immediate = false;
+    this.#immediate = this.#hasPart = false;
     return this.count;
   }
 

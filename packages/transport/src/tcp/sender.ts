@@ -87,6 +87,11 @@ export class Sender {
     this.schedule();
   }
 
+  /** Whether an ACK has no news but that a part of the next message has arrived. */
+  repeats(count: number): boolean {
+    return count === this.#acknowledgedCount && this.outbox.sentCount > 0;
+  }
+
   /** @returns false if the peer acknowledges messages that were never sent */
   acknowledged(count: number): boolean {
     const newly = (count - this.#acknowledgedCount) >>> 0;

@@ -1,12 +1,13 @@
 import type { Socket } from 'node:net';
 import { checkMessage } from '@rserpool/core';
-import type { Association, AssociationHandler, DownReason, Message, SharedPlaces } from '@rserpool/core';
+import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';
+import type { InboxOptions } from './inbox.ts';
 import { Receipt } from './receipt.ts';
 import { Sender } from './sender.ts';
 import { endAfterWriting, reset } from './socket-endings.ts';
@@ -18,8 +19,7 @@ export interface TcpAssociationOptions {
   readonly limits: TransportLimits;
   readonly timing: TransportTiming;
   readonly log: TransportLog;
-  /** Bytes of all associations: in incomplete messages, and in those that wait for a paused application. */
-  readonly budgets: { readonly parts: SharedPlaces; readonly held: SharedPlaces };
+  readonly budgets: InboxOptions['budgets'];
   /** Accept a peer that uses ASAP without framing. */
   readonly acceptBareAsap: boolean;
   readonly role: ConnectingRole | AcceptingRole;
@@ -35,8 +35,8 @@ export interface AcceptingRole {
   accept(association: Association): AssociationHandler;
 }
 
-/** An incomplete message up to this size is always accepted, even if the peer's address has used up its share. */
-const smallPartBytes = 4_096;
+/** HEARTBEAT is the longest of those that come regularly. More bytes are part of a message. */
+const maxControlFrameBytes = 16;
 
 const httpRefusal =
   'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nThis port speaks RSerPool, not HTTP.\n';
@@ -52,6 +52,7 @@ const httpRefusal =
 export class TcpAssociation implements Association {
   identity: string | undefined;
   denial: string | undefined;
+  isPeerStalled = false;
   readonly #options: TcpAssociationOptions;
   readonly #socket: Socket;
   readonly #decoder: FrameDecoder;
@@ -65,11 +66,10 @@ export class TcpAssociation implements Association {
   #phase: 'opening' | 'up' | 'ended' | 'down' = 'opening';
   /** The peer uses ASAP without framing. */
   #bare = false;
+  #peerReadsWhilePaused = false;
   /** False after close, abort and onDown. Then `send` drops messages. */
   #acceptsMessages = true;
   #closedByPeer = false;
-  /** Received bytes of an incomplete message. */
-  #partBytes = 0;
   #paused = false;
   /** The application has paused, and no more can be kept for it, so the socket is not read. */
   #isFull = false;
@@ -94,12 +94,13 @@ export class TcpAssociation implements Association {
     });
     this.#receipt = new Receipt(timing.acknowledgeDelayMs, () => this.#sender.schedule());
     const [address = ''] = this.#remoteTransport.addresses;
-    this.#inbox = new Inbox({ limits, receipt: this.#receipt, budget: options.budgets.held, address });
+    this.#inbox = new Inbox({ limits, receipt: this.#receipt, budgets: options.budgets, address });
     this.#sender = new Sender({
       socket,
       receipt: this.#receipt,
       onFlushed: () => this.#endWhenDone(),
       onAcknowledged: () => {
+        this.#notify((handler) => handler.onProgress?.('out'));
         this.#notifyWritable();
         this.#endWhenDone();
       },
@@ -209,7 +210,9 @@ export class TcpAssociation implements Association {
     if (this.#phase !== 'opening' && this.#phase !== 'up') return;
     this.#heartbeat.received();
     this.#decoder.push(chunk);
-    this.#deliver();
+    if (!this.#deliver() || !this.#isUp() || this.#decoder.bufferedBytes <= maxControlFrameBytes) return;
+    if (!this.#bare) this.#receipt.receivedPart();
+    this.#notify((handler) => handler.onProgress?.('in'));
   }
 
   #readOn(): void {
@@ -245,29 +248,13 @@ export class TcpAssociation implements Association {
       }
       const frame = this.#decoder.next();
       if (frame === undefined) {
-        this.#holdPart(this.#decoder.bufferedBytes);
+        const refusal = this.#inbox.holdPart(this.#decoder.bufferedBytes);
+        if (refusal !== undefined) this.fail('aborted', refusal);
         return true;
       }
       this.#handle(frame);
     }
     return false;
-  }
-
-  /**
-   * Aborts the association if its incomplete message grows and the peer's address has used up its share. Small messages are always accepted,
-   * because otherwise nobody at this address could communicate any more.
-   */
-  #holdPart(sizeBytes: number): void {
-    if (sizeBytes === this.#partBytes) return;
-    const [address = ''] = this.#remoteTransport.addresses;
-    const { parts } = this.#options.budgets;
-    const growthBytes = sizeBytes - this.#partBytes;
-    const isAllowed = growthBytes < 0 || sizeBytes <= smallPartBytes;
-    const refusal = isAllowed ? undefined : parts.refusalOf(address, growthBytes);
-    if (refusal === undefined) {
-      parts.take(address, growthBytes);
-      this.#partBytes = sizeBytes;
-    } else this.fail('aborted', refusal);
   }
 
   #handle(frame: DecodedFrame): void {
@@ -282,6 +269,7 @@ export class TcpAssociation implements Association {
         this.#onData(frame);
         break;
       case 'ack':
+        if (this.#sender.repeats(frame.count)) this.#notify((handler) => handler.onProgress?.('out'));
         this.#acknowledged(frame.count);
         break;
       case 'heartbeat':
@@ -290,6 +278,7 @@ export class TcpAssociation implements Association {
         break;
       case 'heartbeat-ack':
         this.#heartbeat.answered(frame.token);
+        this.isPeerStalled = false;
         this.#acknowledged(frame.count);
         break;
       case 'close':
@@ -314,6 +303,7 @@ export class TcpAssociation implements Association {
     clearTimeout(this.#timer);
     this.#phase = 'up';
     this.#bare = hello === undefined;
+    this.#peerReadsWhilePaused = hello?.readsWhilePaused === true;
     if ('accept' in role) {
       if (!this.#bare) this.#sayHello();
       this.#guarded(() => (this.#handler = role.accept(this)));
@@ -348,6 +338,7 @@ export class TcpAssociation implements Association {
 
   #onData(frame: DataFrame): void {
     const { message, ackNow } = frame;
+    this.isPeerStalled ||= ackNow && !this.#peerReadsWhilePaused;
     if (this.#closedByPeer) this.fail('aborted', 'DATA after CLOSE');
     else if (this.#paused) {
       this.#inbox.add(frame);
@@ -408,10 +399,10 @@ export class TcpAssociation implements Association {
   }
 
   #sayHello(): void {
-    const { limits, timing } = this.#options;
-    const { heartbeatTimeoutMs } = timing;
+    const { maxMessageBytes } = this.#options.limits;
+    const { heartbeatTimeoutMs } = this.#options.timing;
     this.#socket.write(
-      encodeControlFrame({ type: 'hello', maxMessageBytes: limits.maxMessageBytes, heartbeatTimeoutMs }),
+      encodeControlFrame({ type: 'hello', maxMessageBytes, heartbeatTimeoutMs, readsWhilePaused: true }),
     );
   }
 
@@ -429,7 +420,6 @@ export class TcpAssociation implements Association {
     this.#heartbeat.stop();
     this.#receipt.stop();
     this.#sender.stop();
-    this.#holdPart(0);
     this.#lastMessages = this.#inbox.clear().reverse();
     if (wasUp && this.denial !== undefined) endAfterWriting(this.#socket);
     else if (wasUp && (reason === 'lost' || this.#sender.socketFull)) reset(this.#socket);

@@ -7,6 +7,7 @@ import {
   framingVersion,
   helloSizeBytes,
   maxAbortTextBytes,
+  readsWhilePausedFlag,
 } from './frame.ts';
 import type { ControlFrame, FramedMessage } from './frame.ts';
 
@@ -19,7 +20,7 @@ export function encodeControlFrame(frame: ControlFrame): Uint8Array {
     case 'hello':
       for (const byte of framingMagic) writer.u8(byte);
       writer.u8(framingVersion);
-      writer.u8(0);
+      writer.u8(frame.readsWhilePaused === true ? readsWhilePausedFlag : 0);
       writer.u16(helloSizeBytes);
       writer.u32(frame.maxMessageBytes);
       writer.u32(frame.heartbeatTimeoutMs);

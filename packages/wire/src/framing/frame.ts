@@ -9,13 +9,14 @@
  *   +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
  *   |     0xD2      |   0x53 'S'    |   0x50 'P'    |   0x46 'F'    |
  *   +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
- *   |  Version = 1  |   Flags = 0   |    Length of the hello = 16   |
+ *   |  Version = 1  |     Flags     |    Length of the hello = 16   |
  *   +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
  *   |      Maximum message size that its sender takes, bytes        |
  *   +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
  *   |  Heartbeat timeout of its sender, milliseconds; 0 for none    |
  *   +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
  *
+ * Flag 0x01: its sender reads control frames while its application has paused.
  * A longer hello (up to 256 bytes) is accepted and what is added is ignored. After it, frames back to back:
  *
  *   +-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+-+
@@ -33,7 +34,7 @@
  *   5     CLOSE          count (4); no DATA of its sender follows
  *   6     ABORT          UTF-8 text for the log of the peer (0 to 255)
  *
- * `count` is the number of DATA frames that its sender has received and handed to its application, modulo 2^32. Only DATA has
+ * `count` is the number of DATA frames that its sender has taken for its application, modulo 2^32. Only DATA has
  * a stream identifier; flags and stream identifiers that are not used are sent as 0 and ignored.
  */
 
@@ -51,6 +52,8 @@ export const maxAbortTextBytes = 255;
 export const FrameType = { data: 1, ack: 2, heartbeat: 3, heartbeatAck: 4, close: 5, abort: 6 } as const;
 /** Flag of DATA: the sender is waiting for room, so acknowledge at once (compare the I bit of RFC 7053). */
 export const ackNowFlag = 0x01;
+/** Flag of a hello, see {@link HelloFrame.readsWhilePaused}. */
+export const readsWhilePausedFlag = 0x01;
 
 /** The user message of a DATA frame; the shape of the transport port's Message. */
 export interface FramedMessage {
@@ -69,6 +72,8 @@ export interface HelloFrame {
   readonly maxMessageBytes: number;
   /** After this time without a frame, the sender considers the peer dead; 0 if it does not check. */
   readonly heartbeatTimeoutMs: number;
+  /** The sender reads acknowledgements and heartbeats while its application has paused. */
+  readonly readsWhilePaused?: true;
 }
 
 export interface DataFrame {

@@ -6,6 +6,7 @@ import {
   frameHeaderSizeBytes,
   helloSizeBytes,
   maxHelloSizeBytes,
+  readsWhilePausedFlag,
 } from './frame.ts';
 import type { FramingErrorCode, HelloFrame, MalformedFrame } from './frame.ts';
 
@@ -49,8 +50,11 @@ export function measureHello(start: Uint8Array): number | MalformedFrame {
 /** @param bytes a complete hello */
 export function decodeHello(bytes: Uint8Array): HelloFrame {
   const reader = new ByteReader(bytes);
-  reader.skip(frameHeaderSizeBytes);
-  return { type: 'hello', maxMessageBytes: reader.u32(), heartbeatTimeoutMs: reader.u32() };
+  reader.skip(framingMagic.length + 1);
+  const flags = reader.u8();
+  reader.skip(2);
+  const hello = { type: 'hello', maxMessageBytes: reader.u32(), heartbeatTimeoutMs: reader.u32() } as const;
+  return (flags & readsWhilePausedFlag) === 0 ? hello : { ...hello, readsWhilePaused: true };
 }
 
 function recogniseStranger(start: Uint8Array): MalformedFrame {

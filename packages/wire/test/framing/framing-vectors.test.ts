@@ -23,6 +23,10 @@ function decodeAll(hex: string, acceptBareAsap = true): DecodedFrame[] {
 // Written by hand from the diagrams in frame.ts.
 const controlVectors: [ControlFrame, string][] = [
   [{ type: 'hello', maxMessageBytes: 1_048_576, heartbeatTimeoutMs: 10_000 }, hello],
+  [
+    { type: 'hello', maxMessageBytes: 4_096, heartbeatTimeoutMs: 0, readsWhilePaused: true },
+    'd2535046 01 01 0010 00001000 00000000',
+  ],
   [{ type: 'ack', count: 0xfffffffe }, '02 00 0000 00000004 fffffffe'],
   [{ type: 'heartbeat', count: 1, token: 0x89abcdef }, '03 00 0000 00000008 00000001 89abcdef'],
   [{ type: 'heartbeat-ack', count: 2, token: 7 }, '04 00 0000 00000008 00000002 00000007'],
@@ -53,7 +57,7 @@ describe('frames, byte for byte', () => {
   });
 
   it('ignores what a later version may add to the hello, and flags that it does not know', () => {
-    const longer = 'd2535046 01 ff 0014 00001000 00000000 deadbeef';
+    const longer = 'd2535046 01 fe 0014 00001000 00000000 deadbeef';
     expect(decodeAll(`${longer} 02 ff ffff 00000004 00000009`)).toEqual([
       { type: 'hello', maxMessageBytes: 4096, heartbeatTimeoutMs: 0 },
       { type: 'ack', count: 9 },
