@@ -163,4 +163,18 @@ export const callMutations: readonly Mutation[] = [
     from: 'this.#cookie?.slice()',
     to: 'this.#whole?.slice()',
   },
+  {
+    name: 'pause-stops-acknowledgements',
+    broken: 'a server that has paused until there is room does not hear that there is',
+    file: 'calls/client-link.ts',
+    from: '  onWritable(): void {',
+    to: '  onWritable(): void {\n    if (this.#isPaused) return;',
+  },
+  {
+    name: 'answers-overrun-the-transport',
+    broken: 'calls that run at once hand all their answers to the transport, which aborts',
+    file: 'calls/client-link.ts',
+    from: 'connection.keepBacklog();',
+    to: '',
+  },
 ];

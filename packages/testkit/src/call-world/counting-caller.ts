@@ -3,7 +3,7 @@ import type { CallOutcome } from '@rserpool/core';
 import type { UserProcess } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
 import type { CallingSide } from './calling-sides.ts';
-import { itemsOfStream } from './counting-calls.ts';
+import { itemsOfStream, pageBytes } from './counting-calls.ts';
 import type { CallCounts, CallMethod, CounterView } from './counting-calls.ts';
 
 export interface CountingCallerOptions {
@@ -57,7 +57,8 @@ export class CountingCaller {
       },
       onEnd: (end: CallOutcome) => {
         this.openCalls--;
-        if ('result' in end) this.#isDone(call, end.result);
+        if ('result' in end)
+          this.#isDone(call, end.result instanceof Uint8Array ? end.result.length : end.result);
         if ('failure' in end) this.#isNotDone(call, end);
       },
     };
@@ -80,11 +81,12 @@ export class CountingCaller {
         'calls-count-once',
         `${method} says ${JSON.stringify(result)}, expected ${JSON.stringify(expected)}`,
       );
-    if (!hasState && method !== 'count') ledger.told(token, true);
+    if (!hasState && method !== 'count' && method !== 'page') ledger.told(token, true);
   }
 
   #expected(method: CallMethod, token: string, result: unknown): unknown {
     if (method === 'count') return itemsOfStream;
+    if (method === 'page') return pageBytes;
     if (!this.#options.hasState) return token;
     const isNewer = (result as CounterView | undefined)?.newer !== undefined;
     if (method !== 'get') {

@@ -28,8 +28,11 @@ export const itemsOfStream = 100;
 /** More than a stream may have on its way. */
 const itemsAtOnce = 10;
 
+/** Of the answer to `page`: several times what the virtual transport takes before its sender has to wait. */
+export const pageBytes = 200_000;
+
 /** `pay` does the same as `add`, but without a state it must run once only. */
-export const callMethods = ['add', 'pay', 'fail', 'get', 'count', 'kill'] as const;
+export const callMethods = ['add', 'pay', 'fail', 'get', 'count', 'page', 'kill'] as const;
 export type CallMethod = (typeof callMethods)[number];
 
 /** The state of a session. */
@@ -144,6 +147,10 @@ export class CountingCalls implements ElementService, CallService {
     const counter = state instanceof Counter ? state : undefined;
     if (counter !== undefined) this.#check(counter);
     const handler = { onWithdrawn: () => undefined, onRoom: () => undefined };
+    if (call.method === 'page') {
+      this.#context.host.setTimer(ms, () => call.done(new Uint8Array(pageBytes)));
+      return handler;
+    }
     if (call.method === 'get') {
       this.#done(call, counter);
       return handler;

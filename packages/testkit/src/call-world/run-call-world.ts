@@ -52,6 +52,7 @@ class CallWorld {
   readonly #draw: Draw;
   readonly #ledger: CallLedger;
   readonly #hasState: boolean;
+  readonly #isOverSctp: boolean;
   readonly #sessions: CountingCaller[] = [];
   readonly #counts: CallCounts = {
     ...{ done: 0, failed: 0, withdrawn: 0, doneLate: 0, gaveUp: 0, unknown: 0, perhapsDone: 0 },
@@ -65,6 +66,7 @@ class CallWorld {
 
   constructor(seed: number, observer: CallWorldOptions['observer']) {
     const overSctp = seed % 8 === 0;
+    this.#isOverSctp = overSctp;
     this.#hasState = seed % 5 !== 0;
     this.#world = new PoolWorld({
       seed,
@@ -140,6 +142,19 @@ class CallWorld {
       if (openCalls > 0 || this.result.counts.failovers > failovers)
         this.#world.violation('busy-servers-are-kept', 'a slow call has cost a server its session');
     this.#upgrade();
+    if (!this.#isOverSctp) this.#congest();
+  }
+
+  /** Answers come faster than their connection takes them. Over SCTP that would be most of a world's packets. */
+  #congest(): void {
+    for (const session of this.#sessions) session.call('get', 0); // some have lost their server in the upgrade
+    this.#world.clock.runFor(10_000);
+    const { failovers } = this.#counts;
+    for (const session of this.#sessions) for (let page = 0; page < 8; page++) session.call('page', 50);
+    this.#world.clock.runFor(2 * timeouts.silenceTimeoutMs);
+    for (const { openCalls } of this.#sessions)
+      if (openCalls > 0 || this.#counts.failovers > failovers)
+        this.#world.violation('large-answers-flow', `${openCalls} calls are open, or a server was left`);
   }
 
   /** One server after the other leaves, and its next version comes. Nobody notices. */

@@ -12,6 +12,8 @@ export interface ComplianceWorld {
   /** The transport's limits in this world. Small ones make the tests quick; at least 100,000 for both. */
   readonly maxMessageBytes: number;
   readonly highWaterBytes: number;
+  /** After about this much silence, the transport takes a peer for dead. */
+  readonly heartbeatTimeoutMs: number;
   /** How many streams a message can choose from; at least 3. */
   readonly streams: number;
   /** True: returned messages were not received. False: they may have been received, but were not yet acknowledged. */

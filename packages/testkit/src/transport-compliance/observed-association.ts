@@ -1,4 +1,4 @@
-import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
+import type { Association, AssociationHandler, DownReason, Message, ProgressDirection } from '@rserpool/core';
 
 type HandlerCall = keyof AssociationHandler;
 
@@ -12,6 +12,7 @@ export type Reactions = (self: ObservedAssociation) => Partial<AssociationHandle
 export class ObservedAssociation implements AssociationHandler {
   readonly received: Message[] = [];
   readonly breaches: string[] = [];
+  readonly progress = new Set<ProgressDirection>();
   upCount = 0;
   writableCount = 0;
   down: { readonly reason: DownReason; readonly undelivered: readonly Message[] } | undefined;
@@ -90,6 +91,12 @@ export class ObservedAssociation implements AssociationHandler {
     this.#heard('onWritable');
     this.writableCount += 1;
     this.#reactions.onWritable?.();
+    this.#look();
+  }
+
+  onProgress(direction: ProgressDirection): void {
+    this.#heard('onProgress');
+    this.progress.add(direction);
     this.#look();
   }
 

@@ -3,6 +3,7 @@ import { ComplianceBench } from './compliance-bench.ts';
 import type { ComplianceWorld, TestRunner } from './compliance-world.ts';
 import { endingTests } from './ending.ts';
 import { endpointTests } from './endpoints.ts';
+import { pausingTests } from './pausing.ts';
 
 /** Test names and what they do. */
 export type ComplianceTests = Readonly<Record<string, (bench: ComplianceBench) => Promise<void>>>;
@@ -18,7 +19,12 @@ export function transportCompliance(
   setup: () => Promise<ComplianceWorld>,
   runner: TestRunner,
 ): void {
-  const groups = { 'carries messages': carryingTests, ends: endingTests, endpoints: endpointTests };
+  const groups = {
+    'carries messages': carryingTests,
+    pauses: pausingTests,
+    ends: endingTests,
+    endpoints: endpointTests,
+  };
   runner.describe(`${name} as a transport`, () => {
     for (const [group, tests] of Object.entries(groups)) {
       runner.describe(group, () => {

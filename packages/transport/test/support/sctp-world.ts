@@ -27,6 +27,7 @@ export async function sctpWorld(): Promise<ComplianceWorld> {
     listenAt: { protocol: 'sctp', port: 0, use: 'data-control', addresses },
     nobody: { protocol: 'sctp', port: await unusedPort(), use: 'data-control', addresses },
     ...limits,
+    heartbeatTimeoutMs: timing.heartbeatTimeoutMs,
     streams: 256,
     undeliveredIsExact: false,
     reach: async (endpoint) => {

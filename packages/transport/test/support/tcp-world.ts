@@ -21,6 +21,7 @@ export async function tcpWorld(options: Pick<TcpTransportOptions, 'tls'>): Promi
     nobody: { ...loopback, port: await unusedPort() },
     maxMessageBytes: 200_000,
     highWaterBytes: 200_000,
+    heartbeatTimeoutMs: 500,
     streams: 0x1_0000,
     undeliveredIsExact: false,
     reach: (endpoint) => proxy.forwardTo(endpoint),

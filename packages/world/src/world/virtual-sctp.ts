@@ -4,6 +4,7 @@ import type {
   DownReason,
   Endpoint,
   Message,
+  ProgressDirection,
   Timer,
   TransportPort,
 } from '@rserpool/core';
@@ -174,6 +175,10 @@ class Connection implements AssociationHandler, NodeUser {
 
   onWritable(): void {
     this.#handler.onWritable();
+  }
+
+  onProgress(direction: ProgressDirection): void {
+    this.#handler.onProgress?.(direction);
   }
 
   onDown(reason: DownReason, undelivered: readonly Message[]): void {

@@ -14,7 +14,13 @@ import { VirtualProtocol } from './virtual-protocol.ts';
 /** Unacknowledged bytes of one association at which `send` asks the sender to wait; half of it makes it writable again. */
 export const virtualSendBufferBytes = 65_536;
 
-/** The transport port over {@link VirtualChannel}s: fast, and no SCTP. One instance belongs to one network. */
+/** A sender that goes on with so much unacknowledged is aborted. Real transports also allow 16 times the point at which it should wait. */
+const maxBufferedBytes = 16 * virtualSendBufferBytes;
+
+/**
+ * The transport port over {@link VirtualChannel}s: fast, and no SCTP. One instance belongs to one network.
+ * It gives no more than the port promises: a paused end acknowledges nothing, and a message shows no progress before it is whole.
+ */
 export class VirtualTransport {
   readonly #protocol = new VirtualProtocol<Message>(({ data }) => data.length);
 
@@ -96,9 +102,11 @@ class VirtualAssociation implements Association, VirtualChannelHandler<Message> 
   send(message: Message): boolean {
     const channel = this.#opened();
     if (!channel.takesMessages) return true;
+    const isOverrun = this.#unacknowledgedBytes > maxBufferedBytes;
     this.#unacknowledged.push(message);
     this.#unacknowledgedBytes += message.data.length;
     channel.send(message);
+    if (isOverrun) channel.abort();
     this.#mustWait ||= this.#unacknowledgedBytes >= virtualSendBufferBytes;
     return !this.#mustWait;
   }
