@@ -218,9 +218,11 @@ export class Network {
     return `${scheme}://${addressText(transport)}${udp}`;
   }
 
-  /** Whether packets to this endpoint travel inside UDP. */
-  isOverUdp({ protocol }: Protocol): boolean {
-    return protocol === 'sctp' && this.#choice.sctp === 'sctp-udp';
+  /** What to add to a message about endpoints that cannot be reached; empty if there is nothing to say. */
+  adviceOn(unreached: readonly Protocol[]): string {
+    return this.#choice.sctp === 'sctp-udp' && unreached.some(({ protocol }) => protocol === 'sctp')
+      ? "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere"
+      : '';
   }
 
   /** @throws RSerPoolError listen-failed */

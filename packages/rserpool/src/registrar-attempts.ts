@@ -13,8 +13,6 @@ const otherProtocolAfterMs = 500;
 const maxDeniedPools = 1_024;
 
 const noAnswer = 'no answer';
-const udpAdvice =
-  "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere";
 const closedAtOnce =
   'closes the connection when asked: is this its port for other registrars (ENRP, 9901) instead of the one for clients (ASAP, 3863)?';
 
@@ -45,9 +43,9 @@ export class RegistrarAttempts {
     return `tried ${tried.join(', ')}${startAdvice}${this.adviceOn([...this.#unreached.values()])}`;
   }
 
-  /** What to add to a message about registrars or elements that cannot be reached; empty if there is nothing to say. */
+  /** See {@link Network.adviceOn}. */
   adviceOn(unreached: readonly MessageTransport[]): string {
-    return unreached.some((transport) => this.#network.isOverUdp(transport)) ? udpAdvice : '';
+    return this.#network.adviceOn(unreached);
   }
 
   /** Why the last resolution of a pool was denied, if it was. */

@@ -51,11 +51,12 @@ export const topCommand = defineCommand({
 });
 
 /** @throws CommandError if no registrar answers */
-async function firstLook({ watch }: OpenWatch, signal: AbortSignal): Promise<void> {
+async function firstLook({ watch, network }: OpenWatch, signal: AbortSignal): Promise<void> {
   while (!watch.isComplete) await sleep(10, undefined, { signal });
   if (watch.registrars.some(({ state }) => state === 'works')) return;
   const tried = watch.registrars.map(({ address }) => address).join(', ');
-  throw new CommandError(ExitCode.noRegistrar, `no registrar answers: tried ${tried}`);
+  const advice = network.adviceOn(watch.registrars.flatMap(({ remote }) => remote ?? []));
+  throw new CommandError(ExitCode.noRegistrar, `no registrar answers: tried ${tried}${advice}`);
 }
 
 async function showUntilEnd(open: OpenWatch, ending: AbortController, signal: AbortSignal): Promise<void> {

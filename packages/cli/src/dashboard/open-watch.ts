@@ -29,6 +29,7 @@ export const watchSettings = {
 
 export interface OpenWatch {
   readonly watch: NetworkWatch;
+  readonly network: Network;
   view(): PoolView;
   close(): void;
 }
@@ -40,8 +41,9 @@ export async function openWatch(
   log: Log,
   signal: AbortSignal,
 ): Promise<OpenWatch> {
+  const network = await Network.open({ log, ...associationOptions(settings, 'connects') });
   const watch = new NetworkWatch({
-    network: await Network.open({ log, ...associationOptions(settings, 'connects') }),
+    network,
     addresses: addresses.length > 0 ? addresses : ['127.0.0.1'],
     ...{ intervalMs: settings.interval, timeoutMs: settings.timeout, signal, log },
   });
@@ -55,6 +57,7 @@ export async function openWatch(
   if (receiver !== undefined) log('info', 'listening', { address: receiver.address });
   return {
     watch,
+    network,
     view(): PoolView {
       board.purge(performance.now());
       return networkView(watch, board);

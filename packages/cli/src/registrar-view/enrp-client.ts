@@ -31,6 +31,8 @@ export interface EnrpClientOptions {
   readonly remote: MessageTransport;
   /** For error messages. */
   readonly remoteText: string;
+  /** Added to them if the registrar cannot be reached. */
+  readonly advice?: string;
   /** An identifier that no registrar uses. */
   readonly ownId: number;
   /** Timeout of the connection and of each response. */
@@ -39,14 +41,16 @@ export interface EnrpClientOptions {
 
 /** Connects with the network's credential and operation scope. */
 export function connectEnrp(
-  { guard, host, scope, transport }: Network,
+  network: Network,
   options: Pick<EnrpClientOptions, 'remote' | 'remoteText' | 'timeoutMs'>,
-  ownId = host.randomUint32() || 1,
+  ownId = network.host.randomUint32() || 1,
 ): EnrpClient {
+  const { guard, host, scope, transport } = network;
+  const advice = network.adviceOn([options.remote]);
   const connect = guard.connector({ role: 'registrar' }, (remote, handler) =>
     transport.connect(remote, handler),
   );
-  return new EnrpClient({ ...options, transport: { connect }, host, scope, ownId });
+  return new EnrpClient({ ...options, transport: { connect }, host, scope, ownId, advice });
 }
 
 /** Sends requests to a registrar over ENRP, one at a time. It ignores presences and updates, which peers send on their own. */
@@ -135,13 +139,17 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
     if (this.#downReason !== undefined) throw this.#downError(this.#downReason);
     const { host, timeoutMs } = this.#options;
     const timer = host.setTimer(timeoutMs, () => {
-      this.#takeAwaited()?.reject(this.#error(`no ${type} within ${timeoutMs} ms`));
+      this.#takeAwaited()?.reject(this.#error(`no ${type} within ${timeoutMs} ms${this.#advice}`));
     });
     try {
       return await new Promise((resolve, reject) => (this.#awaited = { type, resolve, reject }));
     } finally {
       timer.cancel();
     }
+  }
+
+  get #advice(): string {
+    return this.#hasAnswered ? '' : (this.#options.advice ?? '');
   }
 
   #takeAwaited(): Awaited | undefined {
@@ -153,7 +161,7 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
   #downError(reason: DownReason): CommandError {
     if (this.#denial !== undefined) return this.#error(this.#denial, ExitCode.failure);
     if (this.#channel.denial !== undefined) return this.#error(this.#channel.denial);
-    if (reason === 'unreachable') return this.#error('cannot be reached');
+    if (reason === 'unreachable') return this.#error(`cannot be reached${this.#advice}`);
     if (reason !== 'aborted' || this.#hasAnswered) return this.#error(`the association went down: ${reason}`);
     return this.#error(
       'it closed the association: is this its port for clients (ASAP)? The ENRP port is usually 9901',
