@@ -129,3 +129,22 @@ describe.skipIf(lacks(whyNoNetworks()))(
     });
   },
 );
+
+test.skipIf(lacks(whyNoNetworks()))(
+  'with announce, a server of the library opens a port only for a registrar on the network',
+  { timeout: 120_000 },
+  async ({ lan, expect }) => {
+    const [here, there] = [lan.machine(1), lan.machine(2)];
+    const library = new URL('../../../rserpool/dist/index.js', import.meta.url);
+    const program = `import('${library.href}').then(async ({ PoolElement, silent }) => {
+      const element = await PoolElement.register({ pool: 'P', announce: true, serve() {}, timeoutMs: 30000, log: silent });
+      console.log(element.address);
+      await element.deregister();
+    })`;
+    await there.run('registrar', '--announce').line('ready');
+    expect(here.exec('node', '-e', program)).toContain('//10.9.0.1:');
+    there.plug('down');
+    await here.run('registrar').line('ready');
+    expect(here.exec('node', '-e', program)).toContain('//127.0.0.1:');
+  },
+);
