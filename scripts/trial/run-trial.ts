@@ -10,7 +10,7 @@ import { runRound, slowLine } from './faults.ts';
 import { Journal } from './journal.ts';
 import { growthProblems, ledgerProblems, userProblems, viewProblem } from './judge.ts';
 import { until } from './member.ts';
-import { schedule, slowHost } from './schedule.ts';
+import { calmMs, schedule, slowHost } from './schedule.ts';
 import type { Transport } from './schedule.ts';
 import { Site, registrarId } from './site.ts';
 
@@ -93,7 +93,10 @@ async function conduct(
   await Promise.all(site.members.map(async (member) => (memory[member.name] = [await member.memory()])));
 
   for (const client of clients) client.go();
-  for (const tracks of schedule(transport, seed, minutes)) await runRound(site, tracks, journal, signal);
+  for (const [round, tracks] of schedule(transport, seed, minutes).entries()) {
+    if (round > 0) await sleep(calmMs, undefined, { signal });
+    await runRound(site, tracks, journal, signal);
+  }
   journal.note('all faults are over');
   const calmSinceMs = nowMs();
   await until(() => disagreement(site), 2_000, 30_000).catch(complain);

@@ -28,9 +28,11 @@ export type Fault = { readonly atMs: number; readonly durationMs: number } & (
 /** Faults that follow each other. The tracks of a round run side by side, and have no target in common. */
 export type Track = readonly Fault[];
 
-export const roundMs = 120_000;
-/** Without faults, until nothing of the last round can excuse anything. */
-const calmMs = 15_000;
+const roundMs = 120_000;
+/** The end of a round has no faults, so that none of its own excuses anything in the next one. */
+export const calmMs = 15_000;
+/** Clients have just begun when the first round does. */
+const leadMs = 2_000;
 /** All registrars are down for a part of this time. The rest shows what their return does. */
 const outageSlotMs = 25_000;
 
@@ -53,14 +55,14 @@ export function schedule(transport: Transport, seed: number, minutes: number): r
 }
 
 function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boolean): readonly Track[] {
-  const afterOutageMs = calmMs + outageSlotMs;
+  const afterOutageMs = leadMs + outageSlotMs;
   // In every other round nothing else happens during the outage, so that nothing excuses a pause.
-  const fromMs = hasOutage && round % 2 === 0 ? afterOutageMs : calmMs;
+  const fromMs = hasOutage && round % 2 === 0 ? afterOutageMs : leadMs;
   const slots = <Kind>(
     kinds: readonly Kind[],
     startMs = fromMs,
   ): { kind: Kind; atMs: number; durationMs: number }[] => {
-    const slotMs = Math.floor((roundMs - startMs) / kinds.length);
+    const slotMs = Math.floor((roundMs - calmMs - startMs) / kinds.length);
     return draw.shuffled(kinds).map((kind, index) => {
       const longestMs = Math.min(14_000, slotMs - 2_000);
       // A line must be slow for longer than any timeout for silence, and a stop is most telling if it is.
@@ -79,12 +81,12 @@ function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boo
   const outage: Fault = {
     on: 'all registrars',
     kind: 'kill',
-    atMs: calmMs,
+    atMs: leadMs,
     durationMs: draw.integer(8_000, 15_000),
   };
   const registrars = slots<ProcessFaultKind>(
     ['kill', 'replace', 'stop', 'slow', 'restart'],
-    hasOutage ? afterOutageMs : calmMs,
+    hasOutage ? afterOutageMs : leadMs,
   ).map((slot): Fault => ({ ...slot, on: 'registrar', member: `registrar-${hostFor(slot.kind)}` }));
   return [
     hasOutage ? [outage, ...registrars] : registrars,

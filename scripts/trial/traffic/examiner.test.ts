@@ -131,3 +131,29 @@ test('an error is right only if the local object throws one with the same code',
   expect(await kinds(fail('timeout'))).toEqual(['lost']);
   expect(await kinds(() => Promise.resolve(1))).toEqual(['wrong']);
 });
+
+test.each([
+  ['one long episode is not stuck', 4, 1, []],
+  ['short episodes is stuck', 1, 12, ['stuck']],
+])('a call that waits beside %s', async (_, calls, episodes, kinds) => {
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] });
+  const found: string[] = [];
+  const examiner = new Examiner((report) => report.event === 'mishap' && found.push(report.kind));
+  const waits = (count: number, ms: number): Promise<unknown> =>
+    examiner.run(
+      'title',
+      async (exam) => {
+        for (let call = 0; call < count; call++)
+          await exam.answer(
+            { pool: 'files', text: 'read()' },
+            () => new Promise((resolve) => setTimeout(resolve, ms)),
+          );
+      },
+      new Small(1),
+    );
+  const others = async (): Promise<void> => {
+    for (let episode = 0; episode < episodes; episode++) await waits(calls, 0.4 * patienceMs);
+  };
+  await Promise.all([waits(1, 1.7 * patienceMs), others(), vi.advanceTimersByTimeAsync(10 * patienceMs)]);
+  expect(found).toEqual(kinds);
+});

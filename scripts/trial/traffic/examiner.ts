@@ -28,6 +28,8 @@ class Reported extends Error {}
 /** Runs the episodes of one client. */
 export class Examiner {
   readonly report: (what: Report) => void;
+  /** When an episode last made progress after it had run for long. On a busy machine, others wait behind it on their connection. */
+  crowdedAtMs = -Infinity;
   /** By pool: operations that wait for it, and since when none of them has had an answer. */
   readonly #waits = new Map<string, { count: number; sinceMs: number }>();
 
@@ -64,7 +66,8 @@ export class Exam {
   #strands = 1;
   readonly #waiting = new Set<() => void>();
   /** Any progress restarts it: on a busy machine, the last of 200 operations may wait long for its turn. */
-  readonly #watchdog = setTimeout(() => this.#waiting.forEach((onStuck) => onStuck()), patienceMs);
+  readonly #watchdog = setTimeout(() => this.#onNoProgress(), patienceMs);
+  readonly #startMs = nowMs();
 
   constructor(examiner: Examiner, title: string) {
     this.#examiner = examiner;
@@ -133,6 +136,16 @@ export class Exam {
     await expectNext(endOfStream);
   }
 
+  #onProgress(): void {
+    this.#watchdog.refresh();
+    if (nowMs() - this.#startMs > patienceMs / 2) this.#examiner.crowdedAtMs = nowMs();
+  }
+
+  #onNoProgress(): void {
+    this.#watchdog.refresh();
+    if (nowMs() - this.#examiner.crowdedAtMs >= patienceMs) for (const onStuck of this.#waiting) onStuck();
+  }
+
   #begin({ sizeBytes = 0 }: Operation): number {
     this.operations++;
     this.sizeBytes += sizeBytes;
@@ -149,14 +162,14 @@ export class Exam {
     let endWait: (() => void) | undefined = this.#examiner.beginWait(operation.pool);
     const onProgress = (): void => {
       if (endWait === undefined) return;
-      this.#watchdog.refresh();
+      this.#onProgress();
       endWait();
       endWait = this.#examiner.beginWait(operation.pool);
     };
     this.#waiting.add(onStuck);
     const outcome = await Promise.race([outcomeOf(() => remote(onProgress)), stuck]);
     this.#waiting.delete(onStuck);
-    this.#watchdog.refresh();
+    if (outcome !== undefined) this.#onProgress();
     endWait();
     endWait = undefined;
     return (
