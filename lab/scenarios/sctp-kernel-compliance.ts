@@ -49,6 +49,7 @@ async function kernelWorld(): Promise<ComplianceWorld> {
     nobody: { ...loopback, port: 9 },
     maxMessageBytes: limits.maxMessageBytes,
     highWaterBytes: limits.highWaterBytes,
+    heartbeatTimeoutMs: 5_000,
     streams: 256,
     undeliveredIsExact: false,
     cut,
@@ -59,4 +60,9 @@ async function kernelWorld(): Promise<ComplianceWorld> {
   };
 }
 
-transportCompliance('Kernel SCTP', kernelWorld, { describe, it });
+// The kernel keeps its window and its acknowledgements to itself, and queues its notifications behind unread messages.
+transportCompliance('Kernel SCTP', kernelWorld, { describe, it }, [
+  'both sides send at full speed, and both pause until they have room',
+  'a paused side notices a dead peer, also if it waits for room and messages wait for it',
+  'both sides see a large message move',
+]);

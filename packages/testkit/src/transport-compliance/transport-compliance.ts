@@ -13,11 +13,14 @@ export type ComplianceTests = Readonly<Record<string, (bench: ComplianceBench) =
  * association's own methods, and none after onDown, which comes once.
  *
  *     transportCompliance('TCP', setup, { describe, it });
+ *
+ * @param unpromised names of tests for what this transport is documented not to do
  */
 export function transportCompliance(
   name: string,
   setup: () => Promise<ComplianceWorld>,
   runner: TestRunner,
+  unpromised: readonly string[] = [],
 ): void {
   const groups = {
     'carries messages': carryingTests,
@@ -28,7 +31,8 @@ export function transportCompliance(
   runner.describe(`${name} as a transport`, () => {
     for (const [group, tests] of Object.entries(groups)) {
       runner.describe(group, () => {
-        for (const [test, body] of Object.entries(tests)) runner.it(test, () => run(setup, body));
+        for (const [test, body] of Object.entries(tests))
+          if (!unpromised.includes(test)) runner.it(test, () => run(setup, body));
       });
     }
   });
