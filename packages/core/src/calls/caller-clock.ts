@@ -12,14 +12,14 @@ const periodMs = 30_000;
  * from reading, unless it is part of a backlog.
  */
 export class CallerClock {
-  readonly #stalls: StallWatch | undefined;
+  readonly #stalls: StallWatch;
   #offsetMs = Infinity;
   #earlierOffsetMs = Infinity;
   #periodEndMs = -Infinity;
   /** The look of the stall watch until which calls may be piled up in the connection. */
   #backlogUntilLook = 0;
 
-  constructor(stalls?: StallWatch) {
+  constructor(stalls: StallWatch) {
     this.#stalls = stalls;
   }
 
@@ -29,7 +29,7 @@ export class CallerClock {
       this.#earlierOffsetMs = nowMs < this.#periodEndMs + periodMs ? this.#offsetMs : Infinity;
       this.#offsetMs = Infinity;
       this.#periodEndMs = nowMs + periodMs;
-      this.#stalls?.watchFor(this, this.#periodEndMs + periodMs);
+      this.#stalls.watchFor(this, this.#periodEndMs + periodMs);
     }
     const leastOffsetMs = nowMs - callerMs - this.#longestWaitMs(nowMs);
     this.#offsetMs = Math.max(leastOffsetMs, Math.min(this.#offsetMs, nowMs - callerMs));
@@ -39,16 +39,15 @@ export class CallerClock {
 
   /** The server has held up a call of this connection for so long. If that is long, further ones may be piled up behind it. */
   onHeldUp(forMs: number): void {
-    if (forMs > lookIntervalMs) this.#backlogUntilLook = (this.#stalls?.looks ?? 0) + looksToCatchUp;
+    if (forMs > lookIntervalMs) this.#backlogUntilLook = this.#stalls.looks + looksToCatchUp;
   }
 
   /** The connection is down. */
   stop(): void {
-    this.#stalls?.leave(this);
+    this.#stalls.leave(this);
   }
 
   #longestWaitMs(nowMs: number): number {
-    if (this.#stalls === undefined) return Infinity;
     const hasBacklog = this.#stalls.looks < this.#backlogUntilLook;
     const stalledMs = this.#stalls.stalledMs(nowMs);
     this.onHeldUp(stalledMs);
