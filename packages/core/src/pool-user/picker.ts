@@ -48,9 +48,10 @@ interface Tier<C> {
 }
 
 /**
- * Picks among the servers of one pool with the policy code that registrars run (RFC 5356, "Pool User Considerations").
- * The first pick after a registrar's answer follows that answer, since only the registrar knows the selections of all
- * users. Further picks are the user's own.
+ * Picks among the servers of one pool with the policy code that registrars run. The first pick after a registrar's
+ * answer follows that answer, since only the registrar knows the selections of all users. Further picks are the user's
+ * own: round robin goes on in the answer's order (RFC 5356 sections 4.1.3 and 4.2.3), and the other policies use the
+ * answer's values (sections 4.3.3, 4.4.3, 4.5.3, 5.1.3, 5.2.3, 5.3.3 and 5.4.3).
  */
 export class Picker<Key, C extends Candidate<Key>> {
   /** The pool has a custom policy that was not given here, so own picks only take turns in the order of the list. */

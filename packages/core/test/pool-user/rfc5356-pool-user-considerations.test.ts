@@ -165,7 +165,7 @@ describe('RFC 5356, pool user considerations', () => {
     expect(user.selections).toEqual([3, 3, 3, 1, 2, 3]);
   });
 
-  it('section 5.2.3: selections count against an element until its next report, and for at most 10 s', () => {
+  it('RFC 5356 section 5.2.3: selections count against an element until its next report, and for at most 10 s', () => {
     const { world, registrar, user } = connected({ subscribe: true });
     const report = (...loads: number[]): void => {
       const policies = loads.map(
