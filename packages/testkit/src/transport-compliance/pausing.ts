@@ -99,9 +99,10 @@ function flood(habit: Habit): Reactions {
     };
     const readFirst = async (): Promise<void> => {
       self.resume();
-      for (let before = -1; before < self.received.length; await nextTurn()) {
+      for (let before = -1; before < self.received.length;) {
         before = self.received.length;
         await sleep(1);
+        await nextTurn();
       }
     };
     return {
