@@ -1,7 +1,8 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { describe, expect, it, vi } from 'vitest';
-import { NodeHost } from '../../src/link/node-host.ts';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { NodeHost, notePacket } from '../../src/link/node-host.ts';
 import { UdpSocket } from '../../src/link/udp-socket.ts';
 
 const host = new NodeHost();
@@ -118,4 +119,18 @@ describe('the Node host', () => {
       '5bdcc146bf60754e6a042426089575c75a003f089d2739839dec58b964ec3843',
     );
   });
+});
+
+it('a timer waits for unread packets only for a second, however few turns that is', async () => {
+  let turns = 0;
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => 100 * turns);
+  onTestFinished(() => clock.mockRestore());
+  const expiry = { atTurn: Infinity };
+  host.setTimer(1, () => (expiry.atTurn = turns));
+  for (; turns < expiry.atTurn; turns++) {
+    for (let packet = 0; packet < 32; packet++) notePacket();
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    await nextTurn();
+  }
+  expect(expiry.atTurn).toBeLessThan(30);
 });
