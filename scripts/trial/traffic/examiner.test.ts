@@ -1,7 +1,6 @@
 // The episodes run against local objects that are broken on purpose.
 import { afterEach, expect, test, vi } from 'vitest';
 import { Draw } from '../draw.ts';
-import { nowMs } from '../events.ts';
 import type { Report } from '../events.ts';
 import { Examiner, patienceMs } from './examiner.ts';
 import type { Episode } from './examiner.ts';
@@ -10,10 +9,7 @@ import type { FilePools } from './file-episodes.ts';
 import { Folder, files, partsOf } from './file-service.ts';
 import type { File, FileCall } from './file-service.ts';
 
-afterEach(() => {
-  vi.useRealTimers();
-  vi.restoreAllMocks();
-});
+afterEach(() => vi.useRealTimers());
 
 /** Three of everything, and no slow reader. */
 class Small extends Draw {
@@ -29,14 +25,8 @@ class Small extends Draw {
 const call: FileCall = { context: { onWork: () => undefined }, received: 0 };
 const never = new Promise<never>(() => undefined);
 
-/** @param busyPart how much of the time the client's event loop is busy */
-async function reportsOf(episode: Episode, busyPart = 0): Promise<readonly Report[]> {
+async function reportsOf(episode: Episode): Promise<readonly Report[]> {
   const reports: Report[] = [];
-  vi.spyOn(performance, 'eventLoopUtilization').mockImplementation(() => ({
-    active: busyPart * nowMs(),
-    idle: 0,
-    utilization: busyPart,
-  }));
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] });
   const run = new Examiner((report) => reports.push(report)).run('title', episode, new Small(1));
   await vi.advanceTimersByTimeAsync(10 * patienceMs);
@@ -127,16 +117,6 @@ test('a call that waits its turn is not stuck, but each long silence of its pool
     ),
   );
   expect(reports.map(({ event }) => event)).toEqual(['outage', 'outage', 'outage']);
-});
-
-test('the time in which a client is busy is no outage of its pool', async () => {
-  const slow: Episode = (exam) =>
-    exam.answer(
-      { pool: 'files', text: 'read()' },
-      () => new Promise((resolve) => setTimeout(resolve, 20_000)),
-    );
-  expect(await reportsOf(slow, 0.7)).toHaveLength(1);
-  expect(await reportsOf(slow, 0.8)).toEqual([]);
 });
 
 test('an error is right only if the local object throws one with the same code', async () => {

@@ -25,23 +25,13 @@ export interface Operation {
 /** Ends a strand of an episode whose mishap has been reported, since its local object is of no use after it. */
 class Reported extends Error {}
 
-interface Moment {
-  readonly atMs: number;
-  /** How long the event loop has been busy so far. */
-  readonly busyMs: number;
-}
-
-function moment(): Moment {
-  return { atMs: nowMs(), busyMs: performance.eventLoopUtilization().active };
-}
-
 /** Runs the episodes of one client. */
 export class Examiner {
   readonly report: (what: Report) => void;
   /** When an episode last made progress after it had run for long. On a busy machine, others wait behind it on their connection. */
   crowdedAtMs = -Infinity;
   /** By pool: operations that wait for it, and since when none of them has had an answer. */
-  readonly #waits = new Map<string, { count: number; since: Moment }>();
+  readonly #waits = new Map<string, { count: number; sinceMs: number }>();
 
   constructor(report: (what: Report) => void) {
     this.report = report;
@@ -56,16 +46,13 @@ export class Examiner {
 
   /** @returns a function to call when the wait is over */
   beginWait(pool: string): () => void {
-    const wait = this.#waits.get(pool) ?? { count: 0, since: moment() };
+    const wait = this.#waits.get(pool) ?? { count: 0, sinceMs: 0 };
     this.#waits.set(pool, wait);
-    if (wait.count++ === 0) wait.since = moment();
+    if (wait.count++ === 0) wait.sinceMs = nowMs();
     return () => {
-      const [{ since }, now] = [wait, moment()];
-      // While the client is busy, answers may be waiting in its own sockets.
-      const idleMs = now.atMs - since.atMs - (now.busyMs - since.busyMs);
-      if (idleMs > outageMs) this.report({ event: 'outage', pool, sinceMs: since.atMs });
+      if (nowMs() - wait.sinceMs > outageMs) this.report({ event: 'outage', pool, sinceMs: wait.sinceMs });
       wait.count--;
-      wait.since = now;
+      wait.sinceMs = nowMs();
     };
   }
 }
