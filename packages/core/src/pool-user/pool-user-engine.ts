@@ -90,7 +90,7 @@ export class PoolUserEngine implements ElementSelector {
       phase: this.#phase === 'running' ? running : this.#phase,
       home,
       outstandingRequests: this.#requests.size,
-      cachedPools: [...this.#views.values()].filter(({ members }) => members.length > 0).length,
+      cachedPools: this.#knownPools().length,
     };
   }
 
@@ -179,6 +179,10 @@ export class PoolUserEngine implements ElementSelector {
   /** A registrar's multicast announcement was received. */
   serverAnnounced(message: ServerAnnounce, source: MessageTransport): void {
     this.#hunt.serverAnnounced(message, source);
+  }
+
+  #knownPools(): PoolHandle[] {
+    return [...this.#views].flatMap(([poolHandle, { members }]) => (members.length > 0 ? poolHandle : []));
   }
 
   #freshView(poolHandle: PoolHandle, purpose: Purpose): PoolView | undefined {
@@ -272,7 +276,7 @@ export class PoolUserEngine implements ElementSelector {
     const pools = [...this.#views].flatMap(([poolHandle, view]) => (view.isSubscribed ? poolHandle : []));
     for (const view of this.#views.values()) view.isSubscribed = false;
     // The registrar tells only clients that ask for it where the other registrars are. An idle user may need that next.
-    if (pools.length === 0 && this.#requests.size === 0) pools.push(...[...this.#views.keys()].slice(-1));
+    if (pools.length === 0 && this.#requests.size === 0) pools.push(...this.#knownPools().slice(-1));
     for (const poolHandle of pools) this.#requests.ask(poolHandle, this.#settings.items, () => undefined);
     this.#observe({ type: 'home-found', registrar: channel.remote });
   }
@@ -291,7 +295,8 @@ export class PoolUserEngine implements ElementSelector {
    */
   #isExpectedUpdate({ poolHandle, subscribed }: HandleResolutionResponse): boolean {
     const view = this.#views.get(poolHandle);
-    return view !== undefined && (view.isSubscribed || (subscribed && this.#settings.subscribe));
+    if (view === undefined || view.members.length === 0) return false;
+    return view.isSubscribed || (subscribed && this.#settings.subscribe);
   }
 
   #onResponse(received: HandleResolutionResponse): void {
@@ -333,7 +338,7 @@ export class PoolUserEngine implements ElementSelector {
     const view = this.#viewOf(poolHandle);
     view.update(response, (this.#contact ??= { beganAtMs: this.#host.nowMs() }), isAnswer);
     this.#views.delete(poolHandle);
-    if (view.members.length > 0) this.#views.set(poolHandle, view);
+    this.#views.set(poolHandle, view); // also an empty one, which remembers who has failed
   }
 
   #viewOf(poolHandle: PoolHandle): PoolView {
