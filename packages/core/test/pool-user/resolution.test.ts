@@ -323,6 +323,9 @@ it('whatever registrars do, every resolution ends once, in at most three T1', ()
       }
       world.clock.runFor(2 * 45_000 + 10); // a selection may ask twice
       expect(user.resolutions.length + user.selections.length).toBe(asked);
+      // A user that knows a pool asks each new home for it, so it has a request as long as it moves between mute ones.
+      for (const registrar of registrars) registrar.answer = resolvesTo(1, 2, 3);
+      world.clock.runFor(45_000 + 10);
       expect(user.engine.state.outstandingRequests).toBe(0);
     }),
   );
