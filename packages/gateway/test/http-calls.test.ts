@@ -18,7 +18,12 @@ class Cart {
 async function gatewayTo(...services: object[]) {
   const { client, options, registrar } = await poolOf([]);
   for (const service of services) {
-    const server = await serve('shop', service, { ...client, transport: 'tcp', signals: false });
+    const server = await serve('shop', service, {
+      ...client,
+      transport: 'tcp',
+      signals: false,
+      deregistrationTimeoutMs: 1,
+    });
     onTestFinished(() => server.abort());
   }
   const pool = new FollowedPool('shop', client);

@@ -5,7 +5,12 @@ import { ask, echo, newUser, startElement, startRegistrar, until } from './world
 test('calls, sessions and watch keep their servers when a registrar returns without them', async () => {
   const first = await startRegistrar();
   // These servers never look for a registrar again.
-  const stranded = { retryDelayMs: 3_600_000, lossJitterMs: 2_000_000_000, log: silent };
+  const stranded = {
+    deregistrationTimeoutMs: 1,
+    retryDelayMs: 3_600_000,
+    lossJitterMs: 2_000_000_000,
+    log: silent,
+  };
   const registrars = [first.asapAddress];
   const element = await startElement([first], { ...stranded, serve: echo('old') });
   const server = await serve('calls', { one: () => 1 }, { ...stranded, registrars, signals: false });

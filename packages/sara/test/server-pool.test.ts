@@ -15,6 +15,7 @@ test.each(['pool', 'shell'] as const)(
     const register = async (elementId: number): Promise<PoolElement> => {
       const element = await PoolElement.register({
         ...user,
+        deregistrationTimeoutMs: 1,
         pool: 'Sip',
         elementId,
         service: `udp:${elementId}`,

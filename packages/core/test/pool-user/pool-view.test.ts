@@ -37,7 +37,7 @@ function acquainted(...elements: Listed) {
 }
 
 describe('a young registrar', () => {
-  it.each([1_000, 86_400_000])(
+  it.each([1_000, 1_200_000])(
     'that knows nothing after %i ms leaves the known elements in use',
     (outageMs) => {
       const { world, user, select, restart } = acquainted(1, 2, 3);
@@ -100,7 +100,7 @@ describe('a young registrar', () => {
     const elements = [2, 1].map((priority) => withPolicy(priority, { name: 'priority', priority }));
     registrar.answer = () => [response(elements, { policy: { name: 'priority', priority: 2 } })];
     select();
-    restart(3_600_000);
+    restart(1_200_000);
     expect([select(), select(), select(2)]).toEqual([2, 2, 1]);
   });
 

@@ -123,7 +123,8 @@ describe('the Node host', () => {
 
 it('a timer waits for unread packets only for a second, however few turns that is', async () => {
   let turns = 0;
-  const clock = vi.spyOn(performance, 'now').mockImplementation(() => 100 * turns);
+  const startMs = performance.now();
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => startMs + 100 * turns);
   onTestFinished(() => clock.mockRestore());
   const expiry = { atTurn: Infinity };
   host.setTimer(1, () => (expiry.atTurn = turns));
