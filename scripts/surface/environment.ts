@@ -3,10 +3,18 @@ import { pathToFileURL } from 'node:url';
 import type * as Library from 'rserpool';
 import type { Entry } from './report.ts';
 
+/** Only a server with a state needs a key. */
+class Counter {
+  count = 0;
+  add(): number {
+    return ++this.count;
+  }
+}
+
 /** The environment variables that the library of a built work tree reads while a small pool starts. */
 export async function environmentSurface(root: string): Promise<Entry[]> {
   const file = pathToFileURL(join(root, 'packages/rserpool/dist/index.js'));
-  const { PoolElement, PoolUser, Registrar } = (await import(file.href)) as typeof Library;
+  const { PoolElement, PoolUser, Registrar, serve } = (await import(file.href)) as typeof Library;
   const entries: Entry[] = [];
   const ours: Record<string, string> = {};
   const { env } = process;
@@ -24,6 +32,8 @@ export async function environmentSurface(root: string): Promise<Entry[]> {
     ours['RSERPOOL_REGISTRAR'] = registrar.asapAddress;
     await new PoolUser({}).close();
     await element.deregister();
+    const server = await serve('Calls', Counter, { signals: false });
+    await server.deregister();
     await registrar.stop();
     return entries;
   } finally {
