@@ -1,4 +1,4 @@
-// One round of the trial, on all transports side by side: docs/testing.md.
+// One round of the trial, on each transport: docs/testing.md.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,10 +6,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { beforeAll, describe, test } from 'vitest';
+import type { TestContext } from 'vitest';
 import { whyNoNetworks } from '../packages/cli/test/network/lan.ts';
 import { install } from './trial/install.ts';
 import { runTrial } from './trial/run-trial.ts';
 import { transports } from './trial/schedule.ts';
+import type { Transport } from './trial/schedule.ts';
 
 describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('the trial', () => {
   let project = '';
@@ -22,14 +24,16 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
     return () => rmSync(project, { recursive: true });
   });
 
-  test.concurrent.for(transports)(
-    'nothing is wrong, lost or stuck on %s',
-    { timeout: 900_000 },
-    async (transport, { expect, signal }) => {
-      const { failure, counts } = await runTrial({ transport, minutes: 2, seed: 1, project, signal });
-      if (failure !== undefined) expect.fail(failure);
-      // Without these, the judge has seen nothing.
-      for (const name of ['operations', 'orders', 'failovers']) expect(counts[name], name).toBeGreaterThan(0);
-    },
-  );
+  async function passes(transport: Transport, { expect, signal }: TestContext): Promise<void> {
+    const { failure, counts } = await runTrial({ transport, minutes: 2, seed: 1, project, signal });
+    if (failure !== undefined) expect.fail(failure);
+    // Without these, the judge has seen nothing.
+    for (const name of ['operations', 'orders', 'failovers']) expect(counts[name], name).toBeGreaterThan(0);
+  }
+
+  const title = 'nothing is wrong, lost or stuck on %s';
+  const options = { timeout: 900_000 };
+  test.concurrent.for(transports.filter((name) => name !== 'sctp-udp'))(title, options, passes);
+  // SCTP runs inside each process, so one that gets too little CPU time cannot even acknowledge, and its peers leave it.
+  test.for(['sctp-udp'] as const)(title, options, passes);
 });
