@@ -28,6 +28,9 @@ async function started(...options: string[]) {
   await run.line('Warm-up', 'stderr');
   const sites = processes().flatMap(([pid = 0, parent]) => (parent === run.pid ? [pid] : []));
   expect(sites).toHaveLength(7);
+  // The first child has traffic, and the last ones wait as spares. /proc sorts as text, and identifiers wrap around.
+  const startOrder = (pid: number) => (pid - run.pid) >>> 0;
+  sites.sort((a, b) => startOrder(a) - startOrder(b));
   const left = () => processes().filter(([pid = 0]) => sites.includes(pid));
   // Through a shell, because a run that is refused earlier has no such process any more.
   const signalOne = (signal: string) => spawnSync('sh', ['-c', `kill -${signal} ${sites[0]}`]);
