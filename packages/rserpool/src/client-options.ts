@@ -52,6 +52,7 @@ const guard = check('a text that is not empty', (value) => typeof value === 'str
 /** Checks for the options that every component has. */
 export const networkChecks: Checks<NetworkOptions> = {
   log: callback,
+  compatibility: oneOf(['0.1']),
   profile: oneOf(['rfc', 'rsplib']),
   timing: numbersLike(defaultTransportTiming),
   transport: oneOf(transportNames),

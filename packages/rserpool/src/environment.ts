@@ -33,6 +33,7 @@ const tlsVariables: Variables = {
 const networkVariables: Variables = {
   access: ['access'],
   scope: ['scope', networkChecks.scope],
+  compatibility: ['compatibility', networkChecks.compatibility],
   transport: ['transport', networkChecks.transport],
   announce: ['announce', (text, variable) => (flag(text, variable) === true ? {} : undefined)],
 };

@@ -47,6 +47,11 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
   readonly scope?: string;
   /** Whether variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default true. */
   readonly environment?: boolean;
+  /**
+   * Where releases 0.1 and 0.2 give the same program different meanings, '0.1' asks for the earlier one. Default: the
+   * environment variable RSERPOOL_COMPATIBILITY, or the later meaning.
+   */
+  readonly compatibility?: '0.1';
   /** Message format for all peers: that of the RFCs, or RSPLIB's. Default: the format that each peer uses. */
   readonly profile?: Profile;
   /** Heartbeats and time-outs of connections, in milliseconds. Defaults: the transport's. */
