@@ -76,6 +76,7 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
   const entries: Record<string, string> = {};
   const published: Record<string, Record<string, string>> = {};
   for (const [path, files] of Object.entries({ ...exports, ...additions.entries })) {
+    if (path === './internal') continue; // only for the other packages of the workspace
     const entry = basename(files['@rserpool/source'], '.ts');
     entries[entry] = join(from, files['@rserpool/source']);
     // Bundlers and Node take the ES module for `require` too, so that a process has each class once.

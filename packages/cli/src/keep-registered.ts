@@ -1,5 +1,6 @@
 import { ErrorCode, PoolElement, RSerPoolError } from 'rserpool';
-import type { PoolElementOptions, ServerAddress } from 'rserpool';
+import type { PoolElementOptions } from 'rserpool';
+import type { ServerAddress } from 'rserpool/internal';
 import type { Output } from './output/output.ts';
 
 /**

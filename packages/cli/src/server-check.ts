@@ -1,6 +1,6 @@
 import { exec } from 'node:child_process';
-import { addressText, parseServiceAddress, portProblem } from 'rserpool';
-import type { ServerAddress } from 'rserpool';
+import { addressText, parseServiceAddress } from 'rserpool';
+import { portProblem, type ServerAddress } from 'rserpool/internal';
 import { CommandError, ExitCode } from './exit-code.ts';
 
 const timeoutMs = 5_000;

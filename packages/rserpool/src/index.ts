@@ -1,44 +1,43 @@
-export { addressText, parseServiceAddress, portWithoutBrackets, WellKnownPort } from './address.ts';
-export type { ServiceAddress } from './address.ts';
-export type { AnnounceOptions } from './announcements.ts';
-export type { ApplicationMessage, SendOptions } from './application-message.ts';
+// Calls and sessions: all that most applications need.
+export { serve, connect } from './calls/index.ts';
+export * from './calls/index.ts';
 export * from './calls/call-types.ts'; // so that applications can add to Call
-export type { ClientOptions } from './client-options.ts';
-export { Network } from './network.ts';
-export type { AddressUse, NetworkOptions } from './network.ts';
-export { NodeHost } from './node-host.ts';
-
-export { logLine, silent } from './log.ts';
+export { ErrorCode, RSerPoolError } from './rserpool-error.ts';
+export { silent } from './log.ts';
 export type { Log } from './log.ts';
-export { nodeCookieCrypto } from './node-cookie-crypto.ts';
-export { portProblem } from './port-probe.ts';
-export type { ServerAddress } from './port-probe.ts';
+
+// Servers and clients that exchange messages, as RFC 5352 describes them.
 export { PoolElement } from './pool-element.ts';
 export type { PoolElementEvents } from './pool-element.ts';
 export type { AdvertisedAddresses, CookieKeys, PoolElementOptions } from './pool-element-options.ts';
-export { fromWirePolicy, toWirePolicy } from './policy.ts';
+export { ServedSession } from './served-session.ts';
+export type { ServedSessionEvents } from './served-session.ts';
 export { PoolUser } from './pool-user.ts';
 export type { PoolUserEvents, PoolUserOptions, ResolveOptions } from './pool-user.ts';
+export { Session } from './session.ts';
+export type { RequestOptions, SessionEvents, SessionOptions } from './session.ts';
+export type { ApplicationMessage, SendOptions } from './application-message.ts';
+export type { DeriveState } from './state-parts.ts';
+
+// A registrar inside the application.
 export { Registrar } from './registrar.ts';
 export type { RegistrarEvents, RegistrarOptions } from './registrar.ts';
 export type { AddressTexts, ServiceAddresses } from './registrar-service.ts';
 export type { ElementState, PoolState, RegistrarState } from './registrar-state.ts';
-export { ErrorCode, RSerPoolError } from './rserpool-error.ts';
-export { parseLabels } from './labels.ts';
-export { credentialFiles, readAccessFile } from './security/credential.ts';
+export { rfcTimers } from '@rserpool/core';
+
+// Addresses, transports and security, for all of them.
+export { addressText, parseServiceAddress, WellKnownPort } from './address.ts';
+export type { ServiceAddress } from './address.ts';
+export type { AnnounceOptions } from './announcements.ts';
+export type { ClientOptions } from './client-options.ts';
+export type { NetworkOptions } from './network.ts';
 export type { SecurityOptions } from './security/credential.ts';
-export { keyFileForm, readKeyFile, readTextFile } from './security/text-file.ts';
-export { readTlsFiles } from './security/tls-files.ts';
 export type { TlsFiles } from './security/tls-files.ts';
-export { WatchedFiles } from './security/watched-files.ts';
-export { ServedSession } from './served-session.ts';
-export type { ServedSessionEvents } from './served-session.ts';
-export { Session } from './session.ts';
-export type { RequestOptions, SessionEvents, SessionOptions } from './session.ts';
-export type { DeriveState } from './state-parts.ts';
 export { transportNames } from './transport-choice.ts';
 export type { TransportName } from './transport-choice.ts';
-export { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from './variables.ts';
+export { preSharedKeyTls } from '@rserpool/transport';
+export type { PreSharedKeyOptions } from '@rserpool/transport';
 
 // Types that the exports above refer to, so that an application needs no other package.
 export type {
@@ -78,9 +77,7 @@ export type {
   StateRefusal,
   Timer,
 } from '@rserpool/core';
-export { rfcTimers } from '@rserpool/core';
-export { preSharedKeyTls } from '@rserpool/transport';
-export type { PreSharedKeyOptions, TlsTransportOptions, TransportTiming } from '@rserpool/transport';
+export type { TlsTransportOptions, TransportTiming } from '@rserpool/transport';
 export type {
   DccpTransport,
   ElementDescription,
@@ -98,4 +95,17 @@ export type {
   Transport,
   UdpTransport,
 } from '@rserpool/wire';
-export * from './calls/index.ts';
+
+// Plumbing, marked @internal where it is declared. Releases have exported it, so it stays. New plumbing goes into internal.ts.
+export { portWithoutBrackets } from './address.ts';
+export { parseLabels } from './labels.ts';
+export { logLine } from './log.ts';
+export { Network } from './network.ts';
+export type { AddressUse } from './network.ts';
+export { nodeCookieCrypto } from './node-cookie-crypto.ts';
+export { NodeHost } from './node-host.ts';
+export { fromWirePolicy, toWirePolicy } from './policy.ts';
+export { credentialFiles, readAccessFile } from './security/credential.ts';
+export { keyFileForm, readKeyFile, readTextFile } from './security/text-file.ts';
+export { readTlsFiles } from './security/tls-files.ts';
+export { WatchedFiles } from './security/watched-files.ts';

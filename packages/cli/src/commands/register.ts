@@ -1,6 +1,7 @@
 import { commandLoad, httpCheck, machineLoad, ServerMonitor } from '@rserpool/gateway';
 import { parsePolicy } from '@rserpool/wire';
-import { fromWirePolicy, type PoolElement, type ServerAddress } from 'rserpool';
+import { fromWirePolicy, type PoolElement } from 'rserpool';
+import type { ServerAddress } from 'rserpool/internal';
 import { ExitCode } from '../exit-code.ts';
 import { metricsSetting, serveMetrics } from '../gateway-service.ts';
 import { shutDownWithin } from '../interruption.ts';

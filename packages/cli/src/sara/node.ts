@@ -7,7 +7,8 @@ import {
   sipServerCheck,
   untilCallsEnd,
 } from '@rserpool/sara';
-import { parseServiceAddress, type ServerAddress } from 'rserpool';
+import { parseServiceAddress } from 'rserpool';
+import type { ServerAddress } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { keepRegistered } from '../keep-registered.ts';
 import { defineCommand } from '../program/define-command.ts';

@@ -1,5 +1,5 @@
 import { type Command, Option } from 'commander';
-import { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from 'rserpool';
+import { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from 'rserpool/internal';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { readOptionFile, wrongOption } from './option-file.ts';

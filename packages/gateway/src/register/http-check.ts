@@ -1,6 +1,7 @@
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
-import { parseServiceAddress, type ServerAddress } from 'rserpool';
+import { parseServiceAddress } from 'rserpool';
+import type { ServerAddress } from 'rserpool/internal';
 import { addressOf } from '../engines/server.ts';
 import { invalid } from '../gateway-error.ts';
 
