@@ -16,6 +16,8 @@ export interface CallClientOptions extends Pick<
 > {
   /** A server that has calls to answer and sends nothing for this time is replaced. */
   readonly silenceTimeoutMs: number;
+  /** A session stays at its server until it is closed. Default: an idle one is released. */
+  readonly holdsIdleSessions?: boolean;
   /** A session, or a call without one, continues at another server. */
   readonly onFailover?: ((event: FailoverCompleted) => void) | undefined;
 }

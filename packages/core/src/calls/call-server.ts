@@ -169,7 +169,8 @@ export class CallServer implements ServedSessionHandler {
       return opened;
     }
     try {
-      return this.#host(link, id, new KeptState(service.newState, opened, service.outsideState), cookies);
+      const kept = new KeptState(service.newState, opened, service.outsideState, service.codec);
+      return this.#host(link, id, kept, cookies);
     } catch (thrown) {
       host.log('error', 'no state made', { text: String(thrown) });
       return String(thrown);

@@ -131,8 +131,8 @@ export class CallSession {
     if (this.#calls.length > 0) return;
     this.#search?.stop();
     this.#search = undefined;
-    if (!this.isSession || !this.#isOpenThere || (this.#link?.sessions.size ?? 0) > maxHeldSessions)
-      this.#release();
+    const isOneTooMany = this.#releasesWhenIdle && (this.#link?.sessions.size ?? 0) > maxHeldSessions;
+    if (!this.isSession || !this.#isOpenThere || isOneTooMany) this.#release();
   }
 
   /** A stream takes no room from calls. */
@@ -201,8 +201,12 @@ export class CallSession {
   /** Called at intervals while a server holds it. */
   onIdleTime(): void {
     if (this.#calls.length > 0) return;
-    if (this.#wasIdle) this.#release();
+    if (this.#wasIdle && this.#releasesWhenIdle) this.#release();
     this.#wasIdle = true;
+  }
+
+  get #releasesWhenIdle(): boolean {
+    return this.#client.options.holdsIdleSessions !== true;
   }
 
   get #cookie(): Uint8Array | undefined {

@@ -133,7 +133,7 @@ export class ClientLink {
       Math.max(shortestWorkingMs, this.hello.workingMs),
       () => {
         this.#workingTimer = undefined;
-        this.#abandonOverdue();
+        if (this.options.service.waitsForHandlers !== true) this.#abandonOverdue();
         for (const id of this.#uploads) if (!this.calls.has(id)) this.#uploads.delete(id);
         if (!this.#hasMoved && this.#hasTooManyCalls) this.#shedBlocking();
         this.#hasMoved = false;

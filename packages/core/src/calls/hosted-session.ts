@@ -65,7 +65,8 @@ export class HostedSession implements HeldSession {
 
   add(call: IncomingCall): void {
     this.#calls.add(call);
-    if (this.#current !== undefined || !this.#startsCalls) this.#waiting.push(call);
+    const waits = this.#current !== undefined && call.kind !== 'snapshot';
+    if (waits || !this.#startsCalls) this.#waiting.push(call);
     else this.#schedule(call);
   }
 
@@ -77,7 +78,7 @@ export class HostedSession implements HeldSession {
 
   onStream(call: IncomingCall): void {
     this.#streams++;
-    if (this.#current === call) this.#current = undefined;
+    if (this.#current === call && call.kind !== 'exclusive') this.#current = undefined;
     this.goOn();
   }
 
@@ -184,7 +185,7 @@ export class HostedSession implements HeldSession {
   }
 
   #schedule(call: IncomingCall): void {
-    if (this.kept !== undefined) this.#current = call;
+    if (this.kept !== undefined && call.kind !== 'snapshot') this.#current = call;
     this.#link.scheduler.add(call);
   }
 

@@ -10,9 +10,10 @@ import type { CallerClock } from './caller-clock.ts';
 import type { ClientLink } from './client-link.ts';
 import type { HostedSession } from './hosted-session.ts';
 import { ItemChecksum } from './item-checksum.ts';
-import type { RunningCall, ServedCall } from './served-call.ts';
+import type { CallKind, RunningCall, ServedCall } from './served-call.ts';
 import { StreamState } from './stream-state.ts';
-import { bytesOf, decodeText, encodeValue, essenceOf, forOldClient } from './values.ts';
+import { losslessCodec } from './value-codec.ts';
+import { bytesOf, decodeText, essenceOf, forOldClient } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
 /** What a waiting call costs beside its input. */
@@ -22,6 +23,7 @@ const waitingCallBytes = 512;
 export class IncomingCall implements ServedCall, ScheduledCall {
   readonly head: CallHead;
   readonly session: HostedSession;
+  readonly kind: CallKind | undefined;
   readonly #link: ClientLink;
   readonly #clock: CallerClock;
   readonly #readAtMs: number;
@@ -55,6 +57,7 @@ export class IncomingCall implements ServedCall, ScheduledCall {
   ) {
     this.head = head;
     this.session = session;
+    this.kind = link.options.service.kindOf(head.method);
     this.#link = link;
     this.#encoded = encoded;
     this.input = value;
@@ -125,13 +128,13 @@ export class IncomingCall implements ServedCall, ScheduledCall {
     this.#enter('running');
     this.#startedAtMs = host.nowMs();
     try {
-      if (kept !== undefined) this.#state = kept.read();
+      this.#readState();
     } catch (thrown) {
       this.fail({ code: callFailures.failed, message: `the constructor threw: ${String(thrown)}` });
       return;
     }
     if (this.method === sealMethod) this.done(undefined);
-    else if (kept === undefined || service.kindOf(this.method) === 'change' || this.beginStream(false))
+    else if (kept === undefined || this.kind !== 'read' || this.beginStream(false))
       this.#handler = service.run(this, this.#state);
   }
 
@@ -151,7 +154,7 @@ export class IncomingCall implements ServedCall, ScheduledCall {
     if (runsAgain) this.#yielded = 0;
     this.#checksum = undefined;
     if (kept === undefined) return this.#state;
-    this.#state = kept.read();
+    this.#readState();
     this.#streamState &&= new StreamState(kept, this.#state);
     return this.#state;
   }
@@ -171,7 +174,8 @@ export class IncomingCall implements ServedCall, ScheduledCall {
     }
     if (this.head.firm !== true) this.deadlineMs = Infinity;
     this.#isPaced = isPaced && isShared;
-    this.#streamState = kept && new StreamState(kept, this.#state);
+    if (this.kind === 'change' || this.kind === 'read')
+      this.#streamState = kept && new StreamState(kept, this.#state);
     this.#enter('streaming');
     this.session.onStream(this);
     return true;
@@ -244,7 +248,8 @@ export class IncomingCall implements ServedCall, ScheduledCall {
       this.fail({ ...notData(thrown), done: 'yes' });
       return;
     }
-    if (this.#streamState === undefined) this.#commit(value);
+    if (this.kind === 'snapshot') this.#end('result', value);
+    else if (this.#streamState === undefined) this.#commit(value);
     else this.session.betweenCalls(() => this.#commit(value));
   }
 
@@ -270,6 +275,11 @@ export class IncomingCall implements ServedCall, ScheduledCall {
     if (failure === undefined) this.#enter('over');
     else this.fail(failure);
     this.#handler?.onWithdrawn();
+  }
+
+  #readState(): void {
+    const { kept } = this.session;
+    if (kept !== undefined) this.#state = this.kind === 'snapshot' ? kept.copy() : kept.read();
   }
 
   #commit(value: EncodedValue): void {
@@ -307,7 +317,8 @@ export class IncomingCall implements ServedCall, ScheduledCall {
   }
 
   #encode(value: unknown, name: string): EncodedValue {
-    const encoded = encodeValue(value, name);
+    const { codec = losslessCodec } = this.#link.options.service;
+    const encoded = codec.encode(value, name);
     return this.#link.isShared ? encoded : forOldClient(encoded);
   }
 }

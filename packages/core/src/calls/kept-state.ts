@@ -4,8 +4,10 @@ import type { ServedSession } from '../session/served-session.ts';
 import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
 import { callFailures } from './call-failures.ts';
 import type { CallFailure } from './call-failures.ts';
-import { assignFields, changedNames, cookieText, fieldsOf, readCookieText, shapeOf } from './state-fields.ts';
+import { assignFields, changedNames, cookieText, readCookieText, shapeOf } from './state-fields.ts';
 import type { Fields, StateShape } from './state-fields.ts';
+import { losslessCodec } from './value-codec.ts';
+import type { ValueCodec } from './value-codec.ts';
 
 /** Room for the session's state in a cookie with its seal. */
 const maxStateBytes = maxCookieBytes - 512;
@@ -19,6 +21,7 @@ export type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
 export class KeptState {
   readonly shape: StateShape;
   readonly #defaults: () => object;
+  readonly #codec: ValueCodec;
   #number = 0;
   #fields: Fields = new Map();
   /** An object that has this state, and that no call is using. */
@@ -33,10 +36,16 @@ export class KeptState {
    * @param cookies what the caller has: a whole state, and what has changed since
    * @throws Error if `defaults` throws, or makes what cannot be kept
    */
-  constructor(defaults: () => object, cookies: readonly Uint8Array[] = [], outside?: StateShape['outside']) {
+  constructor(
+    defaults: () => object,
+    cookies: readonly Uint8Array[] = [],
+    outside?: StateShape['outside'],
+    codec = losslessCodec,
+  ) {
     const state = defaults();
     const fields = new Map<string, string>();
     this.#defaults = defaults;
+    this.#codec = codec;
     this.shape = shapeOf(state, outside);
     for (const cookie of cookies) this.#number = readCookieText(decodeUtf8(cookie), fields);
     this.#fields = fields;
@@ -72,9 +81,19 @@ export class KeptState {
     const spare = this.#spare;
     this.#spare = undefined;
     if (spare !== undefined) return spare;
+    return this.copy();
+  }
+
+  /** A new object with this state. */
+  copy(): object {
     const state = this.#defaults();
     assignFields(state, this.#fields);
     return state;
+  }
+
+  /** @throws TransportError invalid-argument for what cannot travel */
+  fieldsOf(state: object): Fields {
+    return this.#codec.fieldsOf(state, this.shape, this.#fields);
   }
 
   /**
@@ -83,7 +102,7 @@ export class KeptState {
    * @throws TransportError invalid-argument for what cannot travel
    */
   replace(state: object): CallFailure | undefined {
-    const failure = this.replaceFields(fieldsOf(state, this.shape));
+    const failure = this.replaceFields(this.fieldsOf(state));
     if (failure === undefined) this.#spare = state;
     return failure;
   }
@@ -107,7 +126,7 @@ export class KeptState {
   get hasLateChanges(): boolean {
     if (this.#spare === undefined) return false;
     try {
-      return changedNames(this.#fields, fieldsOf(this.#spare, this.shape)).length > 0;
+      return changedNames(this.#fields, this.fieldsOf(this.#spare)).length > 0;
     } catch {
       return true; // it could be encoded before
     }

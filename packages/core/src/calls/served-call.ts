@@ -1,5 +1,6 @@
 import type { CallFailure } from './call-failures.ts';
 import type { CallMeta } from './call-messages.ts';
+import type { ValueCodec } from './value-codec.ts';
 
 /** A call that a handler is running. It ends by `done` or `fail`, perhaps inside {@link CallService.run}. */
 export interface ServedCall {
@@ -48,8 +49,15 @@ export interface RunningCall {
   onPart?(part: IteratorResult<unknown, unknown>): void;
 }
 
-/** `change`: later calls of the session wait until it ends or begins to stream. `read`: they do not wait. */
-export type CallKind = 'change' | 'read';
+/**
+ * How a call shares the state with the other calls of its session.
+ *
+ * - `change`: later calls wait until it ends, or begins to stream as a transaction.
+ * - `read`: it is such a stream from its start.
+ * - `exclusive`: later calls wait until it ends, also if it streams.
+ * - `snapshot`: it runs beside the others, on a copy of the last committed state. Its changes are dropped.
+ */
+export type CallKind = 'change' | 'read' | 'exclusive' | 'snapshot';
 
 /** What a server does. All its sessions share it. */
 export interface CallService {
@@ -63,5 +71,9 @@ export interface CallService {
   readonly outsideState?: ReadonlySet<PropertyKey> | undefined;
   /** Methods without a state that rather fail than run again on another server. */
   readonly once: ReadonlySet<string>;
+  /** Writes results, items, errors and states. Default: `losslessCodec`. */
+  readonly codec?: ValueCodec;
+  /** A handler may take any time after its call was cancelled. Default: it is abandoned after a grace period. */
+  readonly waitsForHandlers?: boolean;
   run(call: ServedCall, state: object): RunningCall;
 }

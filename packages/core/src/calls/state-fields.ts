@@ -53,6 +53,13 @@ export function assignFields(state: object, fields: Fields): void {
   if (notes.length > 0) applyNotes(state, notes.flat(), Infinity);
 }
 
+/** Whether the JSON of the fields says all about them. */
+export function isPlainJson(fields: Fields): boolean {
+  for (const text of fields.values())
+    if (text !== undefinedAsByDefault && text.includes(notesMark)) return false;
+  return true;
+}
+
 /** Names of the fields that differ. */
 export function changedNames(before: Fields, after: Fields): string[] {
   const names = [];

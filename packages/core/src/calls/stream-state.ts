@@ -1,7 +1,7 @@
 import { callFailures } from './call-failures.ts';
 import type { CallFailure } from './call-failures.ts';
 import type { KeptState } from './kept-state.ts';
-import { assignFields, changedNames, fieldsOf, linkedNames } from './state-fields.ts';
+import { assignFields, changedNames, linkedNames } from './state-fields.ts';
 import type { Fields } from './state-fields.ts';
 
 /** Replaced values of fields that are checked for changes at the end. A handler that holds on to one has mostly taken it early. */
@@ -70,13 +70,13 @@ export class StreamState {
     this.#conflict ??= this.#replaced.find(
       ({ name, value, text }) => this.#textOf(name, value) !== text,
     )?.name;
-    return this.failure ?? this.#kept.replaceFields(fieldsOf(this.#object, this.#kept.shape));
+    return this.failure ?? this.#kept.replaceFields(this.#kept.fieldsOf(this.#object));
   }
 
   /** Undefined while a field holds what cannot travel. That is only wrong at the end. */
   #ownFields(): { readonly fields: Fields; readonly names: readonly string[] } | undefined {
     try {
-      const fields = fieldsOf(this.#object, this.#kept.shape);
+      const fields = this.#kept.fieldsOf(this.#object);
       return { fields, names: changedNames(this.#base, fields) };
     } catch {
       return undefined;
@@ -84,6 +84,6 @@ export class StreamState {
   }
 
   #textOf(name: string, value: unknown): string | undefined {
-    return fieldsOf({ [name]: value }, this.#kept.shape).get(name);
+    return this.#kept.fieldsOf({ [name]: value }).get(name);
   }
 }

@@ -112,6 +112,25 @@ function slotAt(root: object, path: Path): Slot {
   return slot;
 }
 
+/**
+ * What `JSON.stringify` makes of a value: `toJSON` is called, a date is a text, and NaN is null.
+ * @param refusal makes the error for a value whose content JSON would drop or garble, such as a Map
+ */
+export function jsonCopy(value: unknown, refusal: (what: string) => Error): unknown {
+  const json = JSON.stringify(value, (_, member: unknown) => {
+    const isRich = typeof member === 'object' || typeof member === 'bigint';
+    if (isRich && withoutJson.has(tagOf(member))) throw refusal(tagOf(member));
+    return member;
+  }) as string | undefined;
+  return json === undefined ? undefined : JSON.parse(json);
+}
+
+const withoutJson = new Set(['BigInt', 'Map', 'Set', 'Uint8Array', 'ArrayBuffer']);
+
+export function tagOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
+}
+
 export function isBuffer(value: unknown): value is Uint8Array {
   return Buffer?.isBuffer(value) === true;
 }

@@ -1,6 +1,6 @@
 // A value travels as JSON. Notes beside it say what JSON has lost, so plain data has no notes and peers that know none can read it.
 import { TransportError } from '../port/transport-error.ts';
-import { isBuffer, toBase64 } from './value-notes.ts';
+import { isBuffer, jsonCopy, tagOf, toBase64 } from './value-notes.ts';
 import type { Note, NoteType, Path } from './value-notes.ts';
 
 /** Deeper values could overflow the stack of whoever reads them. */
@@ -24,7 +24,7 @@ export class ValueWriter {
 
   /**
    * @param name of the whole, for errors
-   * @param isState also refuse getters and hidden properties. A copy of an argument has none, but a state must not notice that it is a copy.
+   * @param isState also refuse getters, hidden properties and `toJSON`. An argument is a copy, but a state must not notice that it is one.
    */
   constructor(name: string, isState: boolean) {
     this.#name = name;
@@ -54,10 +54,20 @@ export class ValueWriter {
       case 'undefined':
         return this.#note('undefined', { parent, key }, null);
       case 'object':
-        return value === null ? null : this.#visitOnce(value, parent, key);
+        if (value === null) return null;
+        if (!this.#isState && needsToJson(value)) return this.#visitToJson(value, parent, key);
+        return this.#visitOnce(value, parent, key);
       default:
         throw this.#refusal({ parent, key }, `a ${typeof value}`);
     }
+  }
+
+  /** Whoever writes a `toJSON` expects JSON's rules for all that it returns. */
+  #visitToJson(value: object, parent: Place | undefined, key: string | number): unknown {
+    const refusal = (what: string): Error =>
+      this.#refusal({ parent, key }, `a toJSON that returns a ${what}`);
+    const json = (jsonCopy({ [key]: value }, refusal) as Readonly<Record<string, unknown>>)[key];
+    return json === undefined && parent !== undefined ? undefined : this.#visit(json, parent, key);
   }
 
   #visitOnce(value: object, parent: Place | undefined, key: string | number): unknown {
@@ -99,9 +109,7 @@ export class ValueWriter {
 
   /** What a subclass or an assignment has added to a collection would not arrive. */
   #checkBuiltIn(value: object, place: Place, name: string): void {
-    // Fake timers replace Date by a class of another name.
-    const isOwnClass = classOf(value) === name || value.constructor === globalThis.Date;
-    if (!isOwnClass) throw this.#refusal(place, `an instance of ${classOf(value)}`);
+    if (!isBuiltIn(value, name)) throw this.#refusal(place, `an instance of ${classOf(value)}`);
     const key = Object.keys(value).at(-1);
     if (key !== undefined && !(name === 'Array' && /^\d+$/.test(key)))
       throw this.#refusal({ parent: place, key }, `a property added to ${name}`);
@@ -172,10 +180,6 @@ function enumerableSymbolOf(record: object): symbol | undefined {
   );
 }
 
-export function tagOf(value: unknown): string {
-  return Object.prototype.toString.call(value).slice('[object '.length, -1);
-}
-
 function pathOf(last: Step): Path {
   const path = [];
   for (let step: Step | undefined = last; step !== undefined; step = step.parent) path.push(step.key);
@@ -184,6 +188,20 @@ function pathOf(last: Step): Path {
 
 function prototypeOf(value: object): object | null {
   return Object.getPrototypeOf(value) as object | null;
+}
+
+/** Arrays, bytes, dates and collections travel as what they are. A subclass of Date must not become a text by the `toJSON` that it inherits. */
+function needsToJson(value: object): boolean {
+  const { toJSON } = value as { readonly toJSON?: unknown };
+  if (typeof toJSON !== 'function' || toJSON === globalThis.Date.prototype.toJSON) return false;
+  const tag = tagOf(value);
+  if (tag === 'Map' || tag === 'Set' || tag === 'Date') return !isBuiltIn(value, tag);
+  return tag !== 'Array' && tag !== 'Uint8Array';
+}
+
+/** Not of a subclass. Fake timers replace Date by a class of another name. */
+function isBuiltIn(value: object, name: string): boolean {
+  return classOf(value) === name || value.constructor === globalThis.Date;
 }
 
 /** An instance of a class that has only fields, such as a row of a database, loses nothing but its class. */

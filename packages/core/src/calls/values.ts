@@ -1,9 +1,9 @@
 // Inputs, results, items and fields of a state as they travel: JSON, and behind a tab the notes, if there are any.
 import { textBytes } from '@rserpool/wire';
 import { TransportError } from '../port/transport-error.ts';
-import { applyNotes, isBuffer, optionalNotes, toBuffer } from './value-notes.ts';
+import { applyNotes, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
 import type { Note } from './value-notes.ts';
-import { ValueWriter, tagOf } from './value-writer.ts';
+import { ValueWriter } from './value-writer.ts';
 
 /** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
 const maxValueBytes = 1_048_576 - 4_096;
@@ -25,8 +25,13 @@ export function encodeValue(value: unknown, name = 'value'): EncodedValue {
   if (value === undefined) return undefined;
   const isBytes = ArrayBuffer.isView(value) && tagOf(value) === 'Uint8Array';
   const encoded = isBytes ? copyOf(value as Uint8Array) : encodeText(new ValueWriter(name, false), '', value);
+  return withinLimit(encoded, name);
+}
+
+/** @throws TransportError message-size */
+export function withinLimit(encoded: EncodedValue, name: string): EncodedValue {
   // A character has three bytes at most, so few texts need to be measured.
-  if (3 * encoded.length <= maxValueBytes) return encoded;
+  if (3 * (encoded?.length ?? 0) <= maxValueBytes) return encoded;
   const sizeBytes = bytesOf(encoded).length;
   if (sizeBytes <= maxValueBytes) return encoded;
   const text = `${name}: expected a value of ${maxValueBytes} bytes at most, got ${sizeBytes}`;
@@ -70,7 +75,7 @@ export function notesOf(text: string): readonly Note[] {
 }
 
 /** Whether a peer of version 1 would get a wrong value. */
-export function needsNotes(value: EncodedValue): value is string {
+export function needsNotes(value: EncodedValue): boolean {
   return typeof value === 'string' && value.includes(requiredMark);
 }
 
@@ -80,14 +85,15 @@ export function essenceOf(value: EncodedValue): EncodedValue {
 }
 
 /**
- * A result or an item for a client of version 1, whose program expects a date as text.
+ * A result or an item for a client of version 1, whose program expects JSON: a date as text, and null for NaN.
  * @throws TransportError invalid-argument if it would get a wrong value
  */
 export function forOldClient(value: EncodedValue): EncodedValue {
   if (typeof value !== 'string') return value;
-  const [lost] = notesOf(value).find(([type]) => type !== 'date' && !optionalNotes.has(type)) ?? [];
-  if (lost === undefined) return jsonPart(value);
-  throw new TransportError('invalid-argument', `a client of rserpool 0.1 cannot receive this ${lost}`);
+  if (!needsNotes(value)) return jsonPart(value);
+  const refusal = (what: string): Error =>
+    new TransportError('invalid-argument', `a client of rserpool 0.1 cannot receive this ${what}`);
+  return withinLimit(jsonOf(jsonCopy(decodeText(value), refusal)), 'value');
 }
 
 export function bytesOf(value: EncodedValue): Uint8Array {

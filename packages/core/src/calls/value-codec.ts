@@ -1,0 +1,15 @@
+import { fieldsOf } from './state-fields.ts';
+import type { Fields, StateShape } from './state-fields.ts';
+import { encodeValue } from './values.ts';
+import type { EncodedValue } from './values.ts';
+
+/** Writes values and states. What it writes describes itself, so readers need no codec. Its functions throw a TransportError. */
+export interface ValueCodec {
+  /** @param name of the value, for errors */
+  readonly encode: (value: unknown, name: string) => EncodedValue;
+  /** @param before the fields that the state was read from */
+  readonly fieldsOf: (state: object, shape: StateShape, before: Fields) => Fields;
+}
+
+/** Keeps a value whole, or refuses it. */
+export const losslessCodec: ValueCodec = { encode: encodeValue, fieldsOf };
