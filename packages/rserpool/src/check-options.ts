@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import { parseAddress } from './address.ts';
-import { ignoreSpare } from './compatibility.ts';
+import { ignoreSpare } from './compatibility/deprecations.ts';
 import { meantName } from './misspelling.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 

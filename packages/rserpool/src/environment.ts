@@ -30,10 +30,12 @@ const tlsVariables: Variables = {
   pskIdentity: ['tls-psk-identity'],
 };
 
+const switchVariables: Variables = { compatibility: ['compatibility', networkChecks.compatibility] };
+
 const networkVariables: Variables = {
   access: ['access'],
   scope: ['scope', networkChecks.scope],
-  compatibility: ['compatibility', networkChecks.compatibility],
+  ...switchVariables,
   transport: ['transport', networkChecks.transport],
   announce: ['announce', (text, variable) => (flag(text, variable) === true ? {} : undefined)],
 };
@@ -66,6 +68,12 @@ export function withEnvironment<Given extends Options>(options: Given, more: Var
 /** The same for those that use registrars. */
 export function withClientEnvironment<Given extends Options>(options: Given, more: Variables = {}): Given {
   return withEnvironment(options, { ...clientVariables, ...more });
+}
+
+/** Reads no other variable, so that a test is not refused for settings that it does not use. */
+export function compatibilityOf({ compatibility, environment }: Options): Options['compatibility'] {
+  if (compatibility !== undefined || environment === false) return compatibility;
+  return (read(switchVariables) as Options).compatibility;
 }
 
 function tlsOfEnvironment(): object {

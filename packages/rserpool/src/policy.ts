@@ -2,7 +2,7 @@ import { policyValues } from '@rserpool/wire';
 import type { Policy, PoolElementParameter } from '@rserpool/wire';
 import { check, checkOptions, integer, oneOf, pick, uint32, wrongArgument } from './check-options.ts';
 import type { Check } from './check-options.ts';
-import { asFraction } from './compatibility.ts';
+import { asFraction } from './compatibility/deprecations.ts';
 
 export { isSamePolicy } from '@rserpool/core';
 

@@ -16,7 +16,8 @@ import { addressText } from './address.ts';
 import { checkOptions, milliseconds, pick, wrongArgument, wrongConstructor } from './check-options.ts';
 import type { Given } from './check-options.ts';
 import { registrarPlaces } from './client-options.ts';
-import { isListenerArgument } from './compatibility.ts';
+import { isListenerArgument } from './compatibility/deprecations.ts';
+import { timeoutMsBeside } from './compatibility/switch.ts';
 import { asapAddresses, listenAddressOf } from './element-addresses.ts';
 import { elementSeal } from './element-seal.ts';
 import { drainTimeoutMs, ElementService, sessionEnd } from './element-service.ts';
@@ -34,7 +35,7 @@ import type { Whereabouts } from './registration.ts';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 import { ServedSession } from './served-session.ts';
 import { udpPortOf } from './transports.ts';
-import { deferred, spread, timeoutMsBeside, waitFor } from './waiting.ts';
+import { deferred, spread, waitFor } from './waiting.ts';
 
 /** What happens to a pool element. */
 export interface PoolElementEvents {
@@ -83,6 +84,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /** What the option `service` names. */
   #server: ExistingServer | undefined;
   #acceptsSessions = true;
+  /** One connection of `serve` carries many sessions. @internal */
+  countSessions = (connections: number): number => connections;
 
   private constructor(options: Given<PoolElementOptions>, network: Network) {
     if (!(network instanceof Network)) throw wrongConstructor('new PoolElement', 'PoolElement.register');
@@ -184,7 +187,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /** A snapshot of the registration and the sessions. */
   get state(): PoolElementState & {
-    /** Open sessions. */
+    /** Open sessions. For `serve`: those that the server holds, and at least one for each connection. */
     readonly sessions: number;
     /** Connections that the access file has denied. */
     readonly denied: number;
@@ -195,7 +198,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     return {
       ...state,
       policy: fromWirePolicy(policy),
-      sessions: this.#sessions.size,
+      sessions: this.countSessions(this.#sessions.size),
       denied: this.#network.guard.deniedCount,
     };
   }
@@ -278,7 +281,11 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /** Registers as soon as the application works. From then on, the element is in its pool only while that is so. */
   async #join(where: () => Whereabouts, healthy = this.#options.healthy): Promise<void> {
-    const { healthCheckIntervalMs, signal, timeoutMs = timeoutMsBeside(signal) } = this.#options;
+    const {
+      healthCheckIntervalMs,
+      signal,
+      timeoutMs = timeoutMsBeside(signal, this.#options),
+    } = this.#options;
     if (healthy === undefined) {
       await this.#registration.start(where(), timeoutMs);
       return;

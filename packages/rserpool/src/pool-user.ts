@@ -35,17 +35,10 @@ import {
 import type { Checks, Given, OrUndefined } from './check-options.ts';
 import { clientChecks, registrarPlaces } from './client-options.ts';
 import type { ClientOptions } from './client-options.ts';
+import { timeoutMsBeside, waitsForPool } from './compatibility/switch.ts';
 import { userVariables, withClientEnvironment } from './environment.ts';
 import { checkLabels, noLabelsText, selectorOf } from './labels.ts';
-import {
-  deferred,
-  denied,
-  noRegistrar,
-  obstacleError,
-  timeoutMsBeside,
-  unknownPoolBecause,
-  waitFor,
-} from './waiting.ts';
+import { deferred, denied, noRegistrar, obstacleError, unknownPoolBecause, waitFor } from './waiting.ts';
 import type { Obstacle } from './waiting.ts';
 import { ElementAttempts } from './element-attempts.ts';
 import { Network } from './network.ts';
@@ -198,7 +191,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     poolName(pool, 'pool');
     const {
       timeoutMs,
-      waitForPool = options.deadlineMs !== undefined || options.signal !== undefined,
+      waitForPool = waitsForPool(options, this.#options),
       ...behaviour
     } = checkOptions('openSession', options, sessionChecks);
     const { network } = await this.#start();
@@ -214,7 +207,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     try {
       await waitFor(network.host, Promise.race([session.opened, unknown.promise]), {
         what,
-        timeoutMs: timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal),
+        timeoutMs: timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal, this.#options),
         signal: behaviour.signal,
         obstacle: () => session.obstacle,
       });
@@ -319,7 +312,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     options: ResolveOptions,
   ): Promise<[Resolution, Started]> {
     poolName(pool, 'pool');
-    const { signal, timeoutMs = timeoutMsBeside(signal) } = checkOptions('resolve', options, resolveChecks);
+    const { signal, timeoutMs = timeoutMsBeside(signal, this.#options) } = checkOptions(
+      'resolve',
+      options,
+      resolveChecks,
+    );
     const started = await this.#start();
     const answer = deferred<Resolution>();
     const pending = started.engine[method](poolHandle(pool), (resolution) => answer.resolve(resolution));

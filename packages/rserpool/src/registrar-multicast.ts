@@ -39,7 +39,7 @@ export class RegistrarMulticast {
   async join(announce: AnnounceOptions, network: Network, engine: RegistrarEngine): Promise<void> {
     const optionsOf = (service: keyof Transports): AnnounceOptions => {
       if (staysHere(announce) || beyondMachine(this.#transports[service]).length > 0) return announce;
-      const text = `'${service}' is a loopback address, so other machines will not find this registrar; leave it out`;
+      const text = `'${service}' is a loopback address, so other machines will not find this registrar; set it to 0.0.0.0`;
       network.host.log('warn', 'announcing on this machine only', { text });
       return { ...announce, ttl: 0 };
     };

@@ -33,7 +33,8 @@ import {
 } from './check-options.ts';
 import type { Checks, Given, OrUndefined } from './check-options.ts';
 import { announce, networkChecks } from './client-options.ts';
-import { retired, type RetiredRegistrarOptions } from './compatibility.ts';
+import { retired, type RetiredRegistrarOptions } from './compatibility/deprecations.ts';
+import { meansEarlier } from './compatibility/switch.ts';
 import { withEnvironment } from './environment.ts';
 import { Network, randomIdentifier } from './network.ts';
 import type { NetworkOptions } from './network.ts';
@@ -77,7 +78,7 @@ export interface RegistrarOptions
   readonly advertise?: ServiceAddresses | undefined;
   /** ENRP addresses of other registrars. Host names are resolved again before each attempt to connect. */
   readonly peers?: readonly string[] | undefined;
-  /** Announce this registrar to clients, and find other registrars, by multicast. `asap` and `enrp` then default to 0.0.0.0. Default: no. */
+  /** Announce this registrar to clients, and find other registrars, by multicast. `asap` and `enrp` then default to 0.0.0.0, except with `compatibility`. Default: no. */
   readonly announce?: AnnounceOptions | undefined;
   /** Custom policies, in addition to the standard ones. */
   readonly policies?: readonly PolicyDefinition[] | undefined;
@@ -189,7 +190,8 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
   /** Listens on all addresses and connects to its peers. @throws RSerPoolError listen-failed, invalid-argument, transport-unavailable */
   static async start(given: RegistrarOptions = {}): Promise<Registrar> {
     const checked = withEnvironment(checkOptions('Registrar.start', given, registrarChecks));
-    const options = { ...checked, ...(checked.announce && announcedAddresses(checked, checked.announce)) };
+    const announced = meansEarlier(checked) ? undefined : checked.announce;
+    const options = { ...checked, ...(announced && announcedAddresses(checked, announced)) };
     const limits = { ...defaultRegistrarLimits, ...options.limits };
     const { asapChannels, maxBufferedBytes, maxUnreadBytes } = limits;
     const unreadTimeoutMs = Math.max(limits.unreadTimeoutMs, 2 * (options.timing?.heartbeatTimeoutMs ?? 0));

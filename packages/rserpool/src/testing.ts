@@ -6,6 +6,7 @@ import type { ConnectOptions, Pool } from './calls/connect.ts';
 import type { ServeOptions } from './calls/serve-options.ts';
 import { startServer } from './calls/serve.ts';
 import { flag } from './check-options.ts';
+import { compatibilityOf } from './environment.ts';
 import type { PoolElement } from './pool-element.ts';
 import { Registrar } from './registrar.ts';
 
@@ -36,11 +37,21 @@ export async function testPool<H extends object>(
   { moveAfterEachCall = false, client, ...given }: TestPoolOptions<H, ContextOf<H>> = {},
 ): Promise<Pool<H> & TestControls> {
   flag(moveAfterEachCall, 'moveAfterEachCall');
-  const shared = { environment: false, transport: given.transport, log: given.log };
+  // Of the environment only the switch counts: a test must give a program the meaning that it has in production.
+  const compatibility = compatibilityOf(given);
+  const shared = { environment: false, compatibility, transport: given.transport, log: given.log };
   const registrar = await Registrar.start({ ...shared, asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
   const registrars = [registrar.asapAddress];
   const key = randomBytes(32).toString('hex');
-  const options = { ...shared, key, signals: false, rebalanceIntervalMs: Infinity, ...given, registrars };
+  const options = {
+    ...shared,
+    key,
+    signals: false,
+    rebalanceIntervalMs: Infinity,
+    ...given,
+    compatibility,
+    registrars,
+  };
   const servers: PoolElement[] = [];
   const abort = (count: number): Promise<unknown> =>
     Promise.all(servers.splice(0, count).map((server) => server.abort()));

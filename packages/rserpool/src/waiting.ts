@@ -22,11 +22,6 @@ export function deferred<T = void>(): Deferred<T> {
 export const defaultTimeoutMs = 5_000;
 const defaultExplainAfterMs = 1_500;
 
-/** A caller with a signal of its own decides itself when to give up. */
-export function timeoutMsBeside(signal: AbortSignal | undefined): number {
-  return signal === undefined ? defaultTimeoutMs : Infinity;
-}
-
 /** Why a wait takes so long. */
 export interface Obstacle {
   readonly code: ErrorCode;

@@ -1,4 +1,3 @@
-import { encodeValue } from '@rserpool/core';
 import type { CallSession, EncodedValue } from '@rserpool/core';
 import { abortSignal, anObject, check, checkOptions, milliseconds, text } from '../check-options.ts';
 import type { Checks } from '../check-options.ts';
@@ -49,7 +48,10 @@ export class CallRequest {
     this.method = method;
     this.options = options;
     this.upload = Upload.of(input);
-    this.input = encodeValue(this.upload === undefined ? input : this.upload.rest, 'input');
+    this.input = target.pool.rules.codec.encode(
+      this.upload === undefined ? input : this.upload.rest,
+      'input',
+    );
     this.parent = options.parent instanceof HandlerCall ? options.parent : undefined;
     const pool = target.pool.name;
     // Also beside a given key: a parent whose key was read is known to have effects outside of its state.

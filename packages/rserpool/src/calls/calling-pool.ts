@@ -9,6 +9,7 @@ import { NodeHost } from '../node-host.ts';
 import { PoolUser } from '../pool-user.ts';
 import type { PoolUserOptions } from '../pool-user.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import type { CallRules } from './call-rules.ts';
 import { guarded, guardedLog } from './guarded.ts';
 import { noKey } from './state-keys.ts';
 
@@ -18,6 +19,7 @@ export interface CallingPoolOptions {
   readonly onFailover: ((event: FailoverCompleted) => void) | undefined;
   readonly user: Given<PoolUserOptions>;
   readonly sharedUser: PoolUser | undefined;
+  readonly rules: CallRules;
 }
 
 /** Servers that have joined get calls after this time at the latest. */
@@ -28,6 +30,7 @@ const explainAfterMs = 1_500;
 export class CallingPool implements ElementSelector {
   readonly name: string;
   readonly timeoutMs: number;
+  readonly rules: CallRules;
   readonly host: NodeHost;
   readonly client: CallClient;
   readonly #user: PoolUser;
@@ -41,11 +44,12 @@ export class CallingPool implements ElementSelector {
 
   constructor(
     name: string,
-    { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser }: CallingPoolOptions,
+    { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules }: CallingPoolOptions,
   ) {
     const log = guardedLog(user.log ?? consoleLog);
     this.name = name;
     this.timeoutMs = timeoutMs;
+    this.rules = rules;
     this.host = new NodeHost(log);
     user.signal?.addEventListener('abort', () => void this.close(), { once: true });
     this.#user = sharedUser ?? new PoolUser({ staleCacheMs, ...user, log });
@@ -60,6 +64,7 @@ export class CallingPool implements ElementSelector {
         return this.#attempts.connect(remote, handler);
       },
       silenceTimeoutMs,
+      holdsIdleSessions: rules.holdsIdleSessions,
       onFailover: onFailover && guarded('onFailover', onFailover, log),
       ...pick(user, ['profile']),
     });

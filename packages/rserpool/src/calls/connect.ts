@@ -2,6 +2,7 @@ import { callFailures } from '@rserpool/core';
 import type { FailoverCompleted } from '@rserpool/core';
 import { callback, check, checkOptions, milliseconds, poolName, wrongArgument } from '../check-options.ts';
 import type { Checks } from '../check-options.ts';
+import { callRulesOf } from '../compatibility/earlier-calls.ts';
 import { PoolUser, poolUserChecks } from '../pool-user.ts';
 import type { PoolUserOptions } from '../pool-user.ts';
 import { CallError } from './call-error.ts';
@@ -92,7 +93,8 @@ export function connect<H extends object>(pool: string, given: ConnectOptions = 
     sharedUser,
     ...user
   } = checkOptions('connect', given, connectChecks);
-  const calling = new CallingPool(pool, { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser });
+  const rules = callRulesOf(user);
+  const calling = new CallingPool(pool, { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules });
   const hook = around && nested(around);
   const openSession = (resume?: ResumeOptions): object => sessionOf(calling, hook, resume);
   // Only the caller can know what is served there.

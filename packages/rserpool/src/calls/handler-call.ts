@@ -107,9 +107,9 @@ export class HandlerCall implements Call, RunningCall {
     this.#innerCalls += calls;
   }
 
-  /** The handler is about to run. @returns its input */
-  beginRun(): unknown {
-    const { input, upload } = this.#served;
+  /** The handler is about to run. @returns its input, with the upload if there is one */
+  beginRun(input: unknown): unknown {
+    const { upload } = this.#served;
     this.#inner = undefined;
     this.#hasReadReceived = false;
     if (upload === undefined) return input;

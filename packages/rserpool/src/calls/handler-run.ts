@@ -1,7 +1,8 @@
 import { inspect, types } from 'node:util';
 import { TransportError, callFailures } from '@rserpool/core';
-import type { CallFailure, ServedCall } from '@rserpool/core';
+import type { CallFailure, CallKind, ServedCall } from '@rserpool/core';
 import type { Log } from '../log.ts';
+import { ErrorCode } from '../rserpool-error.ts';
 import { CallError, messageOf } from './call-error.ts';
 import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
@@ -10,18 +11,25 @@ import { isStream } from './hooks.ts';
 import type { ServerHook } from './hooks.ts';
 import type { Method } from './served-methods.ts';
 
-/** A method, and how it is run. */
-export interface Handler {
-  readonly method: Method;
-  /** Undefined for a class: the method then runs on the state. */
-  readonly target: object | undefined;
-  readonly schema: StandardSchema | undefined;
+/** How a method is run. */
+export interface RunStyle {
+  readonly kind: CallKind;
   readonly takesCall: boolean;
   /** As a stream, it keeps pace with its reader. */
   readonly isPaced: boolean;
   /** Hooks that get a stream from `next` and return one, and the hooks around them, whose `next` ends with the stream. */
   readonly innerHook: ServerHook | undefined;
   readonly outerHook: ServerHook | undefined;
+}
+
+/** A method, and all that its calls need. */
+export interface Handler extends RunStyle {
+  readonly method: Method;
+  /** Undefined for a class: the method then runs on the state. */
+  readonly target: object | undefined;
+  readonly schema: StandardSchema | undefined;
+  /** Makes the method's input of the one that has arrived. */
+  readonly receive: (value: unknown, name: string) => unknown;
   readonly log: Log;
 }
 
@@ -73,11 +81,12 @@ export class HandlerRun {
   }
 
   async #runToEnd(): Promise<unknown> {
-    const { innerHook } = this.#handler;
+    const { innerHook, kind } = this.#handler;
     const invoke = async (): Promise<unknown> => {
       try {
         const result = await this.#invoke();
-        if (isStream(result)) return this.#watched(result);
+        // Only a transaction must know whether its stream threw. Other hooks get the handler's own object, such as a Readable.
+        if (isStream(result)) return kind === 'change' ? this.#watched(result) : result;
         this.#onReturn();
         return result;
       } catch (thrown) {
@@ -95,9 +104,17 @@ export class HandlerRun {
     this.#last = 'running';
     const self = target ?? this.#state;
     const call = takesCall ? this.#call : undefined;
-    const input = this.#call.beginRun();
+    const input = this.#call.beginRun(this.#input());
     if (schema === undefined) return method.call(self, input, call);
     return checkedInput(schema, this.#call.method, input).then((checked) => method.call(self, checked, call));
+  }
+
+  #input(): unknown {
+    try {
+      return this.#handler.receive(this.#served.input, 'input');
+    } catch (thrown) {
+      throw new CallError(ErrorCode.invalidArgument, `${this.#call.method}: ${messageOf(thrown)}`);
+    }
   }
 
   async *#watched(items: AsyncIterable<unknown>): AsyncGenerator {

@@ -1,22 +1,14 @@
-import type { CallKind, CallService, RunningCall, ServedCall } from '@rserpool/core';
+import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/core';
 import { wrongArgument } from '../check-options.ts';
 import type { Log } from '../log.ts';
+import { currentRules } from './call-rules.ts';
 import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
 import type { Handler } from './handler-run.ts';
-import { nested } from './hooks.ts';
-import type { ServerHook } from './hooks.ts';
 import type { ServiceOptions } from './serve-options.ts';
-import {
-  ancestryOf,
-  checkNames,
-  servedMethods,
-  sourceOf,
-  takesCall,
-  wrongHandler,
-} from './served-methods.ts';
-import { checkStateClass, isClass } from './state-class.ts';
+import { ancestryOf, checkNames, servedMethods, wrongHandler } from './served-methods.ts';
+import { isClass } from './state-class.ts';
 
 /** Runs the methods of an object, or of a class with an instance for each session. */
 export class Handlers implements CallService {
@@ -24,6 +16,8 @@ export class Handlers implements CallService {
   readonly outsideState: ReadonlySet<PropertyKey> | undefined;
   readonly once: ReadonlySet<string>;
   readonly methods: readonly string[];
+  readonly codec: ValueCodec;
+  readonly waitsForHandlers: boolean;
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
   readonly #context: unknown;
@@ -31,13 +25,19 @@ export class Handlers implements CallService {
   #warnsOfSessions: boolean;
 
   /** @throws RSerPoolError invalid-argument for what cannot be served */
-  constructor(pool: string, handlers: unknown, options: ServiceOptions<object, unknown>, log: Log) {
+  constructor(
+    pool: string,
+    handlers: unknown,
+    options: ServiceOptions<object, unknown>,
+    log: Log,
+    rules = currentRules,
+  ) {
     const { inputs = {}, around = [], once = [], readAhead = [] } = options;
     const Session = isClass(handlers) ? handlers : undefined;
     const target: unknown = Session === undefined ? handlers : Session.prototype;
     if (typeof target !== 'object' || target === null)
       throw wrongArgument('serve', 'an object with methods, or a class', handlers);
-    this.outsideState = Session && checkStateClass(Session);
+    this.outsideState = Session && rules.checkClass(Session);
     this.newState = Session && (() => new Session());
     const methods = servedMethods(target, options.methods);
     if (methods.size === 0) throw wrongArgument('serve', 'at least one method', handlers);
@@ -53,23 +53,21 @@ export class Handlers implements CallService {
         method,
         target: Session === undefined ? target : undefined,
         schema: schemas.get(name),
-        takesCall: takesCall(method),
-        // Ahead of its reader, a stream would miss the reader's calls, and change the state for items that nobody takes.
-        isPaced:
-          Session !== undefined && /\b(?:this|super)\b/.test(sourceOf(method)) && !readAhead.includes(name),
-        ...hooksOf([around].flat()),
+        receive: rules.receive,
+        ...rules.styleOf(method, [around].flat(), Session !== undefined && !readAhead.includes(name)),
         log,
       });
     this.once = new Set(once);
     this.methods = [...methods.keys()];
+    this.codec = rules.codec;
+    this.waitsForHandlers = rules.waitsForHandlers;
     this.#pool = pool;
     this.#context = options.context;
     this.#warnsOfSessions = Session === undefined && ancestryOf(target).own.length > 1;
   }
 
-  /** Whether a call is a stream shows only when its handler has returned. */
   kindOf(name: string): CallKind | undefined {
-    return this.#handlers.has(name) ? 'change' : undefined;
+    return this.#handlers.get(name)?.kind;
   }
 
   run(served: ServedCall, state: object): RunningCall {
@@ -83,15 +81,4 @@ export class Handlers implements CallService {
     if (handler !== undefined) void new HandlerRun(handler, served, call, state).run();
     return call;
   }
-}
-
-/** A hook that iterates, to filter items for example, needs the stream itself. Others wait for its end, like that of any call. */
-function hooksOf(hooks: readonly ServerHook[]): Pick<Handler, 'outerHook' | 'innerHook'> {
-  const iterates = /asyncItera|for await|\byield\b|\bis\w*(?:stream|iterable|generator)/i;
-  const first = hooks.findIndex((hook) => iterates.test(sourceOf(hook)));
-  const outer = first < 0 ? hooks : hooks.slice(0, first);
-  return {
-    outerHook: outer.length > 0 ? nested(outer) : undefined,
-    innerHook: first < 0 ? undefined : nested(hooks.slice(first)),
-  };
 }

@@ -114,7 +114,13 @@ export class OutgoingCall implements CallObserver {
   }
 
   onItem(value: unknown): void {
-    if (this.#request.reader.call === this) this.#request.reader.push(value);
+    const { reader, target } = this.#request;
+    if (reader.call !== this) return;
+    try {
+      reader.push(target.pool.rules.receive(value, 'item'));
+    } catch (thrown) {
+      this.#giveUp(callFailures.notData, messageOf(thrown));
+    }
   }
 
   onPull(): void {
@@ -128,8 +134,9 @@ export class OutgoingCall implements CallObserver {
     });
   }
 
-  onEnd(outcome: CallOutcome): void {
+  onEnd(arrived: CallOutcome): void {
     if (this.#outcome !== undefined) return;
+    const outcome = this.#receive(arrived);
     const { parent, target } = this.#request;
     this.#outcome = outcome;
     this.#ended?.resolve(outcome);
@@ -141,6 +148,19 @@ export class OutgoingCall implements CallObserver {
     else {
       if (target.session !== undefined) target.pool.onSaved(target.session);
       this.#result.resolve(tokenOf(outcome.saved));
+    }
+  }
+
+  #receive(outcome: CallOutcome): CallOutcome {
+    const { receive } = this.#request.target.pool.rules;
+    try {
+      if ('result' in outcome) return { result: receive(outcome.result, 'result') };
+      if (!('failure' in outcome)) return outcome;
+      return { ...outcome, failure: { ...outcome.failure, data: receive(outcome.failure.data, 'data') } };
+    } catch (thrown) {
+      const own = { code: callFailures.notData, message: this.#request.method };
+      const { code, message } = 'failure' in outcome ? outcome.failure : own;
+      return { failure: { code, message: `${message}: ${messageOf(thrown)}` }, done: doneOf(outcome) };
     }
   }
 

@@ -2,6 +2,7 @@ import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
 import type { CallServerOptions } from '@rserpool/core';
 import { checkOptions, pick, poolName } from '../check-options.ts';
 import type { Given } from '../check-options.ts';
+import { callRulesOf } from '../compatibility/earlier-calls.ts';
 import { consoleLog } from '../log.ts';
 import { NodeHost } from '../node-host.ts';
 import { PoolElement } from '../pool-element.ts';
@@ -57,7 +58,8 @@ export async function startServer(
   const options = checkOptions<typeof given>('serve', given, serveChecks);
   const { load, rebalanceIntervalMs: intervalMs = 10_000, signals = true, drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
-  const service = new Handlers(pool, handlers, options, log);
+  const rules = callRulesOf(options);
+  const service = new Handlers(pool, handlers, options, log, rules);
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
   const scheduler = schedulerOf(host, options);
@@ -77,6 +79,9 @@ export async function startServer(
     const text = `${service.methods.join(', ')}; choose them with the option 'methods'`;
     log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
   });
+  // Where idle sessions are forgotten, a connection stands for at least one.
+  element.countSessions = (connections) =>
+    Math.max(scheduler.sessions.size, hasState && rules.holdsIdleSessions ? 0 : connections);
   if (sealing !== undefined)
     element.on(
       'state-key',

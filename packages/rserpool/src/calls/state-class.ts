@@ -46,7 +46,7 @@ export function checkStateClass(Session: SessionClass): ReadonlySet<PropertyKey>
 }
 
 /** No reflection shows them, so the source is searched. Methods, accessors and static fields hold nothing of a session. */
-function privateFieldsOf(source: string): string[] {
+export function privateFieldsOf(source: string): string[] {
   const code = source.replaceAll(/^\s*(?:\/\/.*|\/\*[^]*?\*\/)/gm, '');
   const namesOf = (before: string, after = ''): string[] =>
     Array.from(

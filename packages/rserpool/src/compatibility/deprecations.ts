@@ -2,7 +2,7 @@
 
 const warned = new Set<string>();
 
-function warnOnce(text: string, type = 'DeprecationWarning'): void {
+export function warnOnce(text: string, type = 'DeprecationWarning'): void {
   if (warned.has(text)) return;
   warned.add(text);
   process.emitWarning(`rserpool: ${text}`, type);

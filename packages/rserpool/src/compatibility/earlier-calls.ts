@@ -1,0 +1,64 @@
+// Calls as 0.1 has them.
+import { isDeepStrictEqual } from 'node:util';
+import { jsonOf } from '@rserpool/core';
+import { messageOf } from '../calls/call-error.ts';
+import { currentRules } from '../calls/call-rules.ts';
+import type { CallRules } from '../calls/call-rules.ts';
+import { nested } from '../calls/hooks.ts';
+import { sourceOf } from '../calls/served-methods.ts';
+import { checkStateClass, privateFieldsOf } from '../calls/state-class.ts';
+import type { SessionClass } from '../calls/state-class.ts';
+import { wrongArgument } from '../check-options.ts';
+import { warnOnce } from './deprecations.ts';
+import { jsonCodec, receiveJson } from './json-values.ts';
+import { meansEarlier } from './switch.ts';
+import type { SwitchOptions } from './switch.ts';
+
+export function callRulesOf(options: SwitchOptions): CallRules {
+  return meansEarlier(options) ? earlierRules : currentRules;
+}
+
+const earlierRules: CallRules = {
+  codec: jsonCodec,
+  receive: receiveJson,
+  checkClass,
+  styleOf: (method, hooks) => ({
+    kind:
+      Object.prototype.toString.call(method) === '[object AsyncGeneratorFunction]' ? 'snapshot' : 'exclusive',
+    takesCall: true,
+    isPaced: false,
+    innerHook: hooks.length > 0 ? nested(hooks) : undefined,
+    outerHook: undefined,
+  }),
+  waitsForHandlers: true,
+  // A Date or an instance that a handler stores keeps its class until the session moves, and programs rely on that.
+  holdsIdleSessions: true,
+};
+
+/** Defaults must be JSON. What only 0.2 refuses, such as a dependency under a symbol, gets a warning. */
+function checkClass(Session: SessionClass): ReadonlySet<PropertyKey> | undefined {
+  let outside;
+  try {
+    outside = checkStateClass(Session);
+  } catch (thrown) {
+    if (privateFieldsOf(sourceOf(Session)).length > 0) throw thrown;
+    warnOnce(messageOf(thrown), 'Warning');
+  }
+  for (const [name, value] of Object.entries(new Session())) {
+    if (value === undefined || outside?.has(name) === true || isJson(value)) continue;
+    throw wrongArgument(
+      `class ${Session.name}, field '${name}'`,
+      "JSON, as compatibility '0.1' keeps it",
+      value,
+    );
+  }
+  return outside;
+}
+
+function isJson(value: unknown): boolean {
+  try {
+    return isDeepStrictEqual(value, JSON.parse(jsonOf(value) ?? 'null'));
+  } catch {
+    return false; // a BigInt, or a circular reference
+  }
+}
