@@ -1,17 +1,10 @@
 import { once } from 'node:events';
 import { lacks } from '@rserpool/testkit/needs';
-import { describe, test as plainTest } from 'vitest';
+import { describe } from 'vitest';
 import type { CliProcess } from '../cli-process.ts';
 import { TestKeys } from '../operations/test-keys.ts';
-import { Lan, type Machine, whyNoNetworks } from './lan.ts';
-
-const test = plainTest.extend<{ lan: Lan }>({
-  lan: async ({}, use) => {
-    const lan = new Lan();
-    await use(lan);
-    await lan.close();
-  },
-});
+import { type Machine, whyNoNetworks } from './lan.ts';
+import { test } from './lan-test.ts';
 
 /** Web servers at these `[host, port]`, which answer with the address that was asked. */
 async function startServers(machine: Machine, ...places: readonly [string, number][]): Promise<void> {

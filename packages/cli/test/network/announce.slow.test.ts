@@ -1,15 +1,8 @@
 import { lacks } from '@rserpool/testkit/needs';
-import { describe, test as plainTest } from 'vitest';
+import { describe } from 'vitest';
 import { TestKeys } from '../operations/test-keys.ts';
-import { Lan, whyNoNetworks } from './lan.ts';
-
-const test = plainTest.extend<{ lan: Lan }>({
-  lan: async ({}, use) => {
-    const lan = new Lan();
-    await use(lan);
-    await lan.close();
-  },
-});
+import { whyNoNetworks } from './lan.ts';
+import { test } from './lan-test.ts';
 
 const ping = ['ping', '--count', '1', '--deadline', '30s'];
 

@@ -5,13 +5,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { lacks } from '@rserpool/testkit/needs';
-import { afterAll, describe, expect, test as plainTest } from 'vitest';
+import { afterAll, describe, expect } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
 import type { CliProcess } from '../cli-process.ts';
 import { TestKeys } from '../operations/test-keys.ts';
-import { Lan, whyNoNetworks } from './lan.ts';
+import { whyNoNetworks } from './lan.ts';
 import type { Machine } from './lan.ts';
+import { test } from './lan-test.ts';
 
 const folder = fileURLToPath(new URL('../../../../deploy/', import.meta.url));
 const read = (name: string): string => readFileSync(folder + name, 'utf8');
@@ -19,14 +20,6 @@ const waiting = { timeout: 60_000, interval: 500 };
 const credentials = new TestKeys();
 await credentials.update();
 afterAll(() => credentials.remove());
-
-const test = plainTest.extend<{ lan: Lan }>({
-  lan: async ({}, use) => {
-    const lan = new Lan();
-    await use(lan);
-    await lan.close();
-  },
-});
 
 /** Starts what a container runs. */
 function start(

@@ -4,23 +4,19 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { describe, expect, test as plainTest, vi } from 'vitest';
+import { describe, expect, vi } from 'vitest';
 import { compileUsrsctpProgram } from '../../../sctp/test/usrsctp/usrsctp-program.ts';
 import type { CliProcess } from '../cli-process.ts';
 import { jobPair } from './job-pair.ts';
-import { Lan, whyNoNetworks } from './lan.ts';
+import { whyNoNetworks } from './lan.ts';
 import type { Machine } from './lan.ts';
+import { test as lanTest } from './lan-test.ts';
 import { addSecondNetwork, secondAddressOf, sentBytes, within } from './two-networks.ts';
 
 const whenever = { timeout: 100_000, interval: 100 };
 const sameAssociation = { answered: 80, lost: 0, resent: 0, failovers: [] };
 
-const test = plainTest.extend<{ lan: Lan; folder: string }>({
-  lan: async ({}, use) => {
-    const lan = new Lan();
-    await use(lan);
-    await lan.close();
-  },
+const test = lanTest.extend<{ folder: string }>({
   folder: async ({}, use) => {
     const folder = mkdtempSync(join(tmpdir(), 'rserpool-paths-'));
     await use(folder);

@@ -1,8 +1,9 @@
 import { lacks } from '@rserpool/testkit/needs';
-import { describe, expect, test as plainTest, vi } from 'vitest';
+import { describe, expect, vi } from 'vitest';
 import type { CliProcess } from '../cli-process.ts';
-import { Lan, whyNoNetworks } from './lan.ts';
+import { whyNoNetworks } from './lan.ts';
 import type { Machine } from './lan.ts';
+import { test } from './lan-test.ts';
 
 const reason = whyNoNetworks();
 
@@ -10,14 +11,6 @@ const reason = whyNoNetworks();
 const limitMs = 150_000;
 /** Each look starts a process. */
 const whenever = { timeout: 60_000, interval: 1_500 };
-
-const test = plainTest.extend<{ lan: Lan }>({
-  lan: async ({}, use) => {
-    const lan = new Lan();
-    await use(lan);
-    await lan.close();
-  },
-});
 
 async function startRegistrar(at: Machine, ...options: readonly string[]): Promise<CliProcess> {
   const registrar = at.run('registrar', '--asap', at.address, '--enrp', at.address, '--json', ...options);
