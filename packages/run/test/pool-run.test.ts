@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { readEnvironment } from '../src/client/environment.ts';
 import { JobProcesses } from '../src/element/job-processes.ts';
@@ -58,20 +59,27 @@ test('files: sent once, returned whole; a job without its file has failed, and t
   expect(readdirSync(directory).sort()).toEqual(['a.txt', 'b.txt', 'log', 'out', 'tools']);
 });
 
-test('limits of time and memory; nothing is left of a job', async () => {
-  const pool = newPool();
-  await element(pool);
-  const left = join(root, 'left');
-  const escape = `setsid sh -c 'sleep 1.5; touch ${left}' & `;
-  const slow = await run(pool, `${escape} sleep {}`, ['60'], { time: { first: 300, largest: 300 } });
-  expect(slow.stderr).toContain('exceeded its limit of time');
-  const large = await run(pool, `${escape} head -c {} /dev/zero | tail`, ['300M'], {
-    memory: { first: 100_000_000, largest: 100_000_000 },
-  });
-  expect(large.stderr).toContain('exceeded its limit of memory');
-  await sleep(1_600);
-  expect(existsSync(left)).toBe(false);
-});
+test.skipIf(lacks(missingLinux('setsid and /proc')))(
+  'limits of time and memory; nothing is left of a job',
+  async () => {
+    const pool = newPool();
+    await element(pool);
+    const folder = mkdtempSync(join(root, 'escaped-'));
+    // Each job waits for a process that has left its session, and has named a file after its own identifier.
+    const escape = `setsid sh -c 'touch ${folder}/$$ up; exec sleep 600' & until [ -e up ]; do sleep 0.01; done;`;
+    const slow = await run(pool, `${escape} sleep {}`, ['60'], { time: { first: 300, largest: 300 } });
+    expect(slow.stderr).toContain('exceeded its limit of time');
+    const large = await run(pool, `${escape} head -c {} /dev/zero | tail`, ['300M'], {
+      memory: { first: 100_000_000, largest: 100_000_000 },
+    });
+    expect(large.stderr).toContain('exceeded its limit of memory');
+    const escaped = readdirSync(folder);
+    expect(escaped).not.toEqual([]);
+    // A process that has ended, also one that nobody has waited for, has no program.
+    const running = () => escaped.filter((pid) => existsSync(`/proc/${pid}/exe`));
+    await expect.poll(running, { timeout: 30_000 }).toEqual([]);
+  },
+);
 
 test('a job that starts itself again and again ends with all its processes', async () => {
   const folder = mkdtempSync(join(root, 'processes-'));
