@@ -35,7 +35,7 @@ export * from './pool-element/pool-element-engine.ts';
 export * from './pool-element/pool-element-options.ts';
 export { Picker } from './pool-user/picker.ts';
 export type { Candidate } from './pool-user/picker.ts';
-export type { PoolMember, Standing } from './pool-user/pool-view.ts';
+export type { PoolMember } from './pool-user/pool-view.ts';
 export * from './pool-user/pool-user-engine.ts';
 export * from './pool-user/pool-user-options.ts';
 export type { Resolution, ResolutionFailure } from './pool-user/resolution-requests.ts';

@@ -90,7 +90,7 @@ interface Network {
 type Way = (
   elements: { elementId: number; policy: Policy }[],
   network: Network,
-  policies: PolicyDefinition[],
+  client: { policies: PolicyDefinition[]; staleCacheMs?: number },
 ) => Promise<() => Promise<number>>;
 
 async function keep(starting: Promise<PoolElement>): Promise<void> {
@@ -99,17 +99,17 @@ async function keep(starting: Promise<PoolElement>): Promise<void> {
 }
 
 const ways: Record<string, Way> = {
-  async connect(elements, network, policies) {
+  async connect(elements, network, client) {
     for (const element of elements)
       await keep(serve('P', { who: () => element.elementId }, { ...network, ...element, signals: false }));
-    const pool = connect<{ who: () => number }>('P', { ...network, policies });
+    const pool = connect<{ who: () => number }>('P', { ...network, ...client });
     onTestFinished(() => pool.close());
     return () => pool.who();
   },
-  async openSession(elements, network, policies) {
+  async openSession(elements, network, client) {
     for (const element of elements)
       await keep(PoolElement.register({ ...network, ...element, pool: 'P', serve: () => undefined }));
-    const user = new PoolUser({ ...network, policies });
+    const user = new PoolUser({ ...network, ...client });
     onTestFinished(() => user.close());
     return () =>
       new Promise((resolve, reject) => {
@@ -119,12 +119,12 @@ const ways: Record<string, Way> = {
         }, reject);
       });
   },
-  async proxy(elements, network, policies) {
+  async proxy(elements, network, client) {
     for (const element of elements) {
       const port = await listen(createServer((socket) => socket.end(String(element.elementId))));
       await keep(PoolElement.register({ ...network, ...element, pool: 'P', service: `tcp:${port}` }));
     }
-    const pool = new FollowedPool('P', { ...network, policies });
+    const pool = new FollowedPool('P', { ...network, ...client });
     onTestFinished(() => pool.close());
     const options = { listen: { host, port: 0 }, maxConnections: 100, log: silent };
     const port = await portOf(startTcpProxy(pool, { ...options, metrics: new GatewayMetrics([pool]) }));
@@ -132,17 +132,17 @@ const ways: Record<string, Way> = {
   },
 };
 
-describe.each(Object.entries(ways))('through %s', (_name, way) => {
+describe.each(Object.entries(ways))('through %s', (wayName, way) => {
   async function spread(
     policyOf: (server: Server) => Policy,
-    { selections = 24, atOnce = 1, atRegistrar = [] as PolicyDefinition[], atClient = false },
+    { selections = 24, atOnce = 1, atRegistrar = [] as PolicyDefinition[], atClient = false, cache = {} },
   ): Promise<number[]> {
     const local = { asap: `${host}:0`, enrp: `${host}:0`, log: silent };
     const registrar = await Registrar.start({ ...local, policies: atRegistrar });
     onTestFinished(() => registrar.stop());
     const elements = servers.map((server, index) => ({ elementId: index + 1, policy: policyOf(server) }));
     const network = { registrars: [registrar.asapAddress], log: silent };
-    const next = await way(elements, network, atClient ? atRegistrar : []);
+    const next = await way(elements, network, { ...cache, policies: atClient ? atRegistrar : [] });
     const selected: number[] = [];
     while (selected.length < selections)
       selected.push(...(await Promise.all(Array.from({ length: atOnce }, next))));
@@ -183,4 +183,14 @@ describe.each(Object.entries(ways))('through %s', (_name, way) => {
     const atRegistrar = [custom((_nth, size) => size - 1)];
     expect(await spread(customPolicy, { atRegistrar, atClient })).toEqual([0, 0, 0, 24]);
   });
+
+  if (wayName !== 'proxy')
+    test('a client without the custom policy obeys its own staleCacheMs, and takes turns', async () => {
+      const atRegistrar = [custom((_nth, size) => size - 1)];
+      expectNear(
+        await spread(customPolicy, { atRegistrar, cache: { staleCacheMs: 600_000 } }),
+        [6, 6, 6, 6],
+        1,
+      );
+    });
 });

@@ -71,6 +71,8 @@ export interface PoolUserOptions
   readonly preferLabels?: Labels | undefined;
   /** Custom policies, the same as at the registrars. */
   readonly policies?: readonly PolicyDefinition[] | undefined;
+  /** Stands in for `staleCacheMs`, but never at the cost of a pool's policy. @internal */
+  readonly defaultStaleCacheMs?: number | undefined;
 }
 
 /** Options of {@link PoolUser.resolve}. */
@@ -84,6 +86,7 @@ export interface ResolveOptions {
 export const poolUserChecks: Checks<PoolUserOptions> = {
   ...clientChecks,
   staleCacheMs: milliseconds,
+  defaultStaleCacheMs: milliseconds,
   items: number(1),
   subscribe: flag,
   requireLabels: checkLabels,
@@ -346,13 +349,15 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
       connectRegistrar: attempts.connector(network.connector(asapCodec, [], { role: 'registrar' })),
       lookUp: attempts.lookUp,
     });
+    const { staleCacheMs, defaultStaleCacheMs = 0 } = this.#options;
     const options = {
       registrars,
       requestTimeoutMs,
+      staleCacheMs: staleCacheMs ?? defaultStaleCacheMs,
+      unknownPolicyCacheMs: staleCacheMs ?? 0,
       policies: new PolicyRegistry([...policyDefinitions, ...(this.#options.policies ?? [])]),
       ...(this.#selector && { selector: this.#selector }),
       ...pick(this.#options, [
-        'staleCacheMs',
         'scope',
         'withLabels',
         'items',

@@ -187,7 +187,7 @@ export class PoolUserEngine implements ElementSelector {
 
   #freshView(poolHandle: PoolHandle, purpose: Purpose): PoolView | undefined {
     const view = this.#views.get(poolHandle);
-    if (purpose === 'selection' && view?.lacksPolicy === true) return undefined;
+    if (purpose === 'selection' && view?.needsRegistrarToSelect === true) return undefined;
     return view?.isFresh(this.#hunt.home !== undefined) === true ? view : undefined;
   }
 

@@ -14,6 +14,8 @@ export interface PoolUserEngineOptions extends RegistrarHuntOptions {
   readonly maxRequestRetransmissions?: number;
   /** stale_cache_value (RFC 5352 section 7.2): how long the result of a resolution is used without asking again. */
   readonly staleCacheMs?: number;
+  /** The same for selections in a pool whose policy is not in `policies`. From the cache, its elements only take turns. */
+  readonly unknownPolicyCacheMs?: number;
   /**
    * How long registrars may leave a request unanswered before the cached elements are used, however old; the request continues. After
    * that, further requests do not wait until a registrar answers again.
@@ -44,6 +46,7 @@ export const poolUserDefaults = {
   requestTimeoutMs: 15_000,
   maxRequestRetransmissions: 2,
   staleCacheMs: 0,
+  unknownPolicyCacheMs: 0,
   staleFallbackMs: 1_000,
   subscribe: false,
   maxCachedPools: 1_024,

@@ -18,12 +18,12 @@ const youngRegistrarMs = 90_000;
  * - reported: so too, but the user has failed to reach it since.
  * - unconfirmed: only an earlier registrar has named it, and the present one is young.
  */
-export type Standing = 'listed' | 'reported' | 'unconfirmed';
+type MemberStanding = 'listed' | 'reported' | 'unconfirmed';
 
 /** An element that a pool user knows. */
 export interface PoolMember {
   readonly element: PoolElementParameter;
-  readonly standing: Standing;
+  readonly standing: MemberStanding;
 }
 
 /** A time of unbroken contact with one registrar. Compared by identity. */
@@ -75,9 +75,10 @@ export class PoolView {
     return this.#members;
   }
 
-  /** Only a registrar can select as the pool's policy does. */
-  get lacksPolicy(): boolean {
-    return this.#picker.lacksPolicy;
+  /** Only a registrar can select as the pool's policy does, and its last answer is too old to stand in for that. */
+  get needsRegistrarToSelect(): boolean {
+    const ageMs = this.#host.nowMs() - this.#answeredAtMs;
+    return this.#picker.lacksPolicy && ageMs >= this.#settings.unknownPolicyCacheMs;
   }
 
   /** @param isConnected whether the registrar that sends the changes of a subscribed pool is still there */
@@ -151,7 +152,7 @@ export class PoolView {
       .map(({ element }) => this.#member(element, 'unconfirmed'));
   }
 
-  #member(element: PoolElementParameter, standing: Standing): Member {
+  #member(element: PoolElementParameter, standing: MemberStanding): Member {
     const { elementId, policy, description, userTransport } = element;
     const preferred = this.#settings.selector?.preferred;
     return {

@@ -23,7 +23,7 @@ export interface CallingPoolOptions {
 }
 
 /** Servers that have joined get calls after this time at the latest. */
-const staleCacheMs = 1_000;
+const defaultStaleCacheMs = 1_000;
 const explainAfterMs = 1_500;
 
 /** Runs the engine of a client on a pool user, which starts at the first call. */
@@ -52,7 +52,7 @@ export class CallingPool implements ElementSelector {
     this.rules = rules;
     this.host = new NodeHost(log);
     user.signal?.addEventListener('abort', () => void this.close(), { once: true });
-    this.#user = sharedUser ?? new PoolUser({ staleCacheMs, ...user, log });
+    this.#user = sharedUser ?? new PoolUser({ defaultStaleCacheMs, ...user, log });
     this.#ownsUser = sharedUser === undefined;
     this.client = new CallClient({
       host: this.host,
