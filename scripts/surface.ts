@@ -1,13 +1,17 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { readOptions } from './command-line.ts';
+import { brokenTypes } from './surface/broken-types.ts';
 import { commandSurface } from './surface/command.ts';
+import { modulesOf } from './surface/declarations.ts';
 import { environmentSurface } from './surface/environment.ts';
 import { parseReport, reportText, without } from './surface/report.ts';
 import { typeSurface } from './surface/types.ts';
 
-const help = `Fails if something that programs may rely on has disappeared: an export, member, argument, command, flag,
-environment variable, route or metric of scripts/surface/promised.txt. Additions never fail it.
+const help = `Fails if something that programs may rely on has disappeared: an export, member, argument, command, flag, default
+of a flag, environment variable, route or metric of scripts/surface/promised.txt. It also fails if, compared with a
+release since 0.2.0, an argument has become narrower or a result has lost something. Additions never fail it.
 
   npx tsx scripts/surface.ts          checks the built packages
   npx tsx scripts/surface.ts --add    adds what is new to the report instead; a step of each release
@@ -15,11 +19,12 @@ environment variable, route or metric of scripts/surface/promised.txt. Additions
 Options
   --tree FOLDER   another built work tree, such as that of a release
 
-Exit code 1: something is gone; 2: wrong options.
+Exit code 1: something is gone or has changed; 2: wrong options.
 `;
 
 const heading = `# What the releases offer. Written by "npx tsx scripts/surface.ts --add", which never removes anything.
-# name? may be left out; name(2) takes two arguments; name=text can be this text; --flag= takes a value.
+# name? may be left out; name(2) takes two arguments; name=text can be this text; --flag= takes a value;
+# --flag:10s has this default.
 `;
 
 const { add, tree } = readOptions(help, {
@@ -29,12 +34,28 @@ const { add, tree } = readOptions(help, {
 const report = new URL('surface/promised.txt', import.meta.url);
 const promised = parseReport(readFileSync(report, 'utf8'));
 const withdrawn = parseReport(readFileSync(new URL('surface/withdrawn.txt', import.meta.url), 'utf8'));
-const present = [...typeSurface(tree), ...(await commandSurface(tree)), ...(await environmentSurface(tree))];
+const modules = modulesOf(tree);
+const present = [
+  ...typeSurface(modules),
+  ...(await commandSurface(tree)),
+  ...(await environmentSurface(tree)),
+];
+// The report keeps the names that it has of modules that users cannot install, but gets no further ones.
+const unpacked = new Set(modules.filter(({ isPacked }) => !isPacked).map(({ name }) => name));
+const offered = present.filter(([owner]) => !unpacked.has(owner.split(' ')[0] ?? ''));
+const added = without(offered, [...promised, ...withdrawn]);
 
-if (add) writeFileSync(report, heading + reportText(without([...promised, ...present], withdrawn)));
+if (add) writeFileSync(report, heading + reportText(without([...promised, ...added], withdrawn)));
 else {
   const gone = without(promised, [...present, ...withdrawn]);
-  console.log(`${promised.length} promised, ${gone.length} gone, ${without(present, promised).length} new`);
-  process.stdout.write(reportText(gone));
-  if (gone.length > 0) process.exitCode = 1;
+  const changed: string[] = [];
+  for (const release of releases.slice(releases.indexOf('1cb8fd47')))
+    changed.push(
+      ...brokenTypes((await builtRelease(release)).root, tree).map((text) => `since ${release}: ${text}\n`),
+    );
+  console.log(
+    `${promised.length} promised, ${gone.length} gone, ${changed.length} changed, ${added.length} new`,
+  );
+  process.stdout.write(reportText(gone) + changed.join(''));
+  if (gone.length + changed.length > 0) process.exitCode = 1;
 }

@@ -19,11 +19,6 @@ export async function commandSurface(root: string): Promise<Entry[]> {
   );
   const source = sourceOf(root);
   const texts = (pattern: RegExp): string[] => [...new Set(source.match(pattern))];
-  const [asapPort = 0, port = 0] = await freePorts(2);
-  const services = Object.entries({
-    registrar: ['--asap', `127.0.0.1:${asapPort}`, '--enrp', '127.0.0.1:0'],
-    'sara dispatcher': ['--registrar', `127.0.0.1:${asapPort}`, '--address', `127.0.0.1:${port}`],
-  }).filter(([name]) => commands.some(([owner]) => owner === `command rserpool ${name}`));
   return [
     ...commands,
     // Besides these, each flag has a variable and a key in configuration files, named after it.
@@ -32,18 +27,21 @@ export async function commandSurface(root: string): Promise<Entry[]> {
       name,
     ]),
     ...texts(/(?<=['`])(rpc|rserpool)\.[\w.${}]+(?=['`])/g).map((name): Entry => ['opentelemetry', name]),
-    ...(await httpSurface(root, services, texts(/(?<=')\/[a-z]+(?=')/g))),
+    ...(await httpSurface(root, texts(/(?<=')\/[a-z]+(?=')/g))),
   ];
 }
 
 /** Hidden commands and flags count, since they are accepted. */
 function entriesOf(command: Command, owner: string): Entry[] {
-  const flags = command.options.flatMap(({ short, long = '', required, optional, argChoices = [] }) => [
-    ...(short === undefined ? [] : [short]),
-    ...(required ? [] : [long]),
-    ...(required || optional ? [`${long}=`] : []),
-    ...argChoices.map((choice) => `${long}=${choice}`),
-  ]);
+  const flags = command.options.flatMap(
+    ({ short, long = '', required, optional, argChoices = [], description }) => [
+      ...(short === undefined ? [] : [short]),
+      ...(required ? [] : [long]),
+      ...(required || optional ? [`${long}=`] : []),
+      ...argChoices.map((choice) => `${long}=${choice}`),
+      ...(description.match(/(?<=\(default: )\S+(?=\)$)/) ?? []).map((value) => `${long}:${value}`),
+    ],
+  );
   const operands = command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices);
   return [
     ...[...flags, ...operands].map((name): Entry => [owner, name]),
@@ -68,19 +66,28 @@ function sourceOf(root: string): string {
     .join('\n');
 }
 
+/** The routes of `rserpool gateway`, whose source names them only in parts. */
+const apiPaths = ['pools', 'prometheus', 'pools/POOL/servers', 'pools/POOL/select', 'pools/POOL/prometheus'];
+
 /** Starts the services, and asks each for its metrics and for every path that the source names. */
-async function httpSurface(
-  root: string,
-  services: readonly (readonly [name: string, options: readonly string[]])[],
-  paths: readonly string[],
-): Promise<Entry[]> {
+async function httpSurface(root: string, paths: readonly string[]): Promise<Entry[]> {
+  const ports = await freePorts(11);
+  const freeAddress = (): string => `127.0.0.1:${ports.pop()}`;
+  const [asap, api] = [freeAddress(), freeAddress()];
+  const services = Object.entries({
+    registrar: `--asap ${asap} --enrp 127.0.0.1:0 --http`,
+    'sara dispatcher': `--registrar ${asap} --address ${freeAddress()} --http`,
+    register: `POOL tcp:${api} --registrar ${asap} --metrics`,
+    proxy: `POOL --listen ${freeAddress()} --registrar ${asap} --metrics`,
+    dns: `POOL --listen ${freeAddress()} --registrar ${asap} --metrics`,
+    gateway: `POOL --listen ${api} --registrar ${asap} --metrics`,
+  });
   const entries: Entry[] = [];
   const children = [];
   try {
     for (const [name, options] of services) {
-      const [port = 0] = await freePorts(1);
-      const http = `127.0.0.1:${port}`;
-      const line = [...name.split(' '), ...options, '--http', http, '--log-level', 'error'];
+      const http = freeAddress();
+      const line = `${name} ${options} ${http} --log-level error`.split(' ');
       children.push(
         spawn(process.execPath, [join(root, 'packages/cli/bin/rserpool.js'), ...line], {
           stdio: ['ignore', 'ignore', 'inherit'],
@@ -88,15 +95,20 @@ async function httpSurface(
       );
       for (const metric of (await metricsAt(http)).match(/(?<=^# TYPE )rserpool\w+/gm) ?? [])
         entries.push([`metrics of ${name}`, metric]);
-      for (const path of paths) {
-        const { status } = await fetch(`http://${http}${path}`, { method: 'HEAD' });
-        if (status !== 404) entries.push([`routes of ${name}`, path]);
-      }
+      for (const path of paths) if (await isRoute(http, path)) entries.push([`routes of ${name}`, path]);
     }
+    for (const path of apiPaths.map((each) => `/v1/${each}`))
+      if (await isRoute(api, path)) entries.push(['routes of gateway', path]);
     return entries;
   } finally {
     for (const child of children) child.kill('SIGKILL');
   }
+}
+
+async function isRoute(address: string, path: string): Promise<boolean> {
+  const response = await fetch(`http://${address}${path}`);
+  await response.body?.cancel();
+  return response.status !== 404 && response.status !== 405;
 }
 
 /** Waits up to a minute for the service to listen. */

@@ -1,44 +1,14 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import ts from 'typescript';
+import { compile, isForeign, isOffered, moduleSymbol } from './declarations.ts';
+import type { Module } from './declarations.ts';
 import type { Entry } from './report.ts';
 
-/** Of the packages that users install, members and arguments count too; of the others, the exported names. */
-const published = new Set(['rserpool', '@rserpool/sctp', '@rserpool/opentelemetry']);
-
-interface Manifest {
-  readonly name: string;
-  readonly exports?: Readonly<Record<string, { readonly types?: string }>>;
-}
-
-/** What the declarations of a built work tree export, as the compiler sees them. */
-export function typeSurface(root: string): Entry[] {
-  const modules = readdirSync(join(root, 'packages')).flatMap((folder) => {
-    const manifest = join(root, 'packages', folder, 'package.json');
-    if (!existsSync(manifest)) return [];
-    const { name, exports = {} } = JSON.parse(readFileSync(manifest, 'utf8')) as Manifest;
-    return Object.entries(exports).flatMap(([path, { types }]) =>
-      types === undefined
-        ? []
-        : [
-            {
-              name: name + path.slice(1),
-              file: join(manifest, '..', types),
-              isPublished: published.has(name),
-            },
-          ],
-    );
-  });
-  const options = { module: ts.ModuleKind.NodeNext, strict: true, lib: ['lib.es2023.d.ts'], types: ['node'] };
-  const program = ts.createProgram(
-    modules.map(({ file }) => file),
-    options,
-  );
+/** What declarations export, as the compiler sees them. Of packed modules, members and the numbers of arguments count too. */
+export function typeSurface(modules: readonly Module[]): Entry[] {
+  const program = compile(modules.map(({ file }) => file));
   const checker = program.getTypeChecker();
-  return modules.flatMap(({ name, file, isPublished }) => {
-    const source = program.getSourceFile(file);
-    const module = source && checker.getSymbolAtLocation(source);
-    if (module === undefined) throw new Error(`${file} is missing: npm run build comes first`);
+  return modules.flatMap(({ name, file, isPacked }) => {
+    const module = moduleSymbol(program, file);
     const values = checker.getTypeOfSymbol(module);
     return checker.getExportsOfModule(module).flatMap((exported): Entry[] => {
       const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
@@ -47,7 +17,7 @@ export function typeSurface(root: string): Entry[] {
       if (symbol.flags & ts.SymbolFlags.Type) meanings.set('type', checker.getDeclaredTypeOfSymbol(symbol));
       return [...meanings].flatMap(([kind, type]) => [
         [`${name} ${kind}s`, exported.name],
-        ...(isPublished ? uses(checker, type) : []).map((use): Entry => [
+        ...(isPacked ? uses(checker, type) : []).map((use): Entry => [
           `${name} ${kind} ${exported.name}`,
           use,
         ]),
@@ -62,11 +32,11 @@ function uses(checker: ts.TypeChecker, type: ts.Type): string[] {
   const members = type
     .getProperties()
     .filter(isPublic)
-    .flatMap((member) => [
-      member.name,
-      ...(member.flags & ts.SymbolFlags.Optional ? [`${member.name}?`] : []),
-      ...forms(checker.getTypeOfSymbol(member)).map((form) => member.name + form),
-    ]);
+    .flatMap((member) => {
+      const optional = member.flags & ts.SymbolFlags.Optional ? ['?'] : [];
+      const all = ['', ...optional, ...forms(checker.getTypeOfSymbol(member))];
+      return all.map((form) => encodeURI(member.name) + form);
+    });
   return [...forms(type), ...members];
 }
 
@@ -88,9 +58,5 @@ function isPublic({ name, declarations = [] }: ts.Symbol): boolean {
 }
 
 function isOurPublic(declaration: ts.Declaration): boolean {
-  return (
-    !declaration.getSourceFile().fileName.includes('/node_modules/') &&
-    (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) === 0 &&
-    !ts.getJSDocTags(declaration).some(({ tagName }) => tagName.text === 'internal')
-  );
+  return !isForeign(declaration.getSourceFile().fileName) && isOffered(declaration);
 }

@@ -1,0 +1,64 @@
+import { join } from 'node:path';
+import ts from 'typescript';
+import { compile, isOffered, moduleSymbol, modulesOf } from './declarations.ts';
+import { TypeComparison } from './type-comparison.ts';
+
+/** The types of `serve` and `connect` are computed from the user's handlers. So they are also compared for these. */
+const samples = `
+  import * as library from 'rserpool';
+  import { testPool as test } from 'rserpool/testing';
+
+  interface Values {
+    text: string; flag?: boolean; nothing: null; big: bigint; date: Date; bytes: Uint8Array; buffer: ArrayBuffer;
+    map: Map<string, Set<number>>; list: readonly Values[]; any: unknown;
+  }
+  declare class Order {
+    values: Values;
+    add(input: Values, call: library.Call<{ database: string }>): Promise<Values>;
+    clear(): void;
+    lines(from?: number): AsyncGenerator<string>;
+    put(input: { name: string; parts: AsyncIterable<Uint8Array> }): number;
+  }
+  declare const greeter: { hello(name: string, call: library.Call): string };
+
+  export const serve = { withClass: library.serve<typeof Order>, withObject: library.serve<typeof greeter> };
+  export const connect = { withClass: library.connect<typeof Order>, withObject: library.connect<typeof greeter> };
+  export const testPool = test<typeof Order>;
+  export declare function userTest(fakePool: library.Pool<typeof Order>, fakeCall: library.Call): void;
+`;
+
+/** The first change in each export of a release that keeps a program from compiling against another work tree. Both must be built. */
+export function brokenTypes(releaseRoot: string, root: string): string[] {
+  const samplesIn = (tree: string): string => join(tree, 'packages/rserpool/samples.ts');
+  const present = modulesOf(root);
+  const pairs = modulesOf(releaseRoot).flatMap(({ name, file: old, isPacked }) => {
+    const now = present.find((module) => module.name === name)?.file;
+    return isPacked && now !== undefined ? [{ name, old, now }] : []; // the report misses what is gone
+  });
+  pairs.push({ name: 'samples', old: samplesIn(releaseRoot), now: samplesIn(root) });
+  const program = compile(
+    pairs.flatMap(({ old, now }) => [old, now]),
+    new Map([releaseRoot, root].map((tree) => [samplesIn(tree), samples])),
+  );
+  const checker = program.getTypeChecker();
+  const comparison = new TypeComparison(checker);
+  const valuesOf = (file: string): ts.Type => checker.getTypeOfSymbol(moduleSymbol(program, file));
+  const errors = program
+    .getSemanticDiagnostics(program.getSourceFile(samplesIn(root)))
+    .map(({ messageText }) => `samples: ${ts.flattenDiagnosticMessageText(messageText, ' ')}`);
+  const breaks = pairs.flatMap(({ name, old, now }) =>
+    checker.getPropertiesOfType(valuesOf(old)).flatMap((value) => {
+      const successor = valuesOf(now).getProperty(value.name);
+      const { declarations = [] } =
+        value.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(value) : value;
+      if (successor === undefined || !declarations.every(isOffered)) return [];
+      const found = comparison.compare(
+        checker.getTypeOfSymbol(value),
+        checker.getTypeOfSymbol(successor),
+        'output',
+      );
+      return found === undefined ? [] : [`${name} ${value.name}${found}`];
+    }),
+  );
+  return [...errors, ...breaks];
+}

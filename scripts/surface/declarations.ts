@@ -1,0 +1,81 @@
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import ts from 'typescript';
+
+/** Something to import, with the file of its declarations. */
+export interface Module {
+  readonly name: string;
+  readonly file: string;
+  /** Whether users can install it. */
+  readonly isPacked: boolean;
+}
+
+interface Manifest {
+  readonly name: string;
+  readonly exports?: Readonly<Record<string, { readonly types?: string }>>;
+}
+
+const packedPackages = new Set(['rserpool', '@rserpool/sctp', '@rserpool/opentelemetry']);
+/** Entries that scripts/npm-packages.ts takes from other packages. */
+const packedAs = new Map([
+  ['@rserpool/gateway/agent', 'rserpool/agent'],
+  ['@rserpool/simulator', 'rserpool/simulator'],
+]);
+
+/** The entries of all packages of a built work tree. */
+export function modulesOf(root: string): Module[] {
+  return readdirSync(join(root, 'packages')).flatMap((folder) => {
+    const manifest = join(root, 'packages', folder, 'package.json');
+    if (!existsSync(manifest)) return [];
+    const { name: owner, exports = {} } = JSON.parse(readFileSync(manifest, 'utf8')) as Manifest;
+    return Object.entries(exports).flatMap(([path, { types }]): Module[] => {
+      if (types === undefined) return [];
+      const [name, file] = [owner + path.slice(1), join(manifest, '..', types)];
+      const packedName = packedAs.get(name);
+      const own = { name, file, isPacked: packedPackages.has(owner) && path !== './internal' };
+      return packedName === undefined ? [own] : [own, { name: packedName, file, isPacked: true }];
+    });
+  });
+}
+
+/**
+ * One program for files of several work trees, so that its checker can relate their types.
+ * @param texts files that exist only for the compiler, by their paths
+ */
+export function compile(files: readonly string[], texts = new Map<string, string>()): ts.Program {
+  const options = { module: ts.ModuleKind.NodeNext, strict: true, lib: ['lib.es2023.d.ts'], types: ['node'] };
+  const host = ts.createCompilerHost(options);
+  const cache = ts.createModuleResolutionCache(host.getCurrentDirectory(), (name) => name, options);
+  host.readFile = (path) => texts.get(join(path)) ?? ts.sys.readFile(path);
+  // The compiler takes packages of one name and version for the same, and would compare a work tree with itself.
+  host.resolveModuleNameLiterals = (literals, importer, _, __, source) =>
+    literals.map((literal) => {
+      const mode = ts.getModeForUsageLocation(source, literal, options);
+      const found = ts.resolveModuleName(literal.text, importer, options, host, cache, undefined, mode);
+      if (found.resolvedModule === undefined || isForeign(found.resolvedModule.resolvedFileName))
+        return found;
+      const { resolvedFileName, extension } = found.resolvedModule;
+      return { resolvedModule: { resolvedFileName, extension } };
+    });
+  return ts.createProgram(files, options, host);
+}
+
+export function moduleSymbol(program: ts.Program, file: string): ts.Symbol {
+  const source = program.getSourceFile(file);
+  const module = source && program.getTypeChecker().getSymbolAtLocation(source);
+  if (module === undefined) throw new Error(`${file} is missing: npm run build comes first`);
+  return module;
+}
+
+/** Whether a file belongs to the language, to Node or to a dependency. */
+export function isForeign(path: string): boolean {
+  return path.includes('/node_modules/');
+}
+
+/** Whether a declaration is neither private nor marked as internal. */
+export function isOffered(declaration: ts.Declaration): boolean {
+  return (
+    (ts.getCombinedModifierFlags(declaration) & ts.ModifierFlags.Private) === 0 &&
+    !ts.getJSDocTags(declaration).some(({ tagName }) => tagName.text === 'internal')
+  );
+}
