@@ -1,5 +1,15 @@
 import * as z from 'zod';
-import type { Setting } from './settings/setting.ts';
+import { parsed, type Setting } from './settings/setting.ts';
+
+/** Every command takes it, so that one variable or configuration entry serves a whole installation. */
+export const compatibilitySetting = parsed(
+  '<release>',
+  '0.1 asks for the meanings of that release, where later ones differ (docs/upgrading.md)',
+  (text) => {
+    if (text.trim() === '0.1') return '0.1' as const;
+    throw new Error(`expected 0.1, or no value for today's meanings, got '${text}'`);
+  },
+);
 
 /** A setting of an earlier release. Command line, environment and configuration file may still have it. */
 function retired(option: string, reason: string): Setting<undefined> {

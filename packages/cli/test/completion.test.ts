@@ -1,6 +1,9 @@
 import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { commandTree, completionScript } from '../src/completion/completion-script.ts';
 import { buildProgram } from '../src/program/program.ts';
 
@@ -62,6 +65,9 @@ for (const shell of ['zsh', 'fish'] as const) {
   test.skipIf(lacks(missingProgram(shell)))(`${shell} accepts its script`, () => {
     const script =
       shell === 'zsh' ? `compdef() { :; }\n${completionScript(shell, tree)}` : completionScript(shell, tree);
-    expect(execFileSync(shell, ['-c', script], { encoding: 'utf8' })).toBe('');
+    const folder = mkdtempSync(join(tmpdir(), 'rserpool-completion-'));
+    onTestFinished(() => rmSync(folder, { recursive: true }));
+    writeFileSync(join(folder, 'script'), script); // it is longer than an argument may be
+    expect(execFileSync(shell, [join(folder, 'script')], { encoding: 'utf8' })).toBe('');
   });
 }

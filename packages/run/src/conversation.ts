@@ -95,6 +95,10 @@ export const jobRequestSchema = z.object({
   variables: z.record(z.string(), z.string()),
   timeMs: z.number().positive().optional(),
   memoryBytes: z.number().positive().optional(),
+  /** The job has the TMPDIR of its machine, instead of one of its own. */
+  sharesTmpdir: z.boolean().optional(),
+  /** When the job's shell ends or its time is over, its processes get SIGKILL without any wait. */
+  killsAtOnce: z.boolean().optional(),
 });
 export type JobRequest = z.infer<typeof jobRequestSchema>;
 

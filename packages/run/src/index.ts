@@ -6,6 +6,7 @@ export { PoolRun } from './client/pool-run.ts';
 export type { RunOptions } from './client/pool-run.ts';
 export { runOnAll } from './client/run-on-all.ts';
 export { startInSlurm } from './client/slurm.ts';
+export { hasEarlierMeaning } from './compatibility/earlier-jobs.ts';
 export { runPpid, timingThatKeeps } from './conversation.ts';
 export { scriptingPool, serveScripting } from './element/serve-scripting.ts';
 export type { JobValues } from './jobs/command-template.ts';

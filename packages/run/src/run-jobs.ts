@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import { ErrorCode, PoolUser, RSerPoolError } from 'rserpool';
 import type { PoolUserOptions } from 'rserpool';
-import { CommandLineJobs } from './client/command-line.ts';
 import type { CommandLine } from './client/command-line.ts';
 import { defaultKeepMs } from './client/element-session.ts';
 import { readEnvironment } from './client/environment.ts';
@@ -14,6 +13,8 @@ import type { RunOptions } from './client/pool-run.ts';
 import { runOnAll } from './client/run-on-all.ts';
 import { startInSlurm } from './client/slurm.ts';
 import type { SlurmOptions } from './client/slurm.ts';
+import type { Conventions } from './compatibility/earlier-settings.ts';
+import { meaningOf } from './compatibility/meaning.ts';
 import { timingThatKeeps } from './conversation.ts';
 import { scriptingPool } from './element/serve-scripting.ts';
 import { wrongInput } from './errors.ts';
@@ -23,7 +24,7 @@ import { pipeBlocks } from './jobs/line-blocks.ts';
 import { JobSigner } from './permit.ts';
 
 /** Of each output of a job, if that has to become a string of JSON or a cell of a table. */
-const maxTextBytes = 32 * 2 ** 20;
+const defaultMaxTextBytes = 32 * 2 ** 20;
 
 export interface RunJobsOptions extends Partial<
   Omit<RunOptions, 'signer' | 'environment' | 'pipe' | 'more' | 'names'> & ReporterOptions & PlanOptions
@@ -53,6 +54,7 @@ export type RunSummary = Readonly<Record<'total' | 'succeeded' | 'failed' | 'rep
 type Settings = RunJobsOptions &
   PlanOptions &
   ReporterOptions &
+  Conventions &
   Pick<RunOptions, 'pool' | 'retries' | 'tell'>;
 
 /**
@@ -63,7 +65,7 @@ export async function runJobs(
   work: Iterable<Job> | AsyncIterable<Job> | CommandLine,
   options: RunJobsOptions = {},
 ): Promise<RunSummary> {
-  const settings: Settings = {
+  const given: Settings = {
     pool: scriptingPool,
     retries: 1,
     directory: resolve(),
@@ -75,7 +77,8 @@ export async function runJobs(
     write: () => Promise.resolve(),
     ...options,
   };
-  const source = await sourceOf(work, settings);
+  const source = await sourceOf(work, given);
+  const settings: Settings = { ...given, ...source.conventions };
   if (settings.isDryRun === true) return printCommands(source, settings);
   const { client, keepMs = defaultKeepMs } = settings;
   const luggage = await luggageOf(settings);
@@ -100,6 +103,7 @@ export async function runJobs(
 /** Where the jobs of a run come from. */
 interface Source {
   readonly plan: JobPlan;
+  readonly conventions?: Conventions;
   readonly count?: number | undefined;
   /** Instead of the plan's jobs: one for each block of `pipe`, or without that for each machine. */
   readonly newJob?: (stdin?: string) => Job;
@@ -116,33 +120,41 @@ async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings)
     if (!told.has(text)) settings.tell(text);
     told.add(text);
   };
-  const jobs = new CommandLineJobs(work, { ...settings, tell });
+  const { jobs, conventions } = await meaningOf(work, { ...settings, tell });
   const { each, returns = [], grouping, hasHeader } = work;
-  const plan = new JobPlan(jobs, returns, settings);
-  if (each === undefined) return { plan, count: jobs.canRepeat ? await plan.preview() : undefined };
+  const plan = new JobPlan(jobs, returns, { ...settings, ...conventions });
+  if (each === undefined)
+    return { plan, conventions, count: jobs.canRepeat ? await plan.preview() : undefined };
   const jobAt = (seq: number): Job => jobs.job({ seq, values: [], names: [] });
   // Only `{#}` can tell their results apart.
   for (const seq of [1, 2]) plan.checkResults({ ...jobAt(seq), command: String(seq) });
   let seq = 0;
   const newJob = (stdin?: string): Job => ({ ...jobAt(++seq), stdin });
-  if (each === 'machine') return { plan, newJob };
-  return { plan, newJob, pipe: { ...each, stream: process.stdin, lines: grouping?.rows, hasHeader } };
+  if (each === 'machine') return { plan, conventions, newJob };
+  return {
+    plan,
+    conventions,
+    newJob,
+    pipe: { ...each, stream: process.stdin, lines: grouping?.rows, hasHeader },
+  };
 }
 
 async function printCommands(
   { plan, newJob, pipe }: Source,
-  { write, tag, maxJobs = Infinity }: Settings,
+  { write, tag, maxJobs = Infinity, printsBareCommands = false }: Settings,
 ): Promise<RunSummary> {
   let total = 0;
   const print = (job: Job): Promise<void> => {
     const slot = (total++ % maxJobs) + 1;
     return write(
       'stdout',
-      Buffer.from(commandLine(job.commandAt?.(slot) ?? job.command, tagOf(job, tag, ''))),
+      Buffer.from(
+        commandLine(job.commandAt?.(slot) ?? job.command, tagOf(job, tag && !printsBareCommands, '')),
+      ),
     );
   };
   if (newJob === undefined) for await (const job of plan) await print(job);
-  else if (pipe === undefined) await print(newJob());
+  else if (pipe === undefined || printsBareCommands) await print(newJob());
   else
     for (const blocks = pipeBlocks(pipe.stream, pipe); (await blocks.next()).done !== true;)
       await print(newJob());
@@ -156,9 +168,11 @@ async function luggageOf({
   sign,
   pool,
   directory,
+  sendsIgnoredEnv,
 }: Settings): Promise<Pick<RunOptions, 'environment' | 'signer'>> {
   const folder = env === undefined ? undefined : resolve(directory, env);
-  const reading = (env ?? setup) === undefined ? undefined : readEnvironment(folder, setup ?? '');
+  const reading =
+    (env ?? setup) === undefined ? undefined : readEnvironment(folder, setup ?? '', sendsIgnoredEnv);
   const environment = await reading?.catch((thrown: unknown) => Promise.reject(wrongInput(thrown)));
   return { environment, signer: sign === undefined ? undefined : await JobSigner.create(sign, pool) };
 }
@@ -167,7 +181,7 @@ function reporting(
   reporter: JobReporter,
   settings: Settings,
 ): Pick<RunOptions, 'onStart' | 'onRepeat' | 'onEnd' | 'maxOutputBytes'> {
-  const { json = false, results, maxOutputBytes } = settings;
+  const { json = false, results, maxOutputBytes, maxTextBytes = defaultMaxTextBytes } = settings;
   const isText = results === undefined ? json : tableFormat(results) !== undefined;
   return {
     maxOutputBytes: isText ? Math.min(maxOutputBytes ?? Infinity, maxTextBytes) : maxOutputBytes,
@@ -192,7 +206,7 @@ async function runFrom(
   reporter: JobReporter,
   settings: Settings & RunOptions,
 ): Promise<RunSummary> {
-  const { halt, readAhead = 1_000 } = settings;
+  const { halt, countsFailures = false, readAhead = 1_000 } = settings;
   const announced = (job: Job): Job => {
     reporter.add(job);
     return job;
@@ -219,7 +233,13 @@ async function runFrom(
     const { total, succeeded, failed, repeated } = run.state;
     if (succeeded + failed < total)
       settings.tell(`--halt has stopped the run after ${succeeded + failed} jobs`);
-    return { total, succeeded, failed, repeated, exitCode: exitCodeOf(run, halt) };
+    return {
+      total,
+      succeeded,
+      failed,
+      repeated,
+      exitCode: exitCodeOf(run, countsFailures ? undefined : halt),
+    };
   } finally {
     leaveSlurm?.();
     await unwatch?.();

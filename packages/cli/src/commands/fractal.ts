@@ -68,7 +68,7 @@ export const fractalCommand = defineCommand({
       const picture = await computeFractal(user, parameters, {
         pool: values.pool,
         silenceTimeoutMs: values.silence,
-        ...patience(values.deadline),
+        ...patience(values),
         signal: interruption.signal,
         onSession: (session) =>
           session.on('failover', ({ from, to, reason, tookMs }) =>

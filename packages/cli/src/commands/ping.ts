@@ -58,7 +58,7 @@ export const pingCommand = defineCommand({
       silenceTimeoutMs: settings.silence,
       lastAnswerTimeoutMs: settings.wait,
       dataBytes: settings.size,
-      session: patience(settings.deadline),
+      session: patience(settings),
       ...given({ count: settings.count }),
     });
     report(client, context, settings.json);

@@ -82,7 +82,7 @@ export const registerCommand = defineCommand({
       service,
       log,
       signal: interruption.signal,
-      healthCheckIntervalMs: values.checkInterval ?? (check === undefined ? 500 : 1_000),
+      healthCheckIntervalMs: values.checkInterval ?? (check === undefined && values.compatibility === undefined ? 500 : 1_000),
       policy: await monitor.policy(),
     };
     let element: PoolElement | undefined;

@@ -4,6 +4,7 @@ import { reportUserStatus } from '../component-status/status-reporter.ts';
 import { ExitCode } from '../exit-code.ts';
 import { RunTerminal } from '../output/run-progress.ts';
 import { type CommandMaker, defineCommand } from '../program/define-command.ts';
+import { compatibleValues } from '../run/compatibility.ts';
 import { withParallelAliases } from '../run/parallel-aliases.ts';
 import { checkOptions, commandLineOf, runOptionsOf } from '../run/run-options.ts';
 import { runSettings } from '../run/run-settings.ts';
@@ -46,7 +47,8 @@ const command = defineCommand({
     '--json: every event names its job; repeated and done also say the outcome (succeeded, failed, exceeded-time, exceeded-memory, lost, returned),',
     'whose fault it was (program, machine, nobody), and the host. done has exitCode, signal, startedAtMs, runtimeMs, stdout and stderr.',
   ],
-  async run({ output, log, interruption }, values, words) {
+  async run({ output, log, interruption }, given, words) {
+    const values = compatibleValues(given);
     checkOptions(values, words);
     const options = runOptionsOf(values);
     const terminal = new RunTerminal(values);

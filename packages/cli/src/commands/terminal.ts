@@ -41,7 +41,7 @@ export const terminalCommand = defineCommand({
     const reporter = reportUserStatus(user, PayloadProtocol.unspecified, settings, log);
     try {
       const session = await user.openSession(settings.pool, {
-        ...patience(settings.deadline),
+        ...patience(settings),
         resend: true,
         signal,
       });

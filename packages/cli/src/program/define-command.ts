@@ -1,5 +1,6 @@
 import { Argument, Command } from 'commander';
 import { ErrorCode, type Log, RSerPoolError } from 'rserpool';
+import { compatibilitySetting } from '../compatibility.ts';
 import { Interruption } from '../interruption.ts';
 import { logLevels, stderrLog } from '../log.ts';
 import { lossyStream } from '../output/lossy-stream.ts';
@@ -63,6 +64,7 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
       choice('<level>', 'log level; logs go to standard error', logLevels),
       spec.logLevel,
     ),
+    compatibility: compatibilitySetting,
   };
   return (finish) => {
     const command = new Command(spec.name)

@@ -4,7 +4,7 @@ import { sep } from 'node:path';
 import { type CommandLine, isExported, type RunJobsOptions, splitCommandLine } from '@rserpool/run';
 import { wrongOption } from '../settings/option-file.ts';
 import { poolOptions } from './pool-settings.ts';
-import type { RunValues } from './run-settings.ts';
+import { blockBytes, type RunValues } from './run-settings.ts';
 
 /** Options that would be ignored beside another one, or would not mean what they mean to GNU parallel. */
 const forValues = [
@@ -63,7 +63,7 @@ function givenOptions(values: RunValues, words: readonly string[]) {
     '--joblog': values.joblog,
     '--return': values.return.length > 0,
     '--halt': values.halt,
-    '--halt with %': values.halt?.isPercent,
+    '--halt with %': values.compatibility === undefined && values.halt?.isPercent,
     '--jobs': values.jobs,
     '--keep-order': values.keepOrder,
     '--slurm': values.slurm,
@@ -94,7 +94,7 @@ export function commandLineOf(values: RunValues, words: readonly string[]): Comm
   const unknown = variables.find((name) => name === '_' || !isExported(name, process.env));
   if (unknown !== undefined)
     throw wrongOption('--env', `expected a folder, or an exported variable or function, got '${unknown}'`);
-  const eachBlock = values.pipe ? { blockBytes: values.block } : undefined;
+  const eachBlock = values.pipe ? { blockBytes: blockBytes(values.block) } : undefined;
   return {
     words,
     argFiles: values.argFile,

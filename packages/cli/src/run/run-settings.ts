@@ -56,10 +56,12 @@ const valueSettings = inGroup('Values', {
     parsed(
       '<size>',
       'size of a block for --pipe: 500K, 10M; k and m count in thousands',
-      (given) => sizeBytes(given, /[kmgt]$/.test(given) ? 1_000 : 1_024),
-      (bytes) => `${bytes / 1_048_576}M`,
+      (given) => {
+        blockBytes(given); // the size itself depends on --compatibility
+        return given;
+      },
     ),
-    1_048_576,
+    '1M',
   ),
   onAll: flag('run the command once on every machine of the pool; --tag names the machine'),
 });
@@ -170,6 +172,8 @@ function jobLimit(text: string): Pick<RunJobsOptions, 'maxJobs' | 'jobsPerMachin
 function timeMs(text: string): number {
   return /^[\d.]+d$/.test(text) ? 24 * parseDuration(text.slice(0, -1), 'h', 1) : parseDuration(text, 's', 1);
 }
+
+export const blockBytes = (text: string): number => sizeBytes(text, /[kmgt]$/.test(text) ? 1_000 : 1_024);
 
 function sizeBytes(text: string, kilo = 1_024): number {
   const [, amount = '', unit = ''] = /^(\d+(?:\.\d+)?)([KMGT]?)$/i.exec(text) ?? [];

@@ -7,7 +7,16 @@ export const deadlineSetting = duration(
   { minMs: 1 },
 );
 
-/** Whoever names a deadline may start before the servers do. */
-export function patience(deadlineMs: number | undefined): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
-  return { deadlineMs: deadlineMs ?? 30_000, waitForPool: deadlineMs !== undefined };
+/** Whoever names a deadline may start before the servers do. In release 0.1 an unknown pool was an error all the same. */
+export function patience({
+  deadline,
+  compatibility,
+}: {
+  readonly deadline: number | undefined;
+  readonly compatibility: '0.1' | undefined;
+}): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
+  return {
+    deadlineMs: deadline ?? 30_000,
+    waitForPool: deadline !== undefined && compatibility === undefined,
+  };
 }

@@ -2,6 +2,7 @@ import { defaultTransportTiming } from '@rserpool/transport';
 import { componentStatusPort } from '@rserpool/wire';
 import { parseLabels, transportNames } from 'rserpool';
 import type { AnnounceOptions, ClientOptions, Labels, NetworkOptions, PoolElementOptions } from 'rserpool';
+import { compatibilitySetting } from '../compatibility.ts';
 import { parseAddress } from './address.ts';
 import {
   choice,
@@ -46,6 +47,7 @@ export const associationSettings = {
     ),
   }),
   ...inGroup('TLS', tlsSettings),
+  compatibility: compatibilitySetting,
 };
 
 /** Explains the format of addresses in `--help`. */
@@ -113,6 +115,7 @@ export function associationOptions(
     timing,
     mtuBytes,
     multipath,
+    compatibility: values.compatibility,
     backupNetworks: backupNetwork.length > 0 ? backupNetwork : undefined,
   });
 }

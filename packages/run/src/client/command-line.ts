@@ -1,6 +1,4 @@
-import { createReadStream, statSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { messageOf, wrongInput } from '../errors.ts';
+import { wrongInput } from '../errors.ts';
 import { fill, fillCommand, takesCommands } from '../jobs/command-template.ts';
 import type { FillOptions, JobValues } from '../jobs/command-template.ts';
 import type { Job } from '../jobs/job-queue.ts';
@@ -13,6 +11,7 @@ import { RowReader } from '../jobs/row-reader.ts';
 import type { RowOptions } from '../jobs/row-reader.ts';
 import { templateChecks } from '../jobs/template-checks.ts';
 import { textLines } from '../jobs/text-lines.ts';
+import type { OpenValues, ValueFiles } from './value-files.ts';
 
 /** Jobs as GNU parallel describes them. */
 export interface CommandLine extends RowOptions, FillOptions {
@@ -39,28 +38,38 @@ export interface CommandLine extends RowOptions, FillOptions {
 }
 
 interface Context {
-  readonly directory: string;
   readonly results?: string | undefined;
   readonly tell: (text: string) => void;
 }
 
-/** The jobs of a command line, made while they are needed. Everything throws RSerPoolError invalid-argument for what its user has to correct. */
-export class CommandLineJobs implements AsyncIterable<Job> {
+/** The jobs of a command line. Everything throws RSerPoolError invalid-argument for what its user has to correct. */
+export interface LineJobs extends AsyncIterable<Job> {
+  /** Whether they can be iterated more than once. */
+  readonly canRepeat: boolean;
+  job(row: JobValues): Job;
+}
+
+type Files = Pick<ValueFiles, 'isPipe'> & { readonly open: OpenValues };
+
+/** Makes jobs while they are needed. */
+export class CommandLineJobs implements LineJobs {
   readonly line: CommandLine;
   readonly #context: Context;
+  readonly #files: Files;
   readonly #template: JobTemplate;
   readonly #sources: readonly [ValueSource, ...ValueSource[]];
   readonly #check: (job: JobValues) => void;
   readonly #exported = { ...process.env };
   readonly #variables: Job['variables'];
 
-  constructor(line: CommandLine, context: Context) {
+  constructor(line: CommandLine, context: Context, files: Files) {
     const { argFiles = [], inputs = [], returns = [], variables = [], replace, repeatsWords } = line;
     const { command, words, sources } = splitCommandLine(line.words);
     const file = (path: string): ValueSource => ({ type: 'file', items: [path], isLinked: false });
     const [first = file('-'), ...others] = [...argFiles.map(file), ...sources];
     this.line = line;
     this.#context = context;
+    this.#files = files;
     this.#sources = [first, ...others];
     this.#template = {
       command,
@@ -81,10 +90,9 @@ export class CommandLineJobs implements AsyncIterable<Job> {
 
   /** False if values come from a pipe. */
   get canRepeat(): boolean {
-    const isFile = (path: string): boolean =>
-      !/^(-$|\/dev\/(stdin|fd))/.test(path) &&
-      statSync(resolve(this.#context.directory, path), { throwIfNoEntry: false })?.isFile() !== false;
-    return this.#sources.every(({ type, items }) => type === 'values' || items.every(isFile));
+    return this.#sources.every(
+      ({ type, items }) => type === 'values' || !items.some((path) => this.#files.isPipe(path)),
+    );
   }
 
   job(row: JobValues): Job {
@@ -139,7 +147,7 @@ export class CommandLineJobs implements AsyncIterable<Job> {
     const [path = '-'] = items;
     const file = type === 'values' ? undefined : path.replace(/^-$/, 'standard input');
     const reader = new RowReader(file, this.line, this.#context.tell);
-    const batches = file === undefined ? [items] : textLines(this.#bytesOf(path), this.line.delimiter);
+    const batches = file === undefined ? [items] : textLines(this.#files.open(path), this.line.delimiter);
     const isAlone = this.#sources.length === 1;
     async function* rows(): AsyncGenerator<Row> {
       let [lines, isEmpty] = [0, true];
@@ -158,17 +166,6 @@ export class CommandLineJobs implements AsyncIterable<Job> {
       if (isEmpty && !isAlone) throw new Error(`${file ?? 'a :::'} has no values to combine with the others`);
     }
     return { reader, rows: rows() };
-  }
-
-  async *#bytesOf(path: string): AsyncGenerator<Uint8Array> {
-    const { directory, tell } = this.#context;
-    if (path === '-' && process.stdin.isTTY)
-      tell('reading values from the terminal, until Ctrl+D; see --help');
-    try {
-      yield* path === '-' ? process.stdin : createReadStream(resolve(directory, path));
-    } catch (cause) {
-      throw new Error(`cannot read values from ${path}: ${messageOf(cause)}`, { cause });
-    }
   }
 
   #shareOf(row: Row): number {

@@ -4,6 +4,7 @@ import { setImmediate as breathe } from 'node:timers/promises';
 import { wrongInput } from '../errors.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat } from '../jobs/job-results.ts';
+import type { ResultStyle } from '../jobs/job-results.ts';
 import { checkedPath } from '../jobs/plan-jobs.ts';
 import { readJobLog } from './job-log-file.ts';
 import { ResultNames } from './result-names.ts';
@@ -19,6 +20,7 @@ export interface PlanOptions {
   /** Jobs that the log knows as failed do not run again. */
   readonly skipsFailed?: boolean | undefined;
   readonly results?: string | undefined;
+  readonly resultStyle?: ResultStyle | undefined;
 }
 
 /** The jobs that are still to do. Everything throws RSerPoolError invalid-argument for a job that could not have a result. */
@@ -63,10 +65,10 @@ export class JobPlan implements AsyncIterable<Job> {
   }
 
   checkResults(job: Job): void {
-    const { results } = this.#options;
+    const { results, resultStyle } = this.#options;
     if (results === undefined || tableFormat(results) !== undefined) return;
     try {
-      const { stdout, stderr, seq } = resultPaths(results, job);
+      const { stdout, stderr, seq } = (resultStyle?.paths ?? resultPaths)(results, job);
       // Beside a file, `a.err` can be the output of another job.
       const taken = (stdout.endsWith('/stdout') ? [stdout] : [stdout, stderr, seq]).find(
         (path) => !this.names.claim(path, job),

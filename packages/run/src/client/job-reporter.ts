@@ -1,6 +1,7 @@
 import { jobLogLine } from '../jobs/job-log.ts';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job, Outcome } from '../jobs/job-queue.ts';
+import type { ResultStyle } from '../jobs/job-results.ts';
 import type { Attempt } from './attempt.ts';
 import { openJobLog } from './job-log-file.ts';
 import { markEnd } from './line-file.ts';
@@ -13,8 +14,11 @@ export interface ReporterOptions {
   /** Print the values of a job before each line of its output. */
   readonly tag: boolean;
   readonly jobLog?: string | undefined;
+  /** How the log has a command. Default: as it is. */
+  readonly loggedCommand?: ((command: string) => string) | undefined;
   /** Keep the output of jobs there instead of printing it. */
   readonly results?: string | undefined;
+  readonly resultStyle?: ResultStyle | undefined;
   /** Print events as lines of JSON, with the output of jobs in them unless it goes to `results`. */
   readonly json?: boolean | undefined;
   /** Print the command of a job before its output. */
@@ -63,10 +67,15 @@ export class JobReporter {
     const log = jobLog === undefined ? undefined : openJobLog(jobLog);
     this.#log = log?.file;
     if (results !== undefined)
-      this.#results = new ResultFiles(results, log?.isContinued ?? false, {
-        print: (data) => write('stdout', data),
-        tell: (text) => this.#later(() => this.#tell(text)),
-      });
+      this.#results = new ResultFiles(
+        results,
+        log?.isContinued ?? false,
+        {
+          print: (data) => write('stdout', data),
+          tell: (text) => this.#later(() => this.#tell(text)),
+        },
+        options.resultStyle,
+      );
   }
 
   get counts(): Readonly<Record<'total' | 'succeeded' | 'failed' | 'repeated', number>> {
@@ -148,13 +157,13 @@ export class JobReporter {
   /** The log comes last: what it has is done. Everything else runs again, and so must leave no part of its result. */
   async #record(result: Result): Promise<void> {
     const { job, attempt } = result;
-    const { stdoutFile, json = false } = this.#options;
+    const { stdoutFile, json = false, loggedCommand } = this.#options;
     const record = recordOf(result);
     const undo = [stdoutFile === undefined ? undefined : markEnd(stdoutFile)];
     try {
       undo.push(await this.#results?.save(job, record, attempt));
       await (json ? this.#printEvent(result, record) : this.#printOutput(result));
-      this.#log?.append(jobLogLine(record));
+      this.#log?.append(jobLogLine({ ...record, command: loggedCommand?.(job.command) ?? job.command }));
     } catch (thrown) {
       for (const takeBack of undo) takeBack?.();
       throw thrown;

@@ -23,6 +23,10 @@ export interface AttemptOptions extends InputOptions {
   readonly signer?: JobSigner | undefined;
   /** A job fails if it prints more to one of its outputs. Default 16 GiB. */
   readonly maxOutputBytes?: number | undefined;
+  /** Changes what an element is asked to do. */
+  readonly adaptRequest?: ((request: JobRequest) => JobRequest) | undefined;
+  /** Changes what an element has answered. */
+  readonly adaptAttempt?: ((attempt: Attempt) => Attempt) | undefined;
   /** Says what people may want to know meanwhile: a machine refuses the jobs, or is busy. */
   readonly tell: (text: string) => void;
 }
@@ -77,14 +81,16 @@ export class JobSender {
     if (ending.end === undefined) session.session.abort();
     const sentBytes = conversation.bytes.sent - before.sent;
     const receivedBytes = conversation.bytes.received - before.received;
-    return { files: [], ...ending, ...outputs, host, startedAtMs, sentBytes, receivedBytes };
+    const attempt = { files: [], ...ending, ...outputs, host, startedAtMs, sentBytes, receivedBytes };
+    return this.#options.adaptAttempt?.(attempt) ?? attempt;
   }
 
   async #exchange(exchange: Exchange, slot: number): Promise<Ending> {
     const { job, session, tell } = exchange;
     const { conversation, version, challenge, ownerKey, run } = session;
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
-    const request = await this.#inputs.requestFor(job, slot, version, tell);
+    const planned = await this.#inputs.requestFor(job, slot, version, tell);
+    const request = this.#options.adaptRequest?.(planned) ?? planned;
     if (version === 0) return this.#runAtRsplib(exchange, request);
     const text = JSON.stringify(request);
     const proof = ownerKey && ownerProof(ownerKey, challenge, text);

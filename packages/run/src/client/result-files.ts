@@ -15,7 +15,7 @@ import { wrongInput } from '../errors.ts';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat, tableHeader, tableLine } from '../jobs/job-results.ts';
-import type { TableFormat } from '../jobs/job-results.ts';
+import type { ResultStyle, TableFormat } from '../jobs/job-results.ts';
 import type { JobOutput } from './job-output.ts';
 import { isWhole, linesOf, RecordFile } from './line-file.ts';
 
@@ -33,6 +33,7 @@ export class ResultFiles {
   readonly #format: TableFormat | undefined;
   readonly #console: Console;
   readonly #isContinued: boolean;
+  readonly #style: ResultStyle | undefined;
   readonly #table: RecordFile | undefined;
   /** The first row of the table. */
   #header: string | undefined;
@@ -40,7 +41,8 @@ export class ResultFiles {
   #isSorted: boolean | undefined;
 
   /** @param isContinued the run adds to the results of an earlier one */
-  constructor(results: string, isContinued: boolean, console: Console) {
+  constructor(results: string, isContinued: boolean, console: Console, style?: ResultStyle) {
+    this.#style = style;
     this.#results = results;
     this.#format = tableFormat(results);
     this.#console = console;
@@ -56,7 +58,7 @@ export class ResultFiles {
   async save(job: Job, record: JobRecord, outputs: Outputs): Promise<(() => void) | undefined> {
     if (this.#format !== undefined) return this.#addRow(this.#format, job, record, outputs);
     this.#isSorted ??= !this.#continuesUnsorted(job);
-    const paths = resultPaths(this.#results, job, this.#isSorted);
+    const paths = this.#style?.paths(this.#results, job) ?? resultPaths(this.#results, job, this.#isSorted);
     mkdirSync(dirname(paths.stdout), { recursive: true });
     const part = join(dirname(paths.stdout), '.rserpool-part');
     try {
@@ -91,9 +93,10 @@ export class ResultFiles {
     record: JobRecord,
     { stdout, stderr }: Outputs,
   ): Promise<(() => void) | undefined> {
-    const header = this.#isHeaderChecked ? '' : this.#missingHeader(tableHeader(format, job));
+    const cell = this.#style?.cell;
+    const header = this.#isHeaderChecked ? '' : this.#missingHeader(tableHeader(format, job, cell));
     this.#isHeaderChecked = true;
-    const text = header + tableLine(format, job, record, [await stdout.text(), await stderr.text()]);
+    const text = header + tableLine(format, job, record, [await stdout.text(), await stderr.text()], cell);
     if (this.#table === undefined) await this.#console.print(Buffer.from(text));
     return this.#table?.append(text);
   }

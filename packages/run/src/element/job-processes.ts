@@ -32,6 +32,7 @@ interface RunningJob {
   readonly memoryBytes: number;
   /** Not a timer, because those end at 24.8 days. */
   readonly endAtMs: number;
+  readonly killsAtOnce: boolean;
   group?: number;
   /** Set once it has got SIGTERM. */
   killAtMs?: number;
@@ -73,16 +74,16 @@ export class JobProcesses {
 
   /** Runs a command in a shell. */
   async run(
-    request: Pick<JobRequest, 'command' | 'variables' | 'timeMs' | 'memoryBytes'>,
+    request: Pick<JobRequest, 'command' | 'variables' | 'timeMs' | 'memoryBytes' | 'killsAtOnce'>,
     { folder, signal, stdin = '/dev/null', onOutput, tell = () => undefined }: Surroundings,
   ): Promise<ProcessEnd> {
-    const { command, timeMs = Infinity, memoryBytes = Infinity } = request;
+    const { command, timeMs = Infinity, memoryBytes = Infinity, killsAtOnce = false } = request;
     const mark = `${this.#mark}.${++this.#count}`;
     const variables = { ...request.variables, PWD: folder, [marker]: mark.slice(marker.length + 1) };
     if ([command, folder, ...Object.entries(variables).flat()].some((text) => text.includes('\0')))
       throw new Error('no command or variable can contain a NUL byte');
     const startedAtMs = performance.now();
-    const job: RunningJob = { mark, memoryBytes, endAtMs: startedAtMs + timeMs };
+    const job: RunningJob = { mark, memoryBytes, endAtMs: startedAtMs + timeMs, killsAtOnce };
     const stop = (): void => this.#stop(job);
     this.#jobs.set(mark, job);
     this.#timer ??= setInterval(() => this.#watch(), watchIntervalMs);
@@ -131,7 +132,8 @@ export class JobProcesses {
       if (Math.abs(ticks - work.ticks) >= 20 || hasOutput()) work = { atMs: nowMs, ticks };
       if (job.killAtMs !== undefined) {
         if (nowMs > job.killAtMs + graceMs) return unfinished; // it hangs in the kernel, or is not ours to kill
-      } else if (!hasSucceeded) {
+      } else if (job.killsAtOnce) this.#stop(job);
+      else if (!hasSucceeded) {
         if (nowMs > sinceMs + graceMs) this.#stop(job); // time enough for `2> >(tee log)` to pass the error on
       } else if (nowMs > work.atMs + idleMs && !states.some(({ isActive }) => isActive)) {
         unfinished = pids.flatMap(filesWrittenBy);
@@ -155,8 +157,8 @@ export class JobProcesses {
 
   #stop(job: RunningJob): void {
     if (job.killAtMs !== undefined) return;
-    job.killAtMs = performance.now() + graceMs;
-    signalJob(job, this.#processesOf(job), 'SIGTERM');
+    job.killAtMs = performance.now() + (job.killsAtOnce ? 0 : graceMs);
+    signalJob(job, this.#processesOf(job), job.killsAtOnce ? 'SIGKILL' : 'SIGTERM');
   }
 
   /** Kills processes whose job is over, and jobs that exceed their limits. */

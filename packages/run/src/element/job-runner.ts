@@ -49,7 +49,7 @@ export class JobRunner {
         await user.conversation.sendControl({ type: 'need', files: [request.stdin.sha256] });
         await receiveFile(user.conversation, stdin, request.stdin); // it is not kept, so its hash does not matter
       }
-      const variables = { TMPDIR: temporary, ...request.variables };
+      const variables = { ...(request.sharesTmpdir !== true && { TMPDIR: temporary }), ...request.variables };
       await this.#execute({ ...request, variables }, folder, stdin, user);
     } finally {
       if (stdin !== undefined) rmSync(stdin, { force: true });

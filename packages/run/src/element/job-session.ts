@@ -31,6 +31,8 @@ export interface JobWorkshop {
   readonly access: Access;
   readonly door: OwnerDoor;
   readonly log: Log;
+  /** Changes what users of version 1 ask for, who cannot name the members of later ones. */
+  readonly adaptVersion1?: ((request: JobRequest) => JobRequest) | undefined;
   /** The number of taken slots may have changed. */
   readonly reportLoad: () => void;
 }
@@ -141,9 +143,10 @@ export class JobSession {
   }
 
   async #takeJob(job: JobMessage): Promise<boolean> {
-    const { access, slots } = this.#workshop;
+    const { access, slots, adaptVersion1 } = this.#workshop;
     this.#isWorking = true;
-    const request = parseText(jobRequestSchema, job.text);
+    const asked = parseText(jobRequestSchema, job.text);
+    const request = job.version === 1 ? (adaptVersion1?.(asked) ?? asked) : asked;
     const admission = await access.admit(job, this.#challenge, this.#isOwner);
     if ('refusal' in admission) return this.#refuse(admission.refusal);
     if (!slots.holds(this.#claim)) return this.#reject();

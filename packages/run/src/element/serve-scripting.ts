@@ -1,5 +1,6 @@
 import { ErrorCode, PoolElement, RSerPoolError, silent } from 'rserpool';
 import type { Log, Policy, PoolElementOptions } from 'rserpool';
+import { earlierRequest } from '../compatibility/earlier-settings.ts';
 import { maxKeepMs, timingThatKeeps } from '../conversation.ts';
 import { wrongInput } from '../errors.ts';
 import { FairSlots } from '../jobs/fair-slots.ts';
@@ -69,7 +70,17 @@ export async function serveScripting({
   });
   const workshop: Promise<JobWorkshop> = registered.then((element) => {
     const reportLoad = loadReporter(element, policy, slots);
-    return { scratch, runner, slots, access, log, reportLoad, door: new OwnerDoor(element, pool) };
+    const adaptVersion1 = options.compatibility === '0.1' ? earlierRequest : undefined;
+    return {
+      scratch,
+      runner,
+      slots,
+      access,
+      log,
+      reportLoad,
+      adaptVersion1,
+      door: new OwnerDoor(element, pool),
+    };
   });
   await workshop;
   return registered;

@@ -39,6 +39,16 @@ export function jobLogLine(record: JobRecord): string {
   return `${Object.values(columns).join('\t')}\n`;
 }
 
+/** @returns undefined for the header */
+export function loggedJob(
+  line: string,
+): (Pick<JobRecord, 'seq' | 'sentBytes' | 'command'> & { readonly hasSucceeded: boolean }) | undefined {
+  const [seq = '', , , , sent, , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
+  if (!/^\d+$/.test(seq)) return undefined;
+  const hasSucceeded = exitCode === '0' && signal === '0';
+  return { seq: Number(seq), sentBytes: Number(sent), command: rest.join('\t'), hasSucceeded };
+}
+
 interface Logged {
   readonly command: string;
   readonly seq?: number;
@@ -70,11 +80,10 @@ export function doneJobs(
     return count > 0;
   };
   for (const line of lines) {
-    const [seq = '', , , , , , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
-    if (!/^\d+$/.test(seq) || (!skipsFailed && (exitCode !== '0' || signal !== '0'))) continue;
-    const command = rest.join('\t');
-    add(command);
-    add(`${seq}\n${command}`);
+    const job = loggedJob(line);
+    if (job === undefined || !(skipsFailed || job.hasSucceeded)) continue;
+    add(job.command);
+    add(`${job.seq}\n${job.command}`);
   }
   return ({ seq, command, formerCommand = command }) => {
     const isSameJob = (text: string): boolean => seq === undefined || take(`${seq}\n${text}`);
@@ -96,4 +105,4 @@ export function remainingJobs<T extends { readonly command: string }>(
 }
 
 /** As in GNU parallel. No command contains a NUL byte. */
-const oneLine = (command: string): string => command.replaceAll('\n', '\0');
+export const oneLine = (command: string): string => command.replaceAll('\n', '\0');

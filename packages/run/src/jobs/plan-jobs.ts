@@ -1,5 +1,5 @@
 import { isBelow } from '../conversation.ts';
-import { fill, fillCommand, placeholdersIn, shellQuoted } from './command-template.ts';
+import { fill, fillCommand, formerlyQuoted, placeholdersIn } from './command-template.ts';
 import type { FillOptions, JobValues } from './command-template.ts';
 import type { Job } from './job-queue.ts';
 
@@ -39,10 +39,6 @@ export function planJob(template: JobTemplate, row: JobValues): Job {
     returns: template.returns.flatMap((text) => pathsOf(text, template, row)),
   };
 }
-
-/** As job logs of version 0.1 have it. */
-const formerlyQuoted = (value: string): string =>
-  value.includes("'") ? `'${value.replaceAll("'", `'"'"'`)}'` : shellQuoted(value);
 
 function pathsOf(
   text: string,

@@ -1,0 +1,16 @@
+import { hasEarlierMeaning } from '@rserpool/run';
+import { commandLineOf } from './run-options.ts';
+import type { RunValues } from './run-settings.ts';
+
+/** Rewrites the options that release 0.1 read in another way. What it did with them is in @rserpool/run. */
+export function compatibleValues(values: RunValues): RunValues {
+  if (values.compatibility === undefined || !hasEarlierMeaning(commandLineOf(values, []))) return values;
+  const hasRows = !values.pipe && !values.onAll;
+  return {
+    ...values,
+    block: values.block.toUpperCase(), // k was 1,024 too
+    colsep: hasRows ? values.colsep : undefined,
+    header: hasRows ? values.header : undefined,
+    joblog: values.joblog?.replace(/^(\+|-$)/, './$1'), // these were names like any other
+  };
+}
