@@ -33,6 +33,7 @@ export const registerCommand = defineCommand({
     checkHttp: text('<path>', 'path or URL whose status is 200 to 399 while the server works'),
     checkInterval: duration('<ms>', 'time between two checks (default: 500ms; 1s with --check)', {
       minMs: 10,
+      usualMs: 1_000,
     }),
     load: choice('<kind>', "report this machine's load", ['cpu', 'memory']),
     loadCommand: text('<command>', 'report the load that a shell command prints: 0.25, 25% or 5/20'),
@@ -82,7 +83,8 @@ export const registerCommand = defineCommand({
       service,
       log,
       signal: interruption.signal,
-      healthCheckIntervalMs: values.checkInterval ?? (check === undefined && values.compatibility === undefined ? 500 : 1_000),
+      healthCheckIntervalMs:
+        values.checkInterval ?? (check === undefined && values.compatibility === undefined ? 500 : 1_000),
       policy: await monitor.policy(),
     };
     let element: PoolElement | undefined;

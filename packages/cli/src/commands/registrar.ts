@@ -92,6 +92,7 @@ const settings = {
     ),
     distanceStep: duration('<ms>', 'round distances to multiples of this, for policies that consider delay', {
       minMs: 1,
+      usualMs: 10,
     }),
     policyModule: texts('<file>', 'JavaScript module with a custom selection policy'),
     takeoverSuggestions: flag('suggest and accept takeovers of single elements'),

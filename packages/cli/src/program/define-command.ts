@@ -5,7 +5,7 @@ import { Interruption } from '../interruption.ts';
 import { logLevels, stderrLog } from '../log.ts';
 import { lossyStream } from '../output/lossy-stream.ts';
 import { type Output, streamOutput } from '../output/output.ts';
-import { addSettings, givenSettings, settingValues } from '../settings/read-settings.ts';
+import { addSettings, doubtfulTimes, givenSettings, settingValues } from '../settings/read-settings.ts';
 import { choice, type SettingTable, type SettingValues, withDefault } from '../settings/setting.ts';
 
 /** Everything that a command needs to run. */
@@ -92,7 +92,10 @@ export function defineCommand<const Table extends SettingTable>(spec: CommandSpe
       };
       const operands = command.processedArgs.flat().filter((operand) => typeof operand === 'string');
       try {
-        finish(await spec.run(context, settingValues(given, spec.settings), operands));
+        const values = settingValues(given, spec.settings);
+        for (const text of doubtfulTimes(given, spec.settings))
+          context.log('warn', 'time without a unit', { text });
+        finish(await spec.run(context, values, operands));
         await context.output.flushed(interruption.signal);
       } catch (error) {
         if (interruption.exitCode === undefined || !isAbort(error)) throw error;

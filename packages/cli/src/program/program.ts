@@ -88,7 +88,7 @@ const settingsText = [
   'Options can also be set by environment variables, or in a file (--config): --max-sessions 4 is RSERPOOL_MAX_SESSIONS=4,',
   'or max-sessions: 4. Separate several values by spaces: RSERPOOL_REGISTRAR="10.1.1.1 10.1.1.2".',
   'The command line takes precedence over the environment, and the environment over the file.',
-  'Times can have a unit: 500ms, 10s, 5m, 1h.',
+  'Give times a unit: 500ms, 10s, 5m, 1h. A bare number is milliseconds or seconds, as the help of each option says.',
 ];
 
 function exitCodeText(): string {

@@ -16,7 +16,10 @@ import {
 import { statusReportSettings } from '../settings/shared-settings.ts';
 import { poolSettings } from './pool-settings.ts';
 
-const time = (description: string): Setting<Limit, undefined> => growing('<seconds>', description, timeMs);
+const time = (description: string): Setting<Limit, undefined> => ({
+  ...growing('<seconds>', description, timeMs),
+  bareTime: { unit: 's' },
+});
 const short = <T extends Setting<unknown>>(letter: string, setting: T): T => ({ ...setting, short: letter });
 /** Repeatable, but the environment variable holds one value, which may have spaces. */
 const wholeTexts = (argument: string, description: string): Setting<readonly string[]> => ({
@@ -53,14 +56,10 @@ const valueSettings = inGroup('Values', {
   quote: short('q', flag('pass each word of the command as it is')),
   pipe: flag('cut standard input into blocks of whole lines, and give each job one as its standard input'),
   block: withDefault(
-    parsed(
-      '<size>',
-      'size of a block for --pipe: 500K, 10M; k and m count in thousands',
-      (given) => {
-        blockBytes(given); // the size itself depends on --compatibility
-        return given;
-      },
-    ),
+    parsed('<size>', 'size of a block for --pipe: 500K, 10M; k and m count in thousands', (given) => {
+      blockBytes(given); // the size itself depends on --compatibility
+      return given;
+    }),
     '1M',
   ),
   onAll: flag('run the command once on every machine of the pool; --tag names the machine'),
@@ -121,7 +120,7 @@ const limitSettings = inGroup('Limits', {
     ),
   ),
   cpus: integer('<n>', 'slots that a job takes (default: 1)', { min: 1 }),
-  delay: duration('<seconds>', 'least time between the starts of two jobs', { minMs: 0 }),
+  delay: duration('<seconds>', 'least time between the starts of two jobs', { minMs: 0, usualMs: 1_000 }),
   retries: withDefault(
     integer('<n>', 'how often a job may run if its program fails; lost and broken machines do not count', {
       min: 1,

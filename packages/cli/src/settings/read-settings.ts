@@ -2,6 +2,7 @@ import { type Command, Option } from 'commander';
 import { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from 'rserpool/internal';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
+import { doubtAbout, unitNames } from './bare-times.ts';
 import { readOptionFile, wrongOption } from './option-file.ts';
 import { type Setting, type SettingTable, type SettingValues, unknownEntryText } from './setting.ts';
 
@@ -20,7 +21,10 @@ export function addSettings(command: Command, table: SettingTable): void {
 export interface GivenSettings {
   readonly options: Readonly<Record<string, unknown>>;
   readonly environment: NodeJS.ProcessEnv;
+  /** Already parsed, since a file with a mistake is refused as a whole. */
   readonly file: Readonly<Record<string, unknown>>;
+  /** The file's path, and its entries as they are written. */
+  readonly written?: { readonly path: string; readonly content: unknown };
 }
 
 /**
@@ -34,8 +38,12 @@ export async function givenSettings(
 ): Promise<GivenSettings> {
   const options: Record<string, unknown> = command.opts();
   const path = options['config'] ?? readVariable('config', environment);
-  const hasFile = typeof path === 'string' && path !== '';
-  return { options, environment, file: hasFile ? await readConfigFile(path, table) : {} };
+  if (typeof path !== 'string' || path === '') return { options, environment, file: {} };
+  const content = withoutEmptyEntries(
+    path,
+    (await parseConfig(path, readOptionFile('--config', path))) ?? {},
+  );
+  return { options, environment, file: configValues(path, content, table), written: { path, content } };
 }
 
 /**
@@ -47,22 +55,45 @@ export function settingValues<Table extends SettingTable>(
   table: Table,
 ): SettingValues<Table> {
   const values = Object.entries(table).map(([name, setting]) => {
-    const written = writtenName(name);
-    const texts = given.options[name];
-    if (texts !== undefined) {
-      const checked = z.array(z.string()).safeParse(texts).data ?? [];
-      if (isEmptyGuard(written, checked)) throw wrongOption(`--${written}`, emptyGuardText);
-      return [name, fromTexts(`--${written}`, setting, checked)];
-    }
-    const variable =
-      setting.ignoresEnvironment === true ? undefined : readVariable(written, given.environment);
-    if (variable !== undefined) {
-      const split = setting.repeatable === true ? severalValues(variable) : [variable];
-      return [name, fromTexts(variableName(written), setting, split)];
-    }
+    const found = givenTexts(given, name, setting);
+    if (found !== undefined) return [name, fromTexts(found.source, setting, found.texts)];
     return [name, Object.hasOwn(given.file, name) ? given.file[name] : setting.initial];
   });
   return Object.fromEntries(values) as SettingValues<Table>; // each value was parsed with the schema of its setting
+}
+
+/** What the command line, or else the environment, says about a setting. */
+function givenTexts(
+  { options, environment }: GivenSettings,
+  name: string,
+  setting: Setting<unknown>,
+): { readonly source: string; readonly texts: readonly string[] } | undefined {
+  const written = writtenName(name);
+  if (options[name] !== undefined) {
+    const texts = z.array(z.string()).safeParse(options[name]).data ?? [];
+    if (isEmptyGuard(written, texts)) throw wrongOption(`--${written}`, emptyGuardText);
+    return { source: `--${written}`, texts };
+  }
+  const variable = setting.ignoresEnvironment === true ? undefined : readVariable(written, environment);
+  if (variable === undefined) return undefined;
+  const texts = setting.repeatable === true ? severalValues(variable) : [variable];
+  return { source: variableName(written), texts };
+}
+
+/** One warning for each time in effect that has no unit and looks mistaken. */
+export function doubtfulTimes(given: GivenSettings, table: SettingTable): readonly string[] {
+  return Object.entries(table).flatMap(([name, setting]) => {
+    const { bareTime, initial } = setting;
+    if (bareTime === undefined) return [];
+    const { source, texts } = givenTexts(given, name, setting) ?? {
+      source: `${given.written?.path ?? ''}: ${writtenName(name)}`,
+      texts: [String(valueAt(given.written?.content, [writtenName(name)]))],
+    };
+    const usualMs = typeof initial === 'number' ? initial : bareTime.usualMs;
+    const limits = texts.at(-1)?.split('..') ?? []; // `run --time 10..60` has two
+    const [doubt] = limits.flatMap((text) => doubtAbout(text, { ...bareTime, usualMs }) ?? []);
+    return doubt === undefined ? [] : [`${source}: ${doubt}`];
+  });
 }
 
 /** Options of the command line for these values, so that another process gets the same. */
@@ -88,9 +119,10 @@ function optionOf(name: string, setting: Setting<unknown>): Option {
   const flags = `${short}--${writtenName(name)}${setting.argument === undefined ? '' : ` ${setting.argument}`}`;
   const { initial } = setting;
   const isShown = typeof initial === 'string' || typeof initial === 'number';
+  const unit = setting.bareTime === undefined ? '' : `; a bare number is ${unitNames[setting.bareTime.unit]}`;
   const option = new Option(
     flags,
-    setting.description + (isShown ? ` (default: ${setting.toText?.(initial) ?? initial})` : ''),
+    setting.description + (isShown ? ` (default: ${setting.toText?.(initial) ?? initial})` : '') + unit,
   );
   if (setting.group !== undefined) option.helpGroup(`${setting.group}:`);
   if (setting.choices !== undefined) option.choices(setting.choices);
@@ -113,11 +145,11 @@ function fromTexts(source: string, setting: Setting<unknown>, given: readonly st
   throw new CommandError(ExitCode.usage, problems.join('\n'));
 }
 
-async function readConfigFile(path: string, table: SettingTable): Promise<Readonly<Record<string, unknown>>> {
-  const content = withoutEmptyEntries(
-    path,
-    (await parseConfig(path, readOptionFile('--config', path))) ?? {},
-  );
+function configValues(
+  path: string,
+  content: unknown,
+  table: SettingTable,
+): Readonly<Record<string, unknown>> {
   const names = Object.keys(table).map(writtenName);
   const schema = z.strictObject(
     Object.fromEntries(

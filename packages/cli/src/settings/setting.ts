@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { type BareTime, unitNames } from './bare-times.ts';
 
 /**
  * A setting can be an option on the command line, an environment variable, or an entry of the configuration file. The key `maxSessions` in
@@ -25,6 +26,8 @@ export interface Setting<Value, Initial = Value> {
   readonly repeatable?: boolean;
   /** The variable of this name belongs to other commands, where it means something else. */
   readonly ignoresEnvironment?: boolean;
+  /** Set for times, which may lack their unit. */
+  readonly bareTime?: BareTime;
 }
 
 export type SettingTable = Readonly<Record<string, Setting<unknown>>>;
@@ -103,10 +106,11 @@ const unitsMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
 export function duration(
   argument: '<ms>' | '<seconds>',
   description: string,
-  range: { readonly minMs: number },
+  { minMs, usualMs }: { readonly minMs: number } & Pick<BareTime, 'usualMs'>,
 ): Setting<number, undefined> {
-  const read = (text: string): number => parseDuration(text, argument === '<ms>' ? 'ms' : 's', range.minMs);
-  return parsed(argument, description, read, durationText);
+  const unit = argument === '<ms>' ? 'ms' : 's';
+  const read = (text: string): number => parseDuration(text, unit, minMs);
+  return { ...parsed(argument, description, read, durationText), bareTime: { unit, usualMs } };
 }
 
 /** @returns milliseconds @throws Error */
@@ -114,7 +118,11 @@ export function parseDuration(text: string, plainUnit: keyof typeof unitsMs, min
   const [, amount = '', unit = plainUnit] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(text.trim()) ?? [];
   const ms = amount === '' ? NaN : Number(amount) * unitsMs[unit as keyof typeof unitsMs]; // the expression matches no other unit
   if (ms >= minMs) return ms;
-  throw new Error(`expected a time of at least ${durationText(minMs)}, such as 500ms or 10s, got '${text}'`);
+  const meaning =
+    plainUnit === 'ms' && amount === text.trim() && ms > 0 ? `, which means ${unitNames.ms}` : '';
+  throw new Error(
+    `expected a time of at least ${durationText(minMs)}, such as 500ms or 10s, got '${text}'${meaning}`,
+  );
 }
 
 function durationText(ms: number): string {
