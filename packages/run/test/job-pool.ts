@@ -29,6 +29,13 @@ export function useJobPool(): string {
   return root;
 }
 
+/** Its successor has the same address, and knows no element. */
+export async function restartRegistrar(): Promise<Registrar> {
+  const asap = registrar.asapAddress;
+  await registrar.stop();
+  return (registrar = await Registrar.start({ asap, enrp: '127.0.0.1:0' }));
+}
+
 let pools = 0;
 export const newPool = (): string => `Run${++pools}`;
 export const registrars = (): readonly string[] => [registrar.asapAddress];
