@@ -109,7 +109,8 @@ export class ServerSearch {
   }
 
   onLeft(link: ServerLink, reason: FailoverReason, hasWorked: boolean): void {
-    this.#tried.push(link.element.elementId);
+    // A server that an idle session has lost can be back by its next call, and may be the only one with its key.
+    if (this.#session.openCalls > 0 || link.leftFor === undefined) this.#tried.push(link.element.elementId);
     this.#lastReason = reason;
     if (link.denial !== undefined) this.#refusal ??= { code: 'access-denied', text: link.denial };
     if (hasWorked) this.#left = { link, reason };

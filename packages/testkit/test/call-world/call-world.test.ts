@@ -18,3 +18,7 @@ it('every call counts once, whatever happens to servers (more worlds: npm run ca
 it('worlds of calls run alike when started alike', () => {
   expect(runCallWorld(5, { seconds: 5 }).digest).toBe(runCallWorld(5, { seconds: 5 }).digest);
 }, 120_000);
+
+it('an idle session returns to the only server with its key, after that has restarted', () => {
+  expect(runCallWorld(266).counts.done).toBeGreaterThan(0);
+}, 120_000);
