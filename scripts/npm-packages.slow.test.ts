@@ -46,7 +46,7 @@ beforeAll(() => {
   writeFileSync(join(project, 'package.json'), '{}');
   const packed = run('npm', ['pack', join(root, 'dist/npm/rserpool')]);
   expect(packed.code, packed.output).toBe(0);
-  const installed = run('npm', ['install', '--offline', './rserpool-0.2.0.tgz']);
+  const installed = run('npm', ['install', '--offline', './rserpool-0.3.0.tgz']);
   expect(installed.code, installed.output).toBe(0);
 }, 120_000);
 
@@ -102,7 +102,7 @@ function compile(source: string, options: readonly string[]): ReturnType<typeof 
 }
 
 test('the command finds its parts', () => {
-  expect(run('npx', ['rserpool', '--version']).output).toMatch(/^rserpool 0\.2\.0 /);
+  expect(run('npx', ['rserpool', '--version']).output).toMatch(/^rserpool 0\.3\.0 /);
   expect(run('npx', ['rserpool', 'wireshark', '--folder', 'shark']).code).toBe(0);
   expect(readdirSync(join(project, 'shark/plugins'))).toEqual(['rserpool.lua']);
   expect(run('npx', ['rserpool', 'sim', 'list'])).toMatchObject({
