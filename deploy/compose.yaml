@@ -1,5 +1,5 @@
 # Two registrars and three servers on one machine, with TLS and roles:
-#   npx rserpool keys
+#   npx --no-install rserpool keys
 #   docker build --tag orders:1 .
 #   KEYS_OWNER=$(id -u) docker compose up
 x-process: &process

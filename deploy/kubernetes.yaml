@@ -1,5 +1,5 @@
 # Three registrars, and three servers of the pool "orders".
-#   npx rserpool keys
+#   npx --no-install rserpool keys
 #   for role in registrar server; do # the same lines renew them
 #     kubectl create secret generic rserpool-$role --from-file=keys/$role --dry-run=client -o yaml | kubectl apply -f -
 #   done

@@ -41,6 +41,22 @@ test('the README links to every page of the manual', () => {
   expect(linked).toEqual(expect.arrayContaining(pages.map((name) => `docs/${name}`)));
 });
 
+// The name is not ours on npm, and npx runs whatever it finds there if a machine lacks the package.
+test('npx is never told to fetch rserpool, except on a page that has said how to install it', () => {
+  const fetching = /(npx|npm exec|npm x)( -y| --yes| --)* @?rserpool\b/;
+  const files = execFileSync('git', ['grep', '-lE', 'np[xm] ', '--', ':!*.test.ts'], { cwd: root, encoding: 'utf8' });
+  const unguarded = files
+    .trim()
+    .split('\n')
+    .filter((path) => {
+      const text = read(path);
+      const first = text.search(fetching);
+      const install = /npm install(`| &&|\n| \S+\.tgz)|guide\.md#install/;
+      return first >= 0 && !(path.endsWith('.md') && install.test(text.slice(0, first)));
+    });
+  expect(unguarded).toEqual([]);
+});
+
 /** As GitHub makes them of headings. */
 function anchorsOf(page: string): string[] {
   return [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>

@@ -6,7 +6,7 @@ import { readOptions } from './command-line.ts';
 const images = 'docs/images/figures';
 const help = `Draws the pictures in ${images} from the tables of all figures.
 
-  npx rserpool sim run --output DIRECTORY
+  npx --no-install rserpool sim run --output DIRECTORY
   npx tsx scripts/figures.ts --from DIRECTORY
 `;
 

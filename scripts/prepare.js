@@ -2,6 +2,6 @@
 import { execSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
-// `npx rserpool` in a clone links the clone into npx's cache, and would build it each time.
+// Running the command through npx in a clone links the clone into npx's cache, and would build it each time.
 const isLinked = process.env.npm_command === 'exec' && existsSync('packages/cli/dist/bundle');
 if (!isLinked) execSync('npm run build:packages', { stdio: 'inherit' });

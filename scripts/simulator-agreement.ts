@@ -6,7 +6,7 @@ import { readOptions, refuse } from './command-line.ts';
 
 const help = `Compares the tables in a directory with results of RSPSIM, the simulator of the papers.
 
-  npx rserpool sim run --output DIRECTORY
+  npx --no-install rserpool sim run --output DIRECTORY
   npm run simulator-agreement -- --from DIRECTORY
 
 A speed agrees if chance explains the difference with a probability of 95 %; with least used, 1.5 points also do. So does a utilization within chance

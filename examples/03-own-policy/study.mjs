@@ -1,4 +1,4 @@
-// Compares the custom policy with least used. Run it with `npx rserpool sim run examples/03-own-policy/study.mjs`.
+// Compares the custom policy with least used. Run it with `npx --no-install rserpool sim run examples/03-own-policy/study.mjs`.
 export default {
   title: 'Two of ten servers are four times as fast',
   scenario: { profile: 'shipped', capacities: { kind: 'fast-servers', count: 2, ratio: 4 } },

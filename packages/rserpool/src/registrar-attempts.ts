@@ -39,7 +39,7 @@ export class RegistrarAttempts {
     const invalidity = invalidityText(this.#network.security.validity);
     if (invalidity !== undefined) return `${invalidity}; tried ${tried.join(', ')}`;
     const isSilent = [...this.#outcomes.values()].every((outcome) => outcome === noAnswer);
-    const startAdvice = isSilent ? "; 'npx rserpool registrar' starts one" : '';
+    const startAdvice = isSilent ? "; 'npx --no-install rserpool registrar' starts one" : '';
     return `tried ${tried.join(', ')}${startAdvice}${this.adviceOn([...this.#unreached.values()])}`;
   }
 

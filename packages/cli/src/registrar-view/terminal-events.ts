@@ -20,8 +20,11 @@ And its client, client.mjs:
   console.log(await greeter.hello({ name: 'Carl' }));
   await greeter.close();
 
-Or use those of this command: npx rserpool serve ping-pong, and npx rserpool ping.
-To watch: npx rserpool top.
+Or use those of this command, and watch them:
+
+  npx --no-install rserpool serve ping-pong
+  npx --no-install rserpool ping
+  npx --no-install rserpool top
 `;
 
 const removals: Readonly<Record<RemovalReason, string>> = {

@@ -136,8 +136,8 @@ test.skipIf(isMissing)(
     const [first, second, third] = [lan.machine(1), lan.machine(2), lan.machine(3)];
     const demo = first.runWith(temporary, 'demo', '--invite', '--json');
     const command = String((await demo.event('invitation'))['command']);
-    expect(command).toMatch(/^npx rserpool demo --join 10\.9\.0\.1:\d+\/[\da-f]{32}$/);
-    const words = (text: string): string[] => text.split(' ').slice(2);
+    expect(command).toMatch(/^npx --no-install rserpool demo --join 10\.9\.0\.1:\d+\/[\da-f]{32}$/);
+    const words = (text: string): string[] => text.split(' ').slice(3);
 
     const intruder = await second
       .run(...words(command.replace(/.$/, (digit) => (digit === '0' ? '1' : '0'))))
