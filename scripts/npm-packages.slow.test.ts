@@ -1,6 +1,6 @@
 // Installs `rserpool` as a stranger does, in an empty directory and without network, and uses it.
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -61,6 +61,12 @@ test('it needs no other package, and has no leftovers', () => {
   expect(files.filter((file) => /tsbuildinfo|\.map$|(?<!\.d)\.ts$/.test(file))).toEqual([]);
 });
 
+test.each(['rserpool', 'sctp', 'opentelemetry'])('the README of %s links to no file of the repository', (name) => {
+  const page = readFileSync(join(root, 'dist/npm', name, 'README.md'), 'utf8');
+  expect(page).toContain('docs/');
+  expect(page.match(/\]\((?!https:|#)[^)]*\)/g)).toBeNull();
+});
+
 test.each([
   ['require', 'program.cts', 'program.cjs', ['--module', 'nodenext']],
   ['a bundler', 'bundled.mts', 'bundled.mjs', ['--module', 'esnext', '--moduleResolution', 'bundler']],
@@ -102,7 +108,7 @@ function compile(source: string, options: readonly string[]): ReturnType<typeof 
 }
 
 test('the command finds its parts', () => {
-  expect(run('npx', ['rserpool', '--version']).output).toMatch(/^rserpool 0\.3\.0 /);
+  expect(run('npx', ['--no-install', 'rserpool', '--version']).output).toMatch(/^rserpool 0\.3\.0 /);
   expect(run('npx', ['rserpool', 'wireshark', '--folder', 'shark']).code).toBe(0);
   expect(readdirSync(join(project, 'shark/plugins'))).toEqual(['rserpool.lua']);
   expect(run('npx', ['rserpool', 'sim', 'list'])).toMatchObject({

@@ -159,7 +159,10 @@ function homeOf(remote: string): string | undefined {
   return host === undefined || path === undefined ? undefined : `https://${host}/${path}`;
 }
 
-/** On npm, links into the repository need its address. All packages are in `packages/NAME`. */
+/** A package has no other pages, so links into the repository need its address. Without one they become text. */
 function withWholeLinks(page: string): string {
-  return home === undefined ? page : page.replaceAll('](../../', `](${home}/blob/HEAD/`);
+  // All packages are in `packages/NAME`.
+  return page.replace(/\[([^\]]+)\]\(\.\.\/\.\.\/([^)]+)\)/g, (_, text: string, path: string) =>
+    home === undefined ? `${text} (\`${path}\` in the repository)` : `[${text}](${home}/blob/HEAD/${path})`,
+  );
 }
