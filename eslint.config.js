@@ -3,7 +3,7 @@ import tseslint from 'typescript-eslint';
 const engineGlobals = ['Date', 'setTimeout', 'setInterval', 'setImmediate', 'performance', 'crypto'];
 
 export default tseslint.config(
-  { ignores: ['**/dist/', '**/coverage/', '.plan/', 'lab/.work/', '.dependency-cruiser.cjs'] },
+  { ignores: ['**/dist/', '**/coverage/', 'lab/.work/', '.dependency-cruiser.cjs'] },
   {
     files: ['**/*.ts', '**/*.tsx'],
     extends: [...tseslint.configs.strictTypeChecked, ...tseslint.configs.stylisticTypeChecked],
