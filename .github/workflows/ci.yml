@@ -1,0 +1,72 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+    tags: ['v*']
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  linux:
+    name: .ci/run on Debian
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    # .ci/packages names packages of Debian 12. The tests need root, and privileges for network namespaces and mounts.
+    # --init reaps the processes that they kill, which would otherwise still seem to run.
+    container:
+      image: debian:12
+      options: --privileged --init --shm-size 1g --sysctl net.ipv6.conf.all.disable_ipv6=0
+    steps:
+      # Without git, the checkout would be an archive without history.
+      - name: Install git and the usual tools
+        run: |
+          apt-get -qq update
+          apt-get -qq install --no-install-recommends ca-certificates git perl procps xz-utils
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # earlier releases are built from their commits
+          persist-credentials: false
+      - name: Trust the checkout, which belongs to the runner's user
+        run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 26
+          package-manager-cache: false
+      - name: Keep this Node for the smoke test of the installed package
+        run: echo "NODE_LTS=$(command -v node)" >>"$GITHUB_ENV"
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 20
+          package-manager-cache: false
+      # GitHub sets CI=true, so this installs the packages of .ci/packages, and skips nothing.
+      - run: bash .ci/run
+
+  others:
+    name: npm test on ${{ matrix.os }}
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - name: Keep line ends, which tests compare
+        run: git config --global core.autocrlf false
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+          cache: npm
+      - run: npm ci --no-audit --no-fund
+      - run: npm test
