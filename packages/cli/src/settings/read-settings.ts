@@ -120,9 +120,10 @@ function optionOf(name: string, setting: Setting<unknown>): Option {
   const { initial } = setting;
   const isShown = typeof initial === 'string' || typeof initial === 'number';
   const unit = setting.bareTime === undefined ? '' : `; a bare number is ${unitNames[setting.bareTime.unit]}`;
+  const description = setting.description.replace(/(?= \(default)|$/, unit);
   const option = new Option(
     flags,
-    setting.description + (isShown ? ` (default: ${setting.toText?.(initial) ?? initial})` : '') + unit,
+    description + (isShown ? ` (default: ${setting.toText?.(initial) ?? initial})` : ''),
   );
   if (setting.group !== undefined) option.helpGroup(`${setting.group}:`);
   if (setting.choices !== undefined) option.choices(setting.choices);
