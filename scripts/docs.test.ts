@@ -44,7 +44,10 @@ test('the README links to every page of the manual', () => {
 // The name is not ours on npm, and npx runs whatever it finds there if a machine lacks the package.
 test('npx is never told to fetch rserpool, except on a page that has said how to install it', () => {
   const fetching = /(npx|npm exec|npm x)( -y| --yes| --)* @?rserpool\b/;
-  const files = execFileSync('git', ['grep', '-lE', 'np[xm] ', '--', ':!*.test.ts'], { cwd: root, encoding: 'utf8' });
+  const files = execFileSync('git', ['grep', '-lE', 'np[xm] ', '--', ':!*.test.ts'], {
+    cwd: root,
+    encoding: 'utf8',
+  });
   const unguarded = files
     .trim()
     .split('\n')

@@ -1,6 +1,15 @@
 // Installs `rserpool` as a stranger does, in an empty directory and without network, and uses it.
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -61,11 +70,14 @@ test('it needs no other package, and has no leftovers', () => {
   expect(files.filter((file) => /tsbuildinfo|\.map$|(?<!\.d)\.ts$/.test(file))).toEqual([]);
 });
 
-test.each(['rserpool', 'sctp', 'opentelemetry'])('the README of %s links to no file of the repository', (name) => {
-  const page = readFileSync(join(root, 'dist/npm', name, 'README.md'), 'utf8');
-  expect(page).toContain('docs/');
-  expect(page.match(/\]\((?!https:|#)[^)]*\)/g)).toBeNull();
-});
+test.each(['rserpool', 'sctp', 'opentelemetry'])(
+  'the README of %s links to no file of the repository',
+  (name) => {
+    const page = readFileSync(join(root, 'dist/npm', name, 'README.md'), 'utf8');
+    expect(page).toContain('docs/');
+    expect(page.match(/\]\((?!https:|#)[^)]*\)/g)).toBeNull();
+  },
+);
 
 test.each([
   ['require', 'program.cts', 'program.cjs', ['--module', 'nodenext']],

@@ -111,7 +111,9 @@ class DemoPrinter {
     const command = `npx --no-install rserpool demo --join ${join.includes('[') ? `"${join}"` : join}`;
     if (this.#isJson) this.#output.json({ event: 'invitation', join, command });
     else
-      this.#output.line(`\nTo add another machine, run this there, in a clone or where the package is installed. It contains a secret.\n\n  ${command}\n`);
+      this.#output.line(
+        `\nTo add another machine, run this there, in a clone or where the package is installed. It contains a secret.\n\n  ${command}\n`,
+      );
   }
 
   event(who: string, event: PoolEvent): void {
