@@ -19,10 +19,7 @@ async function warned(line: string): Promise<readonly string[]> {
 test.each([
   ['proxy Web --timeout 30 --drain 30', ['--timeout']],
   ['proxy Web --timeout 30000 --drain 30000', ['--drain']],
-  [
-    'proxy Web --connect-timeout 2 --timeout 600 --drain 5000',
-    ['--connect-timeout', '--timeout', '--drain'],
-  ],
+  ['proxy Web --connect-timeout 2 --timeout 600 --drain 5000', ['--connect-timeout', '--timeout', '--drain']],
   ['proxy Web --timeout 30ms --drain 30000s', []],
   ['proxy Web --connect-timeout 250 --timeout 1500 --drain 3600', []],
   ['proxy Web --drain 0', []],

@@ -77,7 +77,7 @@ export async function runJobs(
     write: () => Promise.resolve(),
     ...options,
   };
-  const source = await sourceOf(work, given);
+  const source = await unlessAborted(sourceOf(work, given), given.signal);
   const settings: Settings = { ...given, ...source.conventions };
   if (settings.isDryRun === true) return printCommands(source, settings);
   const { client, keepMs = defaultKeepMs } = settings;
@@ -98,6 +98,16 @@ export async function runJobs(
   } finally {
     await reporter.close().finally(() => user.close());
   }
+}
+
+/** Planning can wait for values from a pipe or the terminal, and Ctrl+C has to end that. */
+function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
+  return new Promise((done, fail) => {
+    const abort = (): void =>
+      fail(new RSerPoolError(ErrorCode.aborted, 'the run was aborted', { cause: signal.reason }));
+    signal.addEventListener('abort', abort);
+    void work.then(done, fail).finally(() => signal.removeEventListener('abort', abort));
+  });
 }
 
 /** Where the jobs of a run come from. */

@@ -95,10 +95,23 @@ describe('without the switch, a log', () => {
   });
 });
 
-test('a pipe that stays open is sampled, and loses nothing', async () => {
+function pipeAsStdin(): PassThrough {
   const pipe = new PassThrough();
   const stdin = vi.spyOn(process, 'stdin', 'get').mockReturnValue(pipe as unknown as typeof process.stdin);
   onTestFinished(() => stdin.mockRestore());
+  return pipe;
+}
+
+test('a run that waits for all its values can be aborted', async () => {
+  pipeAsStdin();
+  const stop = new AbortController();
+  const run = runJobs({ words: ['echo'] }, { client: { compatibility: '0.1' }, signal: stop.signal });
+  stop.abort();
+  await expect(run).rejects.toMatchObject({ code: 'aborted' });
+});
+
+test('a pipe that stays open is sampled, and loses nothing', async () => {
+  const pipe = pipeAsStdin();
   const files = new ValueFiles(directory, () => undefined);
   pipe.write('a\nb');
   expect(await text(files.sample('-'))).toBe('a\n');

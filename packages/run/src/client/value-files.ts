@@ -59,7 +59,7 @@ export class ValueFiles {
     yield isWhole ? data : data.subarray(0, data.lastIndexOf('\n') + 1);
   }
 
-  async *#read(path: string): AsyncGenerator<Uint8Array> {
+  async *#read(path: string): AsyncGenerator<Uint8Array, void> {
     if (path === '-' && process.stdin.isTTY)
       this.#tell('reading values from the terminal, until Ctrl+D; see --help');
     try {

@@ -54,7 +54,7 @@ async function isEarlier(
 ): Promise<boolean> {
   const { directory, jobLog, tell } = context;
   const log = jobLog === undefined ? undefined : statSync(jobLog, { throwIfNoEntry: false });
-  if (jobLog === undefined || log === undefined || log.size === 0) return isAsked;
+  if (jobLog === undefined || log === undefined || log.size === 0 || line.each !== undefined) return isAsked;
   const paths: string[] = [];
   const open = (path: string): AsyncIterable<Uint8Array> => {
     paths.push(path);
