@@ -76,7 +76,7 @@ describe.skipIf(isSkipped)('with --compatibility 0.1, results are those of 0.1',
         echo | run --pipe --tag cat`,
       halting: `run -j1 --halt soon,fail=1 exit ::: 0 7 8; run -j1 --halt soon,fail=10% 'echo {}; false' ::: 1 2 3 4 5`,
       logs: String.raw`for _ in 1 2; do run -j1 --joblog +log echo ::: $'a\nb' "'c'"; done; cut -f 9 ./+log`,
-      'an ignored folder': `git init -q; echo build >.gitignore; mkdir build; echo x >build/a; run --env build cat ::: a`,
+      'an ignored folder': `git init -q; echo build >.gitignore; mkdir build; echo x >build/a; run --env .git --env build cat ::: a`,
       surroundings,
     }),
   )('%s', async (_, script) => {

@@ -1,5 +1,5 @@
 import { hasEarlierMeaning } from '@rserpool/run';
-import { commandLineOf } from './run-options.ts';
+import { commandLineOf, isFolder } from './run-options.ts';
 import type { RunValues } from './run-settings.ts';
 
 /** Rewrites the options that release 0.1 read in another way. What it did with them is in @rserpool/run. */
@@ -11,6 +11,7 @@ export function compatibleValues(values: RunValues): RunValues {
     block: values.block.toUpperCase(), // k was 1,024 too
     colsep: hasRows ? values.colsep : undefined,
     header: hasRows ? values.header : undefined,
+    env: values.env.every(isFolder) ? values.env.slice(-1) : values.env, // the last one counted
     joblog: values.joblog?.replace(/^(\+|-$)/, './$1'), // these were names like any other
   };
 }

@@ -181,7 +181,8 @@ function logPath(path: string | undefined): string | undefined {
     : path.replace(/^\+/, '');
 }
 
-const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+export const isFolder = (path: string): boolean =>
+  statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 const withSlashes = (path: string): string => path.replaceAll(sep, '/');
 
