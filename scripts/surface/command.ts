@@ -71,7 +71,7 @@ const apiPaths = ['pools', 'prometheus', 'pools/POOL/servers', 'pools/POOL/selec
 
 /** Starts the services, and asks each for its metrics and for every path that the source names. */
 async function httpSurface(root: string, paths: readonly string[]): Promise<Entry[]> {
-  const ports = await freePorts(11);
+  const ports = [...(await freePorts(11))];
   const freeAddress = (): string => `127.0.0.1:${ports.pop()}`;
   const [asap, api] = [freeAddress(), freeAddress()];
   const services = Object.entries({

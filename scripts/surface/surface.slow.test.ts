@@ -106,6 +106,7 @@ const changes: readonly (readonly [before: string, after: string, says?: string]
     '() extends<0>.a<0>: 1 became 2',
   ],
   ['function it(): Promise<{ a: 1; b?: 1 }>', 'function it(): Promise<{ a: 1 }>', '()<0>.b: is gone'],
+  ['function it(): { a: unknown }', 'function it(): { a?: unknown }', '().a: became optional'],
   ['function it(): string', 'function it(): string | undefined', '(): string became string | undefined'],
   ['function it(): 1 | 2 | 3', 'function it(): 1 | 2', '(): 1 | 2 | 3 became 1 | 2'],
 

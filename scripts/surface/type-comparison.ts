@@ -88,7 +88,9 @@ export class TypeComparison {
         within(`.${name}`, this.#kept(typeOf(member), typeOf(nows.get(name)) ?? indexed, direction)),
       ) ??
       first([...to], ([name, member]) =>
-        isRequired(member) && !isRequired(from.get(name))
+        isRequired(member) &&
+        !isRequired(from.get(name)) &&
+        !(direction === 'output' && isAlwaysGiven(from.get(name)))
           ? `.${name}: became ${direction === 'input' ? 'required' : 'optional'}`
           : undefined,
       ) ??
@@ -134,7 +136,12 @@ export class TypeComparison {
     return [...this.#membersOf(other).keys()].every((name) => members.has(name));
   }
 
+  /** The widest type that a type parameter stands for. A condition on one that can only be true is settled by that. */
   #constraintOf(type: ts.Type): ts.Type {
+    const checked =
+      type.flags & ts.TypeFlags.Conditional ? (type as ts.ConditionalType).checkType : undefined;
+    if (checked !== undefined && this.#constraintOf(checked).flags & ts.TypeFlags.BooleanLiteral)
+      return this.#checker.getBaseConstraintOfType(type) ?? type;
     return type.isTypeParameter() ? (type.getConstraint() ?? this.#checker.getUnknownType()) : type;
   }
 
@@ -166,13 +173,19 @@ function isRequired(member: ts.Symbol | undefined): boolean {
   return member !== undefined && (member.flags & ts.SymbolFlags.Optional) === 0;
 }
 
+/** These members are optional only for a Call that a test makes by hand. */
+function isAlwaysGiven(member: ts.Symbol | undefined): boolean {
+  return member?.declarations?.[0]?.getSourceFile().fileName.endsWith('/hand-made-types.d.ts') === true;
+}
+
 /** Such as an array, a promise or an event emitter. */
 function isContainer(type: ts.Type): type is ts.TypeReference {
   return isReference(type) && !isOurObject(type) && (type.target.typeParameters?.length ?? 0) > 0;
 }
 
 function isReference(type: ts.Type): type is ts.TypeReference {
-  return 'target' in type && ((type as ts.ObjectType).objectFlags & ts.ObjectFlags.Reference) !== 0;
+  const isObject = (type.flags & ts.TypeFlags.Object) !== 0;
+  return isObject && ((type as ts.ObjectType).objectFlags & ts.ObjectFlags.Reference) !== 0;
 }
 
 /** Any object but the classes and interfaces of others. What `Partial` or `Omit` make of ours is ours. */
