@@ -15,6 +15,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { CliProcess, endAll } from '../packages/cli/test/cli-process.ts';
+import { parseReport } from './surface/report.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const project = mkdtempSync(join(tmpdir(), 'rserpool-npm-'));
@@ -102,6 +103,25 @@ test('strict types, and a program that works: import, with @rserpool/opentelemet
   );
   expect(compile('program.mts', ['--module', 'nodenext'])).toEqual({ code: 0, output: '' });
   expect(run(process.execPath, ['program.mjs'])).toEqual({ code: 0, output: 'Hello, Carl' });
+});
+
+test('it has all that the releases exported, also their plumbing, and nothing of rserpool/internal', () => {
+  const promised = parseReport(readFileSync(join(root, 'scripts/surface/promised.txt'), 'utf8'));
+  const namesOf = (owner: string) => promised.flatMap(([each, name]) => (each === owner ? name : []));
+  const lines = ['rserpool', 'rserpool/agent', 'rserpool/testing'].map((entry) => {
+    const values = namesOf(`${entry} values`);
+    const types = namesOf(`${entry} types`).filter((name) => !values.includes(name));
+    return `export { ${[...values, ...types.map((name) => `type ${name}`)].join(', ')} } from '${entry}';`;
+  });
+  expect(lines[0]).toContain('WatchedFiles');
+  const internal = `// @ts-expect-error it is not packed
+    await import('rserpool/internal').catch(({ code }) => console.log(code));`;
+  writeFileSync(join(project, 'exports.mts'), [...lines, internal].join('\n'));
+  expect(compile('exports.mts', ['--module', 'nodenext', '--skipLibCheck'])).toEqual({ code: 0, output: '' });
+  expect(run(process.execPath, ['exports.mjs'])).toEqual({
+    code: 0,
+    output: 'ERR_PACKAGE_PATH_NOT_EXPORTED',
+  });
 });
 
 /** Strictly, also the declarations of packages. */
