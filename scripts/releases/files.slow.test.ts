@@ -1,33 +1,63 @@
 // The folders `files` hold what each release wrote or read. They are never rewritten.
-import { readFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { SealedCookies } from '@rserpool/core';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
-import { builtRelease, releases } from '@rserpool/testkit/releases';
+import { builtRelease } from '@rserpool/testkit/releases';
 import { poolHandle, textBytes } from '@rserpool/wire';
 import { nodeCookieCrypto } from 'rserpool';
 import { afterEach, describe, expect, test } from 'vitest';
-import { CliProcess, endAll, startRegistrar } from '../../packages/cli/test/cli-process.ts';
-import { current, project } from './project.ts';
+import { CliProcess, startRegistrar } from '../../packages/cli/test/cli-process.ts';
+import { RunStore } from '../../packages/simulator/src/campaign/run-store.ts';
+import { cleanUp, current, project, unpack } from './project.ts';
 
 const first = await builtRelease('98d3a0a');
 
-afterEach(endAll);
+afterEach(cleanUp);
 
-describe.each(releases)('cookies of %s open', (release) => {
-  const text = readFileSync(new URL(`${release}/files/cookies.json`, import.meta.url), 'utf8');
-  const keys = new Map([[7, new Uint8Array(32).fill(7)]]);
-  const seal = new SealedCookies({ crypto: nodeCookieCrypto, keys, sealingKeyId: 7, wallClockMs: Date.now });
+const keys = new Map([[7, new Uint8Array(32).fill(7)]]);
+const seal = new SealedCookies({ crypto: nodeCookieCrypto, keys, sealingKeyId: 7, wallClockMs: Date.now });
+const open = (base64 = '') => seal.open(new Uint8Array(Buffer.from(base64, 'base64')), poolHandle('Pool'));
+const cookiesIn = (file: string) =>
+  JSON.parse(readFileSync(new URL(file, import.meta.url), 'utf8')) as Record<string, string>;
 
-  test.each(Object.entries(JSON.parse(text) as Record<string, string>))('%s', (form, base64) => {
+describe.each(['98d3a0a', '6cb51ea1'])('cookies of %s open', (release) => {
+  test.each(Object.entries(cookiesIn(`${release}/files/cookies.json`)))('%s', (form, base64) => {
     const isJoined = form.startsWith('joined');
-    expect(seal.open(new Uint8Array(Buffer.from(base64, 'base64')), poolHandle('Pool'))).toMatchObject({
+    expect(open(base64)).toMatchObject({
       ok: true,
       state: textBytes('the state'),
       ...(isJoined && { change: textBytes('the change') }),
       origin: { sessionId: 2n ** 63n + 5n, sequence: isJoined ? 4 : 3, issuedAtMs: 1.79e12 },
     });
   });
+});
+
+test.each([
+  ['whole', 3, 'account', 'title', 'start'],
+  ['filled in', 3, 'account', 'title', 'middle'],
+  ['new private part', 4, 'other', 'title', 'start'],
+  ['new immutable part', 4, 'account', 'sequel', 'end'],
+])('cookies in parts of 1cb8fd47 open: %s', (form, sequence, secret, signed, free) => {
+  expect(open(cookiesIn('1cb8fd47/files/cookies-in-parts.json')[form])).toMatchObject({
+    ok: true,
+    parts: { private: textBytes(secret), immutable: textBytes(signed), public: textBytes(free) },
+    origin: { sessionId: 2n ** 63n + 5n, sequence, issuedAtMs: 1.79e12 },
+  });
+});
+
+test('a store of runs of 1cb8fd47 gives all its results, and keeps them when runs are added', async () => {
+  const folder = project(current, '1cb8fd47/files');
+  const path = join(folder, 'runs.jsonl');
+  const text = readFileSync(path, 'utf8');
+  const study = 'sim run --vary policy=random --set measuredMs=10000 --repetitions 1 --workers 1 --output';
+  const { code, stderr } = await new CliProcess([...study.split(' '), folder]).end();
+  expect(code, stderr).toBe(0);
+  const lines = readFileSync(path, 'utf8').split(/(?<=\n)/);
+  expect([lines.length, lines.slice(0, 2).join('')]).toEqual([3, text]);
+  const store = new RunStore(path);
+  for (const { key, results } of lines.map((line) => JSON.parse(line) as { key: string; results: object }))
+    expect(store.get(key)).toEqual(results);
 });
 
 describe.skipIf(lacks(missingLinux('env --chdir')))('the command', () => {
@@ -89,5 +119,34 @@ describe.skipIf(lacks(missingLinux('env --chdir')))('the command', () => {
     expect(rows('results.csv')).toEqual(
       expect.arrayContaining([results[0], results[2], expect.stringMatching(/^2,.*,0,0,"echo second/)]),
     );
+  });
+
+  test('continues job logs of 1cb8fd47, and results in each form, with the job that had failed', async () => {
+    const folder = project(current, '1cb8fd47/files');
+    const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+    const rows = (file: string): string[] => read(file).split(/^(?=\d+[,\t]|\{)/m);
+    const tree = unpack(join(folder, 'tree'));
+    rmSync(join(folder, 'tree/size/-5/word/second/stdout')); // its job must write it again
+    const { asap } = await startRegistrar();
+    const within = ['env', '--chdir', folder, 'MENDED=1', `RSERPOOL_REGISTRAR=${asap}`];
+    await new CliProcess(['serve', 'scripting', '--json'], { within }).event('ready');
+    const job = 'echo {word}\ntest {word} != second || test -n "$MENDED"';
+    const values = [':::', 'word', 'a/b, "c"', 'second', '=1', ':::', 'size', '-5'];
+    const resume = async (results: string): Promise<void> => {
+      const joblog = `${results}.log`;
+      const log = rows(joblog);
+      const options = ['--header', ':', '--results', results, '--joblog', joblog];
+      const { code, stderr } = await new CliProcess(['run', ...options, job, ...values], { within }).end();
+      expect(code, stderr).toBe(0);
+      expect(rows(joblog)).toEqual([...log, expect.stringMatching(/^2\t.*\t0\t0\techo second\0test/)]);
+    };
+    const succeeded = (file: string): string[] => rows(file).filter((row) => !/^(2,|\{"Seq":2)/.test(row));
+    const [csv, json] = [succeeded('table.csv'), succeeded('table.json')];
+
+    await Promise.all(['table.csv', 'table.json', 'tree'].map(resume));
+    expect([succeeded('table.csv'), succeeded('table.json')]).toEqual([csv, json]);
+    expect(read('table.csv')).toMatch(/^2,.*,0,0,"echo second\n.*,second,-5,"second\n",$/m);
+    expect(read('table.json')).toMatch(/^\{"Seq":2,.*"Exitval":0,.*"V":\["second","-5"\]/m);
+    for (const [path, text] of Object.entries(tree)) expect(read(join('tree', path))).toBe(text);
   });
 });

@@ -1,11 +1,13 @@
 import { execFile } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { parseConversation } from '@rserpool/world';
-import { describe, expect, test } from 'vitest';
-import { current, project } from './project.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { cleanUp, current, project } from './project.ts';
+
+afterAll(cleanUp);
 
 async function node(cwd: string, ...args: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, args, { cwd, timeout: 100_000 })).stdout;
@@ -19,23 +21,38 @@ for (const name of releases) {
     test.each(readdirSync(new URL(programs, import.meta.url)))(
       '%s prints what it printed',
       async (program) => {
-        const then = await node(project(release, programs), program);
+        const [then, now] = await Promise.all(
+          [release, current].map((tree) => node(project(tree, programs), program)),
+        );
         expect(then).not.toBe('');
-        expect(await node(project(current, programs), program)).toBe(then);
+        expect(now).toBe(then);
       },
     );
 
-    test('its examples compile and run', async () => {
-      const folder = project(current, programs);
-      cpSync(join(release.root, 'examples'), folder, { recursive: true });
-      const examples = readdirSync(folder)
-        .map((example) => join(example, 'main.ts'))
-        .filter((file) => existsSync(join(folder, file)));
-      expect(examples.length).toBeGreaterThan(2);
-      const tsc =
-        'node_modules/typescript/bin/tsc --strict --skipLibCheck --module nodenext --target es2023 --lib es2023 --types node';
-      await node(folder, ...tsc.split(' '), ...examples);
-      for (const example of examples) expect(await node(folder, example.replace(/ts$/, 'js'))).not.toBe('');
+    const from = join(release.root, 'examples');
+    const sources = readdirSync(from, { recursive: true, encoding: 'utf8' }).filter((file) =>
+      file.endsWith('.ts'),
+    );
+
+    describe('its examples compile and run', () => {
+      let folder: string;
+
+      beforeAll(async () => {
+        folder = project(current, programs);
+        cpSync(from, folder, { recursive: true });
+        const tsc =
+          'node_modules/typescript-native/bin/tsc --rewriteRelativeImportExtensions --strict --skipLibCheck --module nodenext --target es2023 --lib es2023 --types node';
+        await node(folder, ...tsc.split(' '), ...sources);
+        // Examples start each other by the names of their sources. Links spare each process the time of tsx.
+        for (const path of sources.map((source) => join(folder, source))) {
+          rmSync(path);
+          symlinkSync(path.replace(/ts$/, 'js'), path);
+        }
+      });
+
+      test.each(sources.filter((file) => basename(file) === 'main.ts'))('%s', async (example) => {
+        expect(await node(folder, example)).not.toBe('');
+      });
     });
 
     test('its scenario files are understood', () => {

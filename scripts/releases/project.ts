@@ -1,23 +1,43 @@
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { onTestFinished } from 'vitest';
+import { endAll } from '../../packages/cli/test/cli-process.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
+const projects: string[] = [];
 
 /** This work tree, in the shape of a built release. */
 export const current = { root, command: join(root, 'packages/cli/bin/rserpool.js') };
 
 /**
- * A user's project for the time of a test, in which the packages of a work tree are installed.
+ * A user's project, in which the packages of a work tree are installed. It lasts until {@link cleanUp}.
  * @param contents a folder, relative to this one, that is copied into it
  */
 export function project(installed: { readonly root: string }, contents: string): string {
   const folder = mkdtempSync(join(tmpdir(), 'rserpool-project-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  projects.push(folder);
   cpSync(fileURLToPath(new URL(contents, import.meta.url)), folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   symlinkSync(join(installed.root, 'node_modules'), join(folder, 'node_modules'), 'junction');
   return folder;
+}
+
+/** Ends all processes, and removes all projects. */
+export async function cleanUp(): Promise<void> {
+  await endAll();
+  for (const folder of projects.splice(0)) rmSync(folder, { recursive: true });
+}
+
+/**
+ * Makes the folder NAME from NAME.json, which has the text of each of its files.
+ * @returns these texts by their paths
+ */
+export function unpack(folder: string): Readonly<Record<string, string>> {
+  const texts = JSON.parse(readFileSync(`${folder}.json`, 'utf8')) as Record<string, string>;
+  for (const [path, text] of Object.entries(texts)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text, { mode: 0o600 });
+  }
+  return texts;
 }

@@ -4,16 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'rserpool';
 
 const registrars = process.argv.slice(2);
-const counters = connect('counters', { registrars });
-const doublers = connect('doublers', { registrars });
+const pools = ['counters', 'diaries', 'doublers'].map((pool) => connect(pool, { registrars }));
+const [counters, diaries, doublers] = pools;
 process.stdin.resume();
 
-async function count(note, index) {
-  const counter = counters.session();
-  let server;
+async function count([pool, note], index) {
+  const counter = pool.session();
+  let server, first;
   for (let expected = 1; !process.stdin.readableEnded; expected++) {
     const { name, ...state } = await counter.add(expected === 1 ? { note } : {});
-    deepEqual(state, { count: expected, note });
+    first ??= state;
+    deepEqual(state, { ...first, count: expected, note });
     equal(await doublers.double({ value: expected }), 2 * expected);
     if (name !== server) console.log(`session ${index} at ${name}`);
     server = name;
@@ -22,5 +23,10 @@ async function count(note, index) {
 }
 
 // A small state travels whole, a large one as joined cookies.
-await Promise.all(['small', 'größer '.repeat(500)].map(count));
-await Promise.all([counters.close(), doublers.close()]);
+const sessions = [
+  [counters, 'small'],
+  [counters, 'größer '.repeat(500)],
+  [diaries, 'dated'],
+];
+await Promise.all(sessions.map(count));
+await Promise.all(pools.map((pool) => pool.close()));

@@ -13,6 +13,17 @@ class Counter {
   }
 }
 
-await serve('counters', Counter, { registrars, key: '5e'.repeat(32) });
+/** Stores what JSON does not have. */
+class Diary extends Counter {
+  add(input) {
+    this.began ??= new Date();
+    this.ratio = NaN;
+    return { ...super.add(input), began: this.began, ratio: this.ratio };
+  }
+}
+
+await serve('counters', Counter, { registrars });
 await serve('doublers', { double: ({ value }) => 2 * value }, { registrars });
+process.env.RSERPOOL_COMPATIBILITY = process.env.DIARY_COMPATIBILITY; // only this pool needs it
+await serve('diaries', Diary, { registrars });
 console.log('{"event":"ready"}');
