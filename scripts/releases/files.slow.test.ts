@@ -60,7 +60,9 @@ test('a store of runs of 1cb8fd47 gives all its results, and keeps them when run
     expect(store.get(key)).toEqual(results);
 });
 
-describe.skipIf(lacks(missingLinux('env --chdir')))('the command', () => {
+const onLinux = describe.skipIf(lacks(missingLinux('env --chdir')));
+
+onLinux('the command', () => {
   test.each([
     ['then', first],
     ['now', current],
@@ -95,7 +97,9 @@ describe.skipIf(lacks(missingLinux('env --chdir')))('the command', () => {
     await new CliProcess([...report, '--quick', '--set', 'measuredMs=30000']).end();
     expect(read('planetlab.tsv.old')).toBe(table);
   });
+});
 
+onLinux('run', () => {
   test('continues the job log and the results of 6cb51ea1 with the job that had failed', async () => {
     const folder = project(current, '6cb51ea1/files');
     const rows = (file: string): string[] =>
@@ -133,7 +137,7 @@ describe.skipIf(lacks(missingLinux('env --chdir')))('the command', () => {
     const job = 'echo {word}\ntest {word} != second || test -n "$MENDED"';
     const values = [':::', 'word', 'a/b, "c"', 'second', '=1', ':::', 'size', '-5'];
     const resume = async (results: string): Promise<void> => {
-      const joblog = `${results}.log`;
+      const joblog = `${results}.joblog`;
       const log = rows(joblog);
       const options = ['--header', ':', '--results', results, '--joblog', joblog];
       const { code, stderr } = await new CliProcess(['run', ...options, job, ...values], { within }).end();

@@ -39,7 +39,7 @@ function entriesOf(command: Command, owner: string): Entry[] {
       ...(required ? [] : [long]),
       ...(required || optional ? [`${long}=`] : []),
       ...argChoices.map((choice) => `${long}=${choice}`),
-      ...(description.match(/(?<=\(default: )\S+(?=\)$)/) ?? []).map((value) => `${long}:${value}`),
+      ...(/(?<=\(default: )\S+(?=\)$)/.exec(description) ?? []).map((value) => `${long}:${value}`),
     ],
   );
   const operands = command.registeredArguments.flatMap(({ argChoices = [] }) => argChoices);

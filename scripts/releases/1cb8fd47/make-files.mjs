@@ -121,7 +121,7 @@ await start(`serve scripting --registrar ${asap}`);
 const job = 'echo {word}\ntest {word} != second || test -n "$MENDED"';
 const values = [':::', 'word', 'a/b, "c"', 'second', '=1', ':::', 'size', '-5'];
 for (const results of ['table.csv', 'table.json', 'tree']) {
-  const files = ['--results', results, '--joblog', `${results}.log`];
+  const files = ['--results', results, '--joblog', `${results}.joblog`];
   const line = ['run', '--registrar', asap, '-j', '1', '--header', ':', ...files, job, ...values];
   spawnSync(process.execPath, [command, ...line], { stdio: 'inherit' });
 }
