@@ -113,7 +113,7 @@ async function wholePool(machine: Machine, transport: string): Promise<void> {
     started.push(run(`serve ${service} --label zone=a --allow-drain --json`));
   await Promise.all(started.map((process) => process.event('ready')));
   const clients = [
-    run('ping --count 3 --interval 10 --require-label zone=a'),
+    run('ping --count 3 --interval 10ms --require-label zone=a'),
     run(`fractal --width 60 --height 40 --output ${join(folder, 'fractal.png')}`),
     run('calcapp --count 1 --size 1000 --interval 0.01 --constant'),
     machine.runProgram(pathOf('shop-calls.js'), variables),
