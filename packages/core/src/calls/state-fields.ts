@@ -31,8 +31,16 @@ export function fieldsOf(state: object, { names, defined, outside }: StateShape)
   if (hidden !== undefined) throw cannotTravel(`this.${String(hidden)}`, hiddenProperty);
   const writer = new ValueWriter('this', true);
   const fields = new Map<string, string>();
-  for (const name of Object.keys(state)) {
-    if (outside?.has(name) === true) continue;
+  let keys = Object.keys(state).filter((name) => outside?.has(name) !== true);
+  if (keys.some((name, index) => name !== names[index])) {
+    // Of two fields that share an object, the later one names the first. A move may change their order, and must not look like a change.
+    for (const name of keys) fields.set(name, '');
+    keys = [
+      ...names.filter((name) => fields.has(name)),
+      ...keys.filter((name) => !names.includes(name)).sort(),
+    ];
+  }
+  for (const name of keys) {
     const value: unknown = Reflect.get(state, name);
     if (value !== undefined) fields.set(name, encodeText(writer, name, value));
     else fields.set(name, defined.includes(name) ? setToUndefined : undefinedAsByDefault);

@@ -42,6 +42,21 @@ test('the next server has the fields as they were, whichever have changed, come 
   );
 });
 
+test('a move does not change a state whose fields share an object in another order than the defaults', () => {
+  const defaults = (): object => ({ first: 0, second: 0 });
+  const shared = [1];
+  const user = new User();
+  const state = new KeptState(defaults);
+  state.replace({ z: shared, second: shared, y: shared, first: shared });
+  state.save(user, false);
+  const next = new KeptState(defaults, user.kept);
+  const moved = next.read();
+  next.replace(moved);
+  expect(next.number).toBe(state.number);
+  expect(Object.keys(moved)).toEqual(['first', 'second', 'z', 'y']);
+  expect(new Set(Object.values(moved)).size).toBe(1);
+});
+
 test('what has not changed does not travel, unless a large field has changed only once', () => {
   const user = new User();
   const state = new KeptState(() => ({ count: 0, order: 'x'.repeat(3_000), customer: 'x'.repeat(7_000) }));
