@@ -75,11 +75,35 @@ async function serveCall(call: Call, next: () => Promise<unknown>): Promise<unkn
   };
   try {
     const result = await context.with(inside, next);
+    if (isStream(result)) return follow(result, inside, ended);
     ended();
     return result;
   } catch (thrown) {
     ended(failureOf(thrown));
     throw thrown;
+  }
+}
+
+/** With compatibility '0.1', `next` gives a stream, which runs while its items are taken. */
+async function* follow(
+  stream: AsyncIterable<unknown>,
+  inside: Context,
+  ended: (failure?: Failure) => void,
+): AsyncGenerator {
+  const items = stream[Symbol.asyncIterator]();
+  let failure: Failure | undefined;
+  try {
+    for (;;) {
+      const item = await context.with(inside, () => items.next());
+      if (item.done === true) return;
+      yield item.value;
+    }
+  } catch (thrown) {
+    failure = failureOf(thrown);
+    throw thrown;
+  } finally {
+    await items.return?.(); // its reader may have left
+    ended(failure);
   }
 }
 
@@ -113,4 +137,8 @@ function nameOf({ pool, method }: Call | ClientCall): string {
 
 function attributesOf(call: Call | ClientCall): Attributes {
   return { 'rpc.system.name': 'rserpool', 'rpc.method': nameOf(call), 'server.address': call.pool };
+}
+
+function isStream(value: unknown): value is AsyncIterable<unknown> {
+  return typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
 }

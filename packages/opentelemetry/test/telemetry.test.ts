@@ -45,8 +45,8 @@ class Order {
   }
 }
 
-async function serveHere(registrars: readonly string[]): Promise<void> {
-  const server = await serve('Orders', Order, { registrars, around: telemetry });
+async function serveHere(registrars: readonly string[], compatibility?: '0.1'): Promise<void> {
+  const server = await serve('Orders', Order, { registrars, compatibility, around: telemetry });
   onTestFinished(() => server.abort());
 }
 
@@ -135,6 +135,15 @@ test('errors are counted by their code, and a stream lasts until its end', async
     'rpc.server.call.duration Orders/add sold-out': 1,
     'rpc.server.call.duration Orders/each': 1,
   });
+});
+
+test("with compatibility '0.1' too, a stream runs inside the span of its call", async () => {
+  const registrars = [(await startRegistrar()).asapAddress];
+  await serveHere(registrars, '0.1');
+  for await (const number of open(registrars).each()) expect.unreachable(`an empty order has ${number}`);
+  expect(tree()).toEqual([
+    ['INTERNAL call Orders/each', ['CLIENT Orders/each', ['SERVER Orders/each', 'INTERNAL last query']]],
+  ]);
 });
 
 test('a call without a trace does not join the span in which its server was started', async () => {
