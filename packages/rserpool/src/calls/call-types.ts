@@ -1,5 +1,13 @@
-/** What a handler may want to know of its call. Declare what your {@link ServerHook} adds: `declare module 'rserpool' { interface Call { … } }`. */
-export interface Call<Context = unknown> {
+import type { LaterCallMembers, NamedContext } from '../compatibility/hand-made-types.ts';
+
+/* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
+/**
+ * What a handler may want to know of its call. Declare what your {@link ServerHook} adds: `declare module 'rserpool' { interface Call { … } }`.
+ *
+ * @ts-ignore A base may be a type parameter, and what an application declares replaces an inherited member. */
+export interface Call<Context = unknown, Named extends object = NamedContext<Context>>
+  extends Named, LaterCallMembers<Context> {
+  /* eslint-enable @typescript-eslint/ban-ts-comment */
   /** The pool's name. */
   readonly pool: string;
   /** The method's name. */
@@ -15,17 +23,6 @@ export interface Call<Context = unknown> {
   readonly attempt: number;
   /** What the caller's {@link ClientHook} has added, such as a token. */
   readonly meta: Readonly<Record<string, string>>;
-  /** The option `context` of {@link serve}. */
-  readonly context: Context;
-  /** When the caller gives up, as `Date.now()` counts; may be Infinity. */
-  readonly deadline: number;
-  /**
-   * Items of this stream that the caller has from an earlier run. A handler that reads this before its first item must leave them out. Other
-   * handlers must yield them again.
-   */
-  readonly received: number;
-  /** The name that the caller has proven by TLS. */
-  readonly identity: string | undefined;
 }
 
 /** Options of a call. */
@@ -67,7 +64,7 @@ export type ContextOf<H> = {
 }[keyof Served<H>] extends (context: infer All) => void
   ? All
   : unknown;
-type ContextIn<C> = NonNullable<C> extends { readonly context: infer Context } ? Context : unknown;
+type ContextIn<C> = 'context' extends keyof NonNullable<C> ? NonNullable<C>['context'] : unknown;
 
 /** Replaces the type of each method or field that cannot travel by a text that says so. */
 export type Checked<H> = H extends new () => infer S ? new () => CheckedMembers<S> : CheckedMembers<H>;

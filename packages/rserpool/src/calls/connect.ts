@@ -3,6 +3,7 @@ import type { FailoverCompleted } from '@rserpool/core';
 import { callback, check, checkOptions, milliseconds, poolName, wrongArgument } from '../check-options.ts';
 import type { Checks } from '../check-options.ts';
 import { callRulesOf } from '../compatibility/earlier-calls.ts';
+import type { AnyIfCompared, UnknownIfCompared } from '../compatibility/hand-made-types.ts';
 import { PoolUser, poolUserChecks } from '../pool-user.ts';
 import type { PoolUserOptions } from '../pool-user.ts';
 import { CallError } from './call-error.ts';
@@ -36,8 +37,19 @@ export type Pool<H> = Closable & (H extends new () => infer S ? Sessions<S> : Me
 /** A pool whose servers keep a state for each session. */
 export interface Sessions<S> {
   /** Begins a session with a state of its own, or continues one that was saved. Its calls can be made at once. */
-  session(options?: ResumeOptions): Methods<S> & Closable & Omit<Savable, keyof Methods<S>>;
+  session<Called extends true = true>(
+    options?: ResumeOptions,
+  ): AnyIfCompared<Called, Methods<S> & Closable & Save<S>>;
+  /** The same. A pool that a test makes by hand is checked against this, so it may lack `save`. */
+  session<Called extends true = true>(
+    options?: ResumeOptions,
+  ): Methods<S> & Closable & UnknownIfCompared<Called, Save<S>>;
+  /** Does not exist. It keeps the compiler from taking one pool for another. */
+  readonly [methodTypes]?: Methods<S>;
 }
+
+declare const methodTypes: unique symbol;
+type Save<S> = Omit<Savable, keyof Methods<S>>;
 
 /** Options of {@link Sessions.session}. */
 export interface ResumeOptions {

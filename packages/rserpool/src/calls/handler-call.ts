@@ -7,8 +7,8 @@ import { itemQueue } from './item-reader.ts';
 import type { ItemQueue } from './item-reader.ts';
 import { digest } from './state-keys.ts';
 
-/** A call as its handler sees it. */
-export class HandlerCall implements Call, RunningCall {
+/** The {@link Call} that a handler gets. It does not say `implements`, since applications add members to that interface. */
+export class HandlerCall implements RunningCall {
   readonly pool: string;
   context: unknown;
   readonly #served: ServedCall;

@@ -1,0 +1,43 @@
+// Unit tests of 0.1 make a Call or a Pool by hand, without the members that 0.2 has added. Programs of 0.2 use those members without a check.
+// TypeScript has no modifier for "always there, but may be left out", so this file builds one from two rules of the compiler.
+
+// First rule: when functions with overloads are compared, their type parameters count as `any`. In a call, `Called` is true.
+export type AnyIfCompared<Called, T> = Called extends true ? T : Called;
+export type UnknownIfCompared<Called, T> = Called extends true ? T : unknown;
+
+// Second rule: a member that is declared twice has the type of its first declaration, and may be left out if the second one says so. The
+// directives stand in doc comments, since only those reach the declaration files.
+
+/** What a Call has since 0.2. Handlers always get these. */
+export interface LaterCallMembers<Context> {
+  /**
+   * The option `context` of `serve`.
+   *
+   * @ts-expect-error declared twice */
+  readonly context: Context;
+  /**
+   * When the caller gives up, as `Date.now()` counts; may be Infinity.
+   *
+   * @ts-expect-error declared twice */
+  readonly deadline: number;
+  /**
+   * Items of this stream that the caller has from an earlier run. A handler that reads this before its first item must leave them out. Other
+   * handlers must yield them again.
+   *
+   * @ts-expect-error declared twice */
+  readonly received: number;
+  /** The name that the caller has proven by TLS. */
+  readonly identity?: string | undefined;
+}
+
+export interface LaterCallMembers<Context> {
+  /** @ts-expect-error declared twice */
+  readonly context?: Context;
+  /** @ts-expect-error declared twice */
+  readonly deadline?: number;
+  /** @ts-expect-error declared twice */
+  readonly received?: number;
+}
+
+/** Only programs since 0.2 name a context. Their Call requires it, so that `Pick` and other mapped types do too. */
+export type NamedContext<Context> = unknown extends Context ? object : { readonly context: Context };
