@@ -115,7 +115,7 @@ export interface PoolElementOptions
   readonly maxSessions?: number | undefined;
   /**
    * No client address gets all sessions: it may have ten for each one that is free. Default: on, unless `maxSessions`
-   * is below its default.
+   * is below its default and `compatibility` is not set.
    */
   readonly reserveSessions?: boolean | undefined;
   /**

@@ -17,7 +17,7 @@ import { checkOptions, milliseconds, pick, wrongArgument, wrongConstructor } fro
 import type { Given } from './check-options.ts';
 import { registrarPlaces } from './client-options.ts';
 import { isListenerArgument } from './compatibility/deprecations.ts';
-import { timeoutMsBeside } from './compatibility/switch.ts';
+import { meansEarlier, timeoutMsBeside } from './compatibility/switch.ts';
 import { asapAddresses, listenAddressOf } from './element-addresses.ts';
 import { elementSeal } from './element-seal.ts';
 import { drainTimeoutMs, ElementService, sessionEnd } from './element-service.ts';
@@ -94,7 +94,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#network = network;
     const { maxSessions = defaultMaxSessions } = options;
     // A lower limit is the capacity of the application, which a single front end must be able to use.
-    const { reserveSessions = maxSessions >= defaultMaxSessions } = options;
+    const { reserveSessions = maxSessions >= defaultMaxSessions || meansEarlier(options) } = options;
     this.#served = new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions);
     this.#sessionOptions = {
       host: network.host,

@@ -1,7 +1,7 @@
 import { losslessCodec } from '@rserpool/core';
 import type { ValueCodec } from '@rserpool/core';
+import { hooksOf } from '../compatibility/iterating-hooks.ts';
 import type { RunStyle } from './handler-run.ts';
-import { nested } from './hooks.ts';
 import type { ServerHook } from './hooks.ts';
 import { sourceOf, takesCall } from './served-methods.ts';
 import type { Method } from './served-methods.ts';
@@ -21,6 +21,8 @@ export interface CallRules {
   readonly waitsForHandlers: boolean;
   /** A session stays at its server until it is closed. */
   readonly holdsIdleSessions: boolean;
+  /** A client with hooks sends the calls of a session one at a time. */
+  readonly queuesHookedCalls: boolean;
 }
 
 export const currentRules: CallRules = {
@@ -36,15 +38,5 @@ export const currentRules: CallRules = {
   }),
   waitsForHandlers: false,
   holdsIdleSessions: false,
+  queuesHookedCalls: true,
 };
-
-/** A hook that iterates, to filter items for example, needs the stream itself. Others wait for its end, like that of any call. */
-function hooksOf(hooks: readonly ServerHook[]): Pick<RunStyle, 'outerHook' | 'innerHook'> {
-  const iterates = /asyncItera|for await|\byield\b|\bis\w*(?:stream|iterable|generator)/i;
-  const first = hooks.findIndex((hook) => iterates.test(sourceOf(hook)));
-  const outer = first < 0 ? hooks : hooks.slice(0, first);
-  return {
-    outerHook: outer.length > 0 ? nested(outer) : undefined,
-    innerHook: first < 0 ? undefined : nested(hooks.slice(first)),
-  };
-}

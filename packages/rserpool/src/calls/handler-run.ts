@@ -20,6 +20,8 @@ export interface RunStyle {
   /** Hooks that get a stream from `next` and return one, and the hooks around them, whose `next` ends with the stream. */
   readonly innerHook: ServerHook | undefined;
   readonly outerHook: ServerHook | undefined;
+  /** Is told before a stream is sent. */
+  readonly onStream?: (() => void) | undefined;
 }
 
 /** A method, and all that its calls need. */
@@ -128,6 +130,7 @@ export class HandlerRun {
   }
 
   async #send(items: AsyncIterable<unknown>): Promise<unknown> {
+    this.#handler.onStream?.();
     try {
       await this.#call.sendAll(items, this.#handler.isPaced);
       return undefined;

@@ -33,7 +33,8 @@ export class HookedCalls {
   }
 
   make(request: CallRequest): Promise<unknown> {
-    if (request.target.session === undefined) return this.#run(request, undefined);
+    const { session, pool } = request.target;
+    if (session === undefined || !pool.rules.queuesHookedCalls) return this.#run(request, undefined);
     const outer = turns.getStore();
     const queue = outer?.calls === this && !outer.isOver ? outer.inner : this.#queue;
     const before = queue.last;

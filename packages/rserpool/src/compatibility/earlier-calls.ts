@@ -33,6 +33,7 @@ const earlierRules: CallRules = {
   waitsForHandlers: true,
   // A Date or an instance that a handler stores keeps its class until the session moves, and programs rely on that.
   holdsIdleSessions: true,
+  queuesHookedCalls: false, // or a stream would wait for the calls before it
 };
 
 /** Defaults must be JSON. What only 0.2 refuses, such as a dependency under a symbol, gets a warning. */
@@ -47,8 +48,8 @@ function checkClass(Session: SessionClass): ReadonlySet<PropertyKey> | undefined
   for (const [name, value] of Object.entries(new Session())) {
     if (value === undefined || outside?.has(name) === true || isJson(value)) continue;
     throw wrongArgument(
-      `class ${Session.name}, field '${name}'`,
-      "JSON, as compatibility '0.1' keeps it",
+      `with compatibility '0.1': class ${Session.name}, field '${name}'`,
+      'data that JSON can express',
       value,
     );
   }
