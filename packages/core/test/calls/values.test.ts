@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { fieldsOf, shapeOf } from '../../src/calls/state-fields.ts';
 import { decodeText, encodeValue, essenceOf } from '../../src/calls/values.ts';
 import { anyValue } from './any-value.ts';
 
@@ -37,6 +38,36 @@ test('values of another realm travel too, as under Jest', () => {
   expect(travelled(value)).toStrictEqual({ a: new Map([[new Date(0), new Set([Uint8Array.of(1)])]]) });
 });
 
+class Money {
+  cents = 150;
+  toJSON(key: string): unknown {
+    return { key, amount: this.cents / 100, at: new Date(0) };
+  }
+}
+
+test.each<[string, unknown]>([
+  ['an instance', new Money()],
+  ['a URL', new URL('rserpool:pool')],
+  [
+    'a literal that copies itself',
+    {
+      secret: 1,
+      toJSON(this: object) {
+        return { ...this, secret: undefined };
+      },
+    },
+  ],
+  ['a subclass of Set', Object.assign(new (class Tags extends Set {})(), { toJSON: () => ['a'] })],
+  ['one that returns nothing', { toJSON: () => undefined }],
+])('a value with toJSON arrives as JSON has it, and a state refuses it: %s', (_, value) => {
+  const around = { value, twice: [value, value] };
+  expect(travelled(around)).toStrictEqual(JSON.parse(JSON.stringify(around)));
+  expect(decodeText(String(encodeValue(value)))).toStrictEqual(
+    (JSON.parse(JSON.stringify({ '': value })) as Record<string, unknown>)[''],
+  );
+  expect(() => fieldsOf(around, shapeOf(around))).toThrow(/^this\.value.* cannot be serialised/);
+});
+
 const circle: unknown[] = [];
 circle.push(circle);
 
@@ -50,6 +81,7 @@ test.each<[string, unknown]>([
   [' is an instance of Float64Array', new Float64Array()],
   [' is an instance of Cache', new (class Cache extends Map {})()],
   [' is an instance of Moment', new (class Moment extends Date {})()],
+  [' is a toJSON that returns a Map', { toJSON: () => [new Map()] }],
   ['[0] is a circular reference', circle],
   ['.Symbol(id) is a getter, a symbol key', { [Symbol('id')]: 1 }],
   ['[100000] is beyond what fits', new Array(4e9)],
