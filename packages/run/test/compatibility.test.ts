@@ -50,13 +50,9 @@ describe('with the switch', () => {
     });
   });
 
-  test('a value that escapes from quotes is told', async () => {
-    const { commands, told } = await left('$x,1\n', {
-      compatibility: '0.1',
-      words: ['m "{v}"', '::::', 'table'],
-    });
-    expect(commands).toBe(`m "'$x'"\n`);
-    expect(told).toContain('the shell would take a value for code');
+  test('a value that would escape from quotes is refused all the same', async () => {
+    const options = { compatibility: '0.1', words: ['m "{v}"', '::::', 'table'] };
+    await expect(left('$(id),1\n', options)).rejects.toThrow('the shell would take a value for code');
   });
 
   test('an option that 0.1 did not have keeps its meaning', async () => {

@@ -10,7 +10,7 @@ import { combinations, splitCommandLine } from '../jobs/job-values.ts';
 import type { Table, ValueSource } from '../jobs/job-values.ts';
 import { variablesFor } from '../jobs/job-variables.ts';
 import { checkedPath } from '../jobs/plan-jobs.ts';
-import { templateChecks } from '../jobs/template-checks.ts';
+import { quoteCheck, templateChecks } from '../jobs/template-checks.ts';
 
 /** Whether 0.1 had all the options with which a command line reads its values and fills them in. */
 export function hasEarlierMeaning(line: CommandLine): boolean {
@@ -63,15 +63,15 @@ export class EarlierJobs implements LineJobs {
     this.#command = command;
     this.#sources = sources.length > 0 ? sources : [{ type: 'file', items: ['-'], isLinked: false }];
     this.#variables = variablesFor('', line.variables ?? [], process.env);
-    this.#check = warnings(command, tell);
+    this.#check = earlierChecks(command, tell);
   }
 
   job(row: JobValues): Job {
     const { inputs = [], returns = [], tag } = this.#line;
     const command = earlierCommand(this.#command, row);
     const paths = (texts: readonly string[]) => texts.map((text) => checkedPath(earlierFill(text, row)));
-    this.#check(row);
     try {
+      this.#check(row);
       return {
         ...row,
         command,
@@ -127,14 +127,17 @@ function cellsOf(line: string, separator: RegExp): readonly string[] {
   return line.split(separator).map((cell: string | undefined) => cell ?? '');
 }
 
-/** 0.1 ran the commands that the checks of placeholders refuse, so the first refusal is only told. */
-function warnings(command: string, tell: (text: string) => void): (job: JobValues) => void {
+/** 0.1 ran the commands that the checks of placeholders refuse, so the first refusal is only told. But no value may become code. */
+function earlierChecks(command: string, tell: (text: string) => void): (job: JobValues) => void {
+  const template = { command, inputs: [], returns: [] };
+  const checkQuotes = quoteCheck(template);
   let check: ((job: JobValues) => void) | undefined;
   let hasTold = false;
   return (job) => {
+    checkQuotes(job);
     if (hasTold) return;
     try {
-      check ??= templateChecks({ command, inputs: [], returns: [] }, [], tell);
+      check ??= templateChecks(template, [], tell);
       check(job);
     } catch (thrown) {
       hasTold = true;

@@ -25,13 +25,10 @@ export function templateChecks(
     );
   if (paths.some((text) => text.includes('{%}'))) throw new Error('{%} is known only in the command');
   const found = [
-    ...placeholdersIn(command, template).map((each) => ({
-      ...each,
-      around: aroundOf(command.slice(0, each.index)),
-    })),
+    ...commandPlaceholders(template),
     ...paths.flatMap((text) => placeholdersIn(text, template)).map((each) => ({ ...each, around: '' })),
   ];
-  const quoted = words === undefined ? found.filter(({ around }) => around in exposed) : [];
+  const checkQuotes = quoteCheck(template);
   return (job) => {
     if (job.seq === 1 && !isGrouped)
       for (const placeholder of found) {
@@ -42,6 +39,16 @@ export function templateChecks(
           throw new Error(problem);
         tell(problem);
       }
+    checkQuotes(job);
+  };
+}
+
+/** @returns checks that the shell takes no value of a job for code, and throws an Error otherwise */
+export function quoteCheck(template: JobTemplate): (job: JobValues) => void {
+  const { command, words } = template;
+  const quoted =
+    words === undefined ? commandPlaceholders(template).filter(({ around }) => around in exposed) : [];
+  return (job) => {
     for (const placeholder of quoted) {
       const value = valuesOf(placeholder, job)?.find((each) => exposed[placeholder.around]?.test(each));
       if (value !== undefined && !takesCommands(command, job, template))
@@ -50,6 +57,14 @@ export function templateChecks(
         );
     }
   };
+}
+
+function commandPlaceholders(template: JobTemplate): (Placeholder & { readonly around: string })[] {
+  const { command } = template;
+  return placeholdersIn(command, template).map((each) => ({
+    ...each,
+    around: aroundOf(command.slice(0, each.index)),
+  }));
 }
 
 function columnProblem({ text, key }: Placeholder, { names, values }: JobValues): string | undefined {
