@@ -18,7 +18,9 @@ interface Manifest {
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const packages = join(root, 'packages');
-const output = join(root, 'dist/npm');
+/** An argument names a new folder to write instead, for a check that runs beside the users of dist/npm. */
+const newFolder = process.argv[2];
+const output = newFolder ?? join(root, 'dist/npm');
 
 /** The page of the repository. */
 const home = homeOf(
@@ -26,7 +28,7 @@ const home = homeOf(
 );
 if (home === undefined) console.log('git has no remote "origin": the packages will name no repository');
 
-rmSync(output, { recursive: true, force: true });
+if (newFolder === undefined) rmSync(output, { recursive: true, force: true });
 await writePackage('sctp');
 await writePackage('opentelemetry');
 const optionalPeers = ['koffi', 'piscina', 'vega', 'vega-lite'];

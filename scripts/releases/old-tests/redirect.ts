@@ -1,0 +1,36 @@
+// Leads the old tests' imports of sources, which are not there, to today's code.
+import { dirname, join, relative } from 'node:path';
+import type { Plugin } from 'vitest/config';
+import { oldExitCodes, repository } from './install.ts';
+
+/** What users can reach, by its name or its source in a release, and the packed file for it. */
+const packed: Readonly<Record<string, string>> = {
+  rserpool: 'rserpool/dist/index.js',
+  'packages/rserpool/src/index.ts': 'rserpool/dist/index.js',
+  'packages/rserpool/src/rserpool-error.ts': 'rserpool/dist/index.js', // so that inner sources throw the same class
+  'packages/rserpool/src/testing.ts': 'rserpool/dist/testing.js',
+  'packages/gateway/src/agent.ts': 'rserpool/dist/agent.js',
+  'packages/cli/src/main.ts': 'rserpool/dist/bundle/index.js',
+  'packages/opentelemetry/src/index.ts': '@rserpool/opentelemetry/dist/index.js',
+};
+
+/** Inner sources that have moved since a release. */
+const moved: Readonly<Record<string, string>> = {
+  'packages/run/src/client/run-jobs.ts': 'packages/run/src/client/pool-run.ts',
+};
+
+/** Inner sources, which no packed file exports, come from this work tree. They too get the packed library. */
+export function redirectSources(project: string, release: string): Plugin {
+  return {
+    name: 'redirect-sources',
+    enforce: 'pre',
+    resolveId(target, importer = '') {
+      const root = importer.startsWith(project) ? join(project, release) : repository;
+      const path = target.startsWith('.') ? relative(root, join(dirname(importer), target)) : target;
+      const file = packed[path];
+      if (file !== undefined) return join(project, 'node_modules', file);
+      const isMissing = root !== repository && /^packages\/[^/]+\/src\//.test(path) && path !== oldExitCodes;
+      return isMissing ? join(repository, moved[path] ?? path) : undefined;
+    },
+  };
+}
