@@ -77,14 +77,13 @@ export class TestRunner implements AsyncDisposable {
 }
 
 function configure(project: string, release: Release): TestProjectInlineConfiguration {
-  if (process.env['CPU']) process.getBuiltinModule('node:fs').cpSync('/tmp/ot/cpu.mjs', join(project,'cpu.mjs')); // CPUHACK
   return {
     plugins: [redirectSources(project, release)],
     test: {
       name: release,
       root: join(project, release),
       env: environments[release] ?? {},
-      setupFiles: ['scripts/property-tests.ts', ...(process.env['CPU'] ? [join(project,'cpu.mjs')] : [])],
+      setupFiles: ['scripts/property-tests.ts'],
       testTimeout: 120_000, // as in the releases: it only ends what hangs
       hookTimeout: 120_000,
       // Node loads these faster than Vitest does, and they do not import the library.
