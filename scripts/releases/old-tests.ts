@@ -40,7 +40,9 @@ process.exit(options['in-namespace'] ? await judgeInFolder() : restartInNamespac
 function restartInNamespace(): number {
   const asRoot = process.getuid?.() === 0 ? [] : ['--map-root-user'];
   const script = [process.execPath, ...process.execArgv, ...process.argv.slice(1), '--in-namespace'];
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('RSERPOOL_')));
+  const env = Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !name.startsWith('RSERPOOL_')),
+  );
   const args = ['--net', ...asRoot, 'sh', '-c', `${networkSetup} && exec "$@"`, 'sh', ...script];
   const { status, error } = spawnSync('unshare', args, { env, stdio: 'inherit' });
   if (error !== undefined) refuse(`cannot make a network namespace: ${error.message}`);
@@ -72,7 +74,10 @@ async function judgeInFolder(): Promise<number> {
   return problems.length === 0 ? 0 : 1;
 }
 
-async function failuresAmong(runner: TestRunner, some: readonly TestFile[]): Promise<Map<TestFile, string[]>> {
+async function failuresAmong(
+  runner: TestRunner,
+  some: readonly TestFile[],
+): Promise<Map<TestFile, string[]>> {
   const failed = new Map<TestFile, string[]>();
   for (const [file, result] of await runner.run(some)) {
     const problems = problemsOf(file, result, acceptedFailures);

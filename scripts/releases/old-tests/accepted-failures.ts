@@ -15,7 +15,8 @@ export const acceptedFailures: readonly AcceptedFailure[] = [
     test: 'loads are fractions wherever applications see them, and a wrong update harms nothing',
     error: 'options.test.ts:81',
     kind: 'corrected wrong result',
-    reason: "A load of 2 was an error, although programs of 98d3a0a count in the wire's units. It is a warning.",
+    reason:
+      "A load of 2 was an error, although programs of 98d3a0a count in the wire's units. It is a warning.",
   },
   {
     file: '6cb51ea1 run/trust',
@@ -36,21 +37,24 @@ export const acceptedFailures: readonly AcceptedFailure[] = [
     test: 'a job that starts itself again and again ends with all its processes',
     error: 'Cannot read properties of undefined',
     kind: 'test of internals',
-    reason: "It calls JobProcesses with its former parameters. 1cb8fd47's version of the test has the same case.",
+    reason:
+      "It calls JobProcesses with its former parameters. 1cb8fd47's version of the test has the same case.",
   },
   {
     file: '6cb51ea1 run/jobs',
     test: 'whose fault it was > --halt: after too many failures no job begins, and with `now` none is waited for',
     error: 'expected [ 2, 1, 1, 7, 1 ] to deeply equal [ 2, 1, 1, 7, 3 ]',
     kind: 'test of internals',
-    reason: 'It calls JobQueue, below the switch. The command waits for three failures when the switch is set.',
+    reason:
+      'It calls JobQueue, below the switch. The command waits for three failures when the switch is set.',
   },
   {
     file: '6cb51ea1 rserpool/serving',
     test: 'a server that joins gets its share of the sessions, and their states with them',
     error: 'Test timed out',
     kind: 'test of internals',
-    reason: "It counts a server's connections in `sessions`, and a client's sessions share one. `state.sessions` counts them.",
+    reason:
+      "It counts a server's connections in `sessions`, and a client's sessions share one. `state.sessions` counts them.",
   },
   {
     file: '6cb51ea1 cli/run',
@@ -64,7 +68,8 @@ export const acceptedFailures: readonly AcceptedFailure[] = [
     test: 'a registrar, two elements and their users > docs/metrics.md lists every metric',
     error: 'mismatched',
     kind: 'test of internals',
-    reason: 'It compares the old manual with all metrics, and there are more now. The surface check keeps their names.',
+    reason:
+      'It compares the old manual with all metrics, and there are more now. The surface check keeps their names.',
   },
   {
     file: '6cb51ea1 cli/command-line',

@@ -19,9 +19,17 @@ test('a file is as expected if only the listed tests fail', () => {
 
 test.each<[string, Partial<FileResult>, string]>([
   ['an unlisted failure', { tests: [{ ...passed, errors: ['got 3'] }, listed] }, "'other': got 3"],
-  ['another failure of a listed test', { tests: [passed, { ...listed, errors: ['got 3'] }] }, "'listed': got 3"],
+  [
+    'another failure of a listed test',
+    { tests: [passed, { ...listed, errors: ['got 3'] }] },
+    "'listed': got 3",
+  ],
   ['a listed test that passes', { tests: [passed, { ...listed, errors: [] }] }, "'listed' passes"],
-  ['a listed test that is gone', { tests: [passed, passed] }, "'listed' is an accepted failure, but did not run"],
+  [
+    'a listed test that is gone',
+    { tests: [passed, passed] },
+    "'listed' is an accepted failure, but did not run",
+  ],
   ['a test that did not run', { tests: [listed] }, 'expected 2 tests to run, got 1'],
   ['an error outside the tests', { errors: ['a hook threw'] }, 'a hook threw'],
 ])('%s is a problem', (_, result, problem) => {

@@ -39,7 +39,8 @@ export function problemsOf(
 ): string[] {
   const accepted = acceptedFailures.filter((entry) => entry.file === nameOf(file));
   const problems = [...errors];
-  if (tests.length < file.testCount) problems.push(`expected ${file.testCount} tests to run, got ${tests.length}`);
+  if (tests.length < file.testCount)
+    problems.push(`expected ${file.testCount} tests to run, got ${tests.length}`);
   for (const test of tests) {
     const entry = accepted.find((one) => one.test === test.name);
     if (entry !== undefined && test.errors.length === 0)
@@ -48,12 +49,16 @@ export function problemsOf(
       if (entry === undefined || !error.includes(entry.error)) problems.push(`'${test.name}': ${error}`);
   }
   for (const { test } of accepted)
-    if (!tests.some(({ name }) => name === test)) problems.push(`'${test}' is an accepted failure, but did not run`);
+    if (!tests.some(({ name }) => name === test))
+      problems.push(`'${test}' is an accepted failure, but did not run`);
   return problems.map((problem) => `${nameOf(file)}: ${problem}`);
 }
 
 /** Entries that no result will ever be held against. */
-export function strayEntries(acceptedFailures: readonly AcceptedFailure[], files: readonly TestFile[]): string[] {
+export function strayEntries(
+  acceptedFailures: readonly AcceptedFailure[],
+  files: readonly TestFile[],
+): string[] {
   return acceptedFailures
     .filter(({ file }) => !files.map(nameOf).includes(file))
     .map(({ file, test }) => `${file}: '${test}' is an accepted failure, but its file is not chosen`);

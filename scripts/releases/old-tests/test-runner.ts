@@ -45,7 +45,9 @@ export class TestRunner implements AsyncDisposable {
       watch: false,
       maxWorkers: 4, // the tests mostly wait
       reporters: [{ onTestModuleEnd }],
-      projects: [...new Set(files.map(({ release }) => release))].map((release) => configure(project, release)),
+      projects: [...new Set(files.map(({ release }) => release))].map((release) =>
+        configure(project, release),
+      ),
     });
     await vitest.standalone();
     return new TestRunner(vitest, project);
@@ -66,7 +68,13 @@ export class TestRunner implements AsyncDisposable {
       const unhandled = (unhandledErrors as ReportedError[]).filter(
         ({ VITEST_TEST_PATH: origin = '' }) => origin === path || !paths.includes(origin),
       );
-      results.set(file, resultOf(testModules.find(({ moduleId }) => moduleId === path), unhandled));
+      results.set(
+        file,
+        resultOf(
+          testModules.find(({ moduleId }) => moduleId === path),
+          unhandled,
+        ),
+      );
     }
     return results;
   }
