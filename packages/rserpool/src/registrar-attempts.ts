@@ -86,7 +86,8 @@ export class RegistrarAttempts {
     const address = this.#network.addressOf(remote);
     let phase: 'opening' | 'up' | 'answering' = 'opening';
     const isFirst = !this.#outcomes.has(address);
-    this.#unreached.set(address, remote);
+    // A registrar that was reached before counts as unreached only when this attempt has failed.
+    if (isFirst) this.#unreached.set(address, remote);
     this.#note(address, this.#outcomes.get(address) ?? noAnswer);
     const tryOtherProtocol = (): void => {
       otherProtocolTimer.cancel();
@@ -115,6 +116,7 @@ export class RegistrarAttempts {
       },
       onDown: (reason) => {
         denial ??= channel().denial;
+        if (phase === 'opening') this.#unreached.set(address, remote);
         if (phase === 'answering') this.#deniedPools.clear();
         if (denial !== undefined) this.#note(address, denial);
         else if (phase === 'up') this.#note(address, closedAtOnce);
