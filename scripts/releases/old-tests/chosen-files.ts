@@ -1,12 +1,12 @@
 // Which test files of the releases run, and how many tests each has.
 //
 // Left out are:
-// - tests of inner modules, which users cannot reach: most of `run`, `gateway` and `cli`, and all packages below the library;
+// - files that test only inner modules, and the packages other than those below;
 // - most files of 6cb51ea1 that 1cb8fd47 has unchanged, unless the switch for 0.1 concerns their subject;
 // - `rserpool/mistakes`, a single snapshot of the wording of all messages, which any better message would fail;
-// - files that need other programs, several machines or an older release's build;
-// - for their CPU time, the commands' tests of `demo`, `dashboard`, `decode`, `sim`, terminals, transports, certificates and
-//   rotation, and the library's tests of killed servers in 1cb8fd47.
+// - files that need other servers, GNU parallel, several machines or the build of an older release;
+// - for their CPU time, the tests of the commands `demo`, `dashboard`, `decode` and `sim`, of terminals, transports,
+//   certificates and rotation, and 1cb8fd47's tests of killed servers.
 import type { Release } from '@rserpool/testkit/releases';
 import type { TestFile } from './judge.ts';
 
