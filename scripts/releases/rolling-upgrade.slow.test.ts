@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
-import { afterAll, afterEach, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { CliProcess } from '../../packages/cli/test/cli-process.ts';
 import { cleanUp, current, project } from './project.ts';
 
@@ -156,11 +156,11 @@ onLinux('a rolling upgrade of run under load', () => {
 });
 
 onLinux('a rolling upgrade that skips a release', () => {
-  afterEach(cleanUp);
+  afterAll(cleanUp);
 
-  test.each(['SCTP', 'TLS'])(
+  test.concurrent.for(['SCTP', 'TLS'])(
     'from the first release and its key files, over %s: no ping is lost',
-    async (transport) => {
+    async (transport, { expect }) => {
       const files = project(current, '98d3a0a/files');
       const tls = transport === 'TLS' ? ['--tls-psk-file', join(files, 'tls-keys.txt')] : [];
       const { registrars, flags: where } = await registrarPair(tls);

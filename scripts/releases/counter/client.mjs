@@ -18,7 +18,7 @@ async function count([pool, note], index) {
     equal(await doublers.double({ value: expected }), 2 * expected);
     if (name !== server) console.log(`session ${index} at ${name}`);
     server = name;
-    await sleep(10);
+    await sleep(15);
   }
 }
 
