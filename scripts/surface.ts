@@ -45,7 +45,7 @@ const unpacked = new Set(modules.filter(({ isPacked }) => !isPacked).map(({ name
 const offered = present.filter(([owner]) => !unpacked.has(owner.split(' ')[0] ?? ''));
 const added = without(offered, [...promised, ...withdrawn]);
 
-if (add) writeFileSync(report, heading + reportText(without([...promised, ...added], withdrawn)));
+if (add) writeFileSync(report, heading + reportText([...promised, ...added]));
 else {
   const gone = without(promised, [...present, ...withdrawn]);
   const changed: string[] = [];

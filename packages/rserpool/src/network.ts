@@ -223,7 +223,7 @@ export class Network {
     return `${scheme}://${addressText(transport)}${udp}`;
   }
 
-  /** What to add to a message about endpoints that cannot be reached; empty if there is nothing to say. */
+  /** What to add to a message about endpoints that cannot be reached; empty if there is nothing to say. @internal */
   adviceOn(unreached: readonly Protocol[]): string {
     return this.#choice.sctp === 'sctp-udp' && unreached.some(({ protocol }) => protocol === 'sctp')
       ? "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere"
