@@ -51,7 +51,7 @@ describe('with the switch', () => {
   });
 
   test('a value that would escape from quotes is refused all the same', async () => {
-    const options = { compatibility: '0.1', words: ['m "{v}"', '::::', 'table'] };
+    const options: Sweep = { compatibility: '0.1', words: ['m "{v}"', '::::', 'table'] };
     await expect(left('$(id),1\n', options)).rejects.toThrow('the shell would take a value for code');
   });
 
