@@ -11,9 +11,9 @@ import { nameOf, problemsOf, strayEntries } from './old-tests/judge.ts';
 import type { TestFile } from './old-tests/judge.ts';
 import { TestRunner } from './old-tests/test-runner.ts';
 
-const help = `Usage: npx tsx scripts/releases/old-tests.ts [--only TEXT]...
+const help = `Usage: npm run test:releases -- [--only TEXT]...
 
-Runs the tests of earlier releases against the packed build of this tree. Run "npm run build" before.
+Runs the tests of earlier releases against the packed build of this tree.
 It needs Linux, for a network namespace, and a clone with its history.
 
   --only TEXT   only files whose name has this text, such as "6cb51ea1 rserpool/calls"
