@@ -3,7 +3,8 @@ import type { LaterCallMembers, NamedContext } from '../compatibility/hand-made-
 /* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
 /**
  * What a handler may want to know of its call. Declare what your {@link ServerHook} adds: `declare module 'rserpool' { interface Call { … } }`.
- *
+ */
+/*!
  * @ts-ignore A base may be a type parameter, and what an application declares replaces an inherited member. */
 export interface Call<Context = unknown, Named extends object = NamedContext<Context>>
   extends Named, LaterCallMembers<Context> {

@@ -6,24 +6,23 @@ export type AnyIfCompared<Called, T> = Called extends true ? T : Called;
 export type UnknownIfCompared<Called, T> = Called extends true ? T : unknown;
 
 // Second rule: a member that is declared twice has the type of its first declaration, and may be left out if the second one says so. The
-// directives stand in doc comments, since only those reach the declaration files.
+// directives stand in pinned comments, which reach the declaration files but not the reference of the API.
 
 /** What a Call has since 0.2. Handlers always get these. */
 export interface LaterCallMembers<Context> {
-  /**
-   * The option `context` of `serve`.
-   *
+  /** The option `context` of `serve`. */
+  /*!
    * @ts-expect-error declared twice */
   readonly context: Context;
-  /**
-   * When the caller gives up, as `Date.now()` counts; may be Infinity.
-   *
+  /** When the caller gives up, as `Date.now()` counts; may be Infinity. */
+  /*!
    * @ts-expect-error declared twice */
   readonly deadline: number;
   /**
    * Items of this stream that the caller has from an earlier run. A handler that reads this before its first item must leave them out. Other
    * handlers must yield them again.
-   *
+   */
+  /*!
    * @ts-expect-error declared twice */
   readonly received: number;
   /** The name that the caller has proven by TLS. */
@@ -31,11 +30,14 @@ export interface LaterCallMembers<Context> {
 }
 
 export interface LaterCallMembers<Context> {
-  /** @ts-expect-error declared twice */
+  /*!
+   * @ts-expect-error declared twice */
   readonly context?: Context;
-  /** @ts-expect-error declared twice */
+  /*!
+   * @ts-expect-error declared twice */
   readonly deadline?: number;
-  /** @ts-expect-error declared twice */
+  /*!
+   * @ts-expect-error declared twice */
   readonly received?: number;
 }
 
