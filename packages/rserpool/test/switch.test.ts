@@ -68,7 +68,7 @@ test('the variable reaches both sides of a test pool, and tokens still work', as
   vi.stubEnv('RSERPOOL_COMPATIBILITY', '0.1');
   await using boxes = await testPool(Box, { log: current.silent });
   const box = boxes.session();
-  await box.keep({ name: undefined, tags: new Set([1]), price: new Money(5) });
+  await box.keep({ name: undefined, tags: new Map([[1, 2]]), price: new Money(5) });
   expect(await boxes.session({ from: await box.save() }).get()).toStrictEqual({ tags: {}, price: '0.05' });
   await box.stamp();
   await boxes.crashServers();

@@ -117,15 +117,22 @@ function slotAt(root: object, path: Path): Slot {
  * @param refusal makes the error for a value whose content JSON would drop or garble, such as a Map
  */
 export function jsonCopy(value: unknown, refusal: (what: string) => Error): unknown {
-  const json = JSON.stringify(value, (_, member: unknown) => {
+  const json = JSON.stringify(value, function (this: Record<string, unknown>, key, member: unknown) {
     const isRich = typeof member === 'object' || typeof member === 'bigint';
     if (isRich && withoutJson.has(tagOf(member))) throw refusal(tagOf(member));
+    // Some libraries, such as Vega-Lite, give every Set a `toJSON` for their own use.
+    const given = this[key];
+    if (given !== member && isPlainCollection(given)) throw refusal(tagOf(given));
     return member;
   }) as string | undefined;
   return json === undefined ? undefined : JSON.parse(json);
 }
 
 const withoutJson = new Set(['BigInt', 'Map', 'Set', 'Uint8Array', 'ArrayBuffer']);
+
+function isPlainCollection(value: unknown): boolean {
+  return value instanceof Object && (value.constructor === Set || value.constructor === Map);
+}
 
 export function tagOf(value: unknown): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);

@@ -1,9 +1,9 @@
 import { inspect } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { fieldsOf, shapeOf } from '../../src/calls/state-fields.ts';
-import { decodeText, encodeValue, essenceOf } from '../../src/calls/values.ts';
+import { decodeText, encodeValue, essenceOf, forOldClient } from '../../src/calls/values.ts';
 import { anyValue } from './any-value.ts';
 
 const travelled = <T>(value: T): T => (decodeText(String(encodeValue([value]))) as [T])[0];
@@ -97,4 +97,14 @@ test.each([
   '[]\t[["set",[""]],["set",[""]]]',
 ])('notes that do not fit their JSON are refused: %s', (text) => {
   expect(() => decodeText(text)).toThrow();
+});
+
+test('a client of 0.1 is refused a Set, also if a library has given all sets a toJSON', () => {
+  const before = Object.getOwnPropertyDescriptor(Set.prototype, 'toJSON');
+  Reflect.set(Set.prototype, 'toJSON', () => 'a text');
+  onTestFinished(() => {
+    Reflect.deleteProperty(Set.prototype, 'toJSON');
+    if (before !== undefined) Reflect.defineProperty(Set.prototype, 'toJSON', before);
+  });
+  expect(() => forOldClient(encodeValue({ tags: new Set([1]) }))).toThrow('cannot receive this Set');
 });
