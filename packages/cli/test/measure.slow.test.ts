@@ -28,9 +28,6 @@ async function started(...options: string[]) {
   await run.line('Warm-up', 'stderr');
   const sites = processes().flatMap(([pid = 0, parent]) => (parent === run.pid ? [pid] : []));
   expect(sites).toHaveLength(7);
-  // The first child has traffic, and the last ones wait as spares. /proc sorts as text, and identifiers wrap around.
-  const startOrder = (pid: number) => (pid - run.pid) >>> 0;
-  sites.sort((a, b) => startOrder(a) - startOrder(b));
   const left = () => processes().filter(([pid = 0]) => sites.includes(pid));
   // Through a shell, because a run that is refused earlier has no such process any more.
   const signalOne = (signal: string) => spawnSync('sh', ['-c', `kill -${signal} ${sites[0]}`]);
@@ -56,11 +53,12 @@ describe.skipIf(process.platform !== 'linux')('measure', { timeout: 300_000 }, (
   test('refuses a run in which a process gets no processor, and prints no figures', async () => {
     const { run, left, signalOne } = await started('--phase', '20');
     signalOne('STOP');
-    await new Promise((resolve) => setTimeout(resolve, 3_000));
+    await new Promise((resolve) => setTimeout(resolve, 4_000));
     signalOne('CONT');
     const { code, stdout, stderr } = await run.end();
     expect([code, stdout, left()]).toEqual([ExitCode.failure, '', []]);
-    expect(stderr).toMatch(/too busy: in "Warm-up", packets were [\d.]+ ms late/);
+    // On a busy machine, the packets can be too late before that.
+    expect(stderr).toMatch(/too busy: in "Warm-up", (a process stood still for|packets were) [\d.]+ ms/);
   });
 
   test('fails if one of its processes dies', async () => {

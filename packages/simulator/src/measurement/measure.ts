@@ -39,6 +39,8 @@ const failingElements = 2;
 /** For anything that a site is asked to do, but for its requests. */
 const patienceMs = 60_000;
 const lookEveryMs = 1_000;
+/** A process that stands still for this many times the allowed lateness spoils a phase. Its few packets would vanish in the mean. */
+const stallFactor = 250;
 
 /**
  * Runs the five phases on real sockets. No process is left when it settles.
@@ -127,8 +129,12 @@ class Run {
     const budget = new LatenessBudget(maxLatenessMs, lengthMs);
     do {
       await this.#within('a timer', setTimeout(Math.max(0, Math.min(lookEveryMs, lengthMs - passedMs()))));
+      const askedAtMs = machineTimeMs();
       const asked = this.#sites.filter(({ isKilled }) => !isKilled).map((site) => site.call('takeLateness'));
       for (const lateness of await this.#within('a site', Promise.all(asked))) budget.add(lateness);
+      const stallMs = machineTimeMs() - askedAtMs;
+      if (stallMs > stallFactor * maxLatenessMs)
+        throw refuse(`a process stood still for ${Math.round(stallMs)} ms`);
       if (budget.isSpent(passedMs()))
         throw refuse(
           `packets were ${budget.meanMs.toFixed(1)} ms late on average (limit ${maxLatenessMs} ms)`,
