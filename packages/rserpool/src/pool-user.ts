@@ -125,6 +125,8 @@ export interface PoolUserEvents {
 /**
  * A client of pools: finds their elements and opens sessions. A process needs only one. `resolve` and `reportFailure` are the
  * primitives of RFC 5352 sections 6.9.1 and 6.9.2.
+ *
+ * The file is long because it has the whole public interface with its options, and the start and end of the engine behind it.
  */
 export class PoolUser extends EventEmitter<PoolUserEvents> {
   readonly #options: Given<PoolUserOptions>;
