@@ -1,8 +1,17 @@
 // `rserpool run` among other accounts, broken machines and processes of the release before.
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { lacks } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -85,6 +94,33 @@ describe.skipIf(lacks(whyNoMounts))('in a lab', () => {
       expect(told).toContain('could not run on full (no space left');
     },
   );
+
+  test.each([
+    ['the element', ':'],
+    ['the job that filled it', 'sleep 2; rm big'],
+  ])('a job that met a full disk runs again, although %s has made room since', async (_, cleanUp) => {
+    const folder = mkdtempSync(join(root, 'room-'));
+    const [pool, small] = [basename(folder), join(folder, 'small')];
+    mkdirSync(small);
+    await serve(pool, [], after(`mount -t tmpfs -o size=400k none ${small}; export TMPDIR=${small}`));
+    // The first attempts take turns by means of files; the later ones only write their result.
+    const script = `
+      reached() { touch ${folder}/$1; }
+      await() { until [ -e ${folder}/$1 ]; do sleep 0.01; done; }
+      if [ $1 = filler ] && [ ! -e ${folder}/full ]; then
+        await started; cat /dev/zero >big; ln -s "$PWD/big" ${folder}/big; reached full; await written; ${cleanUp}
+      elif [ ! -e ${folder}/full ]; then
+        reached started; await full; printf %0100000d 1 >$1.out; reached written
+        while [ -e ${folder}/big ]; do sleep 0.01; done; exit 0
+      fi
+      printf %0100000d 1 >$1.out`;
+    writeFileSync(join(folder, 'script'), script);
+    const words = ['--return', '{}.out', `sh ${folder}/script`, ':::', 'filler', 'writer'];
+    const client = run(pool, words, after(`cd ${folder}`));
+    expect(await client.end(), client.stderr).toMatchObject({ code: 0 });
+    expect(statSync(join(folder, 'writer.out')).size).toBe(100_000);
+    expect(client.stderr).toContain('no space left');
+  });
 
   test('only the owner runs jobs, with either release, unless all accounts are allowed', async () => {
     await Promise.all([serve('Own', []), serve('Local', ['--allow-local'])]);

@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { ConversationEnd, environmentSchema, parseText } from '../conversation.ts';
 import type { InputFile } from '../conversation.ts';
 import { restoreLayout, withoutLinked } from '../file-tree.ts';
-import { removeFolder } from './scratch-space.ts';
+import { removeFolder } from './disk-space.ts';
 import type { FileStore } from './file-store.ts';
 import type { JobProcesses, ProcessEnd } from './job-processes.ts';
 

@@ -1,8 +1,9 @@
-import { constants, existsSync, rmSync } from 'node:fs';
+import { constants, existsSync } from 'node:fs';
 import { copyFile, mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { InputFile } from '../conversation.ts';
 import { restoreAttributes } from '../file-tree.ts';
+import { removeFile } from './disk-space.ts';
 
 /** Input files that an element keeps for further jobs. With more, those go first that were not used for the longest time. */
 const maxStoredBytes = 8_589_934_592;
@@ -88,7 +89,7 @@ export class FileStore {
     } catch (thrown) {
       for (const file of missing) {
         this.#files.delete(file.sha256);
-        rmSync(this.pathOf(file), { force: true });
+        removeFile(this.pathOf(file));
       }
       throw thrown;
     }
@@ -111,7 +112,7 @@ export class FileStore {
       if (storedBytes <= keptBytes) return;
       storedBytes -= file.sizeBytes;
       this.#files.delete(sha256);
-      rmSync(join(this.#folder, sha256), { force: true });
+      removeFile(join(this.#folder, sha256));
     }
   }
 }

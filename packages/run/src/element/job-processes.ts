@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobEnd, JobRequest } from '../conversation.ts';
+import { withRoom } from './disk-space.ts';
 import { startKeeper } from './keeper.ts';
 import { newLauncher } from './launcher.ts';
 import {
@@ -44,6 +45,8 @@ export interface ProcessEnd extends Pick<JobEnd, 'exitCode' | 'signal' | 'runtim
   readonly unfinished?: readonly string[] | undefined;
 }
 
+type ProcessRequest = Pick<JobRequest, 'command' | 'variables' | 'timeMs' | 'memoryBytes' | 'killsAtOnce'>;
+
 interface Surroundings {
   readonly folder: string;
   readonly signal: AbortSignal;
@@ -56,6 +59,7 @@ interface Surroundings {
 
 /** The processes of an element's jobs. Nothing is left of them when a job ends, or when the element dies. */
 export class JobProcesses {
+  readonly #folder: string;
   readonly #limits: typeof defaultLimits;
   readonly #mark = `${marker}=${randomBytes(12).toString('hex')}`;
   readonly #jobs = new Map<string, RunningJob>();
@@ -68,13 +72,18 @@ export class JobProcesses {
 
   /** @param folder removed when this process is gone */
   constructor(folder: string, limits: Partial<typeof defaultLimits> = {}) {
+    this.#folder = folder;
     this.#limits = { ...defaultLimits, ...limits };
     this.#tellKeeper = startKeeper(this.#mark, folder);
   }
 
-  /** Runs a command in a shell. */
-  async run(
-    request: Pick<JobRequest, 'command' | 'variables' | 'timeMs' | 'memoryBytes' | 'killsAtOnce'>,
+  /** Runs a command in a shell. @throws if the element's disk was full meanwhile */
+  run(request: ProcessRequest, surroundings: Surroundings): Promise<ProcessEnd> {
+    return withRoom(this.#folder, () => this.#run(request, surroundings));
+  }
+
+  async #run(
+    request: ProcessRequest,
     { folder, signal, stdin = '/dev/null', onOutput, tell = () => undefined }: Surroundings,
   ): Promise<ProcessEnd> {
     const { command, timeMs = Infinity, memoryBytes = Infinity, killsAtOnce = false } = request;

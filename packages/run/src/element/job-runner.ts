@@ -1,14 +1,14 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Conversation, InputFile, JobRequest } from '../conversation.ts';
 import { receiveFile, sendFile } from '../file-transfer.ts';
 import { restoreLayout, withoutLinked } from '../file-tree.ts';
+import { removeFile, removeFolder } from './disk-space.ts';
 import { Environments } from './environments.ts';
 import { FileStore } from './file-store.ts';
 import { findResults, noResults, stampFiles } from './job-folder.ts';
 import { JobProcesses } from './job-processes.ts';
-import { removeFolder } from './scratch-space.ts';
 import type { ScratchSpace } from './scratch-space.ts';
 
 /** Whom a job is for. */
@@ -52,7 +52,7 @@ export class JobRunner {
       const variables = { ...(request.sharesTmpdir !== true && { TMPDIR: temporary }), ...request.variables };
       await this.#execute({ ...request, variables }, folder, stdin, user);
     } finally {
-      if (stdin !== undefined) rmSync(stdin, { force: true });
+      if (stdin !== undefined) removeFile(stdin);
       await Promise.all([folder, temporary].map(removeFolder));
     }
   }
@@ -100,7 +100,6 @@ export class JobRunner {
         for await (const part of output) await conversation.sendData(kind, part as Buffer); // there is no encoding
       },
     });
-    this.#scratch.checkRoom(); // many programs do not notice that they could not write
     const hasSucceeded = end.exitCode === 0 && end.signal === 0 && end.exceeded === undefined;
     const results = hasSucceeded ? await findResults(folder, returns, before, unfinished, tell) : noResults;
     await conversation.sendControl({ type: 'ended', ...end, ...results });

@@ -1,14 +1,10 @@
-import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { lstatSync, mkdirSync, rmdirSync, statfsSync, statSync, writeFileSync } from 'node:fs';
-import { rm } from 'node:fs/promises';
+import { lstatSync, mkdirSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../errors.ts';
 import { ownerKeyBytes, ownerKeyName } from '../owner-key.ts';
-
-/** A disk with less counts as full. */
-const leastFreeBytes = 65_536;
+import { checkRoom } from './disk-space.ts';
 
 /** The private folder of an element. Systems clean their temporary folders, and disks fill up, so it is looked after. */
 export class ScratchSpace {
@@ -37,36 +33,15 @@ export class ScratchSpace {
     return folder;
   }
 
-  /** @throws if the disk is full */
-  checkRoom(): void {
-    const { blocks, bavail, bsize, files, ffree } = statfsSync(this.folder);
-    // Some file systems count neither blocks nor inodes.
-    if ((blocks > 0 && bavail * bsize < leastFreeBytes) || (files > 0 && ffree === 0))
-      throw new Error(`no space left on the disk of ${this.folder}`);
-  }
-
   /** @returns why no job could run here, even after repairs */
   problem(): string | undefined {
     try {
       this.repair();
-      this.checkRoom();
+      checkRoom(this.folder);
       rmdirSync(this.newFolder());
       return undefined;
     } catch (thrown) {
       return messageOf(thrown);
     }
-  }
-}
-
-/** Removes what can be removed, also folders that a job has made read-only. */
-export async function removeFolder(folder: string): Promise<void> {
-  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 5 });
-  try {
-    rmdirSync(folder); // most are empty
-  } catch {
-    await remove().catch(async () => {
-      await new Promise((done) => execFile('chmod', ['-R', 'u+rwX', folder], done));
-      await remove().catch(() => undefined); // it is no reason to throw a result away
-    });
   }
 }

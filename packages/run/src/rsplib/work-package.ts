@@ -9,7 +9,7 @@ import type { Conversation } from '../conversation.ts';
 import { hashFile } from '../file-transfer.ts';
 import type { FileStore } from '../element/file-store.ts';
 import type { JobProcesses } from '../element/job-processes.ts';
-import { removeFolder } from '../element/scratch-space.ts';
+import { removeFolder } from '../element/disk-space.ts';
 
 /*
  * What RSPLIB's `scriptingclient` and an element tell each other:

@@ -1,0 +1,76 @@
+// Many programs do not notice that they could not write. So what a process leaves counts only if its disk had room all the time.
+import { execFile } from 'node:child_process';
+import { rmdirSync, rmSync, statfsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+
+/** A disk with less counts as full. */
+const leastFreeBytes = 65_536;
+/** Other programs free space too, and do not say so. */
+const lookIntervalMs = 100;
+
+/** The work that is running, by the folder whose disk it needs. A look that finds the disk full marks all of it. */
+const watched = new Map<string, Set<{ wasFull: boolean }>>();
+let looking: NodeJS.Timeout | undefined;
+
+function isFull(folder: string): boolean {
+  const { blocks, bavail, bsize, files, ffree } = statfsSync(folder);
+  // Some file systems count neither blocks nor inodes.
+  return (blocks > 0 && bavail * bsize < leastFreeBytes) || (files > 0 && ffree === 0);
+}
+
+function look(): void {
+  for (const [folder, works] of watched)
+    try {
+      if (isFull(folder)) for (const work of works) work.wasFull = true;
+    } catch {
+      // The folder is gone, which the check at the end of the work reports.
+    }
+}
+
+const noSpace = (folder: string): Error => new Error(`no space left on the disk of ${folder}`);
+
+/** @throws if the disk is full */
+export function checkRoom(folder: string): void {
+  if (isFull(folder)) throw noSpace(folder);
+}
+
+/** @throws if the disk is full before the work, after it, or was seen full meanwhile */
+export async function withRoom<T>(folder: string, run: () => Promise<T>): Promise<T> {
+  checkRoom(folder);
+  const work = { wasFull: false };
+  const works = watched.get(folder) ?? new Set();
+  watched.set(folder, works.add(work));
+  looking ??= setInterval(look, lookIntervalMs).unref();
+  try {
+    const result = await run();
+    if (work.wasFull || isFull(folder)) throw noSpace(folder);
+    return result;
+  } finally {
+    works.delete(work);
+    if (works.size === 0) watched.delete(folder);
+    if (watched.size === 0) {
+      clearInterval(looking);
+      looking = undefined;
+    }
+  }
+}
+
+/** Looks first, because the space that it frees would hide a full disk from other jobs. */
+export function removeFile(path: string): void {
+  look();
+  rmSync(path, { force: true });
+}
+
+/** Removes what can be removed, also folders that a job has made read-only. Looks first, as {@link removeFile} does. */
+export async function removeFolder(folder: string): Promise<void> {
+  look();
+  const remove = (): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 5 });
+  try {
+    rmdirSync(folder); // most are empty
+  } catch {
+    await remove().catch(async () => {
+      await new Promise((done) => execFile('chmod', ['-R', 'u+rwX', folder], done));
+      await remove().catch(() => undefined); // it is no reason to throw a result away
+    });
+  }
+}
