@@ -24,6 +24,8 @@ const pools = {
   files: connect<typeof files>('files'),
   folders: connect<typeof Folder>('folders'),
 };
+// Without a registrar, a client can only call the pools that it knows. On a slow machine, the warm-up ends before each has had its episode.
+void Promise.allSettled([pools.carts.session().save(), pools.files.echo(''), pools.folders.session().save()]);
 const shop = shopEpisodes(pools.carts, Cart, report);
 const file = fileEpisodes(pools);
 const examiner = new Examiner(report);
