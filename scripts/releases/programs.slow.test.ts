@@ -21,9 +21,9 @@ for (const name of releases) {
     test.each(readdirSync(new URL(programs, import.meta.url)))(
       '%s prints what it printed',
       async (program) => {
-        const [then, now] = await Promise.all(
-          [release, current].map((tree) => node(project(tree, programs), program)),
-        );
+        // One after the other, since a program may take a well-known port.
+        const then = await node(project(release, programs), program);
+        const now = await node(project(current, programs), program);
         expect(then).not.toBe('');
         expect(now).toBe(then);
       },
