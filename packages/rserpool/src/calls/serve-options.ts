@@ -30,6 +30,16 @@ export interface ServiceOptions<H = object, Context = never> {
    * such a stream waits at each `yield`, like a local generator.
    */
   readonly readAhead?: readonly string[] | undefined;
+  /**
+   * Of a class: gets an instance into which a stored state has been read, and brings it up to date in place. Fields that the class no longer
+   * has are still there: `if ('items' in state) { state.lines = state.items as Line[]; delete state.items; }`.
+   */
+  readonly migrate?: Migration<H>['migrate'] | undefined;
+}
+
+/** The compiler compares the parameters of a method both ways, so the options for one class still pass for `ServeOptions`, and back. */
+interface Migration<H> {
+  migrate(state: (H extends new () => infer Instance ? Instance : unknown) & Record<string, unknown>): void;
 }
 
 /** Options of {@link serve}; all are optional. */
@@ -79,6 +89,7 @@ export const serveChecks: Checks<ServeOptions> = {
   around: hookOrList,
   once: methodNames,
   readAhead: methodNames,
+  migrate: callback,
   key: text,
   maxTokenAgeMs: milliseconds,
   maxConcurrentCalls: number(1),

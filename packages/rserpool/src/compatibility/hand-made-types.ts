@@ -8,7 +8,7 @@ export type UnknownIfCompared<Called, T> = Called extends true ? T : unknown;
 // Second rule: a member that is declared twice has the type of its first declaration, and may be left out if the second one says so. The
 // directives stand in pinned comments, which reach the declaration files but not the reference of the API.
 
-/** What a Call has since 0.2. Handlers always get these. */
+/** What a Call has gained since 0.1. Handlers always get these. */
 export interface LaterCallMembers<Context> {
   /** The option `context` of `serve`. */
   /*!
@@ -25,6 +25,10 @@ export interface LaterCallMembers<Context> {
   /*!
    * @ts-expect-error declared twice */
   readonly received: number;
+  /** Commits the state so far, with the number of items that a stream has yielded. A later run of the call starts from there. */
+  /*!
+   * @ts-expect-error declared twice */
+  readonly checkpoint: () => Promise<void>;
   /** The name that the caller has proven by TLS. */
   readonly identity?: string | undefined;
 }
@@ -39,6 +43,9 @@ export interface LaterCallMembers<Context> {
   /*!
    * @ts-expect-error declared twice */
   readonly received?: number;
+  /*!
+   * @ts-expect-error declared twice */
+  readonly checkpoint?: () => Promise<void>;
 }
 
 /** Only programs since 0.2 name a context. Their Call requires it, so that `Pick` and other mapped types do too. */
