@@ -9,6 +9,8 @@ export interface CallFailure {
   readonly data?: unknown;
   /** Its handler has returned all the same, or may have had effects outside of the state. */
   readonly done?: 'yes' | 'perhaps' | undefined;
+  /** A server has sent it, so a handler may have chosen the code. */
+  readonly isReply?: true;
 }
 
 /** The codes of failures that do not come from a handler. */
@@ -57,6 +59,7 @@ export function failureOf(value: unknown): CallFailure {
     message: typeof message === 'string' ? message : 'the server did not say why',
     ...(data === undefined ? {} : { data }),
     ...(done === 'yes' || done === 'perhaps' ? { done } : {}),
+    isReply: true,
   };
 }
 

@@ -1,6 +1,16 @@
 import { inspect, types } from 'node:util';
 import type { CallFailure } from '@rserpool/core';
 
+/** Who has made an error. All copies of the package in a process share the symbol, and know each other's errors by it. */
+const origin = Symbol.for('rserpool.CallError');
+type Origin = 'application' | 'client' | 'server';
+
+/** The call that has failed. */
+interface FailedCall {
+  readonly target: { readonly pool: { readonly name: string } };
+  readonly method: string;
+}
+
 /**
  * Why a call failed. Throw one in a handler, and its caller gets it as it is. Of other errors the caller gets the message, with the code
  * 'failed'.
@@ -12,7 +22,15 @@ export class CallError extends Error {
   readonly code: string;
   /** What the handler added. */
   readonly data: unknown;
+  /** The pool of the call that has failed. An error that the application has made has none. */
+  declare pool?: string;
+  /** The method of that call. */
+  declare method?: string;
   readonly #done: Promise<boolean | undefined> | undefined;
+
+  static {
+    hide(this.prototype, origin, 'application');
+  }
 
   constructor(
     code: string,
@@ -33,16 +51,73 @@ export class CallError extends Error {
     return this.#done ?? Promise.resolve(false);
   }
 
+  /** Also the errors of another copy of the package are instances, but not of its subclasses. @internal */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (this !== CallError) return super[Symbol.hasInstance](value);
+    if (typeof value !== 'object' || value === null) return false;
+    // Releases up to 0.2 lack the symbol.
+    return origin in value || (types.isNativeError(value) && value.name === 'CallError' && 'done' in value);
+  }
+
   /** Whether an error, or one of its causes, is of a call that is not known to be undone. @internal */
   static mayBeDone(thrown: unknown, depth = 0): boolean {
-    if (thrown instanceof CallError && thrown.#done !== undefined) return true;
-    return thrown instanceof Error && depth < 10 && CallError.mayBeDone(thrown.cause, depth + 1);
+    if (!(thrown instanceof Error || thrown instanceof CallError) || depth > 10) return false;
+    // Only its own copy of the package can read a private field.
+    const Class: Partial<typeof CallError> = thrown.constructor;
+    const isOpen =
+      #done in thrown
+        ? thrown.#done !== undefined
+        : thrown instanceof CallError && Class.mayBeDone?.(thrown, depth + 1) !== false;
+    return isOpen || CallError.mayBeDone(thrown.cause, depth + 1);
   }
 
   /** @internal */
-  static from({ code, message, data }: CallFailure, done: boolean | undefined): CallError {
-    return new CallError(code, message, done === false ? { data } : { data, done: Promise.resolve(done) });
+  static from(failure: CallFailure, done: boolean | undefined, call?: FailedCall): CallError {
+    const { code, message, data, isReply } = failure;
+    const error = new CallError(
+      code,
+      message,
+      done === false ? { data } : { data, done: Promise.resolve(done) },
+    );
+    return call === undefined ? error : errorOfCall(call, error, isReply ? 'server' : 'client');
   }
+}
+
+/** Makes an error that of a call. */
+export function errorOfCall(call: FailedCall, error: CallError, madeBy: Origin = 'client'): CallError {
+  hide(error, 'pool', call.target.pool.name);
+  hide(error, 'method', call.method);
+  hide(error, origin, madeBy);
+  return withCallInStack(error);
+}
+
+/**
+ * An error is made where its answer is read from the network. This gives it the functions that await the running one instead, which V8
+ * finds by following promises. So calls that succeed pay nothing.
+ * @param running it and the frames above it are left out
+ */
+export function retraced(thrown: unknown, running: (...args: never) => unknown): unknown {
+  const madeBy = originOf(thrown);
+  if ((madeBy !== 'client' && madeBy !== 'server') || !Object.isExtensible(thrown)) return thrown;
+  Error.captureStackTrace(thrown as CallError, running);
+  return withCallInStack(thrown as CallError);
+}
+
+/** Undefined for other errors, and for those of releases up to 0.2. */
+export function originOf(thrown: unknown): Origin | undefined {
+  return thrown instanceof CallError ? (Reflect.get(thrown, origin) as Origin | undefined) : undefined;
+}
+
+function withCallInStack(error: CallError): CallError {
+  // An application's `Error.prepareStackTrace` may give anything.
+  if (typeof error.stack === 'string')
+    error.stack += `\n    at method '${error.method}' of pool '${error.pool}'`;
+  return error;
+}
+
+/** Not enumerable, since programs send their errors to browsers as JSON. */
+function hide(target: object, name: PropertyKey, value: string): void {
+  Object.defineProperty(target, name, { value, writable: true, configurable: true });
 }
 
 export function messageOf(thrown: unknown): string {

@@ -9,6 +9,7 @@ import type { StandardSchema } from './contracts.ts';
 import type { HandlerCall } from './handler-call.ts';
 import { isStream } from './hooks.ts';
 import type { ServerHook } from './hooks.ts';
+import { innerMessageOf, wouldMislead } from './inner-errors.ts';
 import type { Method } from './served-methods.ts';
 
 /** How a method is run. */
@@ -149,12 +150,13 @@ export class HandlerRun {
     const isUnknown = this.#call.hasEffects || this.#running !== undefined || CallError.mayBeDone(thrown);
     const perhaps = isUnknown ? 'perhaps' : undefined;
     const done = this.#hasReturned ? 'yes' : perhaps;
-    if (thrown instanceof CallError)
+    if (thrown instanceof CallError && !wouldMislead(thrown, this.#handler.target === undefined))
       return { code: thrown.code, message: thrown.message, data: thrown.data, done };
     const isObeying =
       types.isNativeError(thrown) && thrown.name === 'AbortError' && this.#call.signal.aborted;
     if (!isObeying)
       this.#handler.log('error', 'handler threw', { text: inspect(thrown), method: this.#call.method });
-    return { code: callFailures.failed, message: messageOf(thrown), done };
+    const message = thrown instanceof CallError ? innerMessageOf(thrown) : messageOf(thrown);
+    return { code: callFailures.failed, message, done };
   }
 }

@@ -1,4 +1,5 @@
 import { IncomingQueue } from '@rserpool/transport';
+import { retraced } from './call-error.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 
 /** What callers get: for most methods a promise of the result, for streams something to iterate over. */
@@ -42,7 +43,12 @@ export class ItemReader {
     };
     const answer = new Promise((resolve, reject) => {
       this.#onFirstItem = () => this.isIterated || resolve({ [Symbol.asyncIterator]: iterate });
-      result.then(resolve, reject);
+      const fail = (thrown: unknown): void => {
+        void handled.then(resolve); // never takes effect, but leads V8 from this function to those that await the answer
+        // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- a hook may throw anything
+        reject(this.call === undefined ? thrown : retraced(thrown, fail)); // without a try, it has its caller already
+      };
+      const handled = result.then(resolve, fail);
     }) as Answer;
     answer[Symbol.asyncIterator] = iterate;
     return answer;
@@ -60,13 +66,18 @@ export class ItemReader {
     );
     this.isIterated = true;
     this.call?.onAsked();
+    const next = async (): Promise<IteratorResult<unknown, undefined>> => {
+      this.asked++;
+      this.call?.onAsked();
+      try {
+        const item = await queue.next();
+        return item.done === true ? item : { done: false, value: item.value.value };
+      } catch (thrown) {
+        throw retraced(thrown, next);
+      }
+    };
     return {
-      next: async () => {
-        this.asked++;
-        this.call?.onAsked();
-        const next = await queue.next();
-        return next.done === true ? next : { done: false, value: next.value.value };
-      },
+      next,
       return: async () => {
         this.hasLeft = true;
         await this.call?.leave();

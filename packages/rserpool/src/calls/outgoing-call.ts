@@ -4,7 +4,7 @@ import type { CallAttempt, CallObserver, CallOutcome, FailoverReason, PendingCal
 import { ErrorCode } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
-import { CallError, messageOf } from './call-error.ts';
+import { CallError, errorOfCall, messageOf } from './call-error.ts';
 import type { CallRequest } from './call-request.ts';
 import { guarded } from './guarded.ts';
 import type { ClientCall } from './hooks.ts';
@@ -102,7 +102,7 @@ export class OutgoingCall implements CallObserver {
       return;
     const outcome = await this.outcome;
     if ('failure' in outcome && (paced === 'changed' || outcome.failure.code === callFailures.stateConflict))
-      throw CallError.from(outcome.failure, outcome.done);
+      throw CallError.from(outcome.failure, outcome.done, this.#request);
   }
 
   onAttempt(attempt: CallAttempt): void {
@@ -144,7 +144,8 @@ export class OutgoingCall implements CallObserver {
     if (this.#isSettled) return;
     this.#settle();
     if ('result' in outcome) this.#result.resolve(outcome.result);
-    else if ('failure' in outcome) this.#result.reject(CallError.from(outcome.failure, outcome.done));
+    else if ('failure' in outcome)
+      this.#result.reject(CallError.from(outcome.failure, outcome.done, this.#request));
     else {
       if (target.session !== undefined) target.pool.onSaved(target.session);
       this.#result.resolve(tokenOf(outcome.saved));
@@ -185,7 +186,8 @@ export class OutgoingCall implements CallObserver {
     if (this.#isSettled) return;
     const message = `${this.#request.method}: ${text}`;
     this.#settle();
-    this.#result.reject(new CallError(code, message, { done: this.outcome.then(doneOf), cause }));
+    const error = new CallError(code, message, { done: this.outcome.then(doneOf), cause });
+    this.#result.reject(errorOfCall(this.#request, error));
     if (this.#pending !== undefined) this.#pending.withdraw();
     else this.onEnd({ failure: { code, message }, done: this.#request.wasSent ? undefined : false });
   }

@@ -1,7 +1,7 @@
 import { TransportError } from '@rserpool/core';
 import { wrongArgument } from '../check-options.ts';
 import { ErrorCode } from '../rserpool-error.ts';
-import { CallError } from './call-error.ts';
+import { CallError, errorOfCall } from './call-error.ts';
 import { CallRequest, checkCallOptions } from './call-request.ts';
 import type { CallTarget } from './call-request.ts';
 import type { CallOptions } from './call-types.ts';
@@ -69,14 +69,20 @@ class RemoteMethods implements ProxyHandler<object> {
       request = new CallRequest(this.#parts, method, input, options);
     } catch (cause) {
       if (!(cause instanceof TransportError)) throw cause;
-      return failed(new CallError(ErrorCode.invalidArgument, `${method}: ${cause.message}`));
+      return this.#refuse(method, ErrorCode.invalidArgument, `${method}: ${cause.message}`);
     }
-    if (this.#parts.refusal !== undefined) return failed(this.#parts.refusal);
+    const { refusal } = this.#parts;
+    if (refusal !== undefined) return this.#refuse(method, refusal.code, refusal.message);
     request.isSave = isSave;
     if (this.#hooked !== undefined) return request.reader.answerOf(this.#hooked.make(request));
     const call = new OutgoingCall(request);
     call.begin();
     return request.reader.answerOf(call.result);
+  }
+
+  #refuse(method: string, code: string, message: string): Answer {
+    const error = errorOfCall({ target: this.#parts, method }, new CallError(code, message));
+    return new ItemReader().answerOf(Promise.reject(error));
   }
 
   #isLocal(name: string): boolean {
@@ -91,10 +97,6 @@ class RemoteMethods implements ProxyHandler<object> {
     if (session === undefined) await pool.close();
     else session.close();
   }
-}
-
-function failed(error: CallError): Answer {
-  return new ItemReader().answerOf(Promise.reject(error));
 }
 
 /** An object whose methods are calls. Looking at it makes none. */

@@ -1,0 +1,32 @@
+// What a handler's caller gets when a call inside the handler fails.
+import { callFailures } from '@rserpool/core';
+import { ErrorCode } from '../rserpool-error.ts';
+import { originOf } from './call-error.ts';
+import type { CallError } from './call-error.ts';
+
+const { tokenExpired, stateRefused, stateTooLarge, stateConflict } = callFailures;
+const { unknownMethod, needsSession, noState, oldServer, closed } = callFailures;
+const ofState: readonly string[] = [tokenExpired, stateRefused, stateTooLarge, stateConflict];
+const ofPool: readonly string[] = [unknownMethod, needsSession, noState, oldServer];
+/** Applications choose these too, and then mean something else. */
+const ofClient: readonly string[] = [closed, ErrorCode.accessDenied];
+
+/**
+ * Whether the caller would take the code for a statement about its own session, pool or client. Others, such as 'timeout' and 'overloaded',
+ * are as true of the outer call.
+ * @param hasState without one, the caller has no token that could be meant, unless it has passed one in
+ */
+export function wouldMislead(error: CallError, hasState: boolean): boolean {
+  const { code } = error;
+  const madeBy = originOf(error);
+  if (madeBy === 'application') return false;
+  return (
+    ofPool.includes(code) ||
+    (hasState && ofState.includes(code)) ||
+    (madeBy === 'client' && ofClient.includes(code))
+  );
+}
+
+export function innerMessageOf({ pool, code, message }: CallError): string {
+  return `a call to ${pool === undefined ? 'another pool' : `pool '${pool}'`} has failed with '${code}': ${message}`;
+}
