@@ -39,8 +39,10 @@ export function setSocketOption(socket: Socket, option: keyof typeof options, va
 
 async function load(): Promise<void> {
   if (process.platform !== 'linux' || 'deno' in process.versions) return;
-  const name = 'koffi' as string; // not a literal, so that compilers and bundlers do not need it
-  const { default: koffi } = (await import(name)) as { default: Koffi };
+  // Neither compilers nor bundlers may look for koffi. Some see through the constant, and obey the comments.
+  const name = 'koffi' as string;
+  const imported: unknown = await import(/* webpackIgnore: true */ /* @vite-ignore */ name);
+  const { default: koffi } = imported as { default: Koffi };
   setsockopt = koffi.load(null).func('int setsockopt(int, int, int, const int *, uint32_t)');
 }
 

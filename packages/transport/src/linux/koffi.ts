@@ -27,9 +27,9 @@ export interface PollHandle {
 
 /** @throws Error if koffi is not installed, or has another version */
 export async function importKoffi(): Promise<Koffi> {
-  // Not a literal, so that compilers and bundlers do not need this optional package.
+  // Neither compilers nor bundlers may look for this optional package. Some see through the constant, and obey the comments.
   const name = 'koffi' as string;
-  const imported: unknown = await import(name);
+  const imported: unknown = await import(/* webpackIgnore: true */ /* @vite-ignore */ name);
   const koffi =
     typeof imported === 'object' && imported !== null && 'default' in imported ? imported.default : undefined;
   if (!isKoffi(koffi)) throw new Error('expected koffi 3 with load, address, errno and node.poll');
