@@ -18,3 +18,15 @@ test.each([
     expect(await server.ended).toBe(end);
   },
 );
+
+test.each(['at once', 'emit', 'during the drain', 'as the drain ends'])(
+  'a SIGTERM that the application sends again (%s) ends the process after the call',
+  async (way) => {
+    const registrars = [(await startRegistrar({ timers: {} })).asapAddress];
+    const server = new TestProcess('signalled-again', { registrars, way, drainTimeoutMs: 100_000 });
+    await server.report();
+    await using bank = connect<{ pay(): string }>('Bank', { registrars, timeoutMs: 100_000 });
+    expect(await bank.pay()).toBe('paid');
+    expect(await server.ended).toBe('SIGTERM');
+  },
+);

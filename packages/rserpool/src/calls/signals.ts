@@ -1,11 +1,14 @@
 // Servers leave their pools when the process is told to end. Whether it then ends is up to the application, if that listens too.
 import { constants } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
 import type { PoolElement } from '../pool-element.ts';
 import { sourceOf } from './served-methods.ts';
 
 /** By signal: who leaves, and how long that may take. */
 const watched = new Map<NodeJS.Signals, Map<PoolElement, number>>();
 const draining = new Set<NodeJS.Signals>();
+/** Signals that came while the application did not listen. Each ends the process after the drain. */
+const fatal = new Set<NodeJS.Signals>();
 
 export function drainOn(signal: NodeJS.Signals, element: PoolElement, timeoutMs: number): void {
   const elements = watched.get(signal) ?? new Map<PoolElement, number>();
@@ -19,17 +22,26 @@ export function drainOn(signal: NodeJS.Signals, element: PoolElement, timeoutMs:
   element.signal.addEventListener('abort', forget, { once: true });
 }
 
-/** It stays a listener while servers drain, so that polite ones do not end the process. */
+/**
+ * It stays a listener while servers drain, so that the process ends neither by a polite listener, nor by an application that cleans up and
+ * sends the signal again, as NestJS does. Its own code reads the listeners, so other copies of this package find it polite.
+ */
 function onSignal(signal: NodeJS.Signals = 'SIGTERM'): void {
-  if (draining.has(signal)) return;
-  const endsProcess = process.listeners(signal).every(isPolite);
+  if (process.listeners(signal).every(isPolite)) fatal.add(signal);
+  if (!draining.has(signal)) void drainAll(signal);
+}
+
+async function drainAll(signal: NodeJS.Signals): Promise<void> {
   draining.add(signal);
-  const drained = [...(watched.get(signal) ?? [])].map(([element, timeoutMs]) => element.drain(timeoutMs));
-  void Promise.allSettled(drained).then(() => {
-    draining.delete(signal);
-    if (endsProcess || watched.get(signal)?.size === 0) unwatch(signal);
-    if (endsProcess) raise(signal);
-  });
+  const elements = [...(watched.get(signal) ?? [])];
+  await Promise.allSettled(elements.map(([element, timeoutMs]) => element.drain(timeoutMs)));
+  // An application that no longer listens may just have sent the signal again. Node drops it unless we listen for one whole turn more.
+  if (!fatal.has(signal) && process.listeners(signal).every(isPolite))
+    await setImmediate().then(setImmediate);
+  draining.delete(signal);
+  const endsProcess = fatal.delete(signal);
+  if (endsProcess || watched.get(signal)?.size === 0) unwatch(signal);
+  if (endsProcess) raise(signal);
 }
 
 /** Libraries such as signal-exit count the listeners, and end the process only if they are alone. So does this one. */
