@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { TransportError } from '@rserpool/core';
 
 /** Every `code` that an {@link RSerPoolError} can have. */
@@ -45,6 +46,17 @@ export class RSerPoolError extends Error {
   constructor(code: ErrorCode, message: string, options?: { cause?: unknown }) {
     super(`[${code}] ${message}`, options);
     this.code = code;
+  }
+
+  /** Also the errors of another copy or release of the package are instances, but not of a subclass. @internal */
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    if (super[Symbol.hasInstance](value)) return true;
+    return (
+      this === RSerPoolError &&
+      types.isNativeError(value) &&
+      value.name === 'RSerPoolError' &&
+      'code' in value
+    );
   }
 
   /** Wraps anything that was thrown. An RSerPoolError is returned unchanged. */
