@@ -9,8 +9,10 @@ import { NodeHost } from '../node-host.ts';
 import { PoolUser } from '../pool-user.ts';
 import type { PoolUserOptions } from '../pool-user.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { originOf } from './call-origin.ts';
 import type { CallRules } from './call-rules.ts';
 import { guarded, guardedLog } from './guarded.ts';
+import { addClient, removeClient } from './hot-reload.ts';
 import { noKey } from './state-keys.ts';
 
 export interface CallingPoolOptions {
@@ -33,10 +35,14 @@ export class CallingPool implements ElementSelector {
   readonly rules: CallRules;
   readonly host: NodeHost;
   readonly client: CallClient;
-  readonly #user: PoolUser;
+  readonly #newUser: () => PoolUser;
+  #user: PoolUser;
   readonly #ownsUser: boolean;
+  readonly #mayRest: boolean;
   #starting: Promise<void> | undefined;
   #attempts: ElementAttempts | undefined;
+  /** `#attempts` can then still connect to a recommended server, but selects none. */
+  #isResting = false;
   #explanation: Timer | undefined;
   #hasExplained = false;
   #hasWarnedOfKey = false;
@@ -52,8 +58,10 @@ export class CallingPool implements ElementSelector {
     this.rules = rules;
     this.host = new NodeHost(log);
     user.signal?.addEventListener('abort', () => void this.close(), { once: true });
-    this.#user = sharedUser ?? new PoolUser({ defaultStaleCacheMs, ...user, log });
+    this.#newUser = () => new PoolUser({ defaultStaleCacheMs, ...user, log });
+    this.#user = sharedUser ?? this.#newUser();
     this.#ownsUser = sharedUser === undefined;
+    this.#mayRest = this.#ownsUser && originOf(CallingPool).isInDevServer;
     this.client = new CallClient({
       host: this.host,
       poolHandle: poolHandle(name),
@@ -76,7 +84,7 @@ export class CallingPool implements ElementSelector {
 
   select(...request: Parameters<ElementSelector['select']>): Timer {
     this.#explanation ??= this.host.setTimer(explainAfterMs, () => this.#explain());
-    if (this.#attempts !== undefined) return this.#attempts.selector.select(...request);
+    if (this.#attempts !== undefined && !this.#isResting) return this.#attempts.selector.select(...request);
     let selection: Timer | undefined;
     let isCancelled = false;
     this.#starting ??= this.#start();
@@ -117,7 +125,21 @@ export class CallingPool implements ElementSelector {
     this.host.log('warn', 'tokens without a key', { text, pool: this.name });
   }
 
+  /** Gives up its sockets until the next call, unless a server holds a session or a call looks for one. */
+  rest(): void {
+    const links = [...this.client.usable.values()];
+    if (this.client.searching.size > 0 || links.some(({ sessions }) => sessions.size > 0)) return;
+    removeClient(this);
+    this.#explanation?.cancel();
+    this.#explanation = this.#starting = undefined;
+    this.#isResting = true;
+    for (const link of links) link.close();
+    void this.#user.close();
+    this.#user = this.#newUser();
+  }
+
   close(): Promise<void> {
+    removeClient(this);
     this.#explanation?.cancel();
     this.#closed ??= new Promise<void>((resolve) => this.client.close(resolve)).then(() =>
       this.#ownsUser ? this.#user.close() : undefined,
@@ -130,6 +152,8 @@ export class CallingPool implements ElementSelector {
       // Not inside the selection that has found it out.
       onDenied: (obstacle) => queueMicrotask(() => this.#refuse(obstacle)),
     });
+    if (this.#mayRest && this.#closed === undefined) addClient(this, !this.#isResting);
+    this.#isResting = false;
   }
 
   #refuse(refusal: { readonly code: string; readonly text: string }): void {

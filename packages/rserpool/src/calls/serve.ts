@@ -11,9 +11,12 @@ import type { PoolElementOptions } from '../pool-element-options.ts';
 import { userOfEquals } from '../recommendations.ts';
 import type { ServedSession } from '../served-session.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
+import { originOf } from './call-origin.ts';
+import type { Origin } from './call-origin.ts';
 import type { Checked, ContextOf } from './call-types.ts';
 import { guarded, guardedLog } from './guarded.ts';
 import { Handlers } from './handlers.ts';
+import { replacingReloaded } from './hot-reload.ts';
 import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
 import { drainOn } from './signals.ts';
@@ -44,15 +47,19 @@ export function serve<H extends object>(
   handlers: H & Checked<H>,
   options: ServeOptions<H, ContextOf<H>> = {},
 ): Promise<PoolElement> {
-  return startServer(pool, handlers, options, false);
+  return startServer(pool, handlers, options, false, originOf(serve));
 }
 
-/** @param movesSessions each session is sent to another server after each call */
+/**
+ * @param movesSessions each session is sent to another server after each call
+ * @param origin without it, no reload replaces the server
+ */
 export async function startServer(
   pool: string,
   handlers: object,
   given: ServeOptions<object, unknown>,
   movesSessions: boolean,
+  origin?: Origin,
 ): Promise<PoolElement> {
   poolName(pool, 'pool');
   const options = checkOptions<typeof given>('serve', given, serveChecks);
@@ -73,12 +80,14 @@ export async function startServer(
     serve: (connection) =>
       serveCalls(connection, { host, service, digest, scheduler, sealing, movesSessions }, drainTimeoutMs),
   };
-  const element = await PoolElement.registerGuarded(elementOptions, (isOnlyHere) => {
-    if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
-    if (options.methods !== undefined) return;
-    const text = `${service.methods.join(', ')}; choose them with the option 'methods'`;
-    log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
-  });
+  const register = (): Promise<PoolElement> =>
+    PoolElement.registerGuarded(elementOptions, (isOnlyHere) => {
+      if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
+      if (options.methods !== undefined) return;
+      const text = `${service.methods.join(', ')}; choose them with the option 'methods'`;
+      log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
+    });
+  const element = await (origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register());
   // Where idle sessions are forgotten, a connection stands for at least one.
   element.countSessions = (connections) =>
     Math.max(scheduler.sessions.size, hasState && rules.holdsIdleSessions ? 0 : connections);
