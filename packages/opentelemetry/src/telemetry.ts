@@ -139,6 +139,11 @@ function attributesOf(call: Call | ClientCall): Attributes {
   return { 'rpc.system.name': 'rserpool', 'rpc.method': nameOf(call), 'server.address': call.pool };
 }
 
+/** Marks what `next` gives for a stream that has ended. */
+const streamEnd = Symbol.for('rserpool.streamEnd');
+
 function isStream(value: unknown): value is AsyncIterable<unknown> {
-  return typeof value === 'object' && value !== null && Symbol.asyncIterator in value;
+  return (
+    typeof value === 'object' && value !== null && !(streamEnd in value) && Symbol.asyncIterator in value
+  );
 }

@@ -2,7 +2,6 @@
 import { Readable } from 'node:stream';
 import { afterEach, expect, test, vi } from 'vitest';
 import * as current from '../src/index.ts';
-import type { ServerHook } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 import { Money, seeHooks, seeStreams } from './program-of-0.1.ts';
@@ -49,19 +48,6 @@ test('a generator runs beside calls on a copy, and another stream has the state 
 test('every hook gets the stream, however it is written', async () => {
   const seen = await seeHooks(switched, switched);
   expect(seen).toEqual({ helper: [2, 4], bound: [4, 8], ownObject: [2], collected: [[[1, 2]]] });
-});
-
-test('without the switch, a stream that passes a hook with hidden code causes a warning', async () => {
-  const warned = warnings();
-  const open: ServerHook = (_, next) => next();
-  const handlers = { list: () => Readable.from([1]), ping: () => 'pong' };
-  const { pool, replace } = await servedPool(handlers, { around: open });
-  await all(pool.list());
-  await replace('drain', { around: (call, next) => open(call, next) });
-  await pool.ping();
-  expect(warned).toEqual([]);
-  expect(await all(pool.list())).toEqual([1]);
-  expect(warned).toEqual([[expect.stringContaining('bound or wrapped'), 'Warning']]);
 });
 
 test('the variable reaches both sides of a test pool, and tokens still work', async () => {

@@ -1,10 +1,11 @@
 import { losslessCodec } from '@rserpool/core';
 import type { ValueCodec } from '@rserpool/core';
-import { hooksOf } from '../compatibility/iterating-hooks.ts';
+import { countOuterHooks } from '../compatibility/iterating-hooks.ts';
 import type { RunStyle } from './handler-run.ts';
 import type { ServerHook } from './hooks.ts';
-import { sourceOf, takesCall } from './served-methods.ts';
+import { secondArgumentOf } from './second-parameter.ts';
 import type { Method } from './served-methods.ts';
+import { usesThis } from './source-tokens.ts';
 import { checkStateClass } from './state-class.ts';
 import type { SessionClass } from './state-class.ts';
 
@@ -16,7 +17,9 @@ export interface CallRules {
   /** @returns the properties of its instances that are no part of the state @throws RSerPoolError invalid-argument */
   readonly checkClass: (Session: SessionClass) => ReadonlySet<PropertyKey> | undefined;
   /** @param mayPace the method belongs to a class, and is not named in `readAhead` */
-  readonly styleOf: (method: Method, hooks: readonly ServerHook[], mayPace: boolean) => RunStyle;
+  readonly styleOf: (method: Method, mayPace: boolean) => RunStyle;
+  /** For how many hooks, from the outermost, `next` ends with a stream. The others get the stream itself. */
+  readonly countOuterHooks: (hooks: readonly ServerHook[]) => number;
   /** A handler may take any time after its signal has fired. */
   readonly waitsForHandlers: boolean;
   /** A session stays at its server until it is closed. */
@@ -29,13 +32,13 @@ export const currentRules: CallRules = {
   codec: losslessCodec,
   receive: (value) => value,
   checkClass: checkStateClass,
-  styleOf: (method, hooks, mayPace) => ({
+  styleOf: (method, mayPace) => ({
     kind: 'change', // whether a call is a stream shows only when its handler has returned
-    takesCall: takesCall(method),
+    secondArgument: secondArgumentOf(method),
     // Ahead of its reader, a stream would miss the reader's calls, and change the state for items that nobody takes.
-    isPaced: mayPace && /\b(?:this|super)\b/.test(sourceOf(method)),
-    ...hooksOf(hooks),
+    isPaced: mayPace && usesThis(method),
   }),
+  countOuterHooks,
   waitsForHandlers: false,
   holdsIdleSessions: false,
   queuesHookedCalls: true,

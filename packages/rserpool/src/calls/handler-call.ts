@@ -70,6 +70,10 @@ export class HandlerCall implements RunningCall {
     Object.defineProperty(this, 'received', { value, writable: true, enumerable: true });
   }
 
+  get hasReadReceived(): boolean {
+    return this.#hasReadReceived;
+  }
+
   get signal(): AbortSignal {
     if (this.#withdrawal === undefined) {
       this.#withdrawal = new AbortController(); // most handlers need none

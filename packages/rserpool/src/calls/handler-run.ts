@@ -8,21 +8,19 @@ import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
 import type { HandlerCall } from './handler-call.ts';
 import { isStream } from './hooks.ts';
-import type { ServerHook } from './hooks.ts';
+import type { ItemMapper, ServerHook } from './hooks.ts';
 import { innerMessageOf, wouldMislead } from './inner-errors.ts';
+import type { SecondArgument } from './second-parameter.ts';
 import type { Method } from './served-methods.ts';
+import { streamEnd } from './stream-end.ts';
+import type { StreamGuard } from './stream-end.ts';
 
 /** How a method is run. */
 export interface RunStyle {
   readonly kind: CallKind;
-  readonly takesCall: boolean;
+  readonly secondArgument: SecondArgument;
   /** As a stream, it keeps pace with its reader. */
   readonly isPaced: boolean;
-  /** Hooks that get a stream from `next` and return one, and the hooks around them, whose `next` ends with the stream. */
-  readonly innerHook: ServerHook | undefined;
-  readonly outerHook: ServerHook | undefined;
-  /** Is told before a stream is sent. */
-  readonly onStream?: (() => void) | undefined;
 }
 
 /** A method, and all that its calls need. */
@@ -33,6 +31,11 @@ export interface Handler extends RunStyle {
   readonly schema: StandardSchema | undefined;
   /** Makes the method's input of the one that has arrived. */
   readonly receive: (value: unknown, name: string) => unknown;
+  /** The hooks, whose `next` ends with the stream, and inside them those of earlier releases, which get the stream and return one. */
+  readonly outerHook: ServerHook | undefined;
+  readonly innerHook: ServerHook | undefined;
+  readonly guard: StreamGuard;
+  readonly mapItems: ItemMapper | undefined;
   readonly log: Log;
 }
 
@@ -65,7 +68,7 @@ export class HandlerRun {
       // A hook that has not waited for `next` cannot leave half a change behind.
       if (this.#running !== undefined) await this.#running;
       if (this.#last === 'threw') this.#served.restart(false);
-      this.#served.done(result);
+      this.#served.done(result === streamEnd ? undefined : result);
     } catch (thrown) {
       this.#served.fail(this.#failureOf(thrown));
       if (this.#running !== undefined) this.#call.onWithdrawn();
@@ -102,11 +105,11 @@ export class HandlerRun {
   }
 
   #invoke(): unknown {
-    const { method, target, schema, takesCall } = this.#handler;
+    const { method, target, schema, secondArgument } = this.#handler;
     if (this.#last !== 'none') this.#state = this.#served.restart(true);
     this.#last = 'running';
     const self = target ?? this.#state;
-    const call = takesCall ? this.#call : undefined;
+    const call = secondArgument(this.#call);
     const input = this.#call.beginRun(this.#input());
     if (schema === undefined) return method.call(self, input, call);
     return checkedInput(schema, this.#call.method, input).then((checked) => method.call(self, checked, call));
@@ -131,13 +134,35 @@ export class HandlerRun {
   }
 
   async #send(items: AsyncIterable<unknown>): Promise<unknown> {
-    this.#handler.onStream?.();
+    const { outerHook, guard, mapItems, isPaced } = this.#handler;
     try {
-      await this.#call.sendAll(items, this.#handler.isPaced);
-      return undefined;
+      guard.check();
+      const isPlain = outerHook === undefined && mapItems === undefined;
+      await this.#call.sendAll(isPlain ? items : this.#checked(items), isPaced);
+      return streamEnd;
     } catch (thrown) {
       this.#last = 'threw';
       throw thrown instanceof TransportError ? new CallError(callFailures.notData, thrown.message) : thrown;
+    }
+  }
+
+  /** The items that may leave. */
+  async *#checked(items: AsyncIterable<unknown>): AsyncGenerator {
+    const { guard, mapItems } = this.#handler;
+    const call = this.#call;
+    let hasDropped = false;
+    for await (const item of items) {
+      const mapped = mapItems === undefined ? item : await mapItems(item, call);
+      const isDropped = mapItems !== undefined && mapped === undefined;
+      guard.check(); // another stream may have ended meanwhile
+      hasDropped ||= isDropped;
+      // After a failover, such a handler would leave out too few items.
+      if (hasDropped && call.hasReadReceived)
+        throw new Error(
+          `${call.method}: 'mapItems' cannot drop items of a stream that reads 'call.received'`,
+        );
+      if (!isDropped) yield mapped;
+      else if (call.signal.aborted) return;
     }
   }
 

@@ -6,9 +6,11 @@ import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
 import type { Handler } from './handler-run.ts';
+import { nested } from './hooks.ts';
 import type { ServiceOptions } from './serve-options.ts';
 import { ancestryOf, checkNames, servedMethods, wrongHandler } from './served-methods.ts';
 import { isClass } from './state-class.ts';
+import { StreamGuard } from './stream-end.ts';
 
 /** Runs the methods of an object, or of a class with an instance for each session. */
 export class Handlers implements CallService {
@@ -48,13 +50,20 @@ export class Handlers implements CallService {
         "option 'once' is for an object: with a class, give 'call.key' to what must happen once",
       );
     const schemas = schemasOf(inputs, methods);
+    const hooks = [around].flat();
+    const guard = new StreamGuard();
+    const outer = hooks.splice(0, rules.countOuterHooks(hooks)).map((hook) => guard.watch(hook));
     for (const [name, method] of methods)
       this.#handlers.set(name, {
         method,
         target: Session === undefined ? target : undefined,
         schema: schemas.get(name),
         receive: rules.receive,
-        ...rules.styleOf(method, [around].flat(), Session !== undefined && !readAhead.includes(name)),
+        ...rules.styleOf(method, Session !== undefined && !readAhead.includes(name)),
+        outerHook: outer.length > 0 ? nested(outer) : undefined,
+        innerHook: hooks.length > 0 ? nested(hooks) : undefined,
+        guard,
+        mapItems: options.mapItems,
         log,
       });
     this.once = new Set(once);

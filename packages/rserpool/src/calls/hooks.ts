@@ -6,9 +6,12 @@ import type { Call } from './call-types.ts';
 
 /**
  * Runs around each handler: for authentication, metrics, traces or logs. `next` runs the handler, and what the hook returns is sent to the caller.
- * If it throws, the call fails. For a stream, `next` ends when the stream does.
+ * If it throws, the call fails. For a stream, `next` ends when the stream does, so items are filtered by an {@link ItemMapper}.
  */
 export type ServerHook = (call: Call, next: () => Promise<unknown>) => unknown;
+
+/** Gets each item of a stream, and returns what is sent in its place, or undefined to drop it. It may be async. If it throws, the call fails. */
+export type ItemMapper = (item: unknown, call: Call) => unknown;
 
 /** Runs around each call. `next` makes it, and what the hook returns is the application's result. */
 export type ClientHook = (call: ClientCall, next: () => Promise<unknown>) => unknown;

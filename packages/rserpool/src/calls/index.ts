@@ -3,7 +3,7 @@ export * from './call-types.ts'; // so that applications can add to Call
 export { connect } from './connect.ts';
 export type { Closable, ConnectOptions, Pool, ResumeOptions, Savable, Sessions } from './connect.ts';
 export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './contracts.ts';
-export type { ClientCall, ClientCallEvents, ClientHook, ServerHook } from './hooks.ts';
+export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook } from './hooks.ts';
 export { saveSession } from './remote-object.ts';
 export { serve } from './serve.ts';
 export type { ServeOptions, ServiceOptions } from './serve-options.ts';

@@ -5,7 +5,7 @@ import { poolElementChecks } from '../pool-element-options.ts';
 import type { PoolElementOptions } from '../pool-element-options.ts';
 import type { Inputs } from './contracts.ts';
 import { hookOrList } from './hooks.ts';
-import type { ServerHook } from './hooks.ts';
+import type { ItemMapper, ServerHook } from './hooks.ts';
 
 /** Options of {@link serve} that say what is callable, and how it runs. */
 export interface ServiceOptions<H = object, Context = never> {
@@ -20,6 +20,8 @@ export interface ServiceOptions<H = object, Context = never> {
   readonly inputs?: Inputs<H> | undefined;
   /** Runs around each handler, before inputs are checked. Of several hooks the first one is the outermost. */
   readonly around?: ServerHook | readonly ServerHook[] | undefined;
+  /** Changes or drops the items of every stream before they are sent. Other results pass `around` only. */
+  readonly mapItems?: ItemMapper | undefined;
   /**
    * Of an object: methods that must not run twice. If a server is lost with such a call, it fails with 'perhaps-done'. Default: every call
    * runs again.
@@ -87,6 +89,7 @@ export const serveChecks: Checks<ServeOptions> = {
   context: (value) => value,
   inputs: anObject,
   around: hookOrList,
+  mapItems: callback,
   once: methodNames,
   readAhead: methodNames,
   migrate: callback,

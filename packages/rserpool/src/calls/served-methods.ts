@@ -70,12 +70,6 @@ export function sourceOf(callable: unknown): string {
   return typeof callable === 'function' ? Function.prototype.toString.call(callable) : '';
 }
 
-/** In `add(sku, count = 1)` the second parameter is not meant for the Call, and keeps its default. */
-export function takesCall(method: Method): boolean {
-  const secondHasLiteral = /^[^(]*\((?:[^(){},]|\{[^()]*?\})*,\s*[\w$]+\s*=\s*(?:[-\d'"`[!]|true\b|false\b)/;
-  return method.length > 1 || !secondHasLiteral.test(sourceOf(method).slice(0, 300));
-}
-
 export function wrongHandler(text: string): RSerPoolError {
   return new RSerPoolError(ErrorCode.invalidArgument, `serve: ${text}`);
 }

@@ -4,7 +4,7 @@ import { jsonOf } from '@rserpool/core';
 import { messageOf } from '../calls/call-error.ts';
 import { currentRules } from '../calls/call-rules.ts';
 import type { CallRules } from '../calls/call-rules.ts';
-import { nested } from '../calls/hooks.ts';
+import { theCall } from '../calls/second-parameter.ts';
 import { sourceOf } from '../calls/served-methods.ts';
 import { checkStateClass, privateFieldsOf } from '../calls/state-class.ts';
 import type { SessionClass } from '../calls/state-class.ts';
@@ -22,14 +22,13 @@ const earlierRules: CallRules = {
   codec: jsonCodec,
   receive: receiveJson,
   checkClass,
-  styleOf: (method, hooks) => ({
+  styleOf: (method) => ({
     kind:
       Object.prototype.toString.call(method) === '[object AsyncGeneratorFunction]' ? 'snapshot' : 'exclusive',
-    takesCall: true,
+    secondArgument: theCall,
     isPaced: false,
-    innerHook: hooks.length > 0 ? nested(hooks) : undefined,
-    outerHook: undefined,
   }),
+  countOuterHooks: () => 0,
   waitsForHandlers: true,
   // A Date or an instance that a handler stores keeps its class until the session moves, and programs rely on that.
   holdsIdleSessions: true,

@@ -1,32 +1,26 @@
-// 0.2 tells by the source of a hook whether its `next` gives a stream or waits for the end of it.
-import type { RunStyle } from '../calls/handler-run.ts';
-import { nested } from '../calls/hooks.ts';
+// In 0.2, a server hook whose own code iterates gets the stream from `next`, and returns the one to send.
 import type { ServerHook } from '../calls/hooks.ts';
-import { sourceOf } from '../calls/served-methods.ts';
+import { tokensOf } from '../calls/source-tokens.ts';
 import { warnOnce } from './deprecations.ts';
 
-const iterates = /asyncItera|for await|\byield\b|\bis\w*(?:stream|iterable|generator)/i;
-/** A bound function, or one that ends by handing all its parameters to another. */
-const hidesItsCode =
-  /\[native code] }$|^[^(]*\(([^)]+)\)[^]*(?:=>|return)\s*(?:await )?[\w$.#]+\(\1\)[\s;}]*$/;
+/** No `yield` is among them: compilers write that for `await`, and a filter needs an async generator for its own. */
+const iterations = [
+  /\bfor await \(/,
+  /(?<![\w$#])Symbol \. asyncIterator(?![\w$])/,
+  /(?:^|(?<!\.) )async (?:function \* (?:\S+ )?|\* \S+ )\(.* yield /,
+  // What TypeScript, esbuild, Babel and SWC call in place of these for targets before ES2018.
+  / (?:__asyncValues|__asyncGenerator|__forAwait|_asyncIterator|_async_iterator) (?:\) )?\(/,
+];
 
-/** A hook that iterates, to filter items for example, needs the stream itself. Others wait for its end, like that of any call. */
-export function hooksOf(
-  hooks: readonly ServerHook[],
-): Pick<RunStyle, 'outerHook' | 'innerHook' | 'onStream'> {
-  const first = hooks.findIndex((hook) => iterates.test(sourceOf(hook)));
-  const outer = first < 0 ? hooks : hooks.slice(0, first);
-  return {
-    outerHook: outer.length > 0 ? nested(outer) : undefined,
-    innerHook: first < 0 ? undefined : nested(hooks.slice(first)),
-    onStream: outer.some((hook) => hidesItsCode.test(sourceOf(hook))) ? warnOfUnseenItems : undefined,
-  };
-}
-
-/** Such a hook may be a filter of 0.1, or a login of 0.2, which must keep working. Nothing tells them apart. */
-function warnOfUnseenItems(): void {
+/** How many hooks lie outside of the first one that iterates. Those inside it get the stream too. */
+export function countOuterHooks(hooks: readonly ServerHook[]): number {
+  const first = hooks.findIndex((hook) => {
+    const code = tokensOf(hook).join(' ');
+    return iterations.some((iteration) => iteration.test(code));
+  });
+  if (first < 0) return hooks.length;
   warnOnce(
-    "a stream passes a bound or wrapped 'around' hook, which does not get its items. If that hook is to filter them, look for Symbol.asyncIterator in its own code, or set compatibility '0.1'",
-    'Warning',
+    "an 'around' hook iterates, so its 'next' gives the stream instead of waiting for its end. Filter items with the option 'mapItems'",
   );
+  return first;
 }

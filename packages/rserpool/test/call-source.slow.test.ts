@@ -1,0 +1,97 @@
+// What is read from the code of hooks and methods must not depend on wording or on compilers.
+import { runInThisContext } from 'node:vm';
+import { transformSync } from 'esbuild';
+import ts from 'typescript';
+import { afterEach, expect, test, vi } from 'vitest';
+import { currentRules } from '../src/calls/call-rules.ts';
+import type { Method } from '../src/calls/served-methods.ts';
+import type { ServerHook } from '../src/index.ts';
+
+afterEach(() => void vi.restoreAllMocks());
+
+/** The function as it is written, minified, and for targets without async generators and without async functions. */
+function buildsOf<F>(source: string): F[] {
+  const program = `const ONE = 1, OFF = false, fake = { key: 'fake' }, pass = (value) => value; return ${source}`;
+  const builds = [{ minify: true }, { target: 'es2017' }, { target: 'es2016' }];
+  const lowered = ts.transpile(program, { target: ts.ScriptTarget.ES2016 });
+  return [program, ...builds.map((options) => transformSync(program, options).code), lowered].map(
+    (code) => runInThisContext(`(() => { ${code} })()`) as F,
+  );
+}
+
+const iterationsOf = (source: string): boolean[] =>
+  buildsOf<ServerHook>(source).map((hook) => currentRules.countOuterHooks([hook]) === 0);
+
+test('a hook whose own code iterates gets the stream, with one warning', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined);
+  for (const source of [
+    'async (_, next) => { for /* each */ await (const item of await next()) pass(item) }',
+    'async function* (_, next) { yield* await next() }',
+    '({ async *around(_, next) { yield await next() } }).around',
+    'async (_, next) => { const result = await next(); return result?.[Symbol.asyncIterator] && pass(result) }',
+    'async (call, next) => { pass(call.a / 2, "/", /["\'`]/, `${`${{}}`}//`); return Symbol.asyncIterator in await next() }',
+  ])
+    expect(iterationsOf(source), source).not.toContain(false);
+  expect(warn.mock.calls).toEqual([[expect.stringContaining("'mapItems'"), 'DeprecationWarning']]);
+});
+
+test.each([
+  '// for await (x of Symbol.asyncIterator)\n',
+  '/* async function* () { yield 1 } */',
+  "call.a = \"for await (\" + 'it\\'s Symbol.asyncIterator ';",
+  'call.a = `${call.b} for await ( ${`Symbol.asyncIterator ${{ a: 1 }.a}`} \\` for await (`;',
+  'call.a = /for await (x)[/]Symbol.asyncIterator /;',
+  'if (call.a) /for await (x)/.test(call.b);',
+  'call.a = call.b++ / 2 + "/ for await (";',
+  'call.a = call.return / 2 + "/ for await (";',
+  'const isUpstream = call.yield, asyncIterator = call.isStream(); call.a = [isUpstream, asyncIterator];',
+  'call.a = [...(function* () { yield 1 })()];',
+])('a hook does not iterate by %s', (text) => {
+  expect(iterationsOf(`async (call, next) => { ${text} return await next() }`)).not.toContain(true);
+});
+
+test.each([
+  ['yield this.a', true],
+  ['yield `${this.a}`', true],
+  ['yield [...this.a]', true],
+  ['yield "this"; yield `this`; yield /this/; yield input.this // this\n', false],
+])('a stream with `%s` keeps pace with its reader: %s', (body, isPaced) => {
+  for (const method of buildsOf<Method>(`({ async *list(input) { ${body} } }).list`).slice(0, 2))
+    expect(currentRules.styleOf(method, true).isPaced).toBe(isPaced);
+});
+
+test.each([
+  ['(sku, count = 1) { return pass(count) }', 1],
+  ['(sku = pass(",)"), /* ) */ count = ONE) { return 1 + count }', 2],
+  ['(sku, count = (pass(0), 2)) { return pass(count) }', 2],
+  ['(sku, isGift = OFF) { if (isGift) return "gift"; return `${isGift}` }', 'false'],
+  ['(sku, coupon = null) { return coupon ? 1 : 2 }', 2],
+  ['(sku, coupon = null) { return coupon ? coupon.percent : 0 }', 'refused'],
+  ['(sku, call = null) { return call?.user ?? call.key }', 'real'],
+  ['(sku, call = null) { return (call ?? fake).key }', 'real'],
+  ['(sku, [count] = [3]) { return count }', 3],
+  ['(sku, { count = 1 } = {}) { return count }', 1],
+  ['(sku, options = {}) { return options.count ?? 1 }', 1],
+  ['(sku, call = undefined) { return pass(call).key }', 'real'],
+  ['(sku, call = (pass(0), null)) { return pass(call).key }', 'real'],
+  ['(sku, { key } = {}) { return key }', 'real'],
+  ['(sku, { key } = fake) { return key }', 'real'],
+  ['(sku, call = fake) { return call?.key }', 'real'],
+  ['(sku, call = { key: "fake" }) { const { key, method } = call; return method && key }', 'real'],
+  ['(sku, call = fake) { return pass({ parent: call }).parent.key }', 'real'],
+  ['(...given) { return given[1].key }', 'real'],
+  ['(sku, options = { count: 1 }) { return options.count }', 'refused'],
+  ['(sku, options = { count: 1, key: "a" }) { return options.key + options.count }', 'refused'],
+  ['(sku, { count } = { count: 1 }) { return count }', 'refused'],
+  ['(sku, options = fake) { return { ...options } }', 'refused'],
+  ['(sku, call = fake) { return pass(call).key }', 'refused'],
+])('the method add%s gives %s', async (rest, expected) => {
+  for (const method of buildsOf<Method>(`({ async add${rest} }).add`)) {
+    const { secondArgument } = currentRules.styleOf(method, true);
+    const run = async (): Promise<unknown> =>
+      await method.call({}, 'tea', secondArgument({ method: 'add', key: 'real' }) as never);
+    const refusal = (error: unknown): unknown =>
+      String(error).includes('second parameter') ? 'refused' : error;
+    expect(await run().catch(refusal), String(method)).toBe(expected);
+  }
+});
