@@ -12,8 +12,8 @@ const thrownBy = (call: Promise<unknown>): Promise<CallError> =>
   );
 
 class Shelf {
-  take(_?: unknown): never {
-    throw new CallError('sold-out', 'none left');
+  take(data?: unknown): Promise<void> {
+    throw new CallError('sold-out', 'none left', { data });
   }
   async wait(_: undefined, { signal }: Call): Promise<void> {
     await once(signal, 'abort');
@@ -46,7 +46,9 @@ test.each([
     ['failed', 'list', async () => all(await Promise.resolve(shelf.list(2)))],
   ];
   for (const [code, method, call] of cases) {
-    const placeTheOrder = async (): Promise<void> => void (await call());
+    const placeTheOrder = async (): Promise<void> => {
+      await call();
+    };
     const error = await thrownBy(placeTheOrder());
     expect([error.code, error.pool, error.method]).toEqual([code, 'Pool', method]);
     expect(inspect(error)).toMatch(new RegExp(`placeTheOrder[^]*method '${method}' of pool 'Pool'`));

@@ -9,7 +9,7 @@ import { all, failureOf, servedPool } from './calls-world.ts';
 
 const numbers = {
   ping: () => 'pong',
-  async *list(_?: undefined): AsyncGenerator<number> {
+  async *list(): AsyncGenerator<number> {
     for (const number of [1, 2, 3, 4]) yield await turn(number);
   },
   async *rest(_: undefined, { received }: Call): AsyncGenerator<number> {
@@ -102,7 +102,10 @@ test.each([undefined, '0.1'] as const)(
       return item === 2 ? undefined : `${method} ${String(item)}`;
     };
     const { pool, replace } = await servedPool(numbers, { mapItems, compatibility });
-    const items = await all(pool.list(), (count) => count === 2 && replace('abort').then(goOn.resolve));
+    const items = await all(
+      pool.list(),
+      (count) => count === 2 && replace('abort').then(() => goOn.resolve()),
+    );
     expect([items, await pool.ping()]).toEqual([['list 1', 'list 3', 'list 4'], 'pong']);
     await expect(all(pool.rest())).rejects.toThrow(
       "cannot drop items of a stream that reads 'call.received'",

@@ -1,6 +1,7 @@
 // What is read from the code of hooks and methods must not depend on wording or on compilers.
 import { runInThisContext } from 'node:vm';
 import { transformSync } from 'esbuild';
+import type { TransformOptions } from 'esbuild';
 import ts from 'typescript';
 import { afterEach, expect, test, vi } from 'vitest';
 import { currentRules } from '../src/calls/call-rules.ts';
@@ -12,7 +13,7 @@ afterEach(() => void vi.restoreAllMocks());
 /** The function as it is written, minified, and for targets without async generators and without async functions. */
 function buildsOf<F>(source: string): F[] {
   const program = `const ONE = 1, OFF = false, fake = { key: 'fake' }, pass = (value) => value; return ${source}`;
-  const builds = [{ minify: true }, { target: 'es2017' }, { target: 'es2016' }];
+  const builds: TransformOptions[] = [{ minify: true }, { target: 'es2017' }, { target: 'es2016' }];
   const lowered = ts.transpile(program, { target: ts.ScriptTarget.ES2016 });
   return [program, ...builds.map((options) => transformSync(program, options).code), lowered].map(
     (code) => runInThisContext(`(() => { ${code} })()`) as F,
