@@ -106,6 +106,7 @@ const changes: readonly (readonly [before: string, after: string, says?: string]
     '() extends<0>.a<0>: 1 became 2',
   ],
   ['function it(): Promise<{ a: 1; b?: 1 }>', 'function it(): Promise<{ a: 1 }>', '()<0>.b: is gone'],
+  ['function it(): Source', 'function it(): { a: 1 } & Omit<Source, never>', '() extends: is gone'],
   ['function it(): { a: unknown }', 'function it(): { a?: unknown }', '().a: became optional'],
   ['function it(): string', 'function it(): string | undefined', '(): string became string | undefined'],
   ['function it(): 1 | 2 | 3', 'function it(): 1 | 2', '(): 1 | 2 | 3 became 1 | 2'],
@@ -119,15 +120,19 @@ const changes: readonly (readonly [before: string, after: string, says?: string]
   ['function it(): { a: 1 } | undefined', 'function it(): { a: 1; b: 1 }'],
   ['function it(): { a: 1 | 2 } | { b: 1 }', 'function it(): { a: 1 | 2 | 3 } | { b: 1 } | { c: 1 }'],
   ['class it extends Emitter<{ a: [1] }> {}', 'class it extends Emitter<{ a: [1, 1]; b: [] }> {}'],
+  ['function it(): Source', 'function it(): Tagged<1>'],
   ['class it { private a;\n/** @internal */ b: 1 }', 'class it { #private }'],
 ];
+
+const emitters =
+  'declare class Source extends Emitter<{ a: [1] }> {} interface Tagged<T> extends Source { tag?: T }';
 
 function withChanges(index: 0 | 1, types: string): (text: string) => string {
   const exports = changes.map((change, number) =>
     `export ${change[index]}`.replaceAll(/\bit\b/g, `it${number}`),
   );
   return (text) =>
-    [text, "import { EventEmitter as Emitter } from 'node:events'", types, ...exports].join('\n');
+    [text, "import { EventEmitter as Emitter } from 'node:events'", emitters, types, ...exports].join('\n');
 }
 
 test('a narrower argument or a poorer result is a break, and a compatible change is none', () => {

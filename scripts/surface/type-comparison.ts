@@ -200,9 +200,10 @@ function isOurs(symbol: ts.Symbol | undefined): boolean {
   return symbol?.declarations?.some((one) => !isForeign(one.getSourceFile().fileName)) === true;
 }
 
-/** Such as `EventEmitter<Events>`, whose methods are too generic to show the events. */
+/** Such as `EventEmitter<Events>`, whose methods are too generic to show the events. An interface has that of the class it extends. */
 function foreignBaseOf(type: ts.Type): ts.Type | undefined {
-  const [base] = type.isClass() ? (type.getBaseTypes() ?? []) : [];
+  const bases = (isReference(type) ? type.target : type).getBaseTypes() ?? [];
+  const base = type.isClass() ? bases[0] : bases.find((one) => one.isClass());
   return base !== undefined && isOurObject(base) ? foreignBaseOf(base) : base;
 }
 
