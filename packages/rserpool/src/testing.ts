@@ -1,9 +1,9 @@
 // `rserpool/testing`: a pool for an application's own tests.
 import { randomBytes } from 'node:crypto';
-import type { Checked, ContextOf } from './calls/call-types.ts';
 import { connect } from './calls/connect.ts';
 import type { ConnectOptions, Pool } from './calls/connect.ts';
 import type { ServeOptions } from './calls/serve-options.ts';
+import type { Checked, CheckedOptions, ContextOf } from './calls/serve-types.ts';
 import { startServer } from './calls/serve.ts';
 import { flag } from './check-options.ts';
 import { compatibilityOf } from './environment.ts';
@@ -32,9 +32,13 @@ const name = 'test';
  * Starts a registrar and two servers in this process, on free ports of loopback, and connects to them. `close` or `await using` ends all of it.
  * @throws RSerPoolError as `serve`
  */
-export async function testPool<H extends object>(
-  handlers: H & Checked<H>,
-  { moveAfterEachCall = false, client, ...given }: TestPoolOptions<H, ContextOf<H>> = {},
+export async function testPool<H extends object, Options = unknown, Schemas = unknown>(
+  handlers: H & Checked<H, Schemas>,
+  {
+    moveAfterEachCall = false,
+    client,
+    ...given
+  }: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas> = {},
 ): Promise<Pool<H> & TestControls> {
   flag(moveAfterEachCall, 'moveAfterEachCall');
   // Of the environment only the switch counts: a test must give a program the meaning that it has in production.

@@ -1,35 +1,6 @@
 // TypeScript of both releases compiles against the built declarations, which are checked too.
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { expect, onTestFinished, test } from 'vitest';
-
-const pathOf = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
-
-/** @returns the compiler's exit code and errors */
-function compile(...sources: string[]): unknown[] {
-  const cwd = mkdtempSync(join(tmpdir(), 'rserpool-types-'));
-  onTestFinished(() => rmSync(cwd, { recursive: true }));
-  mkdirSync(join(cwd, 'node_modules'));
-  symlinkSync(pathOf('..'), join(cwd, 'node_modules/rserpool'), 'junction');
-  for (const [index, source] of sources.entries()) writeFileSync(join(cwd, `${index}.mts`), source);
-  const typeRoots = [pathOf('../../../node_modules/@types')];
-  const compilerOptions = {
-    noEmit: true,
-    strict: true,
-    noUncheckedIndexedAccess: true,
-    target: 'esnext',
-    module: 'nodenext',
-    types: ['node'],
-    typeRoots,
-  };
-  writeFileSync(join(cwd, 'tsconfig.json'), JSON.stringify({ compilerOptions }));
-  const compiler = pathOf('../../../node_modules/typescript-native/bin/tsc');
-  const { status, stdout } = spawnSync(process.execPath, [compiler], { cwd, encoding: 'utf8' });
-  return [status, stdout];
-}
+import { expect, test } from 'vitest';
+import { compile } from './compiler.ts';
 
 const handMade = `
 import type { Call, Pool, ServerHook } from 'rserpool';
@@ -111,12 +82,13 @@ declare module 'rserpool' {
     context: { tenant: string };
     deadline?: Date;
     received: Date;
+    checkpoint: number;
     user: string;
   }
 }
 class Order {
-  who(_: undefined, { identity, context, received, deadline, user }: Call): string {
-    return [identity.name, context.tenant, received.getTime(), deadline?.getTime(), user].join();
+  who(_: undefined, { identity, context, received, deadline, checkpoint, user }: Call): string {
+    return [identity.name, context.tenant, received.getTime(), deadline?.getTime(), checkpoint + 1, user].join();
   }
 }
 await serve('p', Order, {
@@ -129,9 +101,9 @@ await serve('p', Order, {
 `;
 
 test('a Call or a Pool that a test makes by hand may lack what programs of 0.2 use without a check', () => {
-  expect(compile(handMade, laterMembers)).toEqual([0, '']);
+  expect(compile({ handMade, laterMembers })).toEqual([0, '']);
 });
 
 test('a program may declare members of Call whose names 0.2 has taken', () => {
-  expect(compile(ownMembers)).toEqual([0, '']);
+  expect(compile({ ownMembers })).toEqual([0, '']);
 });

@@ -1,4 +1,4 @@
-import type { LaterCallMembers, NamedContext } from '../compatibility/hand-made-types.ts';
+import type { LaterCallMembers, NamedContext, PromisedStream } from '../compatibility/hand-made-types.ts';
 
 /* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
 /**
@@ -47,63 +47,18 @@ export type Methods<H> = {
 
 type AnyFunction = (...args: never) => unknown;
 type CallerMethod<F> = F extends (...args: infer A) => infer R
-  ? A extends []
-    ? (input?: undefined, options?: CallOptions) => Answer<R>
-    : undefined extends A[0]
-      ? (input?: A[0], options?: CallOptions) => Answer<R>
-      : (input: A[0], options?: CallOptions) => Answer<R>
+  ? { plain: Caller<A, R>; [other: number]: PromisedStream<Parameters<Caller<A, R>>, Awaited<R>> }[Style<R>]
   : never;
+type Caller<A extends unknown[], R> = A extends []
+  ? (input?: undefined, options?: CallOptions) => Answer<R>
+  : undefined extends A[0]
+    ? (input?: A[0], options?: CallOptions) => Answer<R>
+    : (input: A[0], options?: CallOptions) => Answer<R>;
+/** Promises of `any` and `never` pass for a promise of anything, also of a symbol. */
+type Style<R> = [R] extends [PromiseLike<AsyncIterable<unknown>>]
+  ? [R] extends [PromiseLike<symbol>]
+    ? 'plain'
+    : // eslint-disable-next-line @typescript-eslint/no-explicit-any -- while R is generic the compiler ignores such a branch, so the method counts as plain
+      any
+  : 'plain';
 type Answer<R> = R extends AsyncIterable<infer T> ? AsyncIterable<T> : Promise<Awaited<R>>;
-
-type Served<H> = H extends new () => infer S ? S : H;
-
-/** What the handlers expect as `call.context`, all of them together. */
-export type ContextOf<H> = {
-  [K in keyof Served<H>]-?: (
-    context: Served<H>[K] extends (input: never, call: infer C) => unknown ? ContextIn<C> : unknown,
-  ) => void;
-}[keyof Served<H>] extends (context: infer All) => void
-  ? All
-  : unknown;
-type ContextIn<C> = 'context' extends keyof NonNullable<C> ? NonNullable<C>['context'] : unknown;
-
-/** Replaces the type of each method or field that cannot travel by a text that says so. */
-export type Checked<H> = H extends new () => infer S ? new () => CheckedMembers<S> : CheckedMembers<H>;
-type CheckedMembers<H> = {
-  [K in keyof H]: K extends Inherited<H>
-    ? H[K]
-    : H[K] extends (...args: infer A) => infer R
-      ? [A[0], Item<R>] extends [Input<A[0]>, Value<Item<R>>]
-        ? H[K]
-        : `'${K & string}' takes or returns what cannot be serialised`
-      : H[K] extends Data<H[K]>
-        ? H[K]
-        : `'${K & string}' cannot be kept: give dependencies to the option 'context'`;
-};
-type Inherited<H> = H extends NodeJS.EventEmitter
-  ? keyof NodeJS.EventEmitter
-  : H extends EventTarget
-    ? keyof EventTarget
-    : never;
-type Item<R> = Awaited<R extends AsyncIterable<infer T> ? T : R>;
-/** An input may stream, or have a property that does. */
-type Input<T> =
-  Part<T> | (T extends AnyFunction ? never : T extends object ? { [K in keyof T]: Part<T[K]> } : never);
-type Part<T> = T extends AsyncIterable<infer P> ? AsyncIterable<Data<P>> : Value<T>;
-type Value<T> = T extends Nothing ? T : Data<T>;
-type Nothing = ReturnType<() => void>;
-/** T if it can travel. Interfaces have no index signature, so a plain `extends` would refuse them. */
-type Data<T> = T extends
-  null | undefined | boolean | number | string | bigint | Date | Uint8Array | ArrayBuffer
-  ? T
-  : T extends ReadonlyMap<infer K, infer V>
-    ? ReadonlyMap<Data<K>, Data<V>>
-    : T extends ReadonlySet<infer V>
-      ? ReadonlySet<Data<V>>
-      : T extends AnyFunction | symbol
-        ? never
-        : T extends object
-          ? { [K in keyof T]: Data<T[K]> }
-          : unknown extends T
-            ? T
-            : never;

@@ -12,6 +12,7 @@ import { CallingPool } from './calling-pool.ts';
 import { hookOrList, nested } from './hooks.ts';
 import type { ClientHook } from './hooks.ts';
 import { remoteObject } from './remote-object.ts';
+import type { PoolServer } from './serve-types.ts';
 import { cookieOf } from './session-token.ts';
 
 /** Options of {@link connect}; all are optional. */
@@ -31,8 +32,15 @@ export interface ConnectOptions extends PoolUserOptions {
   readonly sharedUser?: PoolUser | undefined;
 }
 
-/** What callers see of a pool: for a class its sessions, else the methods. */
-export type Pool<H> = Closable & (H extends new () => infer S ? Sessions<S> : Methods<H>);
+/** What callers see of a pool: for a class its sessions, else the methods. H is the type of the handlers, or of their {@link PoolServer}. */
+export type Pool<H> = Closable &
+  (H extends new () => infer S
+    ? Sessions<S>
+    : H extends PoolServer<infer Api> | Promise<PoolServer<infer Api>>
+      ? Api extends new () => infer S
+        ? Sessions<S>
+        : Methods<unknown extends Api ? H : Api>
+      : Methods<H>);
 
 /** A pool whose servers keep a state for each session. */
 export interface Sessions<S> {
@@ -88,7 +96,8 @@ const resumeChecks: Checks<ResumeOptions> = {
 };
 
 /**
- * Gives access to the methods that the servers of a pool {@link serve}. The type comes from there: `connect<typeof Order>('orders')`.
+ * Gives access to the methods that the servers of a pool {@link serve}. The type comes from there: `connect<typeof Order>('orders')`,
+ * or `connect<typeof server>('orders')` with what `serve` has returned.
  * Calls can be made at once. They wait for a registrar and a server, and the console says what is missing if that takes long.
  *
  * - With a class: `session()` gives an object whose calls work on a state of their own. Each call changes it once or not at all.

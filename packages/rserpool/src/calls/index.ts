@@ -7,3 +7,4 @@ export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook }
 export { saveSession } from './remote-object.ts';
 export { serve } from './serve.ts';
 export type { ServeOptions, ServiceOptions } from './serve-options.ts';
+export type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';

@@ -36,13 +36,14 @@ export interface ServiceOptions<H = object, Context = never> {
    * Of a class: gets an instance into which a stored state has been read, and brings it up to date in place. Fields that the class no longer
    * has are still there: `if ('items' in state) { state.lines = state.items as Line[]; delete state.items; }`.
    */
-  readonly migrate?: Migration<H>['migrate'] | undefined;
+  readonly migrate?: Migration<H> | undefined;
 }
 
-/** The compiler compares the parameters of a method both ways, so the options for one class still pass for `ServeOptions`, and back. */
-interface Migration<H> {
-  migrate(state: (H extends new () => infer Instance ? Instance : unknown) & Record<string, unknown>): void;
-}
+type Migration<H> = (state: InstanceOf<H> & Record<string, unknown>) => void;
+/** For a generic H this counts as `unknown`. So the compiler sees no variance, and the options for one class pass for those of another. */
+type InstanceOf<H> = { unknown: unknown; [known: number]: H extends new () => infer S ? S : never }[KeyOf<H>];
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows H
+type KeyOf<H> = H extends new () => unknown ? any : 'unknown';
 
 /** Options of {@link serve}; all are optional. */
 export interface ServeOptions<H = object, Context = never>

@@ -13,12 +13,12 @@ import type { ServedSession } from '../served-session.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import { originOf } from './call-origin.ts';
 import type { Origin } from './call-origin.ts';
-import type { Checked, ContextOf } from './call-types.ts';
 import { guarded, guardedLog } from './guarded.ts';
 import { Handlers } from './handlers.ts';
 import { replacingReloaded } from './hot-reload.ts';
 import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
+import type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';
 import { drainOn } from './signals.ts';
 import { StateKeys, digest, guardKeyless } from './state-keys.ts';
 
@@ -42,11 +42,11 @@ const policies = {
  * `call.attempt` grows. On SIGTERM the server leaves in order.
  * @throws RSerPoolError as {@link PoolElement.register}
  */
-export function serve<H extends object>(
+export function serve<H extends object, Options = unknown, Schemas = unknown>(
   pool: string,
-  handlers: H & Checked<H>,
-  options: ServeOptions<H, ContextOf<H>> = {},
-): Promise<PoolElement> {
+  handlers: H & Checked<H, Schemas>,
+  options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas> = {},
+): Promise<PoolServer<ServedApi<H, Options, Schemas>>> {
   return startServer(pool, handlers, options, false, originOf(serve));
 }
 

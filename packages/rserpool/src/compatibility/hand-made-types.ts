@@ -2,8 +2,17 @@
 // TypeScript has no modifier for "always there, but may be left out", so this file builds one from two rules of the compiler.
 
 // First rule: when functions with overloads are compared, their type parameters count as `any`. In a call, `Called` is true.
+/** @internal */
 export type AnyIfCompared<Called, T> = Called extends true ? T : Called;
+/** @internal */
 export type UnknownIfCompared<Called, T> = Called extends true ? T : unknown;
+
+/** A method that returns the promise of a stream. Callers may also iterate at once, but one that is made by hand need not allow that. @internal */
+export interface PromisedStream<Args extends unknown[], Stream> {
+  <Called extends true = true>(...args: Args): AnyIfCompared<Called, Promise<Stream> & Items<Stream>>;
+  <Called extends true = true>(...args: Args): Promise<Stream> & UnknownIfCompared<Called, Items<Stream>>;
+}
+type Items<Stream> = AsyncIterable<Stream extends AsyncIterable<infer Item> ? Item : never>;
 
 // Second rule: a member that is declared twice has the type of its first declaration, and may be left out if the second one says so. The
 // directives stand in pinned comments, which reach the declaration files but not the reference of the API.

@@ -1,0 +1,166 @@
+// What the compiler makes of the arguments of `serve`. Whatever this file exports must be public: an application's declaration files can
+// spell out a local type, but cannot name one of a module that the package hides.
+import type { PoolElement } from '../pool-element.ts';
+
+type Served<H> = H extends new () => infer S ? S : H;
+type AnyFunction = (...args: never) => unknown;
+
+/** What the handlers expect as `call.context`, all of them together. */
+export type ContextOf<H> = {
+  [K in keyof Served<H>]-?: (
+    context: Served<H>[K] extends (input: never, call: infer C) => unknown ? ContextIn<C> : unknown,
+  ) => void;
+}[keyof Served<H>] extends (context: infer All) => void
+  ? All
+  : unknown;
+type ContextIn<C> = 'context' extends keyof NonNullable<C> ? NonNullable<C>['context'] : unknown;
+
+/**
+ * Replaces the type of each method or field that cannot travel by a text that says so. A method may take anything that one of the
+ * `Schemas` makes of an input that can.
+ */
+export type Checked<H, Schemas = unknown> = H extends new () => infer S
+  ? new () => CheckedMembers<S, Schemas>
+  : CheckedMembers<H, Schemas>;
+type CheckedMembers<H, Schemas> = {
+  [K in keyof H]: K extends Inherited<H>
+    ? H[K]
+    : H[K] extends (...args: infer A) => infer R
+      ? [true, Item<R>] extends [IsInput<A[0]> | IsInput<InputOf<Schemas, K, A[0]>>, Value<Item<R>>]
+        ? H[K]
+        : `'${K & string}' takes or returns what cannot be serialised`
+      : H[K] extends Data<H[K]>
+        ? H[K]
+        : `'${K & string}' cannot be kept: give dependencies to the option 'context'`;
+};
+
+/** The members of Node's base classes, which are neither served nor kept. */
+type Inherited<H> = H extends NodeJS.EventEmitter
+  ? keyof NodeJS.EventEmitter
+  : H extends EventTarget
+    ? keyof EventTarget
+    : never;
+
+type Item<R> = Awaited<ItemOrResult<Awaited<R>>>;
+type ItemOrResult<R> = R extends AsyncIterable<infer T> ? T : R;
+type IsInput<T> = [T] extends [Input<T>] ? true : false;
+/** An input may stream, or have a property that does. */
+type Input<T> = Part<T> | WithParts<T>;
+type WithParts<T> = T extends AnyFunction ? never : T extends object ? { [K in keyof T]: Part<T[K]> } : never;
+type Part<T> = Value<T> | (T extends AsyncIterable<infer P> ? AsyncIterable<Data<P>> : never);
+type Value<T> = Data<T> | (T extends Nothing ? T : never);
+type Nothing = ReturnType<() => void>;
+/**
+ * T if it can travel. Interfaces have no index signature, so a plain `extends` would refuse them. Each step inwards stands in an object or
+ * array type, which the compiler expands only on demand: so T may contain itself.
+ */
+type Data<T, Union = T> = T extends
+  null | undefined | boolean | number | string | bigint | Date | Uint8Array | ArrayBuffer
+  ? T
+  : T extends ReadonlyMap<infer K, infer V>
+    ? ReadonlyMap<Data<K>, Data<V>>
+    : T extends ReadonlySet<infer V>
+      ? ReadonlySet<Data<V>>
+      : T extends readonly (infer E)[]
+        ? readonly Data<E>[] & Additions<T>
+        : T extends AnyFunction | symbol
+          ? never
+          : T extends object
+            ? { [K in keyof T]: Data<T[K]> } | AsJson<T, Union>
+            : unknown extends T
+              ? T
+              : never;
+/** What a list has beyond an array. Most have nothing, and to see that at once saves most of the compiler's work. */
+type Additions<T> = keyof T extends keyof unknown[]
+  ? unknown
+  : { [K in keyof T as Exclude<K, keyof unknown[]>]: Data<T[K]> };
+/** Prisma's JSON is a union with "anything that has `toJSON`". What arrives instead is JSON, so it is still of that type. */
+type AsJson<T, Union> = [T, ToJson, string | number] extends [ToJson, T, Union] ? T : never;
+interface ToJson {
+  toJSON(): unknown;
+}
+
+/** What callers send to a method: the input of its schema, if it has one that declares its types. */
+type InputOf<Schemas, Name, Parameter> = unknown extends Schemas
+  ? Parameter
+  : Name extends keyof NonNullable<Schemas>
+    ? SchemaInput<NonNullable<Schemas>[Name], Parameter>
+    : Parameter;
+type SchemaInput<Schema, Parameter> = Schema extends { readonly '~standard': infer Standard }
+  ? 'types' extends keyof Standard
+    ? NonNullable<Standard['types']> extends { readonly input: infer Declared }
+      ? Declared
+      : Parameter
+    : Parameter
+  : Parameter;
+
+/**
+ * What {@link serve} returns: a {@link PoolElement} whose type knows what clients can call. `connect<typeof server>` has only the chosen
+ * `methods`, and they take the inputs of their schemas.
+ */
+// eslint-disable-next-line @typescript-eslint/no-empty-object-type, @typescript-eslint/no-unused-vars -- no member uses `_Api`, so one variable can hold any server or PoolElement
+export interface PoolServer<_Api = unknown> extends PoolElement {}
+
+/** The handlers as the options make them look from outside. */
+export type ServedApi<H, Options, Schemas> = H extends new () => infer S
+  ? new () => Offered<S, Listed<Options, 'methods'>, Schemas>
+  : Offered<H, Listed<Options, 'methods'>, Schemas>;
+/** A `save` that is left out stays, and takes no input at all. Otherwise it would pass for the one that makes a token. */
+type Offered<S, Names, Schemas> = {
+  [
+    K in keyof S as IsCallable<S[K]> extends true ? Exclude<K & (Names | 'save'), Inherited<S>> : never
+  ]: S[K] extends (...args: infer A) => infer R
+    ? (input: K extends Names ? InputOf<Schemas, K, A[0]> : never) => R
+    : never;
+};
+/** In `add(sku: string, count: number)`, `count` would be the Call. */
+type IsCallable<F> = F extends AnyFunction
+  ? Parameters<F> extends [unknown, infer Second, ...unknown[]]
+    ? [Second & object] extends [never]
+      ? false
+      : true
+    : true
+  : false;
+/** The names in an option, or `string` if they are not known. */
+type Listed<Options, Option extends string> =
+  Options extends Readonly<Record<Option, readonly (infer Name)[]>> ? Name : string;
+
+/**
+ * The `Declared` options without misspelt names of methods. `Options` and `Schemas` are inferred from the argument. They are apart because
+ * callbacks delay `Options` until the handlers have been checked.
+ */
+export type CheckedOptions<Declared, H, Options, Schemas> = Declared &
+  Noted<Options> &
+  CheckedNames<H, Options> &
+  Partial<Record<'inputs', Noted<Schemas>>>;
+/** Infers T and demands nothing. A plain T would let unknown properties pass. */
+type Noted<T> = [T] extends [never] ? T | object : unknown;
+
+/** The first choice makes the compiler keep literal names, and suggest one. In generic code the index stays open, and counts as 'any'. */
+type CheckedNames<H, Options> = {
+  readonly [Option in 'methods' | 'once' | 'readAhead']?:
+    | readonly NameIn<Served<H>>[]
+    | { any: readonly string[] }[true extends IsMisspelt<H, Listed<Options, Option>> ? never : 'any']
+    | undefined;
+};
+type NameIn<S> = keyof S & string;
+/** A subclass or a decorator may add methods that the type lacks. So a name is refused only if it is a letter away from a known one. */
+type IsMisspelt<H, Name> =
+  Name extends NameIn<Served<H>>
+    ? false
+    : [Shortened<Name> & Shortened<NameIn<Served<H>>>] extends ['']
+      ? false
+      : ShowsAll<H>;
+/** A name, and all that it becomes without one of its letters. */
+type Shortened<Name, Before extends string = '', Found = never> = Name extends `${infer Letter}${infer Rest}`
+  ? Shortened<Rest, `${Before}${Letter}`, Found | `${Before}${Rest}`>
+  : Found | Before;
+/** Private methods can be served, but `keyof` lacks them. An interface is meant to hide some. */
+type ShowsAll<H> = H extends { prototype: infer S } & (new () => unknown)
+  ? unknown extends S
+    ? false
+    : HasOnlyPublic<S>
+  : H extends Record<string, unknown>
+    ? true
+    : false;
+type HasOnlyPublic<S> = Pick<S, keyof S> extends S ? true : false;
