@@ -1,0 +1,59 @@
+// Next.js builds, minified as by default, and runs a route handler and a server action. Its development server survives edits.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { request } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { serve } from 'rserpool';
+import { checkReloads, setVersion, start } from '../lib/checking.js';
+import { serverOptions } from '../lib/network.js';
+import { Order } from '../lib/order.js';
+
+const next = 'node_modules/next/dist/bin/next';
+let cookie = '';
+
+/** Not `fetch`, which has time limits. */
+async function ask(url, type, body) {
+  const headers = { cookie, origin: new URL(url).origin, ...(type && { 'content-type': type }) };
+  const sent = request(url, { method: type ? 'POST' : 'GET', headers, agent: false }).end(body);
+  const [response] = await once(sent, 'response');
+  const answer = await text(response);
+  assert.equal(response.statusCode, 200, `${url}: ${answer}`);
+  cookie = response.headers['set-cookie']?.[0].split(';')[0] ?? cookie;
+  return answer;
+}
+
+/** The token in the cookie carries one order through a route handler, a server action, and a change of the server. */
+async function orderApples(site) {
+  cookie = '';
+  const first = await serve('orders', Order, serverOptions());
+  assert.equal(await ask(`${site}/order`, 'application/json', '2'), '2');
+  const form = new FormData();
+  form.set(/\$ACTION_ID_\w+/.exec(await ask(site))[0], '');
+  form.set('apples', '3');
+  const posted = new Response(form);
+  await ask(site, posted.headers.get('content-type'), await posted.text());
+  const second = await serve('orders', Order, serverOptions());
+  await first.drain();
+  assert.equal(await ask(`${site}/order`, 'application/json', '5'), '10');
+  await second.drain();
+}
+
+async function running(command, check) {
+  const { child, printed } = start(next, command, '--hostname', '127.0.0.1', '--port', '0');
+  const exited = once(child, 'exit');
+  const site = await printed(/http:\/\/127\.0\.0\.1:\d+/);
+  await printed(/Ready/);
+  await check(async () => JSON.parse(await ask(`${site}/version`)));
+  await orderApples(site);
+  child.kill('SIGTERM');
+  await exited;
+}
+
+setVersion(1);
+await running('dev', checkReloads);
+
+const build = start(next, 'build');
+await build.printed(/\/order/);
+assert.equal(await build.ended, 0);
+await running('start', async (load) => assert.equal((await load()).ids.length, 2));
+process.exit(0);

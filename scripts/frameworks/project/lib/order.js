@@ -1,0 +1,7 @@
+export class Order {
+  apples = 0;
+
+  add({ apples }) {
+    return (this.apples += apples);
+  }
+}

@@ -1,0 +1,14 @@
+// Evaluated again whenever a check edits version.js. It serves one pool twice, on purpose.
+import { connect, serve } from 'rserpool';
+import { clientOptions, serverOptions } from './network.js';
+import { version } from './version.js';
+
+const starting = [1, 2].map(() => serve('versions', { version: () => version }, serverOptions()));
+const steady = connect('steady', clientOptions());
+
+/** Uses the client, and names those of the servers that have not been drained. */
+export async function report() {
+  await steady.ping();
+  const servers = (await Promise.all(starting)).filter(({ signal }) => !signal.aborted);
+  return { version, ids: servers.map(({ id }) => id) };
+}
