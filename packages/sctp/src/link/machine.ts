@@ -6,6 +6,7 @@ import type { Routes } from '../port/packet-link.ts';
 import { SctpError } from '../sctp-error.ts';
 import { isOnNetwork, readInterfaces } from './interfaces.ts';
 import type { InterfaceAddress } from './interfaces.ts';
+import { processWide } from './process-wide.ts';
 import { firstDynamicPort, lastPort } from './shared-link.ts';
 import { UdpSocket } from './udp-socket.ts';
 
@@ -27,7 +28,7 @@ class Machine implements Routes {
   readonly #sources = new Map<string, string | undefined>();
   readonly #neighbours = new Map<string, string | undefined>();
   /** By address family: sockets that connect to look up routes, and never send. */
-  readonly #askers = new Map<4 | 6, Socket>();
+  readonly #askers = processWide('askers', () => new Map<4 | 6, Socket>());
   #interfaces: readonly InterfaceAddress[] = [];
   #addresses: readonly string[] = [];
   /** The addresses that the listeners know. */

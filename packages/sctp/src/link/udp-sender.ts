@@ -1,6 +1,7 @@
 import type { Socket } from 'node:dgram';
 import type { Fragmentation, PathAddress } from '../port/packet-link.ts';
 import { leastMtuBytes } from './packet-size.ts';
+import { processWide } from './process-wide.ts';
 import { setSocketOption } from './socket-options.ts';
 import type { UdpOffload } from './udp-offload.ts';
 
@@ -40,11 +41,17 @@ export function flushIfLong(packets: number): void {
 function flushAll(): void {
   const senders = due;
   due = [];
+  atExit.delete(flushAll);
   packetsOfTurn = 0;
   for (const sender of senders) sender.flush();
 }
 
-process.on('exit', flushAll); // the ABORT of a process that fails
+/** What still has to leave if the process ends now: the ABORT of a process that fails. */
+const atExit = processWide('flushes', () => {
+  const flushes = new Set<() => void>();
+  process.on('exit', () => flushes.forEach((flush) => flush()));
+  return flushes;
+});
 
 /** Sends the packets of a socket, in batches where it can. */
 export class UdpSender {
@@ -66,7 +73,9 @@ export class UdpSender {
     if (this.#waitsForSocket && this.#departures.length >= maxWaitingPackets) return;
     packetsOfTurn += 1;
     const isFirst = this.#departures.push({ packet, address, udpPort, fragmentation }) === 1;
-    if (isFirst && due.push(this) === 1) setImmediate(flushAll);
+    if (!isFirst || due.push(this) > 1) return;
+    atExit.add(flushAll);
+    setImmediate(flushAll);
   }
 
   flush(): void {
