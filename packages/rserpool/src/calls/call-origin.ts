@@ -68,5 +68,8 @@ function framesBelow(callee: Callee): NodeJS.CallSite[] {
   Error.captureStackTrace(holder, callee);
   const { stack } = holder;
   set(before);
-  return Array.isArray(stack) ? (stack as NodeJS.CallSite[]).filter((frame) => 'getScriptHash' in frame) : [];
+  // Code that continues after an `await` may have frames of Node's event loop below it.
+  const isOfProgram = (frame: NodeJS.CallSite): boolean =>
+    'getScriptHash' in frame && !scriptOf(frame).startsWith('node:');
+  return Array.isArray(stack) ? (stack as NodeJS.CallSite[]).filter(isOfProgram) : [];
 }

@@ -27,6 +27,13 @@ const oldest = await runner.import('/lib/reloaded.js');
 await checkReloads(load, reload);
 assert.equal((await oldest.report()).version, 1); // a client that rests still works
 
+const { server: before } = await runner.import('/lib/after-timer.js');
+const exitListeners = process.listenerCount('exit');
+reload();
+await runner.import('/lib/after-timer.js');
+assert.equal(before.signal.aborted, true);
+assert.equal(process.listenerCount('exit'), exitListeners);
+
 const warnings = [];
 process.on('warning', ({ message }) => warnings.push(message));
 const { add, servers } = await runner.import('/lib/on-purpose.js');
