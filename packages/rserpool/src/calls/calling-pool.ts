@@ -87,8 +87,8 @@ export class CallingPool implements ElementSelector {
     if (this.#attempts !== undefined && !this.#isResting) return this.#attempts.selector.select(...request);
     let selection: Timer | undefined;
     let isCancelled = false;
-    this.#starting ??= this.#start();
-    this.#starting.then(
+    const started = this.#isResting ? this.#wake() : (this.#starting ??= this.#start());
+    started.then(
       () => (selection = isCancelled ? undefined : this.select(...request)),
       (thrown: unknown) => {
         const { code, message } = RSerPoolError.from(thrown);
@@ -154,6 +154,13 @@ export class CallingPool implements ElementSelector {
     });
     if (this.#mayRest && this.#closed === undefined) addClient(this, !this.#isResting);
     this.#isResting = false;
+  }
+
+  /** Only a call ends a rest. The engine also looks for a server to renew keys when connections close, and that waits for the next one. */
+  async #wake(): Promise<void> {
+    await Promise.resolve(); // a session counts as searching once `select` has returned
+    const isNeeded = this.client.searching.size > 0 || this.client.usable.size > 0;
+    return isNeeded ? (this.#starting ??= this.#start()) : new Promise(() => undefined);
   }
 
   #refuse(refusal: { readonly code: string; readonly text: string }): void {

@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Registrar, serve } from 'rserpool';
 import { registrarOptions, serverOptions } from './network.js';
+import { Order } from './order.js';
 
 export const registrar = await Registrar.start(registrarOptions);
 process.env.RSERPOOL_REGISTRAR = registrar.asapAddress;
@@ -33,7 +34,7 @@ export function setVersion(version) {
  * @param onEdit tells the development server, if it does not watch the files
  */
 export async function checkReloads(load, onEdit = () => undefined) {
-  const steady = await serve('steady', { ping() {} }, serverOptions());
+  const steady = await serve('steady', Order, serverOptions());
   let report = await load();
   assert.equal(report.ids.length, 2);
   for (const version of [2, 3, 4]) {

@@ -8,7 +8,9 @@ const steady = connect('steady', clientOptions());
 
 /** Uses the client, and names those of the servers that have not been drained. */
 export async function report() {
-  await steady.ping();
+  const order = steady.session();
+  await order.add({ apples: 1 });
+  await order.close();
   const servers = (await Promise.all(starting)).filter(({ signal }) => !signal.aborted);
   return { version, ids: servers.map(({ id }) => id) };
 }
