@@ -100,6 +100,7 @@ export class ElementAttempts {
           },
           options,
         ),
+      ...(selector.listAll && { listAll: selector.listAll.bind(selector) }),
       prepare: (pool) => selector.prepare(pool),
       reportFailure: (pool, elementId) => selector.reportFailure(pool, elementId),
     };

@@ -1,3 +1,4 @@
+import { TransportError } from '../port/transport-error.ts';
 import { isRecord } from './call-messages.ts';
 
 /** Why a call failed. */
@@ -25,7 +26,7 @@ export const callFailures = {
   stateTooLarge: 'state-too-large',
   /** The result or the state is not data. */
   notData: 'not-data',
-  /** The caller took the call back before it was done. */
+  /** The caller has cancelled the call before it was done. */
   withdrawn: 'withdrawn',
   /** Another server may have done the call, and it must not run twice. */
   perhapsDone: 'perhaps-done',
@@ -43,11 +44,11 @@ export const callFailures = {
   noState: 'no-state',
   /** A stream has changed a field that another call has changed meanwhile. */
   stateConflict: 'state-conflict',
-  /** A stream has run again, and has yielded other items than before. */
+  /** A stream has run again, and has yielded other items than before, or would commit another state. */
   streamDiverged: 'stream-diverged',
   /** A server was lost with more of an upload than its caller keeps. */
   uploadLost: 'upload-lost',
-  /** The call needs version 2 of the format, which no server speaks. */
+  /** The call needs a newer version of the format than any server speaks. */
   oldServer: 'old-server',
 } as const;
 
@@ -64,6 +65,16 @@ export function failureOf(value: unknown): CallFailure {
 }
 
 export function diverged(method: string, received: number): CallFailure {
-  const message = `${method}: ran again, and did not yield the same first ${received} items. A handler can continue behind 'call.received' items instead`;
+  const message = `${method}: ran again, and did not yield the same first ${received} items. A handler can continue behind 'call.received' items instead, or commit each item with 'await call.checkpoint()' right after its 'yield'`;
   return { code: callFailures.streamDiverged, message, done: 'perhaps' };
+}
+
+export function overloaded(method: string): CallFailure {
+  return { code: callFailures.overloaded, message: `${method}: the server has too many calls` };
+}
+
+/** @throws what is no TransportError */
+export function notData(thrown: unknown): CallFailure {
+  if (!(thrown instanceof TransportError)) throw thrown;
+  return { code: callFailures.notData, message: thrown.message };
 }

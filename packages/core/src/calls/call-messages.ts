@@ -3,13 +3,21 @@ import { PayloadProtocol } from '../port/association.ts';
 import type { Message } from '../port/association.ts';
 import { concatenate } from '../session/sealed-cookie-format.ts';
 import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
+import { isHistoryName } from './history-name.ts';
 import { readShortCall, readShortResult, shortType } from './short-heads.ts';
 import { isBuffer, toBuffer } from './value-notes.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
-/** The newest version of the format. In version 1 a connection is one session, and its cookies are ASAP's. */
-export const callVersion = 2;
+/** The newest version of the format. */
+export const callVersion = 3;
+/** The first version that has each of these. */
+export const versionWith = {
+  /** Many sessions on a connection, tokens, uploads, given keys, and values beyond JSON. */
+  tokens: 2,
+  /** Also histories, and the announcement of streams. */
+  checkpoints: 3,
+} as const;
 
 /** A server of version 1 does not answer `hello`, but it refuses a call with this number. Newer servers ignore that call. */
 export const probeId = 0;
@@ -17,7 +25,7 @@ export const probeId = 0;
 /** No handler has this name. The call only gets a new cookie. */
 export const sealMethod = '';
 
-/** Items of a stream that may be on their way or wait at the caller. Then its handler has to wait until the application takes some. */
+/** The credit of a stream: items that may be on their way or wait at the caller, until the application takes some. */
 export const streamWindow = 64;
 /** The same for the parts of an upload. */
 export const uploadWindow = 8;
@@ -41,7 +49,7 @@ export interface Hello {
   readonly version?: number;
 }
 
-/** Carries the input. What is optional, except for `meta`, belongs to version 2. */
+/** Carries the input. Of what is optional, version 1 has only `meta`. */
 export interface CallHead {
   readonly type: 'call';
   readonly id: number;
@@ -60,10 +68,14 @@ export interface CallHead {
   readonly key?: string | undefined;
   /** For the call's key, in place of its number: that of the call which it repeats. */
   readonly repeats?: number | undefined;
-  /** The caller's clock, and how long it waits from then on. */
+  /** The call's key, and those of its inner calls, do not depend on the order of properties. */
+  readonly sorted?: boolean | undefined;
+  /** The last that a server has said of this call in `progress`. */
+  readonly resume?: string | undefined;
+  /** The deadline: the caller's clock, and the milliseconds that remain. */
   readonly at?: number | undefined;
   readonly left?: number | undefined;
-  /** `left` also holds if the call turns out to be a stream. */
+  /** The application has set the deadline, so it also holds if the call turns out to be a stream. */
   readonly firm?: boolean | undefined;
   /** The caller wants a new cookie with the whole state, which can serve as a token. */
   readonly whole?: boolean | undefined;
@@ -78,6 +90,8 @@ export interface Open {
   /** The cookie is from a token, and so may have expired. */
   readonly token?: boolean | undefined;
   readonly maxAgeMs?: number | undefined;
+  /** The name of its history, if the caller knows one. */
+  readonly history?: string | undefined;
 }
 
 /** What a caller sends. */
@@ -85,10 +99,12 @@ export type CallRequest =
   | Hello
   | CallHead
   | Open
-  /** The application has taken this many items of a stream, so more may come. */
+  /** Credit for a stream: the application has taken this many items. */
   | { readonly type: 'take'; readonly id: number; readonly taken: number }
   /** The caller no longer wants the call. The reply to the call tells whether this came in time. */
   | { readonly type: 'cancel'; readonly id: number }
+  /** The caller holds the oldest checkpoint of this call that it has not acknowledged yet. */
+  | { readonly type: 'ack'; readonly id: number }
   /** Carries the next part of an upload, or says that there are no more. */
   | { readonly type: 'part' | 'end'; readonly id: number }
   /** The server may forget these sessions. */
@@ -102,15 +118,29 @@ export interface Welcome {
   readonly methods: readonly string[];
   /** Fingerprints of the keys that open cookies. The first one seals. */
   readonly keys: readonly string[];
+  /** The service has a method 'save' that clients may not call. */
+  readonly hidesSave?: boolean | undefined;
 }
 
-/** A result, the next item of a stream, or a failure. It counts when the caller holds the state with that number. */
-export interface Answer {
-  readonly type: 'result' | 'item' | 'error';
+/** What a server says of a call. It counts when the caller holds the state with that number. */
+export interface Answer extends AnswerDetails {
+  /** `result` and `error` end the call. `stream` says that it is one, if no `item` has said so yet. */
+  readonly type: 'result' | 'error' | 'stream' | 'item' | 'progress';
   readonly id: number;
   readonly state: number;
+}
+
+export interface AnswerDetails {
   /** The handler goes on when the application asks for the next item. Says whether it has changed the state so far. */
   readonly paced?: 'unchanged' | 'changed' | undefined;
+  /** At the end of a call with a `key`: it has changed a state, or used its key. */
+  readonly effect?: boolean | undefined;
+  /** The new name of the session's history. */
+  readonly history?: string | undefined;
+  /** What the next server needs to know if the call runs again. Only servers read it. */
+  readonly resume?: string | undefined;
+  /** The handler waits for `ack`. A `checkpoint` has committed changes of the call; `defaults` only hands over those of a new state. */
+  readonly commit?: 'checkpoint' | 'defaults' | undefined;
 }
 
 /** Sends a session, or a call without one, to another server. Of its open calls, only `begun` have run here. */
@@ -133,7 +163,7 @@ export type CallReply =
   | { readonly type: 'leaving' }
   /** Carries a cookie that did not come with an answer. */
   | { readonly type: 'cookie'; readonly session: number }
-  /** The handler has taken this many parts of an upload, so more may come. */
+  /** Credit for an upload: the handler has taken this many parts. */
   | { readonly type: 'pull'; readonly id: number; readonly taken: number };
 
 /** A received message. */
@@ -165,22 +195,24 @@ function isRequest(head: Fields): head is Fields & CallRequest {
       return isText(session) && isFlag(hasState) && [state, workingMs, version].every(isCount);
     }
     case 'open':
-      return isCount(session) && isMaybe(head['maxAgeMs'], isCount);
+      return (
+        isCount(session) && isMaybe(head['maxAgeMs'], isCount) && isMaybe(head['history'], isHistoryName)
+      );
     case 'take':
       return isCount(id) && isCount(head['taken']);
     case 'release':
       return isList(head['sessions'], isCount);
     default:
-      return (type === 'cancel' || type === 'part' || type === 'end') && isCount(id);
+      return (type === 'cancel' || type === 'ack' || type === 'part' || type === 'end') && isCount(id);
   }
 }
 
 function isCall(head: Fields): boolean {
   const { id, attempt, received, taken, session = 0, repeats = 0, at = 0, left = 0 } = head;
-  const { method, checksum = '', key = '', upload = '', meta } = head;
+  const { method, checksum = '', key = '', upload = '', resume = '', meta } = head;
   return (
     [id, attempt, received, taken, session, repeats, at, left].every(isCount) &&
-    [method, checksum, key, upload].every(isText) &&
+    [method, checksum, key, upload, resume].every(isText) &&
     isMaybe(meta, isMeta)
   );
 }
@@ -189,12 +221,20 @@ function isReply(head: Fields): head is Fields & CallReply {
   const { type, id } = head;
   switch (type) {
     case 'result':
-    case 'item':
     case 'error':
-      return isCount(id) && isCount(head['state']);
+    case 'stream':
+    case 'item':
+    case 'progress':
+      return (
+        isCount(id) &&
+        isCount(head['state']) &&
+        isMaybe(head['history'], isHistoryName) &&
+        isMaybe(head['resume'], isText)
+      );
     case 'welcome': {
       const { version, methods, keys } = head;
-      return version === callVersion && isList(methods, isText) && isList(keys, isText);
+      const isKnown = isCount(version) && version >= versionWith.tokens && version <= callVersion;
+      return isKnown && isList(methods, isText) && isList(keys, isText);
     }
     case 'away':
       return isCount(id) && isText(head['reason']) && isList(head['begun'], isCount);

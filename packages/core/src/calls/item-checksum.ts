@@ -1,4 +1,4 @@
-import { essenceOf } from './values.ts';
+import { canonicalForm } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
 /** Tells whether two runs of a stream have yielded the same items. It has 64 bits, and guards against accidents, not against peers. */
@@ -7,16 +7,26 @@ export class ItemChecksum {
   #high = 1;
   #low = 1;
 
+  /** Goes on behind items that another run has yielded. @param text undefined if the caller keeps none */
+  static behind(count: number, text: string | undefined): ItemChecksum {
+    const checksum = new ItemChecksum();
+    const [high = 1, low = 1] = text?.split('-').map((part) => Number.parseInt(part, 16)) ?? [];
+    checksum.count = count;
+    checksum.#high = high;
+    checksum.#low = low;
+    return checksum;
+  }
+
   get text(): string {
     return `${(this.#high >>> 0).toString(16)}-${(this.#low >>> 0).toString(16)}`;
   }
 
   add(item: EncodedValue): void {
-    const essence = essenceOf(item) ?? '';
+    const form = canonicalForm(item) ?? '';
     this.count++;
-    this.#mix(typeof essence === 'string' ? essence.length : ~essence.length);
-    for (let at = 0; at < essence.length; at++)
-      this.#mix(typeof essence === 'string' ? essence.charCodeAt(at) : (essence[at] ?? 0));
+    this.#mix(typeof form === 'string' ? form.length : ~form.length);
+    for (let at = 0; at < form.length; at++)
+      this.#mix(typeof form === 'string' ? form.charCodeAt(at) : (form[at] ?? 0));
   }
 
   #mix(unit: number): void {

@@ -1,4 +1,4 @@
-// Version 2 has a second form for the heads of ordinary calls and results, since JSON takes a tenth of a call's CPU time: a byte for the
+// From version 2 on there is a second form for the heads of ordinary calls and results, since JSON takes a tenth of a call's CPU time: a byte for the
 // type, then numbers in LEB128, and texts behind their length (docs/formats/calls.md).
 import { PayloadProtocol } from '../port/association.ts';
 import type { Message } from '../port/association.ts';
@@ -8,7 +8,7 @@ import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
 export const shortType = { call: 1, result: 2 } as const;
-const flag = { firm: 1, whole: 2 } as const;
+const flag = { firm: 1, whole: 2, sorted: 4 } as const;
 
 /** @returns undefined if the message needs a head in JSON */
 export function shortMessage(
@@ -17,20 +17,24 @@ export function shortMessage(
   cookie?: Uint8Array,
 ): Message | undefined {
   if (typeof value === 'object') return undefined;
-  if (head.type === 'result')
+  if (head.type === 'result' && (head.effect ?? head.history) === undefined)
     return messageOf([shortType.result, head.id, head.state], [cookie, bytesOf(value)]);
   if (head.type !== 'call' || !isOrdinary(head)) return undefined;
-  const { id, session = 0, at = 0, left = 0, firm, whole, method, key } = head;
-  const flags = (firm === true ? flag.firm : 0) | (whole === true ? flag.whole : 0);
+  const { id, session = 0, at = 0, left = 0, firm, whole, sorted, method, key } = head;
+  const flags =
+    (firm === true ? flag.firm : 0) | (whole === true ? flag.whole : 0) | (sorted === true ? flag.sorted : 0);
   return messageOf(
     [shortType.call, id, session, at, left, flags],
     [bytesOf(method), bytesOf(key), bytesOf(value)],
   );
 }
 
-function isOrdinary({ attempt, received, taken, left, meta, repeats, upload }: CallHead): boolean {
+function isOrdinary({ attempt, received, taken, left, meta, repeats, upload, resume }: CallHead): boolean {
   return (
-    attempt === 1 && received + taken === 0 && left !== undefined && (meta ?? repeats ?? upload) === undefined
+    attempt === 1 &&
+    received + taken === 0 &&
+    left !== undefined &&
+    (meta ?? repeats ?? upload ?? resume) === undefined
   );
 }
 
@@ -119,6 +123,7 @@ export function readShortCall(data: Uint8Array): Received<CallRequest> {
   const key = reader.text();
   const firm = (flags & flag.firm) !== 0;
   const whole = (flags & flag.whole) !== 0;
+  const sorted = (flags & flag.sorted) !== 0;
   return reader.received({
     type: 'call',
     id,
@@ -132,6 +137,7 @@ export function readShortCall(data: Uint8Array): Received<CallRequest> {
     left,
     firm,
     whole,
+    sorted,
   });
 }
 

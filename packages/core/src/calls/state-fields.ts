@@ -61,6 +61,25 @@ export function assignFields(state: object, fields: Fields): void {
   if (notes.length > 0) applyNotes(state, notes.flat(), Infinity);
 }
 
+/** Whether a field of this name would hide a getter or a method of the object's class. */
+export function hidesMember(state: object, name: string): boolean {
+  if (Object.hasOwn(state, name) || !(name in state) || name in Object.prototype) return false;
+  let member;
+  for (let owner = Reflect.getPrototypeOf(state); owner && !member; owner = Reflect.getPrototypeOf(owner))
+    member = Object.getOwnPropertyDescriptor(owner, name);
+  return member?.writable === undefined || typeof member.value === 'function';
+}
+
+/** A field that shared an object with one of those keeps a copy of its own. */
+export function withoutFields(fields: Fields, names: readonly string[]): Map<string, string> {
+  const rest = new Map([...fields].filter(([name]) => !names.includes(name)));
+  if (!linkedNames(fields).some((name) => names.includes(name))) return rest;
+  const values = {};
+  assignFields(values, fields);
+  for (const name of names) Reflect.deleteProperty(values, name);
+  return new Map([...rest, ...fieldsOf(values, shapeOf(values))]);
+}
+
 /** Whether the JSON of the fields says all about them. */
 export function isPlainJson(fields: Fields): boolean {
   for (const text of fields.values())
@@ -85,8 +104,16 @@ export function linkedNames(fields: Fields): string[] {
   );
 }
 
-/** Up to four lines: the number, the JSON of the named fields, those that have none, and notes. Version 1 reads the first three. */
-export function cookieText(number: number, fields: Fields, names: Iterable<string>): string {
+/**
+ * Up to five lines: the number, the JSON of the named fields, those that have none, notes, and the history. Version 1 reads the first three,
+ * and version 2 the first four.
+ */
+export function cookieText(
+  number: number,
+  fields: Fields,
+  names: Iterable<string>,
+  history?: string,
+): string {
   let values = '';
   let removed = '';
   let notes = '';
@@ -102,19 +129,23 @@ export function cookieText(number: number, fields: Fields, names: Iterable<strin
   let mark = '';
   for (const text of fields.values()) if (text.includes(requiredMark)) mark = '!';
   const plain = `${number}${mark}\n{${values.slice(1)}}`;
+  if (history !== undefined) return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}\n${history}`;
   if (notes !== '') return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}`;
   return removed === '' ? plain : `${plain}\n{${removed.slice(1)}}`;
 }
 
-/** Adds what a cookie says to the fields. @returns the number of the state */
-export function readCookieText(text: string, fields: Map<string, string>): number {
-  const [number = '', values, removed, notes] = text.split('\n');
+/** Adds what a cookie says to the fields. @returns the rest of what it says */
+export function readCookieText(
+  text: string,
+  fields: Map<string, string>,
+): { readonly number: number; readonly history: string | undefined } {
+  const [number = '', values, removed, notes, history] = text.split('\n');
   for (const [name, value] of entriesOf(values)) fields.set(name, JSON.stringify(value));
   for (const [name] of entriesOf(removed)) fields.delete(name);
   for (const [name, note] of entriesOf(notes)) fields.set(name, (fields.get(name) ?? '') + String(note));
-  return Number.parseInt(number);
+  return { number: Number.parseInt(number), history };
 }
 
 function entriesOf(json: string | undefined): [string, unknown][] {
-  return json === undefined ? [] : Object.entries(JSON.parse(json) as object);
+  return json === undefined || json === '{}' ? [] : Object.entries(JSON.parse(json) as object);
 }

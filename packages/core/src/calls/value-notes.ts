@@ -154,6 +154,6 @@ export function toBase64(bytes: Uint8Array): string {
   );
 }
 
-function fromBase64(text: string): Uint8Array {
+export function fromBase64(text: string): Uint8Array {
   return new Uint8Array(Buffer?.from(text, 'base64') ?? Array.from(atob(text), (byte) => byte.charCodeAt(0)));
 }

@@ -80,8 +80,28 @@ export function needsNotes(value: EncodedValue): boolean {
 }
 
 /** Without optional notes: the same in both versions, so that keys and checksums are too. */
-export function essenceOf(value: EncodedValue): EncodedValue {
+export function canonicalForm(value: EncodedValue): EncodedValue {
   return typeof value !== 'string' || value.includes(requiredMark) ? value : jsonPart(value);
+}
+
+/** The canonical form with the properties of each object in one order. Maps and Sets keep theirs, which is part of their value. */
+export function sortedForm(value: EncodedValue): EncodedValue {
+  if (typeof value !== 'string' || !value.includes(',"')) return canonicalForm(value);
+  try {
+    return canonicalForm(encodeText(new ValueWriter('input', false), '', sorted(decodeText(value))));
+  } catch {
+    return canonicalForm(value); // nested deeper than any client of ours sends
+  }
+}
+
+function sorted(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sorted);
+  if (value instanceof Set) return new Set(Array.from(value, sorted));
+  if (value instanceof Map)
+    return new Map(Array.from(value, ([key, member]) => [sorted(key), sorted(member)]));
+  if (tagOf(value) !== 'Object') return value;
+  const members = Object.entries(value as object).sort(([one], [other]) => (one < other ? -1 : 1));
+  return Object.fromEntries(members.map(([name, member]) => [name, sorted(member)]));
 }
 
 /**

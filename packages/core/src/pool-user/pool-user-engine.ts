@@ -12,7 +12,7 @@ import type { Channel } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
 import { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import type { RegistrarUserHost } from '../registrar-hunt/registrar-hunt-options.ts';
-import type { ElementSelector, Selection } from '../session/element-selector.ts';
+import type { ElementSelector, SelectedElement, Selection } from '../session/element-selector.ts';
 import { FailureReports } from './failure-reports.ts';
 import type { PoolUserEvent, PoolUserEngineOptions, PoolUserSettings } from './pool-user-options.ts';
 import { poolUserDefaults } from './pool-user-options.ts';
@@ -121,6 +121,15 @@ export class PoolUserEngine implements ElementSelector {
   /** Brings {@link members} up to date as {@link resolve} does, but takes no turn of the policy from the cache. */
   refresh(poolHandle: PoolHandle, onResult: (resolution: Resolution) => void): Timer {
     return this.#resolve(poolHandle, 'membership', onResult);
+  }
+
+  listAll(poolHandle: PoolHandle, onResult: (elements: readonly SelectedElement[]) => void): Timer {
+    const known = (): SelectedElement[] => this.members(poolHandle).map(({ element }) => element);
+    return this.#askOrUseCache(
+      (onAnswer) => this.#requests.ask(poolHandle, Infinity, () => onAnswer(known())),
+      () => (this.members(poolHandle).length > 0 ? known() : undefined),
+      onResult,
+    );
   }
 
   /** All that is known of a pool, however old: in the order of the newest answer, then the unconfirmed elements. */

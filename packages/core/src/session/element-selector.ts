@@ -34,6 +34,11 @@ export interface ElementSelector {
     onResult: (selection: Selection) => void,
     options: { readonly exclude: ReadonlySet<number> },
   ): Timer;
+  /**
+   * Asks a registrar for all elements of a pool. If none answers, the known ones will do; with none known, it waits.
+   * @param onResult called once unless cancelled, perhaps inside this call
+   */
+  listAll?(poolHandle: PoolHandle, onResult: (elements: readonly SelectedElement[]) => void): Timer;
   /** Resolves an unknown pool in advance, for later selections (RFC 5352 section 3.9, BC1). */
   prepare(poolHandle: PoolHandle): void;
   /** Reports an unreachable element to the registrar and makes it the last choice (RFC 5352 section 3.5). */

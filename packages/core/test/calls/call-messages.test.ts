@@ -50,6 +50,7 @@ test('a short head says the same as one in JSON, and is refused if it is cut off
     key: text,
     firm: fc.boolean(),
     whole: fc.boolean(),
+    sorted: fc.boolean(),
   });
   fc.assert(
     fc.property(fields, fc.json(), fc.uint8Array({ minLength: 1 }), (more, value, cookie) => {

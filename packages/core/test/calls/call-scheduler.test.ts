@@ -1,6 +1,6 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
-import { CallScheduler } from '../../src/calls/call-scheduler.ts';
+import { CallScheduler } from '../../src/calls/server/call-scheduler.ts';
 
 test.each([0.9, 2, 10])(
   'at %d times its capacity, a server works only on calls that it answers in time',

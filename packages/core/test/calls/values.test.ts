@@ -3,7 +3,7 @@ import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { fieldsOf, shapeOf } from '../../src/calls/state-fields.ts';
-import { decodeText, encodeValue, essenceOf, forOldClient } from '../../src/calls/values.ts';
+import { decodeText, encodeValue, canonicalForm, forOldClient } from '../../src/calls/values.ts';
 import { anyValue } from './any-value.ts';
 
 const travelled = <T>(value: T): T => (decodeText(String(encodeValue([value]))) as [T])[0];
@@ -22,7 +22,7 @@ test('plain JSON has the bytes of JSON.stringify, and so has what old peers get 
       const value: unknown = JSON.parse(json);
       expect(encodeValue(value)).toBe(JSON.stringify(value));
       const loose = { none: undefined, twice: [value, value, undefined] };
-      expect(essenceOf(encodeValue(loose))).toBe(JSON.stringify(loose));
+      expect(canonicalForm(encodeValue(loose))).toBe(JSON.stringify(loose));
     }),
   );
 });

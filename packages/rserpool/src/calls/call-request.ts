@@ -3,9 +3,10 @@ import { abortSignal, anObject, check, checkOptions, milliseconds, text } from '
 import type { Checks } from '../check-options.ts';
 import type { CallOptions } from './call-types.ts';
 import type { CallingPool } from './calling-pool.ts';
-import { HandlerCall } from './handler-call.ts';
 import { checkMeta } from './hooks.ts';
 import { ItemReader } from './item-reader.ts';
+import { isParentCall } from './parent-call.ts';
+import type { ParentCall } from './parent-call.ts';
 import { Upload } from './upload.ts';
 
 const callChecks: Checks<CallOptions> = {
@@ -13,7 +14,7 @@ const callChecks: Checks<CallOptions> = {
   signal: abortSignal,
   key: text,
   meta: (value, what) => checkMeta({ ...(anObject(value, what) as object) }),
-  parent: check('the second argument of a handler', (value) => value instanceof HandlerCall),
+  parent: check('the second argument of a handler', isParentCall),
 };
 
 /** @throws RSerPoolError invalid-argument */
@@ -34,8 +35,9 @@ export class CallRequest {
   readonly options: CallOptions;
   readonly input: EncodedValue;
   readonly upload: Upload | undefined;
-  readonly parent: HandlerCall | undefined;
+  readonly parent: ParentCall | undefined;
   readonly key: string | undefined;
+  readonly keepsOrder: boolean;
   readonly reader = new ItemReader();
   /** It saves the session, whatever methods the servers have. */
   isSave = false;
@@ -52,11 +54,13 @@ export class CallRequest {
       this.upload === undefined ? input : this.upload.rest,
       'input',
     );
-    this.parent = options.parent instanceof HandlerCall ? options.parent : undefined;
+    this.parent = isParentCall(options.parent) ? options.parent : undefined;
     const pool = target.pool.name;
     // Also beside a given key: a parent whose key was read is known to have effects outside of its state.
     const inherited = this.parent?.keyOfInner(pool, method, this.input);
     const key = options.key ?? inherited;
     this.key = key && JSON.stringify([pool, key]);
+    this.keepsOrder =
+      this.parent !== undefined && this.parent.innerOrder?.(options.key !== undefined) !== 'sorted';
   }
 }

@@ -103,6 +103,10 @@ export class CallingPool implements ElementSelector {
     };
   }
 
+  listAll(...request: Parameters<Required<ElementSelector>['listAll']>): Timer {
+    return this.#attempts?.selector.listAll?.(...request) ?? { cancel: () => undefined };
+  }
+
   prepare(...request: Parameters<ElementSelector['prepare']>): void {
     this.#attempts?.selector.prepare(...request);
   }
@@ -112,7 +116,7 @@ export class CallingPool implements ElementSelector {
   }
 
   /** What the calls of a session wait for. */
-  obstacleOf(session: CallSession): string {
+  obstacleOf(session: Pick<CallSession, 'obstacle'>): string {
     const { event, text } = (this.#attempts ?? this.#user).obstacle;
     return session.obstacle ?? `${event}: ${text}`;
   }
@@ -127,7 +131,7 @@ export class CallingPool implements ElementSelector {
 
   /** Gives up its sockets until the next call, unless a server holds a session or a call looks for one. */
   rest(): void {
-    const links = [...this.client.usable.values()];
+    const links = [...this.client.links.usable.values()];
     if (this.client.searching.size > 0 || links.some(({ sessions }) => sessions.size > 0)) return;
     removeClient(this);
     this.#explanation?.cancel();
@@ -159,7 +163,7 @@ export class CallingPool implements ElementSelector {
   /** Only a call ends a rest. The engine also looks for a server to renew keys when connections close, and that waits for the next one. */
   async #wake(): Promise<void> {
     await Promise.resolve(); // a session counts as searching once `select` has returned
-    const isNeeded = this.client.searching.size > 0 || this.client.usable.size > 0;
+    const isNeeded = this.client.searching.size > 0 || this.client.links.usable.size > 0;
     return isNeeded ? (this.#starting ??= this.#start()) : new Promise(() => undefined);
   }
 
@@ -169,7 +173,7 @@ export class CallingPool implements ElementSelector {
 
   /** Once for each time without a server. */
   #explain(): void {
-    const links = [...this.client.usable.values()];
+    const links = [...this.client.links.usable.values()];
     const waiting = [...this.client.searching, ...links.flatMap((link) => [...link.sessions.values()])];
     this.#explanation = undefined;
     if (links.some(({ isReady }) => isReady)) {

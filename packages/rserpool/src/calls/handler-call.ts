@@ -1,26 +1,32 @@
 import { setMaxListeners } from 'node:events';
-import type { EncodedValue, RunningCall, ServedCall } from '@rserpool/core';
+import { sortedForm } from '@rserpool/core';
+import type { CheckpointEnd, EncodedValue, RunningCall, ServedCall } from '@rserpool/core';
+import { warnOnce } from '../compatibility/deprecations.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import { CallError } from './call-error.ts';
 import type { Call } from './call-types.ts';
 import { itemQueue } from './item-reader.ts';
 import type { ItemQueue } from './item-reader.ts';
+import type { ParentCall } from './parent-call.ts';
 import { digest } from './state-keys.ts';
 
 /** The {@link Call} that a handler gets. It does not say `implements`, since applications add members to that interface. */
-export class HandlerCall implements RunningCall {
+export class HandlerCall implements RunningCall, ParentCall {
   readonly pool: string;
   context: unknown;
   readonly #served: ServedCall;
-  #withdrawal: AbortController | undefined;
-  #isWithdrawn = false;
-  #onRoom: (() => void) | undefined;
+  #cancellation: AbortController | undefined;
+  #isCancelled = false;
+  #onCredit: (() => void) | undefined;
   #hasReadReceived = false;
   #parts: ItemQueue | undefined;
-  /** How often this run has made each call to another service. */
+  /** How often this run has made each call to another service: without a place, and at the last place. */
   #inner: Map<string, number> | undefined;
+  #innerAt: { readonly place: string; readonly counts: Map<string, number> } | undefined;
   /** Those calls, except the ones that are known not to be done. */
   #innerCalls = 0;
+  /** What a checkpoint has thrown to end the handler. */
+  #stop: Error | undefined;
 
   constructor(served: ServedCall, pool: string, context: unknown) {
     this.#served = served;
@@ -54,7 +60,7 @@ export class HandlerCall implements RunningCall {
   }
 
   get deadline(): number {
-    return Math.floor(Date.now() + this.#served.leftMs);
+    return Math.floor(Date.now() + this.#served.remainingMs);
   }
 
   set deadline(value: number) {
@@ -70,21 +76,34 @@ export class HandlerCall implements RunningCall {
     Object.defineProperty(this, 'received', { value, writable: true, enumerable: true });
   }
 
+  /** Bound, since handlers take it out of their Call. */
+  get checkpoint(): () => Promise<void> {
+    return () => {
+      const checkpoint = this.#checkpoint();
+      checkpoint.catch(() => undefined); // a handler that does not await it must not end the process
+      return checkpoint;
+    };
+  }
+
+  set checkpoint(value: () => Promise<void>) {
+    Object.defineProperty(this, 'checkpoint', { value, writable: true, enumerable: true });
+  }
+
   get hasReadReceived(): boolean {
     return this.#hasReadReceived;
   }
 
   get signal(): AbortSignal {
-    if (this.#withdrawal === undefined) {
-      this.#withdrawal = new AbortController(); // most handlers need none
-      setMaxListeners(Infinity, this.#withdrawal.signal); // one for each call that has this one as its parent
+    if (this.#cancellation === undefined) {
+      this.#cancellation = new AbortController(); // most handlers need none
+      setMaxListeners(Infinity, this.#cancellation.signal); // one for each call that has this one as its parent
     }
-    if (this.#isWithdrawn) this.#withdrawal.abort();
-    return this.#withdrawal.signal;
+    if (this.#isCancelled) this.#cancellation.abort();
+    return this.#cancellation.signal;
   }
 
   get leftMs(): number {
-    return Math.max(0, Math.ceil(this.#served.leftMs));
+    return Math.max(0, Math.ceil(this.#served.remainingMs));
   }
 
   /** Another service may have done something for it. */
@@ -99,12 +118,27 @@ export class HandlerCall implements RunningCall {
     );
   }
 
-  /** The same in each run, in whichever order it makes different calls. */
+  innerOrder(hasOwnKey: boolean): 'kept' | 'sorted' {
+    return this.#served.keepsOrder && (this.#served.hasKey || !hasOwnKey) ? 'kept' : 'sorted';
+  }
+
   keyOfInner(pool: string, method: string, input: EncodedValue): string {
-    const name = JSON.stringify([pool, method, digest(input ?? '')]);
-    const count = (this.#inner?.get(name) ?? 0) + 1;
-    (this.#inner ??= new Map()).set(name, count);
-    return `${this.key}/${count}`;
+    const served = this.#served;
+    const name = digest(
+      JSON.stringify([pool, method, digest((served.keepsOrder ? input : sortedForm(input)) ?? '')]),
+    );
+    if (this.#hasReadReceived) served.continues();
+    const { key, place } = served.innerKey(name);
+    if (place !== '' && place !== this.#innerAt?.place) this.#innerAt = { place, counts: new Map() };
+    const counts =
+      (place === '' ? undefined : this.#innerAt?.counts) ?? (this.#inner ??= new Map<string, number>());
+    const count = (counts.get(name) ?? 0) + 1;
+    counts.set(name, count);
+    return place === '' ? `${key}/${count}` : `${key}/${place}/${count}`;
+  }
+
+  countInnerEffects(calls: number): void {
+    this.#served.countInnerEffects(calls);
   }
 
   countInner(calls: number): void {
@@ -114,7 +148,7 @@ export class HandlerCall implements RunningCall {
   /** The handler is about to run. @returns its input, with the upload if there is one */
   beginRun(input: unknown): unknown {
     const { upload } = this.#served;
-    this.#inner = undefined;
+    this.#inner = this.#innerAt = undefined;
     this.#hasReadReceived = false;
     if (upload === undefined) return input;
     if (this.#parts !== undefined)
@@ -128,23 +162,32 @@ export class HandlerCall implements RunningCall {
       await items[Symbol.asyncIterator]().return?.();
       return;
     }
-    for await (const item of items) {
-      if (this.#hasReadReceived) served.continues();
-      if (!served.item(item)) await this.#room();
-      if (this.#isWithdrawn) break; // ends the generator too
+    try {
+      for await (const item of items) {
+        if (this.#hasReadReceived) served.continues();
+        if (!served.item(item)) await this.#credit();
+        if (this.#isCancelled) break; // ends the generator too
+      }
+    } catch (thrown) {
+      if (!this.isStop(thrown)) throw thrown;
     }
     if (this.#hasReadReceived) served.continues();
   }
 
-  onWithdrawn(): void {
-    this.#isWithdrawn = true;
-    this.#withdrawal?.abort();
-    this.#parts?.end(this.#cutOff());
-    this.onRoom();
+  /** Whether a checkpoint has thrown this, because nobody waits for the call. For a stream that is the same as to be left at a `yield`. */
+  isStop(thrown: unknown): boolean {
+    return thrown !== undefined && thrown === this.#stop;
   }
 
-  onRoom(): void {
-    this.#onRoom?.();
+  onCancel(): void {
+    this.#isCancelled = true;
+    this.#cancellation?.abort();
+    this.#parts?.end(this.#cutOff());
+    this.onCredit();
+  }
+
+  onCredit(): void {
+    this.#onCredit?.();
   }
 
   onPart({ done, value }: IteratorResult<unknown, unknown>): void {
@@ -152,12 +195,26 @@ export class HandlerCall implements RunningCall {
     else this.#parts?.push({ value });
   }
 
-  async #room(): Promise<void> {
-    if (!this.#isWithdrawn) await new Promise<void>((resolve) => (this.#onRoom = resolve));
+  async #checkpoint(): Promise<void> {
+    const served = this.#served;
+    // The next server would get all parts again, also those that the state has already.
+    if (served.upload !== undefined) throw new TypeError(`${this.method}: an upload cannot have checkpoints`);
+    if (this.#hasReadReceived) served.continues();
+    const end = await new Promise<CheckpointEnd>((resolve) => served.checkpoint(resolve));
+    if (end === 'unsupported')
+      warnOnce("'call.checkpoint()' commits nothing for clients before 0.3: upgrade them", 'Warning');
+    else if (end === 'over' || this.#isCancelled)
+      throw (this.#stop ??= Object.assign(new Error('nobody waits for the call any more'), {
+        name: 'AbortError',
+      }));
+  }
+
+  async #credit(): Promise<void> {
+    if (!this.#isCancelled) await new Promise<void>((resolve) => (this.#onCredit = resolve));
   }
 
   async *#readParts(): AsyncGenerator {
-    if (this.#isWithdrawn) throw this.#cutOff();
+    if (this.#isCancelled) throw this.#cutOff();
     let taken = 0;
     this.#parts = itemQueue();
     this.#served.pull(taken);

@@ -71,7 +71,7 @@ export class HandlerRun {
       this.#served.done(result === streamEnd ? undefined : result);
     } catch (thrown) {
       this.#served.fail(this.#failureOf(thrown));
-      if (this.#running !== undefined) this.#call.onWithdrawn();
+      if (this.#running !== undefined) this.#call.onCancel();
     }
     this.#isOver = true;
   }
@@ -126,11 +126,13 @@ export class HandlerRun {
   async *#watched(items: AsyncIterable<unknown>): AsyncGenerator {
     try {
       yield* items;
-      this.#onReturn();
     } catch (thrown) {
-      this.#last = 'threw';
-      throw thrown;
+      if (!this.#call.isStop(thrown)) {
+        this.#last = 'threw';
+        throw thrown;
+      }
     }
+    this.#onReturn();
   }
 
   async #send(items: AsyncIterable<unknown>): Promise<unknown> {

@@ -18,6 +18,8 @@ export class Handlers implements CallService {
   readonly outsideState: ReadonlySet<PropertyKey> | undefined;
   readonly once: ReadonlySet<string>;
   readonly methods: readonly string[];
+  readonly hidesSave: boolean;
+  readonly migrate: CallService['migrate'];
   readonly codec: ValueCodec;
   readonly waitsForHandlers: boolean;
   readonly #handlers = new Map<string, Handler>();
@@ -49,6 +51,8 @@ export class Handlers implements CallService {
       throw wrongHandler(
         "option 'once' is for an object: with a class, give 'call.key' to what must happen once",
       );
+    if (Session === undefined && options.migrate !== undefined)
+      throw wrongHandler("option 'migrate' is for a class: an object has no state");
     const schemas = schemasOf(inputs, methods);
     const hooks = [around].flat();
     const guard = new StreamGuard();
@@ -68,6 +72,11 @@ export class Handlers implements CallService {
       });
     this.once = new Set(once);
     this.methods = [...methods.keys()];
+    this.hidesSave =
+      Session !== undefined &&
+      !methods.has('save') &&
+      ancestryOf(target).own.some((owner) => Object.hasOwn(owner, 'save'));
+    this.migrate = options.migrate && synchronous(options.migrate);
     this.codec = rules.codec;
     this.waitsForHandlers = rules.waitsForHandlers;
     this.#pool = pool;
@@ -90,4 +99,14 @@ export class Handlers implements CallService {
     if (handler !== undefined) void new HandlerRun(handler, served, call, state).run();
     return call;
   }
+}
+
+/** What a promise did later would be lost, or land in the middle of a call. */
+function synchronous(migrate: (state: never, stored: never) => unknown): CallService['migrate'] {
+  return (state, stored) => {
+    const result = migrate(state as never, stored as never);
+    if (!(result instanceof Promise)) return;
+    result.catch(() => undefined);
+    throw new TypeError("'migrate' must not be async");
+  };
 }

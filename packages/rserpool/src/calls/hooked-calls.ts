@@ -56,7 +56,13 @@ export class HookedCalls {
   #run(request: CallRequest, before: Promise<unknown> | undefined): Promise<unknown> {
     const call = new ClientCall(request.target.pool.name, request.method, request.options.meta);
     const next = triesOf(request, call, before);
-    return new Promise((resolve) => resolve(request.isSave ? next() : this.#around(call, next)));
+    const { methods, hasOwnSave } = request.target.pool.client.survey;
+    const isOurs =
+      request.method === 'save' &&
+      request.target.session !== undefined &&
+      methods !== undefined &&
+      !hasOwnSave;
+    return new Promise((resolve) => resolve(request.isSave || isOurs ? next() : this.#around(call, next)));
   }
 }
 
@@ -75,7 +81,7 @@ function triesOf(
     const isOrdered = session !== undefined || request.reader.isIterated;
     const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
     const hasCounted = outcome !== undefined && 'result' in outcome && session?.stateNumber !== stateBefore;
-    // A stream that was withdrawn has ended early, so its result does not say that the reader has all of it.
+    // A stream that was cancelled has ended early, so its result does not say that the reader has all of it.
     if (hasCounted && request.reader.isIterated) {
       const message = `${request.method}: a stream that has changed the state cannot be tried again`;
       outgoing.onEnd({ failure: { code: callFailures.stateConflict, message }, done: true });

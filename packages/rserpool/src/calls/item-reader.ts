@@ -26,13 +26,18 @@ export class ItemReader {
   asked = 0;
   #queue: ItemQueue | undefined;
   #iterator: AsyncIterator<unknown> | undefined;
-  #onFirstItem: (() => unknown) | undefined;
+  #giveStream: (() => unknown) | undefined;
 
   push(value: unknown): void {
     (this.#queue ??= itemQueue()).push({ value });
+    this.beginStream();
+  }
+
+  /** The server says that the call is a stream. */
+  beginStream(): void {
     this.onStream?.();
-    this.#onFirstItem?.();
-    this.#onFirstItem = undefined;
+    this.#giveStream?.();
+    this.#giveStream = undefined;
   }
 
   /** To await a stream gives the stream, as with a local generator. So an async function can return one. */
@@ -42,7 +47,7 @@ export class ItemReader {
       return (this.#iterator ??= this.#iterate(result));
     };
     const answer = new Promise((resolve, reject) => {
-      this.#onFirstItem = () => this.isIterated || resolve({ [Symbol.asyncIterator]: iterate });
+      this.#giveStream = () => this.isIterated || resolve({ [Symbol.asyncIterator]: iterate });
       const fail = (thrown: unknown): void => {
         void handled.then(resolve); // never takes effect, but leads V8 from this function to those that await the answer
         // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- a hook may throw anything

@@ -20,7 +20,7 @@ export class OutgoingCall implements CallObserver {
   readonly #result = deferred<unknown>();
   readonly #deadlineMs: number;
   /** The application has set the deadline, so it also holds for streams and uploads. */
-  readonly #isFirm: boolean;
+  readonly #isDeadlineExplicit: boolean;
   #timer: NodeJS.Timeout | undefined;
   #listeners: Disposable[] | undefined;
   #pending: PendingCall | undefined;
@@ -38,11 +38,12 @@ export class OutgoingCall implements CallObserver {
     );
     this.#request = request;
     this.#hooked = hooked;
-    this.#isFirm = options.timeoutMs !== undefined || leftMs < Infinity;
+    this.#isDeadlineExplicit = options.timeoutMs !== undefined || leftMs < Infinity;
     this.#deadlineMs =
-      this.#isFirm || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
+      this.#isDeadlineExplicit || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
     reader.call = this;
     parent?.countInner(1);
+    parent?.countInnerEffects?.(1);
     if (timeoutMs <= longestTimerMs)
       // While the event loop was blocked an answer may have arrived: it is read first.
       this.#timer = setTimeout(() => setImmediate(() => this.#timeOut(timeoutMs)), timeoutMs);
@@ -65,19 +66,19 @@ export class OutgoingCall implements CallObserver {
   /** @param earlier the try before this one @returns false if it has been given up already */
   begin(earlier?: OutgoingCall): boolean {
     if (this.#isSettled) return false;
-    const { target, method, isSave, input, options, key, upload, reader } = this.#request;
+    const { target, method, isSave, input, options, key, keepsOrder, upload, reader } = this.#request;
     const order = {
       method,
       isSave,
       input,
       meta: this.#hooked?.meta ?? options.meta,
       key,
-      repeats: earlier && earlier.#pending,
+      keepsOrder,
       deadlineMs: this.#deadlineMs,
-      isFirm: this.#isFirm,
+      isDeadlineExplicit: this.#isDeadlineExplicit,
       upload: upload?.property,
     };
-    this.#pending = (target.session ?? target.pool.client).call(order, this);
+    this.#pending = (target.session ?? target.pool.client).call(order, this, earlier && earlier.#pending);
     if (reader.isIterated) this.onAsked();
     return true;
   }
@@ -86,9 +87,9 @@ export class OutgoingCall implements CallObserver {
   onAsked(): void {
     const { reader } = this.#request;
     if (this.#pending === undefined) return;
-    if (!this.#isFirm) this.#stopTimer(); // a stream may take as long as it likes
+    if (!this.#isDeadlineExplicit) this.#stopTimer(); // a stream may take as long as it likes
     this.#pending.expectStream();
-    this.#pending.take(Math.max(0, reader.asked - 1));
+    this.#pending.giveCredit(Math.max(0, reader.asked - 1));
     reader.onStream?.();
   }
 
@@ -113,6 +114,10 @@ export class OutgoingCall implements CallObserver {
     if (!this.#isSettled) this.#tell('lost', () => this.#hooked?.emit('lost', reason));
   }
 
+  onStream(): void {
+    if (this.#request.reader.call === this) this.#request.reader.beginStream();
+  }
+
   onItem(value: unknown): void {
     const { reader, target } = this.#request;
     if (reader.call !== this) return;
@@ -126,7 +131,7 @@ export class OutgoingCall implements CallObserver {
   onPull(): void {
     if (this.#pending === undefined) return;
     const onPart = (): void => {
-      if (!this.#isFirm) this.#timer?.refresh();
+      if (!this.#isDeadlineExplicit) this.#timer?.refresh();
     };
     this.#request.upload?.feed(this.#pending, onPart).catch((thrown: unknown) => {
       const code = thrown instanceof TransportError ? ErrorCode.invalidArgument : ErrorCode.aborted;
@@ -141,6 +146,7 @@ export class OutgoingCall implements CallObserver {
     this.#outcome = outcome;
     this.#ended?.resolve(outcome);
     if (doneOf(outcome) === false) parent?.countInner(-1);
+    if ('saved' in arrived || arrived.isRead === true) parent?.countInnerEffects?.(-1);
     if (this.#isSettled) return;
     this.#settle();
     if ('result' in outcome) this.#result.resolve(outcome.result);
@@ -188,7 +194,7 @@ export class OutgoingCall implements CallObserver {
     this.#settle();
     const error = new CallError(code, message, { done: this.outcome.then(doneOf), cause });
     this.#result.reject(errorOfCall(this.#request, error));
-    if (this.#pending !== undefined) this.#pending.withdraw();
+    if (this.#pending !== undefined) this.#pending.cancel();
     else this.onEnd({ failure: { code, message }, done: this.#request.wasSent ? undefined : false });
   }
 

@@ -52,13 +52,12 @@ class RemoteMethods implements ProxyHandler<object> {
   }
 
   get(target: object, name: string | symbol): unknown {
-    const { pool, session, openSession } = this.#parts;
+    const { session, openSession } = this.#parts;
     if (name === 'close' || name === Symbol.asyncDispose) return () => this.#close();
     if (name === 'session') return openSession;
     if (name === handlerOf) return session && this;
     if (typeof name === 'symbol' || this.#isLocal(name)) return Reflect.get(target, name);
-    const isSave = name === 'save' && session !== undefined && pool.client.methods?.includes(name) === false;
-    return (input: unknown, options?: CallOptions) => this.call(name, input, options, isSave);
+    return (input: unknown, options?: CallOptions) => this.call(name, input, options, false);
   }
 
   /** @throws RSerPoolError invalid-argument for wrong options */
@@ -86,7 +85,7 @@ class RemoteMethods implements ProxyHandler<object> {
   }
 
   #isLocal(name: string): boolean {
-    const { methods } = this.#parts.pool.client;
+    const { methods } = this.#parts.pool.client.survey;
     if (likelyNames.has(name)) return methods?.includes(name) === false;
     const isProbed = probedNames.has(name) || name in Object.prototype || /^(?:\$\$|@@|$)/.test(name);
     return isProbed && (name === 'toJSON' || methods?.includes(name) !== true);

@@ -33,13 +33,13 @@ export interface ServiceOptions<H = object, Context = never> {
    */
   readonly readAhead?: readonly string[] | undefined;
   /**
-   * Of a class: gets an instance into which a stored state has been read, and brings it up to date in place. Fields that the class no longer
-   * has are still there: `if ('items' in state) { state.lines = state.items as Line[]; delete state.items; }`.
+   * Of a class: gets an instance into which a stored state has been read, and brings it up to date in place. It runs whenever a session comes to
+   * a server, so it has to leave a new state alone. `stored` is a copy of what was read, also of fields whose name now belongs to a getter.
    */
   readonly migrate?: Migration<H> | undefined;
 }
 
-type Migration<H> = (state: InstanceOf<H> & Record<string, unknown>) => void;
+type Migration<H> = (state: InstanceOf<H> & Record<string, unknown>, stored: Record<string, unknown>) => void;
 /** For a generic H this counts as `unknown`. So the compiler sees no variance, and the options for one class pass for those of another. */
 type InstanceOf<H> = { unknown: unknown; [known: number]: H extends new () => infer S ? S : never }[KeyOf<H>];
 // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows H

@@ -1,7 +1,8 @@
 // The clients of both versions of the format, as a world drives them.
-import { Caller, encodeValue } from '@rserpool/core';
+import { encodeValue } from '@rserpool/core';
 import type { CallClient, CallMeta, CallOutcome } from '@rserpool/core';
 import type { UserProcess } from '@rserpool/world';
+import { Version1Caller } from './version-1-caller.ts';
 
 export const timeouts = { silenceTimeoutMs: 1_500, connectTimeoutMs: 800 };
 
@@ -17,7 +18,7 @@ export interface CallingSide {
     input: number,
     meta: CallMeta,
     observer: Observer,
-  ): { take(taken: number): void; withdraw(): void };
+  ): { giveCredit(taken: number): void; cancel(): void };
   /** Leaves its server without a reason. */
   failover(): void;
 }
@@ -32,14 +33,18 @@ export function currentSide(client: CallClient, hasState: boolean): CallingSide 
 }
 
 export function version1Side(user: UserProcess, pool: string, hasState: boolean): CallingSide {
-  const caller = new Caller({ host: user.host, hasState, silenceTimeoutMs: timeouts.silenceTimeoutMs });
+  const caller = new Version1Caller({
+    host: user.host,
+    hasState,
+    silenceTimeoutMs: timeouts.silenceTimeoutMs,
+  });
   const options = { ...timeouts, avoidFailedElementMs: 2_000, retryDelayMs: { min: 100, max: 1_000 } };
   const session = user.newSession(pool, options, caller);
   caller.start(session);
   return {
     call(method, input, meta, observer) {
       const id = caller.call(method, input, observer, meta);
-      return { take: () => caller.taken(id), withdraw: () => caller.withdraw(id) };
+      return { giveCredit: () => caller.taken(id), cancel: () => caller.withdraw(id) };
     },
     failover: () => session.failover(),
   };

@@ -49,7 +49,7 @@ export class CountingCaller {
         this.#options.counts.items++;
         if (item !== ++items)
           this.#violation('streams-continue', `item ${String(item)} of ${call.token} instead of ${items}`);
-        host.setTimer(ms, () => made.take(item));
+        host.setTimer(ms, () => made.giveCredit(item));
       },
       onLost: () => {
         call.wasLost = true;
@@ -67,7 +67,7 @@ export class CountingCaller {
     if (withdrawAfterMs === Infinity) return;
     host.setTimer(withdrawAfterMs, () => {
       call.isWithdrawn = true;
-      made.withdraw();
+      made.cancel();
     });
   }
 

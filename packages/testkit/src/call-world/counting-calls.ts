@@ -1,6 +1,6 @@
+import { createHash } from 'node:crypto';
 import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
 import type { CallService, RunningCall, ServedCall } from '@rserpool/core';
-import { textFromBytes } from '@rserpool/wire';
 import type { ElementService, ServiceContext } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
 
@@ -63,6 +63,8 @@ class NewerCounter extends Counter {
   }
 }
 
+const digest = (data: Uint8Array): string => createHash('sha256').update(data).digest('base64');
+
 /** What a call says of the state. */
 export interface CounterView {
   readonly count: number;
@@ -77,7 +79,7 @@ export interface CountingOptions {
   readonly hasState: boolean;
   readonly isNewer: boolean;
   /** Of the format of calls. */
-  readonly version: 1 | 2;
+  readonly version: 1 | 2 | 3;
   /** Kills the server. */
   readonly kill: () => void;
 }
@@ -87,15 +89,16 @@ export class CountingCalls implements ElementService, CallService {
   readonly #context: ServiceContext;
   readonly #options: CountingOptions;
   readonly #servers = new Set<CallServer>();
-  readonly #scheduler: CallScheduler | undefined;
+  readonly #scheduler: CallScheduler;
   readonly newState: (() => Counter) | undefined;
+  readonly methods = callMethods;
   readonly once: ReadonlySet<string>;
 
   constructor(context: ServiceContext, options: CountingOptions) {
     this.#context = context;
     this.#options = options;
     const { hasState, isNewer } = options;
-    if (options.version === 2) this.#scheduler = new CallScheduler(context.host);
+    this.#scheduler = new CallScheduler(context.host);
     if (hasState) this.newState = () => (isNewer ? new NewerCounter() : new Counter());
     this.once = new Set(hasState ? [] : ['pay']);
   }
@@ -108,7 +111,7 @@ export class CountingCalls implements ElementService, CallService {
     const { host, poolHandle, seal, history, accepts } = this.#context;
     const scheduler = this.#scheduler;
     const keys = [{ fingerprint: 'only', seal }] as const;
-    const sealing = scheduler && {
+    const sealing = {
       poolHandle,
       keys,
       wallClockMs: () => host.nowMs(),
@@ -117,13 +120,19 @@ export class CountingCalls implements ElementService, CallService {
     const options = {
       host,
       poolHandle,
-      seal: sealing ? plainCookies : seal,
+      seal: plainCookies,
       ...(history === undefined ? {} : { history }),
     };
-    const digest = (data: Uint8Array): string => textFromBytes(data) ?? '';
     return new ServedSession(association, options, (session) => {
       if (!accepts()) session.reject();
-      const server = new CallServer(session, { host, service: this, digest, scheduler, sealing });
+      const server = new CallServer(session, {
+        host,
+        service: this,
+        digest,
+        scheduler,
+        sealing,
+        maxVersion: this.#options.version,
+      });
       this.#servers.add(server);
       return server;
     });
@@ -146,7 +155,7 @@ export class CountingCalls implements ElementService, CallService {
     if (call.method === 'count') return this.#stream(call);
     const counter = state instanceof Counter ? state : undefined;
     if (counter !== undefined) this.#check(counter);
-    const handler = { onWithdrawn: () => undefined, onRoom: () => undefined };
+    const handler = { onCancel: () => undefined, onCredit: () => undefined };
     if (call.method === 'page') {
       this.#context.host.setTimer(ms, () => call.done(new Uint8Array(pageBytes)));
       return handler;
@@ -192,6 +201,6 @@ export class CountingCalls implements ElementService, CallService {
       this.#context.host.setTimer(10, () => (next > itemsOfStream ? call.done(itemsOfStream) : send()));
     };
     this.#context.host.setTimer(0, send);
-    return { onWithdrawn: () => undefined, onRoom: () => isWaiting && send() };
+    return { onCancel: () => undefined, onCredit: () => isWaiting && send() };
   }
 }

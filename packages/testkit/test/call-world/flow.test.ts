@@ -56,8 +56,8 @@ class Pair {
         if (call.method === 'count') call.done((call.input as Uint8Array).length);
         if (call.method === 'upload') call.pull(0);
         return {
-          onWithdrawn: () => call.done('withdrawn'),
-          onRoom: () => undefined,
+          onCancel: () => call.done('withdrawn'),
+          onCredit: () => undefined,
           onPart: ({ done }) => (done === true ? call.done(parts) : call.pull(++parts)),
         };
       },
@@ -151,7 +151,7 @@ describe('calls that need more room than their connection has', () => {
     const order = { method: 'count', input: new Uint8Array(1_000_000) };
     for (let call = 0; call < 5; call++) pair.call({ ...order, deadlineMs: pair.user.host.nowMs() + 2_000 });
     pair.run(1_000);
-    hanging.withdraw();
+    hanging.cancel();
     pair.run(3_000);
     expect(pair.ends).toContain('withdrawn');
   });

@@ -1,9 +1,10 @@
 import type { PoolHandle } from '@rserpool/wire';
-import type { Host } from '../port/host.ts';
-import { maxCookieBytes } from '../session/cookie-seal.ts';
-import type { CookieOrder, CookieRefusal, CookieSeal } from '../session/cookie-seal.ts';
-import { joinedHeaderBytes, nameOf } from '../session/sealed-cookie-format.ts';
-import type { SendCookieResult } from '../session/served-session.ts';
+import type { Host } from '../../port/host.ts';
+import { maxCookieBytes } from '../../session/cookie-seal.ts';
+import type { CookieOrder, CookieRefusal, CookieSeal } from '../../session/cookie-seal.ts';
+import { joinedHeaderBytes, nameOf } from '../../session/sealed-cookie-format.ts';
+import type { SendCookieResult } from '../../session/served-session.ts';
+import { orderWithName } from '../history-name.ts';
 import type { CookieSender } from './kept-state.ts';
 
 /** A secret key of a pool. */
@@ -28,14 +29,27 @@ export interface StateSealing {
 export class StateCookies implements CookieSender {
   readonly #sealing: StateSealing;
   readonly #host: Host;
-  #order: CookieOrder | undefined;
+  /** Of the last whole cookie. A change has to have the same. */
+  #sessionId: bigint | undefined;
+  #sequence = 0;
+  /** What the header of whole cookies says instead. */
+  #named: { readonly name: string; readonly order: CookieOrder } | undefined;
   #whole: Uint8Array | undefined;
-  /** The last one that was sealed. */
-  cookie: Uint8Array | undefined;
+  #cookie: Uint8Array | undefined;
 
   constructor(sealing: StateSealing, host: Host) {
     this.#sealing = sealing;
     this.#host = host;
+  }
+
+  /** The last one that was sealed. */
+  get cookie(): Uint8Array | undefined {
+    return this.#cookie;
+  }
+
+  /** Whole cookies show this name from now on. */
+  nameHistory(name: string | undefined): void {
+    if (name !== undefined && name !== this.#named?.name) this.#named = { name, order: orderWithName(name) };
   }
 
   /** @returns the whole state, and the change if there is one */
@@ -47,7 +61,7 @@ export class StateCookies implements CookieSender {
       if (opened.ok) {
         const { origin, state, change } = opened;
         if (origin !== undefined && wallClockMs() - origin.issuedAtMs > maxAgeMs) return 'expired';
-        this.#order = origin;
+        this.#sessionId = origin?.sessionId;
         return change === undefined ? [state] : [state, change];
       }
       if (opened.reason !== 'unknown-key') refusal = opened.reason;
@@ -57,25 +71,23 @@ export class StateCookies implements CookieSender {
 
   sendCookie(state: Uint8Array): SendCookieResult {
     const { keys, poolHandle } = this.#sealing;
-    this.cookie = keys[0].seal.seal(state, poolHandle, this.#nextOrder());
-    this.#whole = this.cookie;
+    const order = this.#named?.order ?? this.#nextOrder();
+    this.#sessionId = order.sessionId;
+    this.#whole = this.#cookie = keys[0].seal.seal(state, poolHandle, order);
     return 'sent';
   }
 
   sendChange(change: Uint8Array): SendCookieResult {
     const { keys, poolHandle } = this.#sealing;
     if (this.#whole === undefined) return 'too-large';
-    this.cookie = keys[0].seal.sealChange?.(change, poolHandle, this.#nextOrder(), nameOf(this.#whole));
-    const sizeBytes = joinedHeaderBytes + this.#whole.length + (this.cookie?.length ?? Infinity);
+    this.#cookie = keys[0].seal.sealChange?.(change, poolHandle, this.#nextOrder(), nameOf(this.#whole));
+    const sizeBytes = joinedHeaderBytes + this.#whole.length + (this.#cookie?.length ?? Infinity);
     return sizeBytes > maxCookieBytes ? 'too-large' : 'sent';
   }
 
   #nextOrder(): CookieOrder {
     const host = this.#host;
-    this.#order = {
-      sessionId: this.#order?.sessionId ?? (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32()),
-      sequence: (this.#order?.sequence ?? 0) + 1,
-    };
-    return this.#order;
+    this.#sessionId ??= (BigInt(host.randomUint32()) << 32n) | BigInt(host.randomUint32());
+    return { sessionId: this.#sessionId, sequence: ++this.#sequence };
   }
 }

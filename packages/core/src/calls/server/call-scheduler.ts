@@ -1,4 +1,4 @@
-import type { Host } from '../port/host.ts';
+import type { Host } from '../../port/host.ts';
 import { StallWatch } from './stall-watch.ts';
 
 /** Limits of a server, over all its clients. */
@@ -46,11 +46,10 @@ export interface HeldSession {
 /** Decides which calls of a server run, in the order of their arrival. It spends no time on those whose answer would come too late. */
 export class CallScheduler {
   readonly limits: CallLimits;
-  /** Oldest first. */
-  readonly sessions = new Set<HeldSession>();
-  streams = 0;
   readonly stalls: StallWatch;
   readonly #host: Host;
+  readonly #sessions = new Set<HeldSession>();
+  #streams = 0;
   readonly #queue = new Set<ScheduledCall>();
   /** Moving average, by method. */
   readonly #durationsMs = new Map<string, number>();
@@ -62,6 +61,30 @@ export class CallScheduler {
     this.#host = host;
     this.stalls = new StallWatch(host);
     this.limits = { ...callLimitDefaults, ...limits };
+  }
+
+  /** Oldest first. */
+  get sessions(): ReadonlySet<HeldSession> {
+    return this.#sessions;
+  }
+
+  addSession(session: HeldSession): void {
+    this.#sessions.add(session);
+  }
+
+  removeSession(session: HeldSession): void {
+    this.#sessions.delete(session);
+  }
+
+  /** @returns false if there is no room for it */
+  addStream(): boolean {
+    if (this.#streams >= this.limits.maxStreams) return false;
+    this.#streams++;
+    return true;
+  }
+
+  removeStream(): void {
+    this.#streams--;
   }
 
   /** @returns whether there is room for one more session */

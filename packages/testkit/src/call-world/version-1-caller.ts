@@ -1,19 +1,29 @@
-import type { Message } from '../port/association.ts';
-import type { Host } from '../port/host.ts';
-import type { SessionElement } from '../session/element-connection.ts';
-import type { SessionEngine } from '../session/session-engine.ts';
+import {
+  callFailures,
+  callMessage,
+  canonicalForm,
+  encodeValue,
+  failureOf,
+  readReply,
+  streamWindow,
+} from '@rserpool/core';
 import type {
+  CallAttempt,
+  CallFailure,
+  CallMeta,
+  CallReply,
+  CallRequest,
+  EncodedValue,
   FailoverCompleted,
   FailoverReason,
   FailoverStarted,
+  Host,
+  Message,
+  Received,
+  SessionElement,
+  SessionEngine,
   SessionHandler,
-} from '../session/session-handler.ts';
-import { callFailures, failureOf } from './call-failures.ts';
-import type { CallFailure } from './call-failures.ts';
-import { callMessage, readReply, streamWindow } from './call-messages.ts';
-import type { CallMeta, CallReply, CallRequest, Received } from './call-messages.ts';
-import { encodeValue, essenceOf } from './values.ts';
-import type { EncodedValue } from './values.ts';
+} from '@rserpool/core';
 
 /** What became of a call. */
 export type CallEnd =
@@ -24,20 +34,13 @@ export type CallEnd =
       readonly failure: CallFailure;
     };
 
-/** A call goes to a server. */
-export interface CallAttempt {
-  /** 1 for the first server that gets the call. */
-  readonly attempt: number;
-  readonly element: SessionElement;
-}
-
 /** Callbacks of a call. Except for `onAttempt`, they are never called inside a call of the caller's own methods. */
 export interface CallHandler {
   /** A server is about to get the call. What this changes in the call's `meta` is sent along. */
   onAttempt?(attempt: CallAttempt): void;
   /** The server that had the call is lost. Unless the call ends now, the next one gets it. */
   onLost?(reason: FailoverReason): void;
-  /** The next item of a stream. Tell {@link Caller.taken} when the application has it. */
+  /** The next item of a stream. Tell {@link Version1Caller.taken} when the application has it. */
   onItem(value: unknown): void;
   /** The last callback. */
   onEnd(end: CallEnd): void;
@@ -86,7 +89,7 @@ const ownFailures = {
 const suspicious: ReadonlySet<FailoverReason> = new Set(['lost', 'aborted', 'silent']);
 
 /**
- * A client of version 1 of the format, with an association for its one session; `connect` uses `CallClient`.
+ * A client of version 1 of the format, with an association for its one session, as release 0.1 has it. Worlds run it against today's server.
  *
  * Each call changes the session's state once or not at all, however many servers fail
  * meanwhile, and the caller learns which:
@@ -96,7 +99,7 @@ const suspicious: ReadonlySet<FailoverReason> = new Set(['lost', 'aborted', 'sil
  * - Each server gets all calls that are still open, oldest first, after a `hello` that names the state which the caller holds.
  * - A call that is withdrawn ends when the server has said whether that was in time.
  */
-export class Caller implements SessionHandler {
+export class Version1Caller implements SessionHandler {
   readonly #options: CallerOptions;
   readonly #name: string;
   /** Oldest first. */
@@ -143,7 +146,7 @@ export class Caller implements SessionHandler {
     const call: OpenCall = {
       id,
       method,
-      input: essenceOf(encodeValue(input)),
+      input: canonicalForm(encodeValue(input)),
       meta,
       handler,
       attempts: 0,

@@ -1,13 +1,21 @@
-import { ChangeBudget } from '../session/change-budget.ts';
-import { maxCookieBytes } from '../session/cookie-seal.ts';
-import type { ServedSession } from '../session/served-session.ts';
-import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
-import { callFailures } from './call-failures.ts';
-import type { CallFailure } from './call-failures.ts';
-import { assignFields, changedNames, cookieText, readCookieText, shapeOf } from './state-fields.ts';
-import type { Fields, StateShape } from './state-fields.ts';
-import { losslessCodec } from './value-codec.ts';
-import type { ValueCodec } from './value-codec.ts';
+import { ChangeBudget } from '../../session/change-budget.ts';
+import { maxCookieBytes } from '../../session/cookie-seal.ts';
+import type { ServedSession } from '../../session/served-session.ts';
+import { decodeUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import {
+  assignFields,
+  changedNames,
+  cookieText,
+  hidesMember,
+  readCookieText,
+  shapeOf,
+  withoutFields,
+} from '../state-fields.ts';
+import type { Fields, StateShape } from '../state-fields.ts';
+import { losslessCodec } from '../value-codec.ts';
+import type { ValueCodec } from '../value-codec.ts';
 
 /** Room for the session's state in a cookie with its seal. */
 const maxStateBytes = maxCookieBytes - 512;
@@ -20,10 +28,16 @@ export type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
  */
 export class KeptState {
   readonly shape: StateShape;
+  /** Fields that the cookies lacked, and that have got their default. */
+  readonly drawn: readonly string[];
+  /** What the cookies said of the session's history. */
+  readonly historyLine: string | undefined;
   readonly #defaults: () => object;
   readonly #codec: ValueCodec;
   #number = 0;
   #fields: Fields = new Map();
+  /** Stored fields whose name now belongs to a getter or a method. They stay in the cookie for other versions of the class. */
+  readonly #carried = new Map<string, string>();
   /** An object that has this state, and that no call is using. */
   #spare: object | undefined;
   #sentNumber = 0;
@@ -34,25 +48,34 @@ export class KeptState {
   /**
    * @param defaults makes the state of a new session
    * @param cookies what the caller has: a whole state, and what has changed since
-   * @throws Error if `defaults` throws, or makes what cannot be kept
+   * @param migrate as the service has it
+   * @throws Error if `defaults` or `migrate` throws, or makes what cannot be kept
    */
   constructor(
     defaults: () => object,
     cookies: readonly Uint8Array[] = [],
     outside?: StateShape['outside'],
     codec = losslessCodec,
+    migrate?: (state: object, stored: object) => void,
   ) {
     const state = defaults();
     const fields = new Map<string, string>();
     this.#defaults = defaults;
     this.#codec = codec;
     this.shape = shapeOf(state, outside);
-    for (const cookie of cookies) this.#number = readCookieText(decodeUtf8(cookie), fields);
-    this.#fields = fields;
-    this.#sentNumber = this.#number;
-    assignFields(state, fields);
+    const heads = cookies.map((cookie) => readCookieText(decodeUtf8(cookie), fields));
+    const stored = migrate !== undefined && cookies.length > 0 ? {} : undefined;
+    this.#sentNumber = this.#number = heads.at(-1)?.number ?? 0;
+    this.historyLine = heads[0]?.history;
+    if (stored !== undefined) assignFields(stored, fields);
+    const hiding = [...fields.keys()].filter((name) => hidesMember(state, name));
+    for (const name of hiding) this.#carried.set(name, fields.get(name) ?? '');
+    this.#fields = hiding.length === 0 ? fields : withoutFields(fields, hiding);
+    assignFields(state, this.#fields);
     this.#spare = state;
-    if (this.shape.names.every((name) => fields.has(name))) return;
+    this.drawn = this.shape.names.filter((name) => !fields.has(name));
+    if (stored !== undefined) migrate?.(state, stored);
+    else if (this.drawn.length === 0) return;
     // Defaults are saved like a change: the next server would draw another random one.
     const failure = this.replace(state);
     if (failure !== undefined) throw new RangeError(failure.message);
@@ -110,7 +133,7 @@ export class KeptState {
   replaceFields(fields: Fields): CallFailure | undefined {
     const changed = changedNames(this.#fields, fields);
     if (changed.length === 0) return undefined;
-    const sizeBytes = sizeOf(fields);
+    const sizeBytes = sizeOf(this.#withCarried(fields));
     if (sizeBytes > maxStateBytes) {
       const message = `expected a state of ${maxStateBytes} bytes at most, got ${sizeBytes}`;
       return { code: callFailures.stateTooLarge, message };
@@ -132,19 +155,28 @@ export class KeptState {
     }
   }
 
-  /** Gives it to the caller. @param joins whether the caller wants to put a change and the state before it together */
-  save(session: CookieSender, joins: boolean): void {
+  /**
+   * Gives it to the caller.
+   * @param joins whether the caller wants to put a change and the state before it together
+   * @param history the line that a whole cookie keeps of it
+   */
+  save(session: CookieSender, joins: boolean, history?: string): void {
     this.#sentNumber = this.#number;
     if (joins && this.#saveChange(session)) return;
-    const whole = encodeUtf8(cookieText(this.#number, this.#fields, this.#fields.keys()));
+    const fields = this.#withCarried(this.#fields);
+    const whole = encodeUtf8(cookieText(this.#number, fields, fields.keys(), history));
     session.sendCookie(whole);
     this.#changed.clear();
     this.#budget.sentWhole(whole.length);
   }
 
+  #withCarried(fields: Fields): Fields {
+    return this.#carried.size === 0 ? fields : new Map([...this.#carried, ...fields]);
+  }
+
   #saveChange(session: CookieSender): boolean {
     if (!this.#budget.isOpen) return false;
-    const change = encodeUtf8(cookieText(this.#number, this.#fields, this.#changed));
+    const change = encodeUtf8(cookieText(this.#number, this.#withCarried(this.#fields), this.#changed));
     if (!this.#budget.spend(change.length)) return false;
     return session.sendChange(change) !== 'too-large';
   }

@@ -1,6 +1,6 @@
-import type { CallFailure } from './call-failures.ts';
-import type { CallMeta } from './call-messages.ts';
-import type { ValueCodec } from './value-codec.ts';
+import type { CallFailure } from '../call-failures.ts';
+import type { CallMeta } from '../call-messages.ts';
+import type { ValueCodec } from '../value-codec.ts';
 
 /** A call that a handler is running. It ends by `done` or `fail`, perhaps inside {@link CallService.run}. */
 export interface ServedCall {
@@ -11,26 +11,42 @@ export interface ServedCall {
   readonly attempt: number;
   /** Stays the same when the call runs again. Another input has another key. */
   readonly key: string;
+  /** The order of an input's properties goes into this key, and has to go into those of inner calls. */
+  readonly keepsOrder: boolean;
+  /** Its caller has chosen the key, or made it of a token or a parent. */
+  readonly hasKey: boolean;
   /** Whether the caller has made it on a session. */
   readonly hasSession: boolean;
   /** What the transport has proven of the caller. */
   readonly identity: string | undefined;
   /** Until the caller gives up; may be Infinity. */
-  readonly leftMs: number;
+  readonly remainingMs: number;
   /** The property of the input that comes by {@link RunningCall.onPart}; empty for the input itself. */
   readonly upload: string | undefined;
-  /** Items that the caller had before this run. */
+  /** Items that this run may leave out. With a checkpoint it has to. */
   readonly received: number;
   /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
   continues(): void;
   /**
    * The call is a stream, so others need not wait for it.
-   * @param isPaced there is room for an item only when the application asks for it
+   * @param isPaced there is credit for an item only when the application asks for it
    * @returns false if the call has ended, for example for lack of room
    */
   beginStream(isPaced: boolean): boolean;
-  /** @returns false if the handler should wait for {@link RunningCall.onRoom} before it sends more; this item is sent anyway */
+  /**
+   * @returns false if the handler has to wait for {@link RunningCall.onCredit} before it goes on; this item is sent anyway
+   * @throws TransportError for an item that cannot travel
+   */
   item(value: unknown): boolean;
+  /** Commits the state so far, with the number of items. A later run begins there. @param onEnd may be called inside this call */
+  checkpoint(onEnd: (end: CheckpointEnd) => void): void;
+  /**
+   * What the key of a call to another service is made of. It does not count as an effect by itself.
+   * @param digest tells that call from others
+   */
+  innerKey(digest: string): { readonly key: string; readonly place: string };
+  /** Counts the calls to other services that are not known to be reads. */
+  countInnerEffects(calls: number): void;
   /** The handler has taken this many parts of an upload, and wants more. */
   pull(taken: number): void;
   /** Forgets what has been done to the state and the input. @returns the state as it was */
@@ -39,12 +55,15 @@ export interface ServedCall {
   fail(failure: CallFailure): void;
 }
 
+/** `held`: the client has the checkpoint. `unsupported`: its version has none, so nothing was committed. `over`: the call has ended. */
+export type CheckpointEnd = 'held' | 'unsupported' | 'over';
+
 /** What a running handler is told. */
 export interface RunningCall {
-  /** The caller has withdrawn the call, or is gone. What the handler returns decides whether it was done. */
-  onWithdrawn(): void;
-  /** There is room for more items. */
-  onRoom(): void;
+  /** The caller has cancelled the call, or is gone. What the handler returns decides whether it was done. */
+  onCancel(): void;
+  /** There is credit for more items. */
+  onCredit(): void;
   /** The next part of an upload, or its end. */
   onPart?(part: IteratorResult<unknown, unknown>): void;
 }
@@ -65,8 +84,12 @@ export interface CallService {
   kindOf(method: string): CallKind | undefined;
   /** Their names, as clients are told. */
   readonly methods?: readonly string[];
+  /** It has a method 'save' that is not among those. */
+  readonly hidesSave?: boolean | undefined;
   /** Makes the state of a new session. Undefined for a service without state. */
   readonly newState: (() => object) | undefined;
+  /** Brings a stored state up to date, in place. `stored` has all its fields, also those that now name a getter or a method. */
+  readonly migrate?: ((state: object, stored: object) => void) | undefined;
   /** Properties of what it makes that are no part of the state. */
   readonly outsideState?: ReadonlySet<PropertyKey> | undefined;
   /** Methods without a state that rather fail than run again on another server. */

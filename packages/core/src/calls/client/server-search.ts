@@ -1,23 +1,13 @@
-import type { Timer } from '../port/host.ts';
-import type { SelectedElement } from '../session/element-selector.ts';
-import type { FailoverReason } from '../session/session-handler.ts';
-import { backOffMs, withJitterMs } from '../timer/back-off.ts';
-import type { CallClient } from './call-client.ts';
-import { callFailures } from './call-failures.ts';
-import type { CallSession } from './call-session.ts';
+import type { Timer } from '../../port/host.ts';
+import type { SelectedElement } from '../../session/element-selector.ts';
+import type { FailoverReason } from '../../session/session-handler.ts';
+import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
+import { callFailures } from '../call-failures.ts';
+import type { ClientParts, Refusal, Searcher } from './client-parts.ts';
 import type { ServerLink } from './server-link.ts';
 
 /** Pause when no server is left to try. It doubles, and is shortened at random by up to half. Callers wait for seconds, not for minutes. */
 const retryDelayMs = { min: 100, max: 1_000 };
-
-/** Reasons to leave a server that mean that it has failed, perhaps through a call. */
-export const suspicious: ReadonlySet<FailoverReason> = new Set(['lost', 'aborted', 'silent']);
-
-/** Why a server does not take a session. */
-export interface Refusal {
-  readonly code: string;
-  readonly text: string;
-}
 
 const { stateRefused } = callFailures;
 const refusals = new Map<string, Refusal>([
@@ -26,10 +16,17 @@ const refusals = new Map<string, Refusal>([
     { code: callFailures.overloaded, text: 'no server has room for the call, or could answer it in time' },
   ],
   [
-    'old',
+    'version 1',
     {
       code: callFailures.oldServer,
       text: 'the servers run rserpool 0.1, which has only JSON values, and no tokens, uploads or given keys',
+    },
+  ],
+  [
+    'version 2',
+    {
+      code: callFailures.oldServer,
+      text: 'the servers run rserpool 0.2, which cannot continue from a checkpoint',
     },
   ],
   ['expired', { code: callFailures.tokenExpired, text: 'the token of the session has expired' }],
@@ -45,8 +42,8 @@ const refusals = new Map<string, Refusal>([
  * call fails. If there are none, it waits.
  */
 export class ServerSearch {
-  readonly #client: CallClient;
-  readonly #session: CallSession;
+  readonly #client: ClientParts;
+  readonly #session: Searcher;
   #tried: number[] = [];
   #refusal: Refusal | undefined;
   #isFinal = false;
@@ -58,7 +55,7 @@ export class ServerSearch {
   #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
   #startedAtMs: number | undefined;
 
-  constructor(client: CallClient, session: CallSession) {
+  constructor(client: ClientParts, session: Searcher) {
     const { home: link } = session;
     this.#client = client;
     this.#session = session;
@@ -67,6 +64,15 @@ export class ServerSearch {
 
   get isWaiting(): boolean {
     return this.#waiting !== undefined;
+  }
+
+  /** Servers that the session has left in this round. */
+  get tried(): readonly number[] {
+    return this.#tried;
+  }
+
+  get hasRefusal(): boolean {
+    return this.#refusal !== undefined;
   }
 
   get obstacle(): string | undefined {
@@ -81,7 +87,7 @@ export class ServerSearch {
     const client = this.#client;
     const { host, selector, poolHandle } = client.options;
     // Before a call fails or waits, servers that have failed get another chance.
-    const exclude = client.excluded(this.#tried, this.#rounds === 0 && this.#refusal === undefined);
+    const exclude = client.links.excluded(this.#tried, this.#rounds === 0 && this.#refusal === undefined);
     const recommended = this.#left?.link.recommended.find(({ elementId }) => !exclude.has(elementId));
     const preferred = recommended ?? (this.#left && client.renewal.takeSpare(exclude));
     if (this.#left !== undefined) this.#startedAtMs ??= host.nowMs();
@@ -144,12 +150,13 @@ export class ServerSearch {
     onFailover?.({ from: link.element, to, reason, tookMs, cookieEchoed, undelivered: [], notResent: [] });
   }
 
-  #try({ elementId, userTransport: transport }: SelectedElement): void {
-    if (transport.protocol === 'sctp' || transport.protocol === 'tcp') {
-      this.#session.onFound(this.#client.linkTo({ elementId, transport }));
+  #try(element: SelectedElement): void {
+    const link = this.#client.links.linkTo(element);
+    if (link !== undefined) {
+      this.#session.onFound(link);
       return;
     }
-    this.#tried.push(elementId);
+    this.#tried.push(element.elementId);
     this.#session.pump();
   }
 
@@ -168,8 +175,7 @@ export class ServerSearch {
   }
 
   #wait(timer: Timer | undefined): void {
-    if (timer !== undefined) this.#client.searching.add(this.#session);
-    else if (this.isWaiting) this.#client.searching.delete(this.#session);
+    if (timer !== undefined || this.isWaiting) this.#client.setSearching(this.#session, timer !== undefined);
     this.#waiting = timer;
   }
 }

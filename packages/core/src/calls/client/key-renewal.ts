@@ -1,9 +1,8 @@
-import type { Timer } from '../port/host.ts';
-import type { SelectedElement } from '../session/element-selector.ts';
-import type { CallClient } from './call-client.ts';
-import { sealMethod } from './call-messages.ts';
-import type { CallSession } from './call-session.ts';
+import type { Timer } from '../../port/host.ts';
+import type { SelectedElement } from '../../session/element-selector.ts';
+import type { CallClientOptions } from './client-options.ts';
 import type { ServerLink } from './server-link.ts';
+import type { ServerLinks } from './server-links.ts';
 
 /** Cookies that are renewed at the same time, and sessions that are looked at in one turn. */
 const renewalsAtOnce = 64;
@@ -11,14 +10,22 @@ const sessionsOfTurn = 5_000;
 /** Pause when the pool has no server. */
 const retryDelayMs = 1_000;
 
+/** A session that has a cookie. */
+export interface SealedSession {
+  readonly sealedBy: string | undefined;
+  readonly openCalls: number;
+  renew(link: ServerLink, onEnd: () => void): void;
+}
+
 /**
  * Keeps idle sessions alive while their pool replaces its key. Keys change when servers restart, so whenever one leaves, the client looks at the
  * keys of another. If that one has several, it gets each cookie that was not sealed with its first.
  */
 export class KeyRenewal {
-  readonly #client: CallClient;
+  readonly #options: CallClientOptions;
+  readonly #links: ServerLinks;
   /** Weak, since applications drop sessions without closing them. */
-  #sessions: WeakRef<CallSession>[] = [];
+  #sessions: WeakRef<SealedSession>[] = [];
   #compactAt = 1_024;
   #phase: 'idle' | 'looking' | 'renewing' | 'stopped' = 'idle';
   #timer: Timer | undefined;
@@ -26,15 +33,16 @@ export class KeyRenewal {
   #pass = 0;
   #spare: SelectedElement | undefined;
 
-  constructor(client: CallClient) {
-    this.#client = client;
+  constructor(options: CallClientOptions, links: ServerLinks) {
+    this.#options = options;
+    this.#links = links;
   }
 
   get isBusy(): boolean {
     return this.#phase === 'looking' || this.#phase === 'renewing';
   }
 
-  add(session: CallSession): void {
+  add(session: SealedSession): void {
     if (this.#sessions.push(new WeakRef(session)) < this.#compactAt) return;
     this.#sessions = this.#sessions.filter((known) => known.deref() !== undefined);
     this.#compactAt = 2 * this.#sessions.length + 1_024;
@@ -44,7 +52,7 @@ export class KeyRenewal {
   takeSpare(exclude: ReadonlySet<number>): SelectedElement | undefined {
     const spare = this.#spare;
     this.#spare = undefined;
-    return spare && this.#client.usable.has(spare.elementId) && !exclude.has(spare.elementId)
+    return spare && this.#links.usable.has(spare.elementId) && !exclude.has(spare.elementId)
       ? spare
       : undefined;
   }
@@ -68,36 +76,33 @@ export class KeyRenewal {
     this.#phase = phase;
     this.#pass++;
     this.#timer?.cancel();
-    this.#timer = next && this.#client.options.host.setTimer(delayMs, next);
-    if (phase === 'idle') this.#client.closeLeftLinks();
+    this.#timer = next && this.#options.host.setTimer(delayMs, next);
+    if (phase === 'idle') this.#links.closeLeft();
   }
 
   #look(avoidsFailed: boolean): void {
-    const client = this.#client;
+    const links = this.#links;
     const pass = this.#pass;
     const useKnown = (): boolean => {
-      const known = [...client.usable.values()].at(-1);
+      const known = [...links.usable.values()].at(-1);
       if (known?.isReady === true) this.onServer(known);
       return known !== undefined;
     };
     if (useKnown()) return;
-    client.options.selector.select(
-      client.options.poolHandle,
+    this.#options.selector.select(
+      this.#options.poolHandle,
       (selected) => {
         if (pass !== this.#pass || useKnown()) return;
-        const transport = selected.ok ? selected.element.userTransport : undefined;
-        if (selected.ok && (transport?.protocol === 'sctp' || transport?.protocol === 'tcp')) {
-          this.#spare = selected.element;
-          client.linkTo({ elementId: selected.element.elementId, transport });
-        } else this.#enter('idle', retryDelayMs, () => this.#look(false));
+        if (selected.ok && links.linkTo(selected.element) !== undefined) this.#spare = selected.element;
+        else this.#enter('idle', retryDelayMs, () => this.#look(false));
       },
-      { exclude: client.excluded([], avoidsFailed) },
+      { exclude: links.excluded([], avoidsFailed) },
     );
   }
 
-  #renew(link: ServerLink, sessions: Iterator<WeakRef<CallSession>, undefined>): void {
+  #renew(link: ServerLink, sessions: Iterator<WeakRef<SealedSession>, undefined>): void {
     const [, ...older] = link.welcome?.keys ?? [];
-    const due: CallSession[] = [];
+    const due: SealedSession[] = [];
     let isLast = false;
     for (let seen = 0; seen < sessionsOfTurn && due.length < renewalsAtOnce && !isLast; seen++) {
       const { done = false, value } = sessions.next();
@@ -115,9 +120,8 @@ export class KeyRenewal {
     };
     for (const session of due) {
       if (session.openCalls > 0) continue; // its turn comes when its own server is gone
-      if (!session.isAtServer) session.home = link;
       open++;
-      session.call({ method: sealMethod }, { onEnd });
+      session.renew(link, onEnd);
     }
     onEnd();
   }

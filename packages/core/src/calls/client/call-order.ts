@@ -1,0 +1,56 @@
+// What an application and the client's engine tell each other of a call.
+import type { SessionElement } from '../../session/element-connection.ts';
+import type { FailoverReason } from '../../session/session-handler.ts';
+import type { CallFailure } from '../call-failures.ts';
+import type { CallMeta } from '../call-messages.ts';
+import type { EncodedValue } from '../values.ts';
+
+/** What is to be called. */
+export interface CallOrder {
+  readonly method: string;
+  /** Saves the session instead, also if the service has a method 'save'. */
+  readonly isSave?: boolean | undefined;
+  readonly input?: EncodedValue;
+  readonly meta?: CallMeta | undefined;
+  /** Calls with the same key, method and input have the same key at their servers. */
+  readonly key?: string | undefined;
+  /** The key depends on the order of the input's properties, as in version 2. The inner calls of such a call need that too. */
+  readonly keepsOrder?: boolean | undefined;
+  /** On the host's clock. It only informs the server: the application cancels the call. */
+  readonly deadlineMs?: number;
+  /** The application has set the deadline, so it also holds for a stream. */
+  readonly isDeadlineExplicit?: boolean;
+  /** The property of the input that comes in parts; empty for the input itself. */
+  readonly upload?: string | undefined;
+}
+
+/** What became of a call. `isRead`: its server says that it has neither changed a state nor used its key. */
+export type CallOutcome =
+  | { readonly result: unknown; readonly isRead?: boolean }
+  /** The session was saved, and can be continued from this cookie. */
+  | { readonly saved: Uint8Array }
+  /** `done` is undefined if nobody knows. Of a call that failed, the state of a session has only the checkpoints. */
+  | { readonly failure: CallFailure; readonly done: boolean | undefined; readonly isRead?: boolean };
+
+/** A call goes to a server. */
+export interface CallAttempt {
+  /** 1 for the first server that gets the call. */
+  readonly attempt: number;
+  readonly element: SessionElement;
+}
+
+/** Callbacks of a call. They may be called inside the method that makes the call. */
+export interface CallObserver {
+  /** A server is about to get the call. What this changes in the call's `meta` is sent along. */
+  onAttempt?(attempt: CallAttempt): void;
+  /** The server that had the call is lost. Unless the call ends now, the next one gets it. */
+  onLost?(reason: FailoverReason): void;
+  /** The call is a stream, whose first item has not come. */
+  onStream?(): void;
+  /** The next item of a stream. The application gives credit when it is through with it. */
+  onItem?(value: unknown): void;
+  /** An upload has credit for more parts. */
+  onPull?(): void;
+  /** The last callback. */
+  onEnd(outcome: CallOutcome): void;
+}

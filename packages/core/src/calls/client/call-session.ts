@@ -1,0 +1,446 @@
+import { TransportError } from '../../port/transport-error.ts';
+import type { FailoverReason } from '../../session/session-handler.ts';
+import { callFailures, failureOf } from '../call-failures.ts';
+import { sealMethod, versionWith } from '../call-messages.ts';
+import type { Answer, Away, Received } from '../call-messages.ts';
+import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
+import type { ClientParts, Refusal } from './client-parts.ts';
+import { HeldState } from './held-state.ts';
+import type { SavedSession } from './held-state.ts';
+import { PendingCall } from './pending-call.ts';
+import type { CallOwner } from './pending-call.ts';
+import type { ServerLink } from './server-link.ts';
+import { suspicious } from './server-links.ts';
+import { ServerSearch } from './server-search.ts';
+import { TokenKeys } from './token-keys.ts';
+
+/** Calls that a session has on the way. More could fill the connection that it shares with others. */
+const maxSentBytes = 524_288;
+/** Beyond this many sessions on a connection, one is released as soon as it is idle. */
+const maxHeldSessions = 2_000;
+/** So many calls after a session was saved or continued bring a new token along, and so long it counts as new. `save` then sends nothing. */
+const tokenAlong = { calls: 8, forMs: 100 };
+
+/**
+ * The client's state machine of a session, or of a single call without one.
+ *
+ *     detached → attached → open       it goes back to `detached` when it is idle or loses its server; any phase can end in `closed`
+ *
+ * - `detached`: no server knows of it. It is only its cookie, and looks for a server while it has calls.
+ * - `attached`: it has chosen a link, and has sent nothing there.
+ * - `open`: the server has got its cookie.
+ *
+ * Each call changes the state once or not at all, however many servers fail meanwhile:
+ *
+ * - An answer counts when the cookie of its state is here. When the session leaves a server, answers without their cookie are forgotten.
+ * - Each server gets the last cookie, and then all calls that are still open, oldest first.
+ * - A call that is cancelled ends when the server has said whether that was in time.
+ */
+export class CallSession implements CallOwner {
+  readonly #client: ClientParts;
+  readonly #isSession: boolean;
+  #phase: 'detached' | 'attached' | 'open' | 'closed' = 'detached';
+  /** Defined exactly while it is `attached` or `open`. */
+  #link: ServerLink | undefined;
+  /** Its name on that link, which is never used again. */
+  #number = 0;
+  /** Where it was last, and goes again if it can. */
+  #home: ServerLink | undefined;
+  /** Lasts from the first selection until a server answers a call. */
+  #search: ServerSearch | undefined;
+
+  /** All that have not ended, oldest first. The first `#sent` of them are at the server, which needs the phase `open`. */
+  readonly #calls: PendingCall[] = [];
+  #sent = 0;
+  /** The sum of their weights. */
+  #sentBytes = 0;
+
+  readonly #state: HeldState;
+  #sealedBy: string | undefined;
+  /** When a whole cookie came that was sealed after the last call. */
+  #freshAtMs: number | undefined;
+  /** Undefined until it has a token. Keys are then made of the client's name and the call's number. */
+  #keys: TokenKeys | undefined;
+  /** The name of the history that belongs to `#state`. */
+  #history: string | undefined;
+  #wasIdle = false;
+  /** Observers may make and cancel calls. While this is set, the loop in `pump` is running or about to, and will see that. */
+  #isPumping = false;
+
+  constructor(client: ClientParts, isSession: boolean, from?: SavedSession) {
+    this.#client = client;
+    this.#isSession = isSession;
+    this.#state = new HeldState(from);
+    if (from !== undefined) this.#onToken(from.cookie);
+  }
+
+  /** Number of calls that have not ended. */
+  get openCalls(): number {
+    return this.#calls.length;
+  }
+
+  /** Grows with each change of the state. */
+  get stateNumber(): number {
+    return this.#state.number;
+  }
+
+  /** The fingerprint of its cookie's key; empty if the server did not tell, undefined before the first cookie and once it is closed. */
+  get sealedBy(): string | undefined {
+    return this.#sealedBy;
+  }
+
+  get home(): ServerLink | undefined {
+    return this.#home;
+  }
+
+  /** What its calls wait for, unless that is a registrar or a connection. */
+  get obstacle(): string | undefined {
+    if (this.#link?.isReady === true) return `server ${this.#link.element.elementId} has not answered`;
+    return this.#search?.obstacle;
+  }
+
+  /**
+   * Calls take effect one after the other. The method 'save' saves the session, unless a server has one of that name.
+   * @param repeats an earlier try of the same call
+   */
+  call(order: CallOrder, observer: CallObserver, repeats?: PendingCall): PendingCall {
+    const call = new PendingCall(this.#client.nextId(), this, order, observer, repeats);
+    this.#calls.push(call);
+    this.#wasIdle = false;
+    if (this.#phase === 'closed' || this.#client.isClosed) call.fail(callFailures.closed);
+    else this.pump();
+    return call;
+  }
+
+  /** Has its cookie sealed again: by its server, or else by this one. */
+  renew(link: ServerLink, onEnd: () => void): void {
+    if (this.#phase === 'detached') this.#home = link;
+    this.call({ method: sealMethod }, { onEnd });
+  }
+
+  /** Calls without an answer fail. */
+  close(): void {
+    const wasPumping = this.#isPumping;
+    this.#isPumping = true;
+    for (const call of [...this.#calls]) {
+      if (call.phase !== 'queued') this.#link?.send({ type: 'cancel', id: call.id });
+      call.fail(callFailures.closed);
+    }
+    this.#endSearch();
+    this.#detach('soon');
+    this.#phase = 'closed';
+    this.#sealedBy = undefined;
+    this.#isPumping = wasPumping;
+    for (const call of [...this.#calls]) call.fail(callFailures.closed); // observers have made them meanwhile
+  }
+
+  /** Sends what may be sent, and looks for a server if there is none. */
+  pump(): void {
+    if (this.#isPumping || this.#phase === 'closed') return;
+    this.#isPumping = true;
+    for (let call; (call = this.#calls[this.#sent]) !== undefined && this.#advance(call););
+    this.#isPumping = false;
+    if (this.#calls.length > 0) return;
+    this.#endSearch();
+    const isOneTooMany = this.#releasesWhenIdle && (this.#link?.sessions.size ?? 0) > maxHeldSessions;
+    if (!this.#isSession || this.#phase === 'attached' || isOneTooMany) this.#detach('soon');
+  }
+
+  exempt(call: PendingCall): void {
+    this.#sentBytes -= call.dropWeight();
+    this.pump();
+  }
+
+  end(call: PendingCall, outcome: CallOutcome): void {
+    const index = this.#calls.indexOf(call);
+    if (index < 0) return;
+    if (index === 0) this.#calls.shift();
+    else this.#calls.splice(index, 1);
+    if (index === 0) this.#search?.forgetRefusal();
+    this.#unsend(call, 'ended');
+    call.observer.onEnd(outcome);
+    this.pump();
+  }
+
+  /** The search has found a server. */
+  onFound(link: ServerLink): void {
+    this.#attach(link);
+    this.pump();
+  }
+
+  /** No server takes the first call. The others get their own chance. */
+  onRefused({ code, text }: Refusal): void {
+    const [call] = this.#calls;
+    this.#endSearch();
+    call?.fail({ code, message: `${call.method || 'save'}: ${text}` });
+  }
+
+  onAnswer(answer: Received<Answer>): void {
+    if (this.#state.admit(answer)) this.#take(answer);
+    else if (answer.cookie !== undefined) this.onCookie(answer.cookie);
+  }
+
+  onCookie(cookie: Uint8Array): void {
+    const answers = this.#state.install(cookie);
+    this.#freshAtMs = undefined;
+    if (this.#sealedBy === undefined) this.#client.renewal.add(this);
+    this.#sealedBy = this.#link?.welcome?.keys[0] ?? '';
+    for (const answer of answers) this.#take(answer);
+  }
+
+  onAway({ reason, begun }: Away): void {
+    this.#leave(reason === 'moved' ? 'closed' : 'rejected', ({ id }) => begun.includes(id), reason);
+  }
+
+  onLinkLost(reason: FailoverReason): void {
+    // With a state, the calls behind the first one had not begun.
+    if (suspicious.has(reason)) this.#sentCalls.find(({ hasProgressed }) => !hasProgressed)?.suspect();
+    this.#leave(reason, ({ phase }) => phase === 'streaming' || reason !== 'rejected');
+  }
+
+  onIdleTime(): void {
+    if (this.#calls.length > 0) return;
+    if (this.#wasIdle && this.#releasesWhenIdle) this.#detach('soon');
+    this.#wasIdle = true;
+  }
+
+  get #releasesWhenIdle(): boolean {
+    return this.#client.options.holdsIdleSessions !== true;
+  }
+
+  get #sentCalls(): PendingCall[] {
+    return this.#calls.slice(0, this.#sent);
+  }
+
+  /** A call is at the server that is not known to be a stream. */
+  get #awaitsAnswer(): boolean {
+    return this.#calls.some(({ phase }) => phase === 'sent');
+  }
+
+  /** Takes the first unsent call one step further. @returns false if it has to wait */
+  #advance(call: PendingCall): boolean {
+    const { links, survey, options } = this.#client;
+    const link = this.#link;
+    const before = this.#calls[this.#sent - 1];
+    // The keys of later calls depend on the token.
+    if (before?.isSave === true || before?.method === 'save' || this.#sentBytes > maxSentBytes) return false;
+    if (
+      this.#isSession &&
+      call.method === 'save' &&
+      this.#home?.welcome !== undefined &&
+      !survey.hasOwnSave
+    ) {
+      if (survey.delays(this, 'save')) return false;
+      call.becomeSave();
+    }
+    const isFresh = options.host.nowMs() - (this.#freshAtMs ?? -Infinity) < tokenAlong.forMs;
+    if (call.isSave && before === undefined && isFresh) this.#saved(call);
+    else if (link === undefined) return this.#findServer();
+    else if (!link.hasRoomFor(this)) return false;
+    else if (link.version < Math.max(call.minVersion, this.#keys === undefined ? 1 : versionWith.tokens)) {
+      if (this.#awaitsAnswer) return false;
+      this.#leave('rejected', () => true, `version ${link.version}`, 'now');
+    } else if (link.needsSoleLink && this.#isSession) {
+      this.#detach('no');
+      this.#attach(links.soleLinkTo(link.element, { cookie: this.#state.cookie, state: this.#state.number }));
+      this.#home = link;
+    } else if (call.method !== sealMethod && link.welcome?.methods.includes(call.method) === false)
+      return this.#seekMethod(call, link);
+    else return this.#send(call, link);
+    return true;
+  }
+
+  /** @returns false if that takes time */
+  #findServer(): boolean {
+    const home = this.#home;
+    if (home !== undefined && home.leftFor === undefined && this.#search === undefined) {
+      this.#attach(home);
+      return true;
+    }
+    const search = (this.#search ??= new ServerSearch(this.#client, this));
+    search.start();
+    return !search.isWaiting;
+  }
+
+  /** Moves to a server that has the call's method, and those of the open streams. If there is none, the present server refuses the call. */
+  #seekMethod(call: PendingCall, link: ServerLink): boolean {
+    const { survey } = this.#client;
+    const able = survey.linkWith(
+      [call, ...this.#sentCalls].map(({ method }) => method),
+      this.#search?.tried,
+    );
+    if (able === undefined && this.#search?.hasRefusal === true) {
+      this.#leave('rejected', () => true, undefined, 'now'); // those that have the method have refused, and the call fails as they say
+      return true;
+    }
+    if (able === undefined) return !survey.delays(this, 'method') && this.#send(call, link);
+    if (this.#awaitsAnswer) return false;
+    const streams = this.#unsendAll();
+    this.#detach(streams.length > 0 ? 'now' : 'soon');
+    this.#attach(able);
+    for (const stream of streams) stream.onLost('requested');
+    return true;
+  }
+
+  /** @returns false if the call has to wait */
+  #send(call: PendingCall, link: ServerLink): boolean {
+    const keys = this.#keys;
+    const isSeal = call.method === sealMethod;
+    const movesHistory = link.version >= versionWith.checkpoints;
+    const needsKey = keys !== undefined && !isSeal && call.key === undefined;
+    if (needsKey && keys.followsHistory && movesHistory && this.#awaitsAnswer) return false;
+    if (this.#phase === 'attached') this.#open(link);
+    call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
+    if (this.#calls[this.#sent] !== call || this.#link !== link) return true; // an observer has ended it
+    if (needsKey)
+      call.setKey(
+        keys.next(
+          (key) =>
+            keys.followsHistory &&
+            this.#sentCalls.some((open) => open.key === key && open.method === call.method),
+        ),
+      );
+    if (call.key !== undefined) keys?.onSent(call.key, movesHistory);
+    this.#freshAtMs = undefined;
+    try {
+      call.send({
+        link,
+        session: this.#isSession ? this.#number : undefined,
+        wantsWhole: isSeal || (keys !== undefined && keys.calls <= tokenAlong.calls),
+        keepsOrder: keys?.followsHistory === false,
+        nowMs: this.#client.options.host.nowMs(),
+      });
+    } catch (thrown) {
+      if (!(thrown instanceof TransportError)) throw thrown;
+      call.fail({ code: 'invalid-argument', message: `${call.method}: with its meta: ${thrown.message}` });
+      return true;
+    }
+    this.#sent++;
+    this.#sentBytes += call.weightBytes;
+    return true;
+  }
+
+  #take(answer: Received<Answer>): void {
+    const { head, value, cookie } = answer;
+    const call =
+      this.#calls[0]?.id === head.id ? this.#calls[0] : this.#calls.find(({ id }) => id === head.id);
+    if (call === undefined || call.phase === 'queued') return;
+    this.#search = undefined;
+    if (head.history !== undefined) {
+      this.#history = head.history;
+      this.#keys?.onHistory(head.history);
+    }
+    if (head.type !== 'result' && head.type !== 'error') {
+      call.onProgress(answer);
+      return;
+    }
+    const isFresh = cookie !== undefined && cookie === this.#state.whole;
+    const isRead = (this.#link?.version ?? 0) >= versionWith.checkpoints && head.effect !== true;
+    this.#freshAtMs = isFresh ? this.#client.options.host.nowMs() : undefined;
+    if (head.type === 'error') this.#onFailure(call, answer, isRead);
+    else if (call.isSave) this.#saved(call);
+    else this.end(call, { result: value, isRead });
+  }
+
+  #onFailure(call: PendingCall, { value }: Received<Answer>, isRead: boolean): void {
+    const failure = failureOf(value);
+    const { hasOwnSave } = this.#client.survey;
+    if (failure.done === undefined) call.onNotDone();
+    // A server that lists no methods had to be tried.
+    if (
+      failure.code === callFailures.unknownMethod &&
+      call.method === 'save' &&
+      this.#isSession &&
+      !hasOwnSave
+    ) {
+      this.#unsend(call, 'queued');
+      call.becomeSave();
+      this.pump();
+    } else call.fail(failure, isRead);
+  }
+
+  #saved(call: PendingCall): void {
+    const saved = this.#state.whole ?? new Uint8Array(0);
+    this.#onToken(saved);
+    this.end(call, { saved });
+    if (this.#calls.length === 0) this.#detach('soon'); // it will probably go on elsewhere
+  }
+
+  #onToken(cookie: Uint8Array): void {
+    this.#keys = new TokenKeys(cookie);
+    this.#history = this.#keys.history;
+  }
+
+  /** detached → attached */
+  #attach(link: ServerLink): void {
+    this.#phase = 'attached';
+    this.#link = this.#home = link;
+    this.#number = (this.#isSession ? undefined : this.#calls[0]?.id) ?? this.#client.nextId();
+    link.attach(this.#number, this);
+  }
+
+  /** attached → open */
+  #open(link: ServerLink): void {
+    const { from, cookie } = this.#state;
+    const [session, history] = [this.#number, this.#history];
+    this.#phase = 'open';
+    if (this.#isSession)
+      link.send(
+        { type: 'open', session, token: from && true, maxAgeMs: from?.maxAgeMs, history },
+        undefined,
+        cookie,
+      );
+    this.#search?.onArrived(link, cookie !== undefined);
+  }
+
+  /** attached or open → detached. No call may be at the server. @param release when the server is told, if it holds the session */
+  #detach(release: 'no' | 'soon' | 'now'): void {
+    const link = this.#link;
+    if (link === undefined) return;
+    const isHeld = this.#isSession && this.#phase === 'open';
+    this.#phase = 'detached';
+    this.#link = undefined;
+    this.#state.detach();
+    link.detach(this.#number, this, isHeld ? release : 'no');
+  }
+
+  /** Gives up on the present server, and looks for another. @param refusal why that server does not take the session */
+  #leave(
+    reason: FailoverReason,
+    mayHaveBegun: (call: PendingCall) => boolean,
+    refusal?: string,
+    release: 'no' | 'now' = 'no',
+  ): void {
+    const link = this.#link;
+    if (link === undefined) return;
+    const wasPumping = this.#isPumping;
+    const hasWorked = this.#search === undefined || (this.#phase === 'open' && reason !== 'rejected');
+    this.#search ??= new ServerSearch(this.#client, this);
+    this.#search.onLeft(link, reason, hasWorked);
+    if (refusal !== undefined) this.#search.onRefusal(refusal, this.#state.from !== undefined);
+    this.#isPumping = true;
+    for (const call of this.#sentCalls) if (!mayHaveBegun(call)) call.onNotDone();
+    const sent = this.#unsendAll();
+    this.#detach(release);
+    for (const call of sent) call.onLost(reason);
+    this.#isPumping = wasPumping;
+    if (this.#calls.length > 0) this.pump();
+  }
+
+  #unsendAll(): PendingCall[] {
+    const sent = this.#sentCalls;
+    for (const call of sent) this.#unsend(call, 'queued');
+    return sent;
+  }
+
+  #unsend(call: PendingCall, phase: 'queued' | 'ended'): void {
+    if (call.phase !== 'queued') this.#sent--;
+    this.#sentBytes -= call.dropWeight();
+    call.detach(phase);
+  }
+
+  #endSearch(): void {
+    this.#search?.stop();
+    this.#search = undefined;
+  }
+}

@@ -1,0 +1,14 @@
+import type { FailoverCompleted } from '../../session/session-handler.ts';
+import type { SessionEngineOptions } from '../../session/session-options.ts';
+
+export interface CallClientOptions extends Pick<
+  SessionEngineOptions,
+  'host' | 'poolHandle' | 'selector' | 'connectElement' | 'profile' | 'connectTimeoutMs'
+> {
+  /** A server that has calls to answer and sends nothing for this time is replaced. */
+  readonly silenceTimeoutMs: number;
+  /** A session stays at its server until it is closed. Default: an idle one is released. */
+  readonly holdsIdleSessions?: boolean;
+  /** A session, or a call without one, continues at another server. */
+  readonly onFailover?: ((event: FailoverCompleted) => void) | undefined;
+}

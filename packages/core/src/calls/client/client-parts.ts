@@ -1,0 +1,35 @@
+import type { CallClientOptions } from './client-options.ts';
+import type { KeyRenewal } from './key-renewal.ts';
+import type { MethodSurvey } from './method-survey.ts';
+import type { ServerLink } from './server-link.ts';
+import type { ServerLinks } from './server-links.ts';
+
+/** Why no server takes a session. */
+export interface Refusal {
+  readonly code: string;
+  readonly text: string;
+}
+
+/** A session as its search for a server sees it. */
+export interface Searcher {
+  readonly home: ServerLink | undefined;
+  readonly openCalls: number;
+  readonly obstacle: string | undefined;
+  onFound(link: ServerLink): void;
+  onRefused(refusal: Refusal): void;
+  pump(): void;
+  close(): void;
+}
+
+/** What the sessions of a client share. */
+export interface ClientParts {
+  readonly options: CallClientOptions;
+  readonly links: ServerLinks;
+  readonly renewal: KeyRenewal;
+  readonly survey: MethodSurvey;
+  readonly isClosed: boolean;
+  /** For calls, and for sessions at a server. */
+  nextId(): number;
+  /** Says whether a session waits for a selection or for its next round. */
+  setSearching(session: Searcher, isSearching: boolean): void;
+}

@@ -1,0 +1,75 @@
+import { isChangeOf, join } from '../../session/sealed-cookie-format.ts';
+import type { Answer, Received } from '../call-messages.ts';
+
+/** A session as it was saved. */
+export interface SavedSession {
+  readonly cookie: Uint8Array;
+  /** Servers refuse it if it was saved longer ago. */
+  readonly maxAgeMs?: number | undefined;
+}
+
+const noAnswers: readonly Received<Answer>[] = [];
+
+/** The state of a session as its client holds it. An answer names the state that its call has left, and counts only when that is here. */
+export class HeldState {
+  /** The token that the state is from, until a server has accepted it. */
+  #from: SavedSession | undefined;
+  #whole: Uint8Array | undefined;
+  /** What differs from `#whole`. */
+  #change: Uint8Array | undefined;
+  /** The number of the state in these; -1 for a token, which does not show it. */
+  #number = 0;
+  /** Answers that tell of a state whose cookie has not come yet, oldest first. */
+  #early: Received<Answer>[] | undefined;
+
+  constructor(from: SavedSession | undefined) {
+    if (from === undefined) return;
+    this.#from = from;
+    this.#whole = from.cookie;
+    this.#number = -1;
+  }
+
+  get from(): SavedSession | undefined {
+    return this.#from;
+  }
+
+  get number(): number {
+    return this.#number;
+  }
+
+  /** The last cookie that had all fields. */
+  get whole(): Uint8Array | undefined {
+    return this.#whole;
+  }
+
+  /** What the next server gets. */
+  get cookie(): Uint8Array | undefined {
+    return this.#whole && this.#change ? join(this.#whole, this.#change) : this.#whole;
+  }
+
+  /** @returns whether the answer counts now. If not, it comes out of {@link install}. */
+  admit(answer: Received<Answer>): boolean {
+    if (answer.cookie === undefined && answer.head.state === this.#number) return true;
+    (this.#early ??= []).push(answer);
+    return false;
+  }
+
+  /** @returns the answers that count now */
+  install(cookie: Uint8Array): readonly Received<Answer>[] {
+    const answers = this.#early ?? noAnswers;
+    this.#early = undefined;
+    this.#change = this.#whole !== undefined && isChangeOf(this.#whole, cookie) ? cookie : undefined;
+    if (this.#change === undefined) this.#whole = cookie;
+    this.#number = answers.at(-1)?.head.state ?? this.#number;
+    this.#from = undefined;
+    return answers;
+  }
+
+  /** The session has left its server, so nobody has the state that early answers tell of. */
+  detach(): void {
+    this.#early = undefined;
+    // A copy, so that the message around it can be freed. A server's first cookie is whole.
+    this.#whole = this.cookie?.slice();
+    this.#change = undefined;
+  }
+}

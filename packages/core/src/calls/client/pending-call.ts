@@ -1,0 +1,336 @@
+import type { FailoverReason } from '../../session/session-handler.ts';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { sealMethod, streamWindow, versionWith } from '../call-messages.ts';
+import type { Answer, CallHead, Received } from '../call-messages.ts';
+import { ItemChecksum } from '../item-checksum.ts';
+import { needsNotes } from '../values.ts';
+import type { EncodedValue } from '../values.ts';
+import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
+import type { LinkedSession, ServerLink } from './server-link.ts';
+import { UploadSender, maxKeptUploadBytes } from './upload-sender.ts';
+
+/** Servers in a row that may be lost with the same call; then it is given up. */
+const maxLosses = 5;
+/** What a call on its way costs beside its input. */
+const callBytes = 512;
+
+const ownFailures = {
+  [callFailures.withdrawn]: 'taken back before it was done',
+  [callFailures.gaveUp]: `given up, since ${maxLosses} servers in a row were lost with it`,
+  [callFailures.closed]: 'the session was closed',
+  [callFailures.uploadLost]: `its server was lost after more than ${maxKeptUploadBytes} bytes of the upload`,
+};
+
+/** What a call needs of its session. */
+export interface CallOwner extends LinkedSession {
+  /** Ends one of its calls, unless that has ended. */
+  end(call: PendingCall, outcome: CallOutcome): void;
+  /** The call is a stream, which takes no room from calls. */
+  exempt(call: PendingCall): void;
+}
+
+/** How a call goes to one server. */
+export interface Dispatch {
+  readonly link: ServerLink;
+  /** The number of its session there. */
+  readonly session: number | undefined;
+  readonly wantsWhole: boolean;
+  /** The session has a token of version 2, and so have the keys of its calls. */
+  readonly keepsOrder: boolean;
+  readonly nowMs: number;
+}
+
+/**
+ * A call at its client.
+ *
+ *     queued ⇄ sent → streaming       a lost server puts it back to `queued`; any phase can end in `ended`
+ *
+ * It has a link exactly while it is `sent` or `streaming`. Only its session moves it between `queued`, `sent` and `ended`.
+ */
+export class PendingCall {
+  readonly id: number;
+  readonly session: CallOwner;
+  readonly observer: CallObserver;
+  readonly #order: CallOrder;
+  #phase: 'queued' | 'sent' | 'streaming' | 'ended' = 'queued';
+  #link: ServerLink | undefined;
+  #isSave: boolean;
+  #isCancelled = false;
+  #deadlineMs: number;
+  /** Its share of what its session may have on the way; 0 without a link, and for a stream. */
+  #weightBytes = 0;
+
+  // What makes its idempotency key. None of it changes once a server may have begun the call.
+  readonly #firstId: number | undefined;
+  #key: string | undefined;
+  #isSorted: boolean | undefined;
+
+  /** Servers that got it, without those that have said that they did not do it. */
+  #attempts = 0;
+  /** Servers in a row that were lost while it was a suspect. */
+  #losses = 0;
+  /** Items and checkpoints from the present server. */
+  #itemsHere = 0;
+  #checkpointsHere = 0;
+
+  // What the next server needs to continue it.
+  #items: ItemChecksum | undefined;
+  #resume: string | undefined;
+  #hasCheckpoint = false;
+
+  /** Items that the application has taken, and the last such number that the server was told. */
+  #taken = 0;
+  #takenTold = 0;
+  #paced: Answer['paced'];
+  readonly #upload: UploadSender | undefined;
+
+  /** @param repeats an earlier try of the same call, whose key and progress this one takes over */
+  constructor(
+    id: number,
+    session: CallOwner,
+    order: CallOrder,
+    observer: CallObserver,
+    repeats?: PendingCall,
+  ) {
+    this.id = id;
+    this.session = session;
+    this.observer = observer;
+    this.#order = order;
+    this.#isSave = order.isSave === true;
+    this.#key = order.key;
+    this.#deadlineMs = order.deadlineMs ?? Infinity;
+    if (order.upload !== undefined) this.#upload = new UploadSender();
+    if (repeats === undefined) return;
+    this.#firstId = repeats.#firstId ?? repeats.id;
+    this.#key = repeats.#key;
+    this.#isSorted = repeats.#isSorted;
+    this.#attempts = repeats.#attempts;
+    this.#items = repeats.#items;
+    this.#resume = repeats.#resume;
+    this.#hasCheckpoint = repeats.#hasCheckpoint;
+    this.#taken = repeats.#taken;
+  }
+
+  get phase(): 'queued' | 'sent' | 'streaming' | 'ended' {
+    return this.#phase;
+  }
+
+  /** As servers get it. */
+  get method(): string {
+    return this.#isSave ? sealMethod : this.#order.method;
+  }
+
+  get isSave(): boolean {
+    return this.#isSave;
+  }
+
+  get key(): string | undefined {
+    return this.#key;
+  }
+
+  get attempts(): number {
+    return this.#attempts;
+  }
+
+  get losses(): number {
+    return this.#losses;
+  }
+
+  get weightBytes(): number {
+    return this.#weightBytes;
+  }
+
+  /** It has got on at the present server, so it is not what kills servers. One checkpoint may be at its very start. */
+  get hasProgressed(): boolean {
+    return this.#itemsHere > 0 || this.#checkpointsHere > 1;
+  }
+
+  /** What the last item said, or a checkpoint after it. */
+  get paced(): Answer['paced'] {
+    return this.#paced;
+  }
+
+  /** Servers of an older version would get it wrong. */
+  get minVersion(): number {
+    const { input, upload } = this.#order;
+    if (this.#hasCheckpoint) return versionWith.checkpoints;
+    const isPlain = (this.#key ?? upload) === undefined && this.method !== sealMethod && !needsNotes(input);
+    return isPlain ? 1 : versionWith.tokens;
+  }
+
+  /** The application has asked for an item that has not come. */
+  get awaitsItem(): boolean {
+    return this.#taken >= (this.#items?.count ?? 0);
+  }
+
+  get wantsPart(): boolean {
+    return this.#link !== undefined && !this.#isCancelled && this.#upload?.wantsPart === true;
+  }
+
+  /** The application reads it as a stream, which may take as long as it likes. */
+  expectStream(): void {
+    if (this.#order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
+    this.session.exempt(this);
+  }
+
+  /** The application is through with this many items, and asks for the next one. */
+  giveCredit(taken: number): void {
+    this.#taken = taken;
+    if (taken - this.#takenTold < (this.#paced === undefined ? streamWindow / 2 : 1)) return;
+    this.#takenTold = taken;
+    this.#link?.send({ type: 'take', id: this.id, taken });
+  }
+
+  /** Nobody waits for it any more. It ends when it is known whether this was in time: a handler that runs already is told, and decides. */
+  cancel(): void {
+    if (this.#isCancelled) return;
+    this.#isCancelled = true;
+    if (this.#link === undefined) this.fail(callFailures.withdrawn);
+    else this.#link.send({ type: 'cancel', id: this.id });
+  }
+
+  /** Adds to an upload, or ends it. */
+  addPart(part: IteratorResult<EncodedValue, unknown>): void {
+    if (this.#isCancelled) return;
+    this.#upload?.add(part);
+    this.#sendParts();
+  }
+
+  onPull(taken: number): void {
+    this.#upload?.onCredit(taken);
+    this.pump();
+  }
+
+  /** Goes on with an upload, as far as the server has given credit and the connection has room. */
+  pump(): void {
+    if (this.#upload === undefined || this.#link === undefined || this.#isCancelled) return;
+    this.#sendParts();
+    this.observer.onPull?.();
+  }
+
+  // The rest is for its session.
+
+  /** No server has a method 'save', so the call saves the session. */
+  becomeSave(): void {
+    this.#isSave = true;
+  }
+
+  setKey(key: string): void {
+    this.#key = key;
+  }
+
+  /** @returns the share that it has given up */
+  dropWeight(): number {
+    const weightBytes = this.#weightBytes;
+    this.#weightBytes = 0;
+    return weightBytes;
+  }
+
+  /** queued → sent. @throws TransportError message-size */
+  send({ link, session, wantsWhole, keepsOrder, nowMs }: Dispatch): void {
+    const { input, meta, isDeadlineExplicit, upload } = this.#order;
+    const hasDeadline = this.#deadlineMs < Number.MAX_SAFE_INTEGER;
+    // A call that an older server may have begun keeps the key that it had there.
+    this.#isSorted ??=
+      this.#key !== undefined &&
+      link.version >= versionWith.checkpoints &&
+      !keepsOrder &&
+      this.#order.keepsOrder !== true;
+    const head: CallHead = {
+      type: 'call',
+      id: this.id,
+      method: this.method,
+      attempt: this.#attempts + 1,
+      received: this.#items?.count ?? 0,
+      taken: this.#taken,
+      meta,
+      session,
+      checksum: this.#items?.text,
+      key: this.#key,
+      repeats: this.#firstId,
+      sorted: this.#isSorted || undefined,
+      resume: this.#resume,
+      at: hasDeadline ? Math.floor(nowMs) : undefined,
+      left: hasDeadline ? Math.max(0, Math.ceil(this.#deadlineMs - nowMs)) : undefined,
+      firm: isDeadlineExplicit === true || undefined,
+      whole: wantsWhole || undefined,
+      upload,
+    };
+    link.sendCall(head, input, this, this.session);
+    this.#phase = 'sent';
+    this.#link = link;
+    this.#attempts++;
+    this.#takenTold = this.#taken;
+    this.#itemsHere = this.#checkpointsHere = 0;
+    this.#weightBytes = callBytes + (input?.length ?? 0);
+  }
+
+  /** Its server's answers no longer count. */
+  detach(phase: 'queued' | 'ended'): void {
+    this.#link?.forgetCall(this.id);
+    this.#link = undefined;
+    this.#phase = phase;
+  }
+
+  /** Takes an answer that does not end the call. */
+  onProgress({ head, value, encoded }: Received<Answer>): void {
+    if (head.type === 'progress') {
+      this.#resume = head.resume ?? this.#resume;
+      if (head.commit === 'checkpoint') this.#onCheckpoint();
+      if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
+      return;
+    }
+    const wasStreaming = this.#phase === 'streaming';
+    this.#phase = 'streaming';
+    if (head.type === 'item' && !this.#isCancelled) {
+      this.#itemsHere++;
+      this.#losses = 0;
+      this.#paced = head.paced;
+      (this.#items ??= new ItemChecksum()).add(encoded);
+      this.observer.onItem?.(value);
+      this.giveCredit(this.#taken); // the application may have asked ahead
+    } else if (head.type === 'stream' && !wasStreaming) this.observer.onStream?.();
+    if (!wasStreaming) this.session.exempt(this);
+  }
+
+  /** Its server has failed, perhaps through this call. */
+  suspect(): void {
+    this.#losses++;
+  }
+
+  /** The last server that got it says that nothing has come of it there. */
+  onNotDone(): void {
+    if (--this.#attempts === 0 && this.#firstId === undefined) this.#isSorted = undefined;
+  }
+
+  /** It has been detached from a server that is lost. It fails unless the next one can get it. */
+  onLost(reason: FailoverReason): void {
+    this.observer.onLost?.(reason);
+    if (this.#isCancelled) this.fail(callFailures.withdrawn);
+    else if (this.#losses === maxLosses) this.fail(callFailures.gaveUp);
+    else if (this.#upload?.rewind() === false) this.fail(callFailures.uploadLost);
+  }
+
+  /** A server that got the call and did not answer may have done what is outside of the state. */
+  fail(why: CallFailure | keyof typeof ownFailures, isRead = false): void {
+    const failure =
+      typeof why === 'string' ? { code: why, message: `${this.#order.method}: ${ownFailures[why]}` } : why;
+    const isUnknown = this.#attempts > 0 ? undefined : false;
+    this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
+  }
+
+  #onCheckpoint(): void {
+    this.#hasCheckpoint = true;
+    this.#checkpointsHere++;
+    this.#paced &&= 'unchanged';
+    if (this.hasProgressed) this.#losses = 0;
+  }
+
+  #sendParts(): void {
+    while (this.#upload?.hasNext === true && this.#link?.hasRoomFor(this) === true) {
+      const { type, value } = this.#upload.next();
+      this.#link.send({ type, id: this.id }, value);
+    }
+  }
+}

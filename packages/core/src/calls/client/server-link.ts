@@ -1,0 +1,360 @@
+import { CauseCode } from '@rserpool/wire';
+import type { AsapMessage } from '@rserpool/wire';
+import { PayloadProtocol } from '../../port/association.ts';
+import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
+import type { DownReason } from '../../port/channel.ts';
+import type { Timer } from '../../port/host.ts';
+import { ControlChannel } from '../../session/control-channel.ts';
+import type { SessionElement } from '../../session/element-connection.ts';
+import type { SelectedElement } from '../../session/element-selector.ts';
+import type { FailoverReason } from '../../session/session-handler.ts';
+import { sessionDefaults } from '../../session/session-options.ts';
+import { bulkBytes } from '../../session/silence-watchdog.ts';
+import { callMessage, callVersion, probeId, readReply, sealMethod } from '../call-messages.ts';
+import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
+import type { EncodedValue } from '../values.ts';
+import type { CallClientOptions } from './client-options.ts';
+import { dialectOf } from './dialect.ts';
+import type { ServerDialect } from './dialect.ts';
+import { Version1Server } from './version-1-server.ts';
+
+const longestWorkingMs = 60_000;
+/** A server holds a session for one to two such times after its last call, so that calls in a row need not bring the state. */
+const idleMs = 1_000;
+/** Sessions that one message releases. */
+const releasesAtOnce = 32;
+
+/** Has something to send, and is told when there is room. */
+export interface Sender {
+  pump(): void;
+}
+
+/** What a link tells a session that is attached to it. */
+export interface LinkedSession extends Sender {
+  readonly obstacle: string | undefined;
+  onAnswer(answer: Received<Answer>): void;
+  onCookie(cookie: Uint8Array): void;
+  onAway(away: Away): void;
+  onLinkLost(reason: FailoverReason): void;
+  /** Called at intervals. */
+  onIdleTime(): void;
+  close(): void;
+}
+
+/** What a link needs of a call that its server has. */
+export interface LinkedCall {
+  /** Servers in a row that were lost with it. */
+  readonly losses: number;
+  onPull(taken: number): void;
+}
+
+export interface LinkOwner {
+  onReady(link: ServerLink): void;
+  /** It takes no further sessions. */
+  onLeft(link: ServerLink, reason: FailoverReason): void;
+  /** A session has gone from it. */
+  onDetached(link: ServerLink): void;
+  onDown(link: ServerLink): void;
+}
+
+/** What the connection of one session to a server of version 1 begins with. */
+export interface SoleSession {
+  readonly cookie: Uint8Array | undefined;
+  readonly state: number;
+}
+
+/**
+ * A client's connection to one server: its greeting, its flow control and its silence.
+ *
+ *     connecting → greeting → ready → over       any phase can end in `over`
+ *
+ * Only a ready link has a dialect and takes requests. An over one has no sessions: each has been told `onLinkLost`.
+ */
+export class ServerLink implements AssociationHandler {
+  readonly element: SessionElement;
+  readonly #options: CallClientOptions;
+  readonly #clientName: string;
+  readonly #owner: LinkOwner;
+  readonly #sole: SoleSession | undefined;
+  readonly #association: Association;
+  readonly #control: ControlChannel;
+  #phase: 'connecting' | 'greeting' | 'ready' | 'over' = 'connecting';
+  #dialect: ServerDialect | undefined;
+  #leftFor: FailoverReason | undefined;
+  #recommended: readonly SelectedElement[] = [];
+  /** By the number under which the server knows them. */
+  readonly #sessions = new Map<number, LinkedSession>();
+  /** Calls that the server has to answer. The session of each is in `#sessions`. */
+  readonly #calls = new Map<number, { readonly call: LinkedCall; readonly session: LinkedSession }>();
+  /** In the order of their turns. */
+  readonly #blocked = new Set<Sender>();
+  #isCongested = false;
+  /** Sessions that the server still holds, and may forget. */
+  #released: number[] = [];
+  #heardAtMs = 0;
+  /** For whatever the present phase waits for. */
+  #timer: Timer | undefined;
+  #idleTimer: Timer | undefined;
+
+  constructor(
+    options: CallClientOptions,
+    clientName: string,
+    owner: LinkOwner,
+    element: SessionElement,
+    sole?: SoleSession,
+  ) {
+    const { host, profile = 'rfc', connectTimeoutMs = sessionDefaults.connectTimeoutMs } = options;
+    this.#options = options;
+    this.#clientName = clientName;
+    this.#owner = owner;
+    this.element = element;
+    this.#sole = sole;
+    this.#association = options.connectElement(element.transport, this);
+    const handler = {
+      onControlMessage: (message: AsapMessage) => this.#onControlMessage(message),
+      onUndecodable: () => this.abort('misbehaved'), // it may have been a cookie
+      onFlood: () => this.abort('misbehaved'),
+    };
+    this.#control = new ControlChannel(this.#association, handler, { host, profile });
+    this.#timer = host.setTimer(connectTimeoutMs, () => this.abort('lost'));
+  }
+
+  get isReady(): boolean {
+    return this.#phase === 'ready';
+  }
+
+  /** Of the format; 0 until the server has answered. */
+  get version(): number {
+    return this.#dialect?.version ?? 0;
+  }
+
+  get welcome(): Welcome | undefined {
+    return this.#dialect?.welcome;
+  }
+
+  /** Why it takes no further sessions. */
+  get leftFor(): FailoverReason | undefined {
+    return this.#leftFor;
+  }
+
+  /** From the server's business card. */
+  get recommended(): readonly SelectedElement[] {
+    return this.#recommended;
+  }
+
+  get sessions(): ReadonlyMap<number, LinkedSession> {
+    return this.#sessions;
+  }
+
+  get openCalls(): number {
+    return this.#calls.size;
+  }
+
+  /** Why one side does not accept the other. */
+  get denial(): string | undefined {
+    return this.#association.denial;
+  }
+
+  /** A session needs a connection of its own to this server. */
+  get needsSoleLink(): boolean {
+    return this.version === 1 && this.#sole === undefined;
+  }
+
+  /** If not, the sender is told when there is. */
+  hasRoomFor(sender: Sender): boolean {
+    if (this.isReady && !this.#isCongested) return true;
+    this.#blocked.add(sender);
+    return false;
+  }
+
+  send(request: CallRequest, value?: EncodedValue, cookie?: Uint8Array): void {
+    const message = this.#dialect ? this.#dialect.write(request, value, cookie) : callMessage(request);
+    if (message !== undefined && !this.#association.send(message)) this.#isCongested = true;
+  }
+
+  attach(number: number, session: LinkedSession): void {
+    this.#sessions.set(number, session);
+  }
+
+  /** @param release whether the server has to be told. It ends the streams that the session still has there. */
+  detach(number: number, session: LinkedSession, release: 'no' | 'soon' | 'now'): void {
+    this.#sessions.delete(number);
+    this.#blocked.delete(session);
+    if (release !== 'no') this.#released.push(number);
+    if (release === 'now' || this.#released.length >= releasesAtOnce) this.#sendReleases();
+    this.#owner.onDetached(this);
+  }
+
+  /** @throws TransportError message-size */
+  sendCall(head: CallHead, input: EncodedValue, call: LinkedCall, session: LinkedSession): void {
+    const { host, silenceTimeoutMs } = this.#options;
+    this.send(head, input);
+    if (this.#calls.size === 0) this.#heardAtMs = host.nowMs();
+    this.#calls.set(head.id, { call, session });
+    if (this.#timer === undefined) this.#watch(silenceTimeoutMs);
+    this.#idleTimer ??= host.setTimer(idleMs, () => this.#releaseIdle());
+  }
+
+  /** Answers to this call are ignored from now on. */
+  forgetCall(id: number): void {
+    this.#calls.delete(id);
+  }
+
+  /** Delivers what was sent, and ends. */
+  close(): void {
+    if (this.#phase === 'over') return;
+    if (this.#phase === 'connecting') this.#association.abort();
+    else this.#association.close();
+    this.#end('closed');
+    this.#timer = this.#options.host.setTimer(sessionDefaults.closeTimeoutMs, () =>
+      this.#association.abort(),
+    );
+  }
+
+  abort(reason: FailoverReason): void {
+    this.#association.abort();
+    this.#end(reason);
+  }
+
+  onUp(): void {
+    if (this.#phase === 'over') return;
+    const { host, silenceTimeoutMs } = this.#options;
+    const workingMs = Math.floor(Math.min(longestWorkingMs, silenceTimeoutMs / 3));
+    const hello = { type: 'hello', session: this.#clientName, workingMs, joins: true } as const;
+    this.#phase = 'greeting';
+    this.#heardAtMs = host.nowMs();
+    this.#timer?.cancel();
+    this.#watch(silenceTimeoutMs);
+    if (this.#sole === undefined) {
+      this.send({ ...hello, hasState: false, state: 0, version: callVersion });
+      this.send({ type: 'call', id: probeId, method: sealMethod, attempt: 1, received: 0, taken: 0 });
+      return;
+    }
+    const { cookie, state } = this.#sole;
+    if (cookie !== undefined) this.#control.send({ type: 'cookie-echo', cookie });
+    this.send({ ...hello, hasState: true, state });
+    this.#greeted(undefined);
+  }
+
+  onMessage(message: Message): void {
+    if (this.#phase === 'over') return;
+    const { host } = this.#options;
+    const isControl = message.payloadProtocolId === PayloadProtocol.asap;
+    const reply = isControl ? undefined : readReply(message);
+    // A stalled server says for ever that it is working. Its streams go on only on another connection.
+    if (reply?.head.type === 'working' && this.#association.isPeerStalled === true) return;
+    this.#heardAtMs = host.nowMs();
+    if (isControl) this.#control.receive(message);
+    else if (reply === undefined) {
+      host.log('warn', 'the server does not answer calls', { bytes: message.data.length });
+      this.abort('requested');
+    } else if (this.#dialect !== undefined) this.#route(this.#dialect.read(reply));
+    else this.#greeted(reply.head.type === 'welcome' ? reply.head : undefined);
+  }
+
+  onWritable(): void {
+    this.#isCongested = false;
+    for (const sender of this.#blocked) {
+      if (!this.hasRoomFor(sender)) return;
+      this.#blocked.delete(sender);
+      sender.pump();
+    }
+  }
+
+  /** A server is not silent while its answer arrives, or while it cannot know of a call that is still leaving. */
+  onProgress(direction: ProgressDirection): void {
+    if (direction === 'in' || this.#association.unreadBytes > bulkBytes)
+      this.#heardAtMs = this.#options.host.nowMs();
+  }
+
+  onDown(reason: DownReason): void {
+    this.#end(reason === 'unreachable' ? 'lost' : reason);
+    this.#timer?.cancel();
+    this.#owner.onDown(this);
+  }
+
+  #greeted(welcome: Welcome | undefined): void {
+    this.#phase = 'ready';
+    this.#dialect = welcome
+      ? dialectOf(welcome)
+      : new Version1Server((id) => this.send({ type: 'cancel', id }));
+    this.#owner.onReady(this);
+    if (!this.#isCongested) this.onWritable();
+  }
+
+  #route(reply: Received<CallReply>): void {
+    const { head, cookie } = reply;
+    if ('state' in head) this.#calls.get(head.id)?.session.onAnswer(reply as Received<Answer>);
+    else if (head.type === 'cookie' && cookie !== undefined)
+      this.#sessions.get(head.session)?.onCookie(cookie);
+    else if (head.type === 'away') this.#sessions.get(head.id)?.onAway(head);
+    else if (head.type === 'pull') this.#calls.get(head.id)?.call.onPull(head.taken);
+    else if (head.type === 'welcome') this.#greeted(head);
+    else if (head.type === 'leaving') this.#leave('closed');
+  }
+
+  #onControlMessage(message: AsapMessage): void {
+    const { poolHandle, selector } = this.#options;
+    const rejections: number[] = [CauseCode.lackOfResources, CauseCode.securityRejection];
+    if (message.type === 'cookie' && this.#sole !== undefined)
+      for (const session of [...this.#sessions.values()]) session.onCookie(message.cookie);
+    else if (message.type === 'business-card') {
+      if (message.poolHandle === poolHandle && selector.ignoresRecommendations !== true)
+        this.#recommended = message.elements;
+    } else if (message.type === 'error' && message.causes.some(({ code }) => rejections.includes(code)))
+      this.abort('rejected');
+    else this.#control.ignore(message);
+  }
+
+  /** The timer outlives single calls: to start one for each would cost more. */
+  #watch(delayMs: number): void {
+    const { host, silenceTimeoutMs } = this.#options;
+    if (delayMs === Infinity) return;
+    this.#timer = host.setTimer(delayMs, () => {
+      this.#timer = undefined;
+      if (this.isReady && this.#calls.size === 0) return;
+      // A call that has cost a server may simply block for long, so the next server gets more time.
+      let losses = 0;
+      for (const { call } of this.#calls.values()) losses = Math.max(losses, call.losses);
+      const leftMs = this.#heardAtMs + silenceTimeoutMs * (1 + losses) - host.nowMs();
+      if (leftMs > 0) {
+        this.#watch(leftMs);
+        return;
+      }
+      if (this.#association.isPeerStalled === true) {
+        const text =
+          'its release stops reading when more than 1 MiB is on its way over TCP or TLS: upgrade it';
+        host.log('warn', 'server stalled', { elementId: this.element.elementId, text });
+      }
+      this.abort('silent');
+    });
+  }
+
+  #releaseIdle(): void {
+    this.#idleTimer = undefined;
+    for (const session of this.#sessions.values()) session.onIdleTime();
+    if (this.#released.length > 0) this.#sendReleases();
+    if (this.#sessions.size > 0)
+      this.#idleTimer = this.#options.host.setTimer(idleMs, () => this.#releaseIdle());
+  }
+
+  #sendReleases(): void {
+    this.send({ type: 'release', sessions: this.#released });
+    this.#released = [];
+  }
+
+  #leave(reason: FailoverReason): void {
+    if (this.#leftFor !== undefined) return;
+    this.#leftFor = reason;
+    this.#owner.onLeft(this, reason);
+  }
+
+  #end(reason: FailoverReason): void {
+    if (this.#phase === 'over') return;
+    this.#phase = 'over';
+    this.#timer?.cancel();
+    this.#idleTimer?.cancel();
+    this.#leave(reason);
+    for (const session of [...this.#sessions.values()]) session.onLinkLost(reason);
+  }
+}

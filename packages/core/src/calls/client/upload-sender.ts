@@ -1,0 +1,51 @@
+import { uploadWindow } from '../call-messages.ts';
+import type { EncodedValue } from '../values.ts';
+
+/** So much of an upload is kept for the next server, counting 64 bytes more for each part. */
+export const maxKeptUploadBytes = 16 * 1_048_576;
+
+/** The parts of an upload, and the credit that its server has given. The end counts as a part. */
+export class UploadSender {
+  /** Those that were sent are dropped once the upload is too large to be kept. */
+  readonly #parts: EncodedValue[] = [];
+  #sizeBytes = 0;
+  #isEnded = false;
+  /** Parts that the present server has got. Never above `#limit`. */
+  #sent = 0;
+  #limit = 0;
+
+  get wantsPart(): boolean {
+    return !this.#isEnded && this.#sent === this.#parts.length && this.#sent < this.#limit;
+  }
+
+  /** Something waits that the server has given credit for. */
+  get hasNext(): boolean {
+    return this.#sent < Math.min(this.#limit, this.#parts.length + Number(this.#isEnded));
+  }
+
+  add(part: IteratorResult<EncodedValue, unknown>): void {
+    if (part.done === true) this.#isEnded = true;
+    else {
+      this.#parts.push(part.value);
+      this.#sizeBytes += 64 + (part.value?.length ?? 0);
+    }
+  }
+
+  next(): { readonly type: 'part' | 'end'; readonly value: EncodedValue } {
+    const index = this.#sent++;
+    if (index === this.#parts.length) return { type: 'end', value: undefined };
+    const value = this.#parts[index];
+    if (this.#sizeBytes > maxKeptUploadBytes) this.#parts[index] = undefined;
+    return { type: 'part', value };
+  }
+
+  onCredit(taken: number): void {
+    this.#limit = taken + uploadWindow;
+  }
+
+  /** Begins again, for another server. @returns false if parts are gone */
+  rewind(): boolean {
+    this.#sent = this.#limit = 0;
+    return this.#sizeBytes <= maxKeptUploadBytes;
+  }
+}

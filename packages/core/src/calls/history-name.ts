@@ -1,0 +1,37 @@
+// The name of a session's history stands in the readable header of its whole cookies, so a client knows it from a token alone. Servers of
+// version 2 count the header's sequence up, which takes the name away again (docs/formats/calls.md).
+import type { CookieOrder } from '../session/cookie-seal.ts';
+import { decodeHeader, nameOf } from '../session/sealed-cookie-format.ts';
+import { fromBase64, toBase64 } from './value-notes.ts';
+
+/** Of a name in base64: 96 bits. */
+export const historyNameLength = 16;
+/** A sequence with a name has this bit, then 32 bits of the name, then 20 bits of zero. */
+const named = 2 ** 52;
+const zeros = 2 ** 20;
+
+export function isHistoryName(value: unknown): boolean {
+  return typeof value === 'string' && /^[\dA-Za-z+/]{16}$/.test(value);
+}
+
+export function orderWithName(name: string): CookieOrder {
+  const { buffer, byteOffset } = fromBase64(name);
+  const view = new DataView(buffer, byteOffset);
+  return { sessionId: view.getBigUint64(0), sequence: named + view.getUint32(8) * zeros };
+}
+
+/** @returns undefined for a cookie of version 2 */
+export function historyNameOf(cookie: Uint8Array): string | undefined {
+  const header = decodeHeader(cookie);
+  if (typeof header === 'string' || header.sequence < named || header.sequence % zeros !== 0)
+    return undefined;
+  const view = new DataView(new ArrayBuffer(12));
+  view.setBigUint64(0, header.sessionId);
+  view.setUint32(8, (header.sequence - named) / zeros);
+  return toBase64(new Uint8Array(view.buffer));
+}
+
+/** What version 2 makes the keys of calls from. Each save gives another one. */
+export function tokenNameOf(cookie: Uint8Array): string {
+  return toBase64(nameOf(cookie));
+}

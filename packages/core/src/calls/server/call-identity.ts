@@ -1,0 +1,85 @@
+import { textBytes } from '@rserpool/wire';
+import { concatenate } from '../../session/sealed-cookie-format.ts';
+import type { CallHead } from '../call-messages.ts';
+import { bytesOf, canonicalForm, sortedForm } from '../values.ts';
+import type { EncodedValue } from '../values.ts';
+import type { Digest } from './server-options.ts';
+import type { SessionHistory } from './session-history.ts';
+
+export interface IdentityParts {
+  readonly head: CallHead;
+  readonly input: EncodedValue;
+  readonly clientName: string;
+  readonly digest: Digest;
+  readonly history: SessionHistory | undefined;
+}
+
+/** The idempotency key of a call, and its place in the history of its session. */
+export class CallIdentity {
+  /** The order of properties goes into its key, and into those of its inner calls. */
+  readonly keepsOrder: boolean;
+  readonly #parts: IdentityParts;
+  readonly #given: string | undefined;
+  #key: string | undefined;
+  /** The handler has read the key. */
+  #isKeyRead = false;
+  /** Inner calls that are not known to be reads. */
+  #innerEffects = 0;
+  /** Of the parts of an upload. */
+  #uploadDigest = '';
+
+  constructor(parts: IdentityParts) {
+    const { key, sorted } = parts.head;
+    const original = key === undefined ? undefined : parts.history?.originalOf(key);
+    this.#parts = parts;
+    this.#given = original ?? key;
+    this.keepsOrder = sorted !== true || original !== undefined;
+  }
+
+  /** Its key was made, for the handler or for an inner call. */
+  get isKeyUsed(): boolean {
+    return this.#key !== undefined;
+  }
+
+  /** It may have done something outside of the state under its key, so a later call of the same kind needs another. */
+  get hasOutsideEffect(): boolean {
+    return this.#isKeyRead || this.#innerEffects > 0;
+  }
+
+  /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */
+  key(isForHandler: boolean): string {
+    const { head, input, clientName, digest } = this.#parts;
+    const { id, repeats = id, method } = head;
+    this.#isKeyRead ||= isForHandler;
+    if (this.#key !== undefined) return this.#key;
+    const name = JSON.stringify(
+      this.#given === undefined ? [clientName, repeats, method] : [this.#given, method],
+    );
+    const form = this.keepsOrder ? canonicalForm(input) : sortedForm(input);
+    return (this.#key = digest(concatenate(textBytes(name), bytesOf(form))));
+  }
+
+  countInnerEffects(calls: number): void {
+    this.#innerEffects += calls;
+  }
+
+  onPart(part: EncodedValue): void {
+    const { digest, history, head } = this.#parts;
+    if (history !== undefined && head.key !== undefined)
+      this.#uploadDigest = digest(concatenate(textBytes(this.#uploadDigest), bytesOf(sortedForm(part))));
+  }
+
+  /**
+   * Adds the call to the history. It takes the place of its own last checkpoint there, so it does not matter how many of those it has made.
+   * @param event what has become of it
+   * @param checkpoint the history's name before the call's checkpoints, and after them
+   * @returns the same for this entry
+   */
+  record(event: readonly unknown[], [before, after]: readonly string[] = []): readonly string[] {
+    const { history, head, input } = this.#parts;
+    if (history === undefined) return [];
+    const from = after === history.name ? (before ?? after) : history.name;
+    history.advance([head.method, this.#uploadDigest, ...event], sortedForm(input), from);
+    return [from, history.name];
+  }
+}

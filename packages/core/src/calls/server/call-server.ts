@@ -1,0 +1,211 @@
+import type { Message } from '../../port/association.ts';
+import type { Timer } from '../../port/host.ts';
+import type { ServedSession, ServedSessionHandler } from '../../session/served-session.ts';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { callVersion, readRequest, sealMethod } from '../call-messages.ts';
+import type { CallHead, CallRequest, Hello, Open, Received } from '../call-messages.ts';
+import { ClientLink } from './client-link.ts';
+import { dialectOf } from './dialect.ts';
+import { HostedSession } from './hosted-session.ts';
+import { IncomingCall } from './incoming-call.ts';
+import { openState } from './opened-state.ts';
+import type { OpenedState } from './opened-state.ts';
+import type { CallServerOptions } from './server-options.ts';
+import { Version1Client, soleSession } from './version-1-client.ts';
+
+/** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
+const lingerMs = 2_000;
+
+/** The server's side of one connection: it greets the client, and hands its requests to sessions and calls. */
+export class CallServer implements ServedSessionHandler {
+  readonly #connection: ServedSession;
+  readonly #options: CallServerOptions;
+  /** Undefined until `hello`. */
+  #link: ClientLink | undefined;
+  /** Under `undefined`: the calls that name no session. That one goes only when the server leaves. */
+  readonly #sessions = new Map<number | undefined, HostedSession>();
+  /** What the client has echoed before `hello`. */
+  #echoed: Uint8Array | undefined;
+  #isLeaving = false;
+  readonly #timers: Timer[] = [];
+
+  constructor(connection: ServedSession, options: CallServerOptions) {
+    this.#connection = connection;
+    this.#options = options;
+  }
+
+  onState(cookie: Uint8Array): void {
+    this.#echoed = cookie;
+  }
+
+  onStateRefused(): void {
+    // The connection has plain cookies, and refuses none.
+  }
+
+  onMessage(message: Message): void {
+    const request = readRequest(message);
+    if (request === undefined) {
+      this.#options.host.log('warn', 'not a call', {
+        peer: this.#connection.remote,
+        bytes: message.data.length,
+      });
+      this.#connection.reject();
+    } else if (this.#link !== undefined) this.#take(this.#link, this.#link.dialect.read(request));
+    else if (request.head.type === 'hello') this.#welcome(request.head); // all else was meant for the last server
+  }
+
+  onWritable(): void {
+    this.#link?.onWritable();
+  }
+
+  onDown(): void {
+    this.#link?.abandonWaiting();
+    for (const session of this.#sessions.values()) session.drop();
+    this.#link?.onDown();
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  /**
+   * Ends the calls that run, and leaves everything else to the next server.
+   * @param streamsMs streams that take longer continue there
+   */
+  leave(streamsMs = 0): void {
+    const leaveAll = (cutsStreams: boolean): void => {
+      for (const session of this.#sessions.values()) session.leave(cutsStreams);
+    };
+    if (this.#link === undefined) this.#connection.reject();
+    else if (!this.#isLeaving) this.#link.send({ type: 'leaving' });
+    this.#isLeaving = true;
+    if (streamsMs > 0 && streamsMs < Infinity)
+      this.#timers.push(this.#options.host.setTimer(streamsMs, () => leaveAll(true)));
+    leaveAll(streamsMs === 0);
+  }
+
+  /** The keys of `sealing` have changed. The client brings those of its sessions that are idle. */
+  onNewKeys(): void {
+    this.#introduce();
+    for (const session of this.#sessions.values()) session.sealAgain();
+  }
+
+  #introduce(): void {
+    const { service, sealing } = this.#options;
+    const { methods = [], hidesSave } = service;
+    const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
+    this.#link?.send({ type: 'welcome', version: this.#link.version, methods, keys, hidesSave });
+  }
+
+  #take(link: ClientLink, request: Received<CallRequest> | undefined): void {
+    if (request === undefined) return;
+    const { head, cookie } = request;
+    if (head.type === 'call') this.#accept(link, request as Received<CallHead>);
+    else if (head.type === 'open') this.#open(link, head, cookie);
+    else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
+    else if (head.type === 'take') link.callOf(head.id)?.onCredit(head.taken);
+    else if (head.type === 'ack') link.callOf(head.id)?.onAck();
+    else if (head.type === 'cancel') link.callOf(head.id)?.cancel();
+    else if (head.type !== 'hello') link.callOf(head.id)?.onPart(request, head.type === 'end');
+  }
+
+  #welcome(hello: Hello): void {
+    const { service, maxVersion = callVersion } = this.#options;
+    const connection = this.#connection;
+    const version = Math.min(hello.version ?? 1, maxVersion);
+    // In version 1, `hello` also opens the connection's session.
+    const isSession = version <= 1 && hello.hasState && service.newState !== undefined;
+    const dialect =
+      version > 1 ? dialectOf(version, connection) : new Version1Client(connection, isSession, service.once);
+    const link = new ClientLink(connection, this.#options, hello, dialect);
+    this.#link = link;
+    this.#introduce();
+    if (!isSession) {
+      this.#host(link, undefined);
+      if (hello.state !== 0) connection.reject();
+      return;
+    }
+    const session = this.#restore(link, { type: 'open', session: soleSession }, this.#echoed);
+    if (typeof session === 'string' || session.kept?.sentNumber !== hello.state) connection.reject();
+    // An idle caller gets the newest key too. It learns the number of a state only from answers.
+    else if (session.kept.number === hello.state) session.save();
+  }
+
+  #open(link: ClientLink, open: Open, cookie: Uint8Array | undefined): void {
+    if (this.#sessions.has(open.session)) return; // no honest caller does that
+    const refusal = this.#isLeaving ? 'moved' : this.#options.scheduler.makeRoom() ? undefined : 'overloaded';
+    const opened = refusal ?? this.#restore(link, open, cookie);
+    if (typeof opened === 'string') link.send({ type: 'away', id: open.session, reason: opened, begun: [] });
+  }
+
+  /** @returns the session, or why its state is refused */
+  #restore(link: ClientLink, open: Open, cookie: Uint8Array | undefined): HostedSession | string {
+    const { host, service } = this.#options;
+    if (service.newState === undefined)
+      return cookie === undefined ? this.#host(link, open.session) : 'no-state';
+    try {
+      const state = openState(this.#options, service.newState, open, cookie, link.version);
+      if (typeof state !== 'string') return this.#host(link, open.session, state);
+      if (state !== 'expired')
+        host.log('warn', 'state cookie refused', { peer: this.#connection.remote, reason: state });
+      return state;
+    } catch (thrown) {
+      host.log('error', 'no state made', { text: String(thrown) });
+      return String(thrown);
+    }
+  }
+
+  #host(link: ClientLink, id: number | undefined, state?: OpenedState): HostedSession {
+    const { host, scheduler } = this.#options;
+    const session = new HostedSession(link, id, state, () => {
+      this.#sessions.delete(id);
+      scheduler.removeSession(session);
+      // A rejection says that nothing has begun of what may still be on its way.
+      if (this.#sessions.size === 0 && !link.dialect.finish())
+        this.#timers.push(host.setTimer(lingerMs, () => this.#connection.reject()));
+    });
+    this.#sessions.set(id, session);
+    if (id !== undefined) scheduler.addSession(session);
+    return session;
+  }
+
+  #accept(link: ClientLink, request: Received<CallHead>): void {
+    const { head } = request;
+    const { id } = head;
+    if (link.callOf(id) !== undefined) return;
+    if (this.#isLeaving && head.session === undefined && link.dialect.canMove) {
+      link.send({ type: 'away', id, reason: 'moved', begun: [] });
+      return;
+    }
+    const session = this.#sessions.get(head.session);
+    if (session === undefined) return; // it has been sent away, and takes its calls along
+    const refusal = this.#refusalOf(head, session);
+    if (refusal === undefined) session.add(new IncomingCall(request, link, session));
+    else session.answer('error', id, JSON.stringify(refusal));
+  }
+
+  #refusalOf({ method, attempt }: CallHead, { kept }: HostedSession): CallFailure | undefined {
+    const { service } = this.#options;
+    if (service.newState !== undefined && kept === undefined) {
+      const message = 'these servers keep a state for each session: open one first';
+      return { code: callFailures.needsSession, message };
+    }
+    if (method === sealMethod) {
+      const message = 'these servers serve an object, so there is no state to save';
+      return kept === undefined ? { code: callFailures.noState, message } : undefined;
+    }
+    if (service.kindOf(method) === undefined) {
+      const hint = method === 'save' && kept !== undefined ? saveHint : '';
+      return {
+        code: callFailures.unknownMethod,
+        message: `there is no method '${method.slice(0, 200)}'${hint}`,
+      };
+    }
+    if (attempt > 1 && service.once.has(method))
+      return {
+        code: callFailures.perhapsDone,
+        message: `${method}: lost with its server, which may have done it`,
+      };
+    return undefined;
+  }
+}
+
+const saveHint = ". A class of this pool has one of its own, so a token takes 'saveSession(session)'";

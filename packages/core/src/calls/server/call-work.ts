@@ -1,0 +1,257 @@
+import { notData } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { versionWith } from '../call-messages.ts';
+import type { AnswerDetails } from '../call-messages.ts';
+import type { EncodedValue } from '../values.ts';
+import { CallIdentity } from './call-identity.ts';
+import { CallProgress } from './call-progress.ts';
+import type { ClientLink } from './client-link.ts';
+import type { HostedCall, HostedSession } from './hosted-session.ts';
+import { ItemSender } from './item-sender.ts';
+import { readResume } from './resume.ts';
+import type { Resume } from './resume.ts';
+import type { CheckpointEnd } from './served-call.ts';
+import type { Delivered } from './stream-position.ts';
+import { WorkingState } from './working-state.ts';
+
+/**
+ * What the handler of a call has done so far: its changes, items, checkpoints and effects.
+ *
+ * It commits only while no other call of its session is running. Each commit is followed at once by an answer, with or before the cookie.
+ */
+export class CallWork {
+  readonly #call: HostedCall;
+  readonly #input: EncodedValue;
+  readonly #link: ClientLink;
+  readonly #session: HostedSession;
+  /** Of the present run. Undefined without a state, and before the first run. */
+  #state: WorkingState | undefined;
+  /** It has committed a change. */
+  #hasChanged = false;
+  // Made when they are needed, which for most calls is never.
+  #identity: CallIdentity | undefined;
+  #progress: CallProgress | undefined;
+  /** Defined once the call is a stream. */
+  #items: ItemSender | undefined;
+  /** Items that the application has taken. Infinity once it has cancelled the call. */
+  #taken: number;
+  /** The client has not heard that the call is a stream. */
+  #owesStream = false;
+  /** Checkpoints whose handler still waits, oldest first. The client has acknowledged the first `#acks`. */
+  #checkpoints: ((end: CheckpointEnd) => void)[] | undefined;
+  #acks = 0;
+
+  constructor(call: HostedCall, input: EncodedValue, link: ClientLink, session: HostedSession) {
+    this.#call = call;
+    this.#input = input;
+    this.#link = link;
+    this.#session = session;
+    this.#taken = call.head.taken;
+  }
+
+  get identity(): CallIdentity {
+    const { hello, options } = this.#link;
+    return (this.#identity ??= new CallIdentity({
+      head: this.#call.head,
+      input: this.#input,
+      clientName: hello.session,
+      digest: options.digest,
+      history: this.#session.history,
+    }));
+  }
+
+  get progress(): CallProgress {
+    const { received: count, checksum, resume } = this.#call.head;
+    return this.#progress ?? this.#track({ count, checksum }, resume === undefined ? {} : readResume(resume));
+  }
+
+  /** The position of a stream that has changes which are not committed. */
+  get uncommittedAt(): number | undefined {
+    return this.#progress?.hasChanges === true ? this.#progress.position.count : undefined;
+  }
+
+  get isKeyUsed(): boolean {
+    return this.#identity?.isKeyUsed === true;
+  }
+
+  get hasCheckpoint(): boolean {
+    return this.#progress?.position.hasCheckpoint === true;
+  }
+
+  /** Whether the handler may go on. */
+  get hasCredit(): boolean {
+    if (this.#link.isCongested) return false;
+    return this.#items?.hasCredit(this.progress.position.count, this.#taken) !== false;
+  }
+
+  get #clientHasCheckpoints(): boolean {
+    return this.#link.version >= versionWith.checkpoints;
+  }
+
+  /** Reads the state for the first run. @returns the handler's object @throws Error if the constructor does */
+  begin(): object {
+    const { received, resume } = this.#call.head;
+    const object = this.#read();
+    if (received > 0 || resume !== undefined) this.#progress = this.progress; // it watches the object from the start
+    return object;
+  }
+
+  /** Drops what has not been committed. @returns a new object for the handler */
+  restart(runsAgain: boolean): object {
+    const { progress } = this;
+    this.#items?.flush();
+    const object = this.#read();
+    if (runsAgain) this.#track(progress.position.reached, progress.resume);
+    else progress.onUndone();
+    return object;
+  }
+
+  beginStream(isPaced: boolean): void {
+    const { host } = this.#link.options;
+    const paces = isPaced && this.#link.version >= versionWith.tokens;
+    this.#items = new ItemSender(host, paces, (item, bringsCookie) => this.#sendItem(item, bringsCookie));
+    this.#owesStream = this.#clientHasCheckpoints;
+    // An item that comes at once says it too. The caller of a handler that fails at once gets the error, and no stream.
+    if (this.#owesStream) host.setTimer(0, () => this.#tellStream(true));
+  }
+
+  /** @returns why the stream cannot go on */
+  item(item: EncodedValue): CallFailure | undefined {
+    const [items, conflict] = [this.#items, this.#state?.failure];
+    if (items === undefined || conflict !== undefined) return conflict && { ...conflict, done: 'yes' };
+    items.flush();
+    const isNew = this.progress.onItem(item, items.isPaced);
+    if (typeof isNew === 'object') return isNew;
+    if (isNew && this.hasCheckpoint) items.hold(item);
+    else if (isNew) this.#sendItem(item, true);
+    if (this.hasCredit) items.onResumed();
+    return undefined;
+  }
+
+  checkpoint(onEnd: (end: CheckpointEnd) => void): void {
+    if (!this.#clientHasCheckpoints) {
+      onEnd('unsupported');
+      return;
+    }
+    (this.#checkpoints ??= []).push(onEnd);
+    this.commit(false, (failure) => (failure ? this.#call.abandon(failure) : this.#tellCheckpoint()));
+  }
+
+  /** @param onCommitted is not called if the call ends meanwhile */
+  commit(isEnd: boolean, onCommitted: (failure: CallFailure | undefined) => void): void {
+    this.#items?.keep();
+    // A call that is running has the turn, and a snapshot commits nothing.
+    if (this.#items === undefined || this.#call.kind === 'snapshot') onCommitted(this.#commitNow(isEnd));
+    else this.#session.betweenCalls(() => this.#call.phase === 'over' || onCommitted(this.#commitNow(isEnd)));
+  }
+
+  /** Sends what has to come before the last answer. @returns what that has to say */
+  finish(type: 'result' | 'error'): AnswerDetails | undefined {
+    if (type === 'result') this.#tellStream(false);
+    this.#items?.flush(false);
+    // Before a session has a token, its keys need no history. But a stream may outlast the first save.
+    const isRecorded = this.#call.head.key !== undefined || this.#items !== undefined || this.hasCheckpoint;
+    const hasEffect = this.#hasChanged || this.hasCheckpoint || this.#identity?.hasOutsideEffect === true;
+    if (!isRecorded || !hasEffect || !this.#clientHasCheckpoints) return undefined;
+    return { effect: true, history: this.#record([type])[1] };
+  }
+
+  /** The call is over. */
+  stop(): void {
+    this.#owesStream = false;
+    this.#items?.drop();
+    if (this.#checkpoints !== undefined) for (const onEnd of this.#checkpoints.splice(0)) onEnd('over');
+  }
+
+  /** Another call is about to tell of its commit. */
+  onOthers(): void {
+    if (this.#items === undefined || this.#state === undefined || this.#call.kind === 'snapshot') return;
+    this.progress.onOthers(this.#state.refresh());
+    this.#tellProgress();
+  }
+
+  onAck(): void {
+    this.#acks = Math.min(this.#acks + 1, this.#checkpoints?.length ?? 0);
+  }
+
+  /** A handler goes on behind a checkpoint when the client holds it, and there is credit for another item. */
+  onCredit(taken: number): void {
+    this.#taken = Math.max(this.#taken, taken);
+    if (!this.hasCredit) return;
+    const held = this.#checkpoints?.splice(0, this.#acks) ?? [];
+    this.#acks = 0;
+    this.#items?.onResumed();
+    for (const onEnd of held) onEnd('held');
+  }
+
+  #read(): object {
+    const { kept } = this.#session;
+    this.#state = kept && new WorkingState(kept, this.#call.kind === 'snapshot' ? kept.copy() : kept.read());
+    return this.#state?.object ?? {};
+  }
+
+  #track(delivered: Delivered, resume: Resume): CallProgress {
+    const { head, kind } = this.#call;
+    const state = kind === 'snapshot' ? undefined : this.#state;
+    const { history } = this.#session;
+    return (this.#progress = new CallProgress({ method: head.method, delivered, resume, state, history }));
+  }
+
+  #commitNow(isEnd: boolean): CallFailure | undefined {
+    const { kind } = this.#call;
+    const { kept } = this.#session;
+    const before = kept?.number;
+    const divergence = this.#progress?.failureToCommit(isEnd);
+    if (divergence !== undefined || kind === 'snapshot') return divergence;
+    const hasTurn = this.#items === undefined || kind === 'exclusive';
+    try {
+      const failure = this.#state?.commit(isEnd && hasTurn && this.#progress?.isRerun !== true);
+      this.#hasChanged ||= kept?.number !== before;
+      return failure && { ...failure, done: 'yes' };
+    } catch (thrown) {
+      return { ...notData(thrown), done: 'yes' };
+    }
+  }
+
+  #record(event: readonly unknown[]): readonly string[] {
+    const { position, resume } = this.progress;
+    const at = [position.count, this.#session.positionsBeside(this.#call)];
+    return this.identity.record([...event, ...at], resume.checkpoint?.history);
+  }
+
+  #tellCheckpoint(): void {
+    const session = this.#session;
+    this.progress.onCheckpoint(this.#record(['checkpoint', session.kept?.number]));
+    session.onCommit(this.#call);
+    this.#tellStream(false);
+    this.#items?.flush(false);
+    const details = {
+      commit: 'checkpoint',
+      resume: this.progress.news(),
+      history: session.history?.name,
+    } as const;
+    session.answer('progress', this.#call.head.id, undefined, details);
+  }
+
+  /** @param bringsCookie false if the next message does */
+  #sendItem(item: EncodedValue, bringsCookie: boolean): void {
+    if (this.#taken === Infinity) return;
+    const paced = this.progress.hasChanges ? 'changed' : 'unchanged';
+    const details = this.#items?.isPaced === true ? ({ paced } as const) : undefined;
+    this.#owesStream = false;
+    if (bringsCookie) this.#tellProgress();
+    this.#session.answer('item', this.#call.head.id, item, details, bringsCookie);
+  }
+
+  #tellStream(bringsCookie: boolean): void {
+    if (this.#owesStream)
+      this.#session.answer('stream', this.#call.head.id, undefined, undefined, bringsCookie);
+    this.#owesStream = false;
+  }
+
+  #tellProgress(): void {
+    const resume = this.#clientHasCheckpoints ? this.progress.news() : undefined;
+    if (resume !== undefined)
+      this.#session.answer('progress', this.#call.head.id, undefined, { resume }, false);
+  }
+}

@@ -1,0 +1,285 @@
+import { overloaded } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import type { Answer, AnswerDetails, CallHead } from '../call-messages.ts';
+import type { EncodedValue } from '../values.ts';
+import type { HeldSession, ScheduledCall } from './call-scheduler.ts';
+import type { ClientLink } from './client-link.ts';
+import type { KeptState } from './kept-state.ts';
+import type { OpenedState } from './opened-state.ts';
+import type { CallKind } from './served-call.ts';
+import type { SessionHistory } from './session-history.ts';
+
+/** An answer of this length leaves room for a cookie in its message. */
+const maxLengthBesideCookie = 262_144;
+
+export type CallPhase = 'waiting' | 'starting' | 'running' | 'streaming' | 'over';
+
+/** A call as its session sees it. */
+export interface HostedCall extends ScheduledCall {
+  readonly head: CallHead;
+  readonly kind: CallKind | undefined;
+  readonly phase: CallPhase;
+  /** The position of a stream that has changes which are not committed. */
+  readonly uncommittedAt: number | undefined;
+  /** The calls before it have ended. */
+  onTurn(nowMs: number): void;
+  /** Another call is about to tell of its commit. */
+  onOthers(): void;
+  fail(failure: CallFailure): void;
+  /** Ends the call although its handler has not. @param failure undefined: nobody gets an answer */
+  abandon(failure?: CallFailure): void;
+}
+
+/**
+ * The server's state machine of a session: the order of its calls, and the cookies that make their answers count. The calls of a connection
+ * that name no session form one too.
+ *
+ *     open → leaving → cutting → gone       any phase can be skipped
+ *
+ * - `open`: calls start in their turn.
+ * - `leaving`: it is sent away when nothing of it runs. Calls start only while it has streams, whose readers may wait for them.
+ * - `cutting`: no call starts, and it is sent away when only streams are left. Those run again elsewhere.
+ * - `gone`: it has no calls, and sends nothing.
+ *
+ * With a state, at most one call has the turn. No answer names a state whose cookie has not been sent with it, or is not sent in this turn.
+ */
+export class HostedSession implements HeldSession {
+  readonly #link: ClientLink;
+  /** As the client has named it. Undefined for the calls that name no session. */
+  readonly #id: number | undefined;
+  /** Undefined without a state: calls then run side by side. */
+  readonly #state: OpenedState | undefined;
+  readonly #onGone: () => void;
+  #phase: 'open' | 'leaving' | 'cutting' | 'gone' = 'open';
+  /** All that are not over. `#streams` of them are streaming. */
+  readonly #calls = new Set<HostedCall>();
+  #streams = 0;
+  /** With a state: the call whose turn it is, those behind it, and streams that want to commit. */
+  #current: HostedCall | undefined;
+  readonly #waiting: HostedCall[] = [];
+  readonly #commits: (() => void)[] = [];
+  /** At first, so that a state which is only read also gets the newest key. */
+  #owesWhole = true;
+  #owesDefaults: boolean;
+  /** A timer will send the cookie. */
+  #isSaving = false;
+  /** The loop in `goOn` is running, and will see a call that has ended as soon as it was started. */
+  #isGoingOn = false;
+
+  constructor(link: ClientLink, id: number | undefined, state: OpenedState | undefined, onGone: () => void) {
+    this.#link = link;
+    this.#id = id;
+    this.#state = state;
+    this.#onGone = onGone;
+    this.#owesDefaults = state?.hasRandomDefaults === true;
+  }
+
+  get kept(): KeptState | undefined {
+    return this.#state?.kept;
+  }
+
+  get history(): SessionHistory | undefined {
+    return this.#state?.history;
+  }
+
+  /** No handler may run yet. If this server died in it, the next one would run it with other defaults. */
+  get owesDefaults(): boolean {
+    return this.#owesDefaults;
+  }
+
+  get isIdle(): boolean {
+    return this.#calls.size === 0 && this.#link.dialect.canMove;
+  }
+
+  get hasStreams(): boolean {
+    return this.#streams > 0;
+  }
+
+  get hasWaiting(): boolean {
+    return this.#waiting.length > 0;
+  }
+
+  /** The reader of a stream may wait for other calls, so these go on as long as it does. */
+  get #startsCalls(): boolean {
+    return this.#phase === 'open' || (this.#phase === 'leaving' && this.hasStreams);
+  }
+
+  add(call: HostedCall): void {
+    this.#calls.add(call);
+    const waits = this.#current !== undefined && call.kind !== 'snapshot';
+    if (waits || !this.#startsCalls) this.#waiting.push(call);
+    else this.#schedule(call);
+  }
+
+  /** Runs when no call is working on the state. */
+  betweenCalls(act: () => void): void {
+    if (this.#current?.phase === 'running') this.#commits.push(act);
+    else act();
+  }
+
+  onStream(call: HostedCall): void {
+    this.#streams++;
+    if (this.#current === call && call.kind !== 'exclusive') this.#current = undefined;
+    this.goOn();
+  }
+
+  onEnd(call: HostedCall, type: 'result' | 'error', value: EncodedValue, details?: AnswerDetails): void {
+    this.#calls.delete(call);
+    if (call.phase === 'streaming') this.#streams--;
+    if (this.#current === call) this.#current = undefined;
+    else if (this.#waiting.includes(call)) this.#waiting.splice(this.#waiting.indexOf(call), 1);
+    if (call.head.whole === true) this.#owesWhole = true;
+    this.onCommit(call);
+    this.answer(type, call.head.id, value, details);
+    const moves = this.kept !== undefined && this.#link.options.movesSessions === true;
+    if (moves && this.#phase === 'open') this.#phase = 'leaving';
+  }
+
+  /** Brings the streams up to what a call may have committed. Its answer has to follow. */
+  onCommit(call: HostedCall): void {
+    if (this.kept === undefined || !this.hasStreams) return;
+    for (const other of this.#calls) if (other !== call) other.onOthers();
+  }
+
+  onDefaultsHeld(): void {
+    this.#owesDefaults = false;
+  }
+
+  /** Where the streams are that will commit changes. What they make of a call's commit depends on that. */
+  positionsBeside(call: HostedCall): number[] {
+    if (!this.hasStreams) return [];
+    return [...this.#calls].flatMap((other) => (other === call ? [] : (other.uncommittedAt ?? [])));
+  }
+
+  /** Starts what may run now. */
+  goOn(): void {
+    if (this.#isGoingOn) return;
+    this.#isGoingOn = true;
+    while (this.#step());
+    this.#isGoingOn = false;
+    if (this.#startsCalls || this.#phase === 'gone') return;
+    for (const { phase } of this.#calls) if (phase === 'starting' || phase === 'running') return;
+    this.#sendAway('moved');
+  }
+
+  /**
+   * Sends an answer, and with it or after it the cookie that makes it count. One is enough for all calls that end in the same turn.
+   * @param bringsCookie false if another answer follows at once. Both then count together.
+   */
+  answer(
+    type: Answer['type'],
+    id: number,
+    value: EncodedValue,
+    details?: AnswerDetails,
+    bringsCookie = true,
+  ): void {
+    const state = this.kept?.number ?? 0;
+    const head = details === undefined ? { type, id, state } : { type, id, state, ...details };
+    const isLast = bringsCookie && !this.hasWaiting;
+    if (isLast && (value?.length ?? 0) <= maxLengthBesideCookie) {
+      this.#link.send(head, value, this.#seal());
+      return;
+    }
+    this.#link.send(head, value);
+    if (isLast) this.save();
+    else if (bringsCookie) this.#saveSoon();
+  }
+
+  /** Sends a cookie, if one is due. */
+  save(): void {
+    const cookie = this.#seal();
+    if (cookie !== undefined) this.#link.send({ type: 'cookie', session: this.#id ?? 0 }, undefined, cookie);
+  }
+
+  sealAgain(): void {
+    if (this.#owesWhole) return; // it comes with the next answer
+    this.#owesWhole = true;
+    this.save();
+  }
+
+  /** The server has no room or no time for a call. Another one may have, but a session can only go there as a whole. */
+  shed(call: HostedCall): void {
+    const link = this.#link;
+    if (this.#id === undefined) {
+      this.#calls.delete(call);
+      call.abandon();
+      link.send({ type: 'away', id: call.head.id, reason: 'overloaded', begun: [] });
+    } else if (link.dialect.canMove && this.#begun.length === 0) this.#sendAway('overloaded');
+    else call.fail(overloaded(call.method));
+  }
+
+  /** @param cutsStreams they then continue at the next server */
+  leave(cutsStreams = false): void {
+    if (this.#phase === 'gone' || this.#phase === 'cutting') return;
+    this.#phase = cutsStreams ? 'cutting' : 'leaving';
+    this.goOn();
+  }
+
+  /** Forgets the session. The ends of its calls are nobody's business now. */
+  drop(): void {
+    if (this.#phase === 'gone') return;
+    this.#phase = 'gone';
+    // Those that wait go first, or they would get the room of the others.
+    for (const call of this.#calls) if (call.phase === 'waiting') call.abandon();
+    for (const call of this.#begun) call.abandon();
+    this.#calls.clear();
+    if (this.kept?.hasLateChanges === true) {
+      const text = 'a field was changed after its call had ended: await what changes the state';
+      this.#link.options.host.log('error', 'change of a state lost', { text });
+    }
+    this.#onGone();
+  }
+
+  get #begun(): HostedCall[] {
+    return [...this.#calls].filter(({ phase }) => phase !== 'waiting' && phase !== 'over');
+  }
+
+  /** Lets a stream commit, or gives a call its turn. @returns false if there is nothing to do */
+  #step(): boolean {
+    if (this.#commits.length > 0 && this.#current?.phase !== 'running') {
+      this.#commits.shift()?.();
+      return true;
+    }
+    const next = this.#current === undefined && this.#startsCalls ? this.#waiting.shift() : undefined;
+    if (next === undefined) return false;
+    next.onTurn(this.#link.options.host.nowMs()); // to wait for one's own session is no overload
+    this.#schedule(next);
+    return true;
+  }
+
+  #schedule(call: HostedCall): void {
+    if (this.kept !== undefined && call.kind !== 'snapshot') this.#current = call;
+    this.#link.options.scheduler.add(call);
+  }
+
+  #sendAway(reason: 'moved' | 'overloaded'): void {
+    const link = this.#link;
+    const id = this.#id;
+    const begun = this.#begun.map(({ head }) => head.id);
+    if (this.#isSaving) this.save();
+    if (id !== undefined) link.send({ type: 'away', id, reason, begun });
+    else
+      for (const { head, phase } of this.#calls)
+        link.send({ type: 'away', id: head.id, reason, begun: phase === 'waiting' ? [] : [head.id] });
+    this.drop();
+  }
+
+  #saveSoon(): void {
+    if (this.#isSaving) return;
+    this.#isSaving = true;
+    this.#link.options.host.setTimer(0, () => {
+      this.#isSaving = false;
+      if (this.#phase !== 'gone') this.save();
+    });
+  }
+
+  #seal(): Uint8Array | undefined {
+    if (this.#state === undefined) return undefined;
+    const { kept, cookies, history } = this.#state;
+    if (!this.#owesWhole && kept.sentNumber === kept.number) return undefined;
+    cookies.nameHistory(history?.name);
+    kept.save(cookies, this.#link.hello.joins === true && !this.#owesWhole, history?.line);
+    this.#owesWhole = false;
+    return cookies.cookie;
+  }
+}

@@ -1,0 +1,334 @@
+import { callFailures, notData } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { sealMethod, uploadWindow } from '../call-messages.ts';
+import type { CallHead, CallMeta, Received } from '../call-messages.ts';
+import { losslessCodec } from '../value-codec.ts';
+import { decodeText } from '../values.ts';
+import type { EncodedValue } from '../values.ts';
+import { CallWork } from './call-work.ts';
+import type { ClientLink, LinkedCall } from './client-link.ts';
+import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
+import type { CallKind, CheckpointEnd, RunningCall, ServedCall } from './served-call.ts';
+
+/** What a waiting call costs beside its input. */
+const waitingCallBytes = 512;
+
+/**
+ * The server's state machine of a call.
+ *
+ *     waiting → starting → running → streaming       any phase can end in `over`; most calls skip `starting`
+ *
+ * - `waiting`: for its turn in its session, or for room at the server. Its input counts against its connection.
+ * - `starting`: it has room, and waits until the client holds the defaults of a new state. It has no handler yet.
+ * - `running`: its handler works, and other calls of its session wait.
+ * - `streaming`: it takes the room of a stream instead, and other calls go on beside it.
+ * - `over`: it takes no room, its link has forgotten it, and what its handler still does is ignored.
+ */
+export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
+  readonly head: CallHead;
+  readonly kind: CallKind | undefined;
+  readonly #link: ClientLink;
+  readonly #session: HostedSession;
+  readonly #work: CallWork;
+  readonly #encoded: EncodedValue;
+  readonly #readAtMs: number;
+  #input: unknown;
+  #phase: CallPhase = 'waiting';
+  #readyAtMs: number;
+  #deadlineMs: number;
+  #startedAtMs = 0;
+  #cancelledAtMs = Infinity;
+  #handler: RunningCall | undefined;
+  /** Parts of an upload that have come, and the credit for them. */
+  #parts = 0;
+  #partsAllowed = 0;
+
+  constructor({ head, value, encoded }: Received<CallHead>, link: ClientLink, session: HostedSession) {
+    this.head = head;
+    this.kind = link.options.service.kindOf(head.method);
+    this.#link = link;
+    this.#session = session;
+    this.#work = new CallWork(this, encoded, link, session);
+    this.#encoded = encoded;
+    this.#input = value;
+    this.#readAtMs = link.options.host.nowMs();
+    this.#readyAtMs = link.sentAtMs(head.at, this.#readAtMs);
+    this.#deadlineMs = this.#readyAtMs + (head.left ?? Infinity);
+    link.addCall(this, this.#sizeBytes);
+  }
+
+  get phase(): CallPhase {
+    return this.#phase;
+  }
+
+  get method(): string {
+    return this.head.method;
+  }
+
+  get input(): unknown {
+    return this.#input;
+  }
+
+  get attempt(): number {
+    return this.head.attempt;
+  }
+
+  get meta(): CallMeta {
+    return this.head.meta ?? {};
+  }
+
+  get upload(): string | undefined {
+    return this.head.upload;
+  }
+
+  get hasSession(): boolean {
+    return this.head.session !== undefined || this.#link.hello.hasState;
+  }
+
+  get identity(): string | undefined {
+    return this.#link.connection.identity;
+  }
+
+  get readyAtMs(): number {
+    return this.#readyAtMs;
+  }
+
+  get deadlineMs(): number {
+    return this.#deadlineMs;
+  }
+
+  get remainingMs(): number {
+    return this.#deadlineMs - this.#link.options.host.nowMs();
+  }
+
+  get cancelledAtMs(): number {
+    return this.#cancelledAtMs;
+  }
+
+  get blocksOthers(): boolean {
+    return this.#session.hasWaiting;
+  }
+
+  get key(): string {
+    return this.#work.identity.key(true);
+  }
+
+  get hasKey(): boolean {
+    return this.head.key !== undefined;
+  }
+
+  get keepsOrder(): boolean {
+    return this.#work.identity.keepsOrder;
+  }
+
+  get received(): number {
+    return this.#work.progress.position.start;
+  }
+
+  get uncommittedAt(): number | undefined {
+    return this.#work.uncommittedAt;
+  }
+
+  get #sizeBytes(): number {
+    return (this.#encoded?.length ?? 0) + waitingCallBytes;
+  }
+
+  get #isOver(): boolean {
+    return this.#phase === 'over';
+  }
+
+  // Its session and the scheduler move it on.
+
+  onTurn(nowMs: number): void {
+    this.#readyAtMs = nowMs;
+  }
+
+  defer(): boolean {
+    return this.#link.defer(this);
+  }
+
+  shed(): void {
+    if (this.remainingMs > 0) this.#session.shed(this);
+    else this.fail({ code: 'timeout', message: `${this.method}: its time was over before its turn came` });
+  }
+
+  start(): void {
+    const handsOver = this.#session.owesDefaults && this.method !== sealMethod;
+    this.#startedAtMs = this.#link.options.host.nowMs();
+    this.#enter(handsOver ? 'starting' : 'running');
+    if (handsOver) this.#session.answer('progress', this.head.id, undefined, { commit: 'defaults' });
+    else this.#run();
+  }
+
+  onOthers(): void {
+    this.#work.onOthers();
+  }
+
+  abandon(failure?: CallFailure): void {
+    if (failure === undefined) this.#enter('over');
+    else this.fail(failure);
+    this.#handler?.onCancel();
+  }
+
+  // What its client sends.
+
+  onCredit(taken: number): void {
+    this.#work.onCredit(taken);
+    if (this.#work.hasCredit) this.#handler?.onCredit();
+  }
+
+  onAck(): void {
+    if (this.#phase === 'starting') {
+      this.#session.onDefaultsHeld();
+      this.#phase = 'running'; // it keeps its room
+      this.#run();
+      return;
+    }
+    this.#work.onAck();
+    this.onCredit(0);
+  }
+
+  onPart({ value, encoded }: Received<unknown>, done: boolean): void {
+    if (++this.#parts > this.#partsAllowed) {
+      this.abandon({ code: callFailures.failed, message: 'a part of an upload was not asked for' });
+      return;
+    }
+    this.#work.identity.onPart(encoded);
+    this.#handler?.onPart?.({ done, value });
+  }
+
+  cancel(): void {
+    if (this.#phase === 'waiting' || this.#phase === 'starting') {
+      this.fail({ code: callFailures.withdrawn, message: 'taken back before it began' });
+      return;
+    }
+    this.#cancelledAtMs = Math.min(this.#cancelledAtMs, this.#link.options.host.nowMs());
+    this.#handler?.onCancel();
+    this.onCredit(Infinity); // nobody takes items any more, and its handler may be waiting for that
+  }
+
+  // What its handler does.
+
+  innerKey(digest: string): { readonly key: string; readonly place: string } {
+    const { identity, progress } = this.#work;
+    return { key: identity.key(false), place: progress.position.placeOf(digest) };
+  }
+
+  countInnerEffects(calls: number): void {
+    this.#work.identity.countInnerEffects(calls);
+  }
+
+  continues(): void {
+    this.#work.progress.position.continues();
+  }
+
+  restart(runsAgain: boolean): object {
+    if (typeof this.#encoded === 'string') this.#input = decodeText(this.#encoded);
+    else if (this.#encoded !== undefined) (this.#input as Uint8Array).set(this.#encoded);
+    return this.#work.restart(runsAgain);
+  }
+
+  beginStream(isPaced: boolean): boolean {
+    if (this.#phase !== 'running') return !this.#isOver;
+    const { scheduler } = this.#link.options;
+    if (!scheduler.addStream()) {
+      const message = `${this.method}: the server has ${scheduler.limits.maxStreams} streams, which is 'maxStreams'`;
+      this.fail({ code: callFailures.overloaded, message });
+      return false;
+    }
+    if (this.head.firm !== true) this.#deadlineMs = Infinity;
+    this.#work.beginStream(isPaced);
+    this.#enter('streaming');
+    this.#session.onStream(this);
+    return true;
+  }
+
+  item(value: unknown): boolean {
+    const failure = this.beginStream(false) ? this.#work.item(this.#encode(value, 'item')) : undefined;
+    if (failure !== undefined) this.abandon(failure);
+    return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
+  }
+
+  checkpoint(onEnd: (end: CheckpointEnd) => void): void {
+    if (this.#isOver) onEnd('over');
+    else this.#work.checkpoint(onEnd);
+  }
+
+  pull(taken: number): void {
+    if (this.#isOver || this.#partsAllowed - taken > uploadWindow / 2) return;
+    this.#partsAllowed = taken + uploadWindow;
+    this.#link.send({ type: 'pull', id: this.head.id, taken });
+  }
+
+  done(result: unknown): void {
+    if (this.#isOver) return;
+    let value: EncodedValue;
+    try {
+      value = this.#encode(result, 'result');
+    } catch (thrown) {
+      this.fail({ ...notData(thrown), done: 'yes' });
+      return;
+    }
+    this.#work.commit(true, (failure) => (failure ? this.fail(failure) : this.#end('result', value)));
+  }
+
+  fail(failure: CallFailure): void {
+    if (this.#isOver) return;
+    // The state is as before. A handler that has asked for its key has probably done more than change the state.
+    const isUndone = failure.done === 'yes' && this.#session.kept !== undefined;
+    const beyondState = this.#work.isKeyUsed ? 'perhaps' : undefined;
+    const { code, message, data } = failure;
+    const done =
+      (isUndone ? beyondState : failure.done) ?? (this.#work.hasCheckpoint ? 'perhaps' : undefined);
+    let value: EncodedValue;
+    try {
+      value = this.#encode({ code, message, data, done }, 'error');
+    } catch (thrown) {
+      const text = `${message.slice(0, 1_000)} (${notData(thrown).message})`;
+      value = JSON.stringify({ code, message: text, done });
+    }
+    this.#end('error', value);
+  }
+
+  #run(): void {
+    let state: object;
+    try {
+      state = this.#work.begin();
+    } catch (thrown) {
+      this.fail({ code: callFailures.failed, message: `the constructor threw: ${String(thrown)}` });
+      return;
+    }
+    if (this.method === sealMethod) this.done(undefined);
+    else if (this.#session.kept === undefined || this.kind !== 'read' || this.beginStream(false))
+      this.#handler = this.#link.options.service.run(this, state);
+  }
+
+  #end(type: 'result' | 'error', value: EncodedValue): void {
+    this.#session.onEnd(this, type, value, this.#work.finish(type));
+    this.#enter('over');
+    this.#session.goOn();
+  }
+
+  /** Gives back the room that the last phase took. */
+  #enter(phase: CallPhase): void {
+    const link = this.#link;
+    const { scheduler, host } = link.options;
+    const last = this.#phase;
+    this.#phase = phase;
+    if (phase === 'over') {
+      link.removeCall(this);
+      this.#work.stop();
+    }
+    if (last === 'streaming') scheduler.removeStream();
+    if (last === 'running' || last === 'starting')
+      scheduler.finish(this.method, host.nowMs() - this.#startedAtMs);
+    if (last !== 'waiting') return;
+    scheduler.remove(this);
+    link.onWaited(this.#sizeBytes, host.nowMs() - this.#readAtMs);
+  }
+
+  #encode(value: unknown, name: string): EncodedValue {
+    const { codec = losslessCodec } = this.#link.options.service;
+    return this.#link.dialect.adapt(codec.encode(value, name));
+  }
+}

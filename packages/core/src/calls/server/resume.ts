@@ -1,0 +1,62 @@
+// What a call has to know of its last run if it runs again. The client keeps it as text, and hands it to the next server.
+import { isRecord } from '../call-messages.ts';
+
+/** Where a call has committed last. */
+export interface Checkpoint {
+  /** Items that it had yielded, and their checksum. */
+  readonly items: number;
+  readonly checksum: string;
+  /** Checkpoints since the last item that came after an inner call. */
+  readonly step: number;
+  /** The name of the history before the call's checkpoints, and after them. */
+  readonly history: readonly string[];
+}
+
+export interface Resume {
+  readonly checkpoint?: Checkpoint | undefined;
+  /** Fields that the stream has changed and not committed. With each its fingerprint if it is as at the first item, or else ''. */
+  readonly own?: readonly (readonly [name: string, fingerprint: string])[] | undefined;
+  /** Fields that other calls have changed since the stream began, or since its checkpoint. */
+  readonly others?: readonly string[] | undefined;
+  /** There were too many fields to list. */
+  readonly isIncomplete?: boolean | undefined;
+  /** Inner calls that were made before the first item, and never since. */
+  readonly prologue?: readonly string[] | undefined;
+}
+
+/** It has to fit into the head of a call. */
+const maxTextLength = 1_000;
+
+export function resumeText(resume: Resume): string {
+  const text = JSON.stringify(resume);
+  if (text.length <= maxTextLength) return text;
+  return JSON.stringify({ ...resume, own: undefined, others: undefined, isIncomplete: true });
+}
+
+/** A client can only mislead its own session with it. What is no such text counts as incomplete. */
+export function readResume(text: string): Resume {
+  try {
+    const resume: unknown = text.length <= maxTextLength ? JSON.parse(text) : undefined;
+    if (isResume(resume)) return resume;
+  } catch {
+    // It is no JSON.
+  }
+  return { isIncomplete: true };
+}
+
+const isTexts = (list: unknown): list is string[] =>
+  Array.isArray(list) && list.every((text) => typeof text === 'string');
+
+function isResume(resume: unknown): resume is Resume {
+  if (!isRecord(resume)) return false;
+  const { checkpoint, own = [], others = [], prologue = [] } = resume;
+  const isOwn = Array.isArray(own) && own.every((pair) => isTexts(pair) && pair.length === 2);
+  return (
+    isOwn && isTexts(others) && isTexts(prologue) && (checkpoint === undefined || isCheckpoint(checkpoint))
+  );
+}
+
+function isCheckpoint(checkpoint: unknown): boolean {
+  const { items, checksum, step, history } = isRecord(checkpoint) ? checkpoint : {};
+  return [items, step].every(Number.isSafeInteger) && typeof checksum === 'string' && isTexts(history);
+}

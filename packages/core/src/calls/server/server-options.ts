@@ -1,0 +1,21 @@
+import type { Host } from '../../port/host.ts';
+import type { CallScheduler } from './call-scheduler.ts';
+import type { CallService } from './served-call.ts';
+import type { StateSealing } from './state-cookies.ts';
+
+/** A cryptographic hash in base64 or base64url. */
+export type Digest = (data: Uint8Array) => string;
+
+export interface CallServerOptions {
+  readonly host: Host;
+  readonly service: CallService;
+  readonly digest: Digest;
+  /** Shared by all connections of the server. */
+  readonly scheduler: CallScheduler;
+  /** Needed for a service with a state. The connection must have plain cookies. */
+  readonly sealing?: StateSealing | undefined;
+  /** For tests: the newest version of the format that it speaks. */
+  readonly maxVersion?: number | undefined;
+  /** For tests: sends each session away after each call. */
+  readonly movesSessions?: boolean | undefined;
+}

@@ -1,0 +1,135 @@
+import { ItemChecksum } from '../item-checksum.ts';
+import type { EncodedValue } from '../values.ts';
+import type { Checkpoint, Resume } from './resume.ts';
+
+/** Of so many inner calls before the first item, a later run knows that they belong to none. */
+const maxPrologue = 32;
+/** Of their digests. */
+const nameLength = 8;
+
+/** The items that the reader has. */
+export interface Delivered {
+  readonly count: number;
+  /** Undefined if its client keeps none. */
+  readonly checksum: string | undefined;
+}
+
+/**
+ * Where one run of a call is, counted from the first item that its reader ever got.
+ *
+ * A run begins at its checkpoint if it has one. Otherwise it begins at 0, or at `start` if its handler says that it continues. Up to
+ * `delivered.count`, its items are not sent but compared.
+ */
+export class StreamPosition {
+  readonly delivered: Delivered;
+  /** What the handler sees as `received`. */
+  readonly start: number;
+  #items: ItemChecksum;
+  #isContinuing = false;
+  #hasSkipped = false;
+  /** The reader's only item may differ from its repetition, since the handler could have left it out. */
+  readonly #forgivesFirst: boolean;
+  #hasCheckpoint: boolean;
+  /** As in {@link Checkpoint}. */
+  #step = 0;
+  #stepHasInnerCalls = false;
+  readonly #prologue: Set<string>;
+  /** The last run has said nothing of it. So its server was of version 2, and gave all inner calls the empty place. */
+  readonly #isPrologueUnknown: boolean;
+  /** No item has been yielded in this run. */
+  #isAtStart = true;
+
+  constructor(delivered: Delivered, { checkpoint, own = [], prologue }: Resume) {
+    // After a single item, nothing tells what the first run did for that item from what it does once for all. So it begins again.
+    const beginsAgain = delivered.count === 1 && own.length + (prologue?.length ?? 0) > 0;
+    this.delivered = delivered;
+    this.start = checkpoint?.items ?? (beginsAgain ? 0 : delivered.count);
+    this.#forgivesFirst = beginsAgain && own.length === 0 && checkpoint === undefined;
+    this.#hasCheckpoint = checkpoint !== undefined;
+    this.#items = ItemChecksum.behind(checkpoint?.items ?? 0, checkpoint?.checksum);
+    this.#step = checkpoint?.step ?? 0;
+    this.#prologue = new Set(this.start === 0 ? [] : prologue);
+    this.#isPrologueUnknown = prologue === undefined;
+  }
+
+  get count(): number {
+    return this.#items.count;
+  }
+
+  /** What the reader has, once the items of this run have arrived. */
+  get reached(): Delivered {
+    return this.hasCaughtUp ? { count: this.count, checksum: this.#items.text } : this.delivered;
+  }
+
+  get hasCaughtUp(): boolean {
+    return this.count >= this.delivered.count;
+  }
+
+  get hasCheckpoint(): boolean {
+    return this.#hasCheckpoint;
+  }
+
+  /** The handler follows `start`. */
+  get isContinuing(): boolean {
+    return this.#isContinuing;
+  }
+
+  /** It has left out items whose changes were never committed. */
+  get hasSkipped(): boolean {
+    return this.#hasSkipped;
+  }
+
+  /** As {@link Resume} has it. */
+  get prologue(): readonly string[] | undefined {
+    return this.#isContinuing && !this.#hasCheckpoint ? [...this.#prologue] : undefined;
+  }
+
+  /** The handler says that it leaves out `start` items. After its first item that is too late. */
+  continues(): void {
+    if (!this.#isAtStart || this.#isContinuing) return;
+    this.#isContinuing = true;
+    if (this.#hasCheckpoint || this.start === 0) return;
+    this.#hasSkipped = true;
+    this.#items = ItemChecksum.behind(this.start, this.delivered.checksum);
+  }
+
+  add(item: EncodedValue): 'new' | 'repeated' | 'diverged' {
+    const { count, checksum = '' } = this.delivered;
+    this.#items.add(item);
+    this.#isAtStart = this.#stepHasInnerCalls = false;
+    this.#step = 0;
+    if (this.count > count) return 'new';
+    const isCompared =
+      this.count === count && checksum !== '' && !(this.#forgivesFirst && this.#isContinuing);
+    const hasDiverged = isCompared && this.#items.text !== checksum;
+    if (this.count === count) this.#items = ItemChecksum.behind(count, checksum || this.#items.text);
+    return hasDiverged ? 'diverged' : 'repeated';
+  }
+
+  checkpoint(): Omit<Checkpoint, 'history'> {
+    if (this.#stepHasInnerCalls) this.#step++;
+    this.#stepHasInnerCalls = false;
+    this.#hasCheckpoint = true;
+    return { items: this.count, checksum: this.#items.text, step: this.#step };
+  }
+
+  /**
+   * The place of an inner call, which goes into its key: a run that begins in the middle cannot count such calls from the start. It is empty
+   * for calls that every run makes.
+   * @param digest tells the call from others
+   */
+  placeOf(digest: string): string {
+    const name = digest.slice(0, nameLength);
+    this.#stepHasInnerCalls = true;
+    if (this.#hasCheckpoint) return `${this.count}.${this.#step}`;
+    if (!this.#isContinuing) return '';
+    const prologue = this.#prologue;
+    if (this.count === 0 || (this.#isAtStart && this.#isPrologueUnknown)) {
+      if (prologue.size < maxPrologue) prologue.add(name);
+      return '';
+    }
+    if (this.#isAtStart && prologue.has(name)) return '';
+    prologue.delete(name);
+    return `${this.count}.0`;
+  }
+}

@@ -1,0 +1,112 @@
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { assignFields, changedNames, linkedNames } from '../state-fields.ts';
+import type { Fields } from '../state-fields.ts';
+import type { FieldWatch } from './field-watch.ts';
+import type { KeptState } from './kept-state.ts';
+
+/** Replaced values of fields that are checked for changes at a commit. A handler that holds on to one has mostly taken it early. */
+const maxReplacedValues = 64;
+const none: readonly string[] = [];
+
+/**
+ * The object that one run of a handler works on. What it changes counts only when it commits. While it is a stream, other calls of its session
+ * go on, and it is a transaction: it sees what they commit, and fails if both have changed a field.
+ */
+export class WorkingState {
+  readonly object: object;
+  readonly #kept: KeptState;
+  /** The kept state that the object was last brought up to. */
+  #base: Fields;
+  #replaced: { readonly name: string; readonly value: unknown; readonly text: unknown }[] | undefined;
+  #conflict: string | undefined;
+  #watch: FieldWatch | undefined;
+
+  /** @param object was read from the kept state as it is now */
+  constructor(kept: KeptState, object: object) {
+    this.#kept = kept;
+    this.object = object;
+    this.#base = kept.fields;
+  }
+
+  /** Why a stream cannot go on. */
+  get failure(): CallFailure | undefined {
+    if (this.#conflict === undefined) return undefined;
+    const message = `a stream and another call of its session have both changed this.${this.#conflict}`;
+    return { code: callFailures.stateConflict, message };
+  }
+
+  /** Some fields of the object are accessors of this watch. */
+  watchedBy(watch: FieldWatch): void {
+    this.#watch = watch;
+  }
+
+  /** The fields that it has changed, with an empty text for one that is gone. Undefined while a field holds what cannot travel. */
+  changes(): Fields | undefined {
+    const fields = this.#fieldsIfData();
+    return fields && new Map(changedNames(this.#base, fields).map((name) => [name, fields.get(name) ?? '']));
+  }
+
+  /** Takes over what other calls have committed. @returns the names of those fields */
+  refresh(): readonly string[] {
+    const { fields } = this.#kept;
+    const own = fields === this.#base ? undefined : this.#fieldsIfData();
+    if (own === undefined) return none;
+    const names = new Set(changedNames(this.#base, fields));
+    const linked = [this.#base, fields, own].flatMap(linkedNames);
+    if (linked.some((name) => names.has(name))) for (const name of linked) names.add(name);
+    this.#conflict ??= changedNames(this.#base, own).find((name) => names.has(name));
+    if (this.#conflict !== undefined) return none;
+    this.#unwatched(() => this.#assign(fields, names));
+    this.#base = fields;
+    return [...names];
+  }
+
+  /**
+   * Makes the changes count.
+   * @param isLast nobody uses the object afterwards
+   * @returns why they cannot
+   * @throws TransportError invalid-argument for what cannot travel
+   */
+  commit(isLast: boolean): CallFailure | undefined {
+    const kept = this.#kept;
+    this.refresh();
+    this.#conflict ??= this.#replaced?.find(
+      ({ name, value, text }) => this.#textOf(name, value) !== text,
+    )?.name;
+    const failure = this.failure ?? (isLast ? kept.replace(this.object) : kept.replaceFields(this.#fields()));
+    if (failure === undefined) this.#base = kept.fields;
+    return failure;
+  }
+
+  #assign(fields: Fields, names: ReadonlySet<string>): void {
+    for (const name of names) {
+      const value: unknown = Reflect.get(this.object, name);
+      if (typeof value === 'object' && (this.#replaced ??= []).length < maxReplacedValues)
+        this.#replaced.push({ name, value, text: this.#textOf(name, value) });
+      if (!fields.has(name)) Reflect.deleteProperty(this.object, name);
+    }
+    assignFields(this.object, new Map([...fields].filter(([name]) => names.has(name))));
+  }
+
+  #unwatched<T>(act: () => T): T {
+    return this.#watch === undefined ? act() : this.#watch.unwatched(act);
+  }
+
+  #fields(): Fields {
+    return this.#unwatched(() => this.#kept.fieldsOf(this.object));
+  }
+
+  /** What cannot travel is only wrong at a commit. */
+  #fieldsIfData(): Fields | undefined {
+    try {
+      return this.#fields();
+    } catch {
+      return undefined;
+    }
+  }
+
+  #textOf(name: string, value: unknown): string | undefined {
+    return this.#kept.fieldsOf({ [name]: value }).get(name);
+  }
+}
