@@ -27,7 +27,7 @@ interface Shared {
 
 /** A reload may evaluate this package again too. Another form of the value needs another key. */
 const key = Symbol.for('rserpool.hot-reload.1');
-const { servers, clients, started } = ((globalThis as { [key]?: Shared })[key] ??= {
+const { servers, clients, started } = ((globalThis as Record<symbol, Shared | undefined>)[key] ??= {
   servers: new Set(),
   clients: new Set(),
   started: new AsyncLocalStorage(),
@@ -63,7 +63,10 @@ export function replacingReloaded(
   if (origin.module !== undefined) markRunningCode([...own, server]);
   return starting.then(
     (element) => {
-      element.signal.addEventListener('abort', () => drained ?? forget(), { once: true });
+      // One that is being replaced stays known until it has drained, so that all new ones wait for it.
+      element.signal.addEventListener('abort', () => {
+        if (drained === undefined) forget();
+      });
       return element;
     },
     (thrown: unknown) => {
