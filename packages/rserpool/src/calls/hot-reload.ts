@@ -61,19 +61,13 @@ export function replacingReloaded(
   }
   servers.add(server);
   if (origin.module !== undefined) markRunningCode([...own, server]);
-  return starting.then(
-    (element) => {
-      // One that is being replaced stays known until it has drained, so that all new ones wait for it.
-      element.signal.addEventListener('abort', () => {
-        if (drained === undefined) forget();
-      });
-      return element;
-    },
-    (thrown: unknown) => {
-      forget();
-      throw thrown;
-    },
-  );
+  starting.then(({ signal }) => {
+    // One that is being replaced stays known until it has drained, so that all new ones wait for it.
+    signal.addEventListener('abort', () => {
+      if (drained === undefined) forget();
+    });
+  }, forget);
+  return starting;
 }
 
 function mayBeReload(before: Origin, now: Origin): boolean {
