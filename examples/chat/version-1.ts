@@ -1,0 +1,6 @@
+// A chat server before the deploy.
+import { serve } from 'rserpool';
+import { Chat, options } from './chat.ts';
+
+await serve('chats', Chat, options);
+process.send?.('ready');
