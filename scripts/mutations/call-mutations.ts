@@ -19,8 +19,8 @@ export const callMutations: readonly Mutation[] = [
   {
     name: 'open-calls-not-sent-again',
     broken: 'the next server does not get the calls that are still open',
-    file: 'calls/client/call-session.ts',
-    from: "    for (const call of sent) this.#unsend(call, 'queued');\n",
+    file: 'calls/client/call-queue.ts',
+    from: "    for (const call of calls) this.#detach(call, 'queued');\n",
     to: '',
   },
   {

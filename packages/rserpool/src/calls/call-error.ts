@@ -45,7 +45,7 @@ export class CallError extends Error {
 
   /**
    * Whether the call was done all the same. After a timeout or an abort, this is known as soon as a server can be asked. Undefined if
-   * nobody can know: a server was lost with it, or it has called other services. The state of a session has changed only if this is true.
+   * nobody can know: a server was lost with it, or it has called other services. Apart from checkpoints, the state of a session has changed only if this is true.
    */
   get done(): Promise<boolean | undefined> {
     return this.#done ?? Promise.resolve(false);

@@ -4,6 +4,7 @@ import { callFailures, failureOf } from '../call-failures.ts';
 import { sealMethod, versionWith } from '../call-messages.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
+import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
 import { HeldState } from './held-state.ts';
 import type { SavedSession } from './held-state.ts';
@@ -14,8 +15,6 @@ import { suspicious } from './server-links.ts';
 import { ServerSearch } from './server-search.ts';
 import { TokenKeys } from './token-keys.ts';
 
-/** Calls that a session has on the way. More could fill the connection that it shares with others. */
-const maxSentBytes = 524_288;
 /** Beyond this many sessions on a connection, one is released as soon as it is idle. */
 const maxHeldSessions = 2_000;
 /** So many calls after a session was saved or continued bring a new token along, and so long it counts as new. `save` then sends nothing. */
@@ -49,12 +48,8 @@ export class CallSession implements CallOwner {
   /** Lasts from the first selection until a server answers a call. */
   #search: ServerSearch | undefined;
 
-  /** All that have not ended, oldest first. The first `#sent` of them are at the server, which needs the phase `open`. */
-  readonly #calls: PendingCall[] = [];
-  #sent = 0;
-  /** The sum of their weights. */
-  #sentBytes = 0;
-
+  /** Some are at the server only in the phase `open`. */
+  readonly #calls = new CallQueue();
   readonly #state: HeldState;
   #sealedBy: string | undefined;
   /** When a whole cookie came that was sealed after the last call. */
@@ -76,7 +71,7 @@ export class CallSession implements CallOwner {
 
   /** Number of calls that have not ended. */
   get openCalls(): number {
-    return this.#calls.length;
+    return this.#calls.all.length;
   }
 
   /** Grows with each change of the state. */
@@ -105,7 +100,7 @@ export class CallSession implements CallOwner {
    */
   call(order: CallOrder, observer: CallObserver, repeats?: PendingCall): PendingCall {
     const call = new PendingCall(this.#client.nextId(), this, order, observer, repeats);
-    this.#calls.push(call);
+    this.#calls.add(call);
     this.#wasIdle = false;
     if (this.#phase === 'closed' || this.#client.isClosed) call.fail(callFailures.closed);
     else this.pump();
@@ -122,7 +117,7 @@ export class CallSession implements CallOwner {
   close(): void {
     const wasPumping = this.#isPumping;
     this.#isPumping = true;
-    for (const call of [...this.#calls]) {
+    for (const call of [...this.#calls.all]) {
       if (call.phase !== 'queued') this.#link?.send({ type: 'cancel', id: call.id });
       call.fail(callFailures.closed);
     }
@@ -131,33 +126,30 @@ export class CallSession implements CallOwner {
     this.#phase = 'closed';
     this.#sealedBy = undefined;
     this.#isPumping = wasPumping;
-    for (const call of [...this.#calls]) call.fail(callFailures.closed); // observers have made them meanwhile
+    for (const call of [...this.#calls.all]) call.fail(callFailures.closed); // observers have made them meanwhile
   }
 
   /** Sends what may be sent, and looks for a server if there is none. */
   pump(): void {
     if (this.#isPumping || this.#phase === 'closed') return;
     this.#isPumping = true;
-    for (let call; (call = this.#calls[this.#sent]) !== undefined && this.#advance(call););
+    for (let call; (call = this.#calls.next) !== undefined && this.#advance(call););
     this.#isPumping = false;
-    if (this.#calls.length > 0) return;
+    if (this.openCalls > 0) return;
     this.#endSearch();
     const isOneTooMany = this.#releasesWhenIdle && (this.#link?.sessions.size ?? 0) > maxHeldSessions;
     if (!this.#isSession || this.#phase === 'attached' || isOneTooMany) this.#detach('soon');
   }
 
   exempt(call: PendingCall): void {
-    this.#sentBytes -= call.dropWeight();
+    this.#calls.exempt(call);
     this.pump();
   }
 
   end(call: PendingCall, outcome: CallOutcome): void {
-    const index = this.#calls.indexOf(call);
-    if (index < 0) return;
-    if (index === 0) this.#calls.shift();
-    else this.#calls.splice(index, 1);
-    if (index === 0) this.#search?.forgetRefusal();
-    this.#unsend(call, 'ended');
+    if (call.phase === 'ended') return;
+    if (call === this.#calls.all[0]) this.#search?.forgetRefusal();
+    this.#calls.remove(call);
     call.observer.onEnd(outcome);
     this.pump();
   }
@@ -170,7 +162,7 @@ export class CallSession implements CallOwner {
 
   /** No server takes the first call. The others get their own chance. */
   onRefused({ code, text }: Refusal): void {
-    const [call] = this.#calls;
+    const [call] = this.#calls.all;
     this.#endSearch();
     call?.fail({ code, message: `${call.method || 'save'}: ${text}` });
   }
@@ -194,12 +186,12 @@ export class CallSession implements CallOwner {
 
   onLinkLost(reason: FailoverReason): void {
     // With a state, the calls behind the first one had not begun.
-    if (suspicious.has(reason)) this.#sentCalls.find(({ hasProgressed }) => !hasProgressed)?.suspect();
+    if (suspicious.has(reason)) this.#calls.sent.find(({ hasProgressed }) => !hasProgressed)?.suspect();
     this.#leave(reason, ({ phase }) => phase === 'streaming' || reason !== 'rejected');
   }
 
   onIdleTime(): void {
-    if (this.#calls.length > 0) return;
+    if (this.openCalls > 0) return;
     if (this.#wasIdle && this.#releasesWhenIdle) this.#detach('soon');
     this.#wasIdle = true;
   }
@@ -208,37 +200,30 @@ export class CallSession implements CallOwner {
     return this.#client.options.holdsIdleSessions !== true;
   }
 
-  get #sentCalls(): PendingCall[] {
-    return this.#calls.slice(0, this.#sent);
-  }
-
-  /** A call is at the server that is not known to be a stream. */
-  get #awaitsAnswer(): boolean {
-    return this.#calls.some(({ phase }) => phase === 'sent');
+  #mayMeanOurSave({ method }: PendingCall): boolean {
+    return method === 'save' && this.#isSession && !this.#client.survey.hasOwnSave;
   }
 
   /** Takes the first unsent call one step further. @returns false if it has to wait */
   #advance(call: PendingCall): boolean {
     const { links, survey, options } = this.#client;
     const link = this.#link;
-    const before = this.#calls[this.#sent - 1];
+    const before = this.#calls.lastSent;
     // The keys of later calls depend on the token.
-    if (before?.isSave === true || before?.method === 'save' || this.#sentBytes > maxSentBytes) return false;
-    if (
-      this.#isSession &&
-      call.method === 'save' &&
-      this.#home?.welcome !== undefined &&
-      !survey.hasOwnSave
-    ) {
+    if (before?.isSave === true || before?.method === 'save' || this.#calls.isFull) return false;
+    if (this.#mayMeanOurSave(call) && this.#home?.welcome !== undefined) {
       if (survey.delays(this, 'save')) return false;
       call.becomeSave();
     }
-    const isFresh = options.host.nowMs() - (this.#freshAtMs ?? -Infinity) < tokenAlong.forMs;
-    if (call.isSave && before === undefined && isFresh) this.#saved(call);
+    const hasToken =
+      before === undefined &&
+      call.isSave &&
+      options.host.nowMs() - (this.#freshAtMs ?? -Infinity) < tokenAlong.forMs;
+    if (hasToken) this.#saved(call);
     else if (link === undefined) return this.#findServer();
     else if (!link.hasRoomFor(this)) return false;
     else if (link.version < Math.max(call.minVersion, this.#keys === undefined ? 1 : versionWith.tokens)) {
-      if (this.#awaitsAnswer) return false;
+      if (this.#calls.awaitsAnswer) return false;
       this.#leave('rejected', () => true, `version ${link.version}`, 'now');
     } else if (link.needsSoleLink && this.#isSession) {
       this.#detach('no');
@@ -265,17 +250,16 @@ export class CallSession implements CallOwner {
   /** Moves to a server that has the call's method, and those of the open streams. If there is none, the present server refuses the call. */
   #seekMethod(call: PendingCall, link: ServerLink): boolean {
     const { survey } = this.#client;
-    const able = survey.linkWith(
-      [call, ...this.#sentCalls].map(({ method }) => method),
-      this.#search?.tried,
-    );
-    if (able === undefined && this.#search?.hasRefusal === true) {
-      this.#leave('rejected', () => true, undefined, 'now'); // those that have the method have refused, and the call fails as they say
+    const methods = [call, ...this.#calls.sent].map(({ method }) => method);
+    const refusing = this.#search?.refusing ?? [];
+    const able = survey.linkWith(methods, refusing);
+    if (able === undefined && refusing.length > 0) {
+      this.#leave('rejected', () => true, undefined, 'now'); // the search goes on, or ends with their refusal
       return true;
     }
     if (able === undefined) return !survey.delays(this, 'method') && this.#send(call, link);
-    if (this.#awaitsAnswer) return false;
-    const streams = this.#unsendAll();
+    if (this.#calls.awaitsAnswer) return false;
+    const streams = this.#calls.unsend();
     this.#detach(streams.length > 0 ? 'now' : 'soon');
     this.#attach(able);
     for (const stream of streams) stream.onLost('requested');
@@ -288,18 +272,11 @@ export class CallSession implements CallOwner {
     const isSeal = call.method === sealMethod;
     const movesHistory = link.version >= versionWith.checkpoints;
     const needsKey = keys !== undefined && !isSeal && call.key === undefined;
-    if (needsKey && keys.followsHistory && movesHistory && this.#awaitsAnswer) return false;
+    if (needsKey && keys.followsHistory && movesHistory && this.#calls.awaitsAnswer) return false;
     if (this.#phase === 'attached') this.#open(link);
     call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
-    if (this.#calls[this.#sent] !== call || this.#link !== link) return true; // an observer has ended it
-    if (needsKey)
-      call.setKey(
-        keys.next(
-          (key) =>
-            keys.followsHistory &&
-            this.#sentCalls.some((open) => open.key === key && open.method === call.method),
-        ),
-      );
+    if (this.#calls.next !== call || this.#link !== link) return true; // an observer has ended it
+    if (needsKey) call.setKey(keys.next(call.method, this.#calls));
     if (call.key !== undefined) keys?.onSent(call.key, movesHistory);
     this.#freshAtMs = undefined;
     try {
@@ -315,15 +292,13 @@ export class CallSession implements CallOwner {
       call.fail({ code: 'invalid-argument', message: `${call.method}: with its meta: ${thrown.message}` });
       return true;
     }
-    this.#sent++;
-    this.#sentBytes += call.weightBytes;
+    this.#calls.onSent(call);
     return true;
   }
 
   #take(answer: Received<Answer>): void {
     const { head, value, cookie } = answer;
-    const call =
-      this.#calls[0]?.id === head.id ? this.#calls[0] : this.#calls.find(({ id }) => id === head.id);
+    const call = this.#calls.all.find(({ id }) => id === head.id);
     if (call === undefined || call.phase === 'queued') return;
     this.#search = undefined;
     if (head.history !== undefined) {
@@ -344,16 +319,10 @@ export class CallSession implements CallOwner {
 
   #onFailure(call: PendingCall, { value }: Received<Answer>, isRead: boolean): void {
     const failure = failureOf(value);
-    const { hasOwnSave } = this.#client.survey;
     if (failure.done === undefined) call.onNotDone();
     // A server that lists no methods had to be tried.
-    if (
-      failure.code === callFailures.unknownMethod &&
-      call.method === 'save' &&
-      this.#isSession &&
-      !hasOwnSave
-    ) {
-      this.#unsend(call, 'queued');
+    if (failure.code === callFailures.unknownMethod && this.#mayMeanOurSave(call)) {
+      this.#calls.unsend(call);
       call.becomeSave();
       this.pump();
     } else call.fail(failure, isRead);
@@ -363,7 +332,7 @@ export class CallSession implements CallOwner {
     const saved = this.#state.whole ?? new Uint8Array(0);
     this.#onToken(saved);
     this.end(call, { saved });
-    if (this.#calls.length === 0) this.#detach('soon'); // it will probably go on elsewhere
+    if (this.openCalls === 0) this.#detach('soon'); // it will probably go on elsewhere
   }
 
   #onToken(cookie: Uint8Array): void {
@@ -375,7 +344,7 @@ export class CallSession implements CallOwner {
   #attach(link: ServerLink): void {
     this.#phase = 'attached';
     this.#link = this.#home = link;
-    this.#number = (this.#isSession ? undefined : this.#calls[0]?.id) ?? this.#client.nextId();
+    this.#number = (this.#isSession ? undefined : this.#calls.all[0]?.id) ?? this.#client.nextId();
     link.attach(this.#number, this);
   }
 
@@ -419,24 +388,12 @@ export class CallSession implements CallOwner {
     this.#search.onLeft(link, reason, hasWorked);
     if (refusal !== undefined) this.#search.onRefusal(refusal, this.#state.from !== undefined);
     this.#isPumping = true;
-    for (const call of this.#sentCalls) if (!mayHaveBegun(call)) call.onNotDone();
-    const sent = this.#unsendAll();
+    for (const call of this.#calls.sent) if (!mayHaveBegun(call)) call.onNotDone();
+    const sent = this.#calls.unsend();
     this.#detach(release);
     for (const call of sent) call.onLost(reason);
     this.#isPumping = wasPumping;
-    if (this.#calls.length > 0) this.pump();
-  }
-
-  #unsendAll(): PendingCall[] {
-    const sent = this.#sentCalls;
-    for (const call of sent) this.#unsend(call, 'queued');
-    return sent;
-  }
-
-  #unsend(call: PendingCall, phase: 'queued' | 'ended'): void {
-    if (call.phase !== 'queued') this.#sent--;
-    this.#sentBytes -= call.dropWeight();
-    call.detach(phase);
+    if (this.openCalls > 0) this.pump();
   }
 
   #endSearch(): void {

@@ -66,13 +66,9 @@ export class ServerSearch {
     return this.#waiting !== undefined;
   }
 
-  /** Servers that the session has left in this round. */
-  get tried(): readonly number[] {
-    return this.#tried;
-  }
-
-  get hasRefusal(): boolean {
-    return this.#refusal !== undefined;
+  /** Once a server has refused the session: all that this round has tried. */
+  get refusing(): readonly number[] {
+    return this.#refusal === undefined ? [] : this.#tried;
   }
 
   get obstacle(): string | undefined {

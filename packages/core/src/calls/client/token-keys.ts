@@ -1,4 +1,5 @@
 import { historyNameOf, tokenNameOf } from '../history-name.ts';
+import type { CallQueue } from './call-queue.ts';
 
 /**
  * Makes the idempotency keys of a session that has a token, so that each holder of the token makes the same keys for the same calls. A key is
@@ -31,10 +32,11 @@ export class TokenKeys {
     return this.#calls;
   }
 
-  /** @param isOpen whether a stream of the same method is running with this key */
-  next(isOpen: (key: string) => boolean): string {
+  /** Streams that are running have not moved the history yet, so one of the same method needs another count. */
+  next(method: string, calls: Pick<CallQueue, 'sent'>): string {
+    const running = this.followsHistory ? calls.sent.filter((call) => call.method === method) : [];
     let count = this.#count + 1;
-    while (isOpen(`${this.#name}/${count}`)) count++;
+    while (running.some(({ key }) => key === `${this.#name}/${count}`)) count++;
     this.#calls++;
     return `${this.#name}/${count}`;
   }

@@ -1,0 +1,74 @@
+import type { PendingCall } from './pending-call.ts';
+
+/** Calls that a session has on the way. More could fill the connection that it shares with others. */
+const maxSentBytes = 524_288;
+
+/** The calls of a session that have not ended, oldest first. Those at the server come before those that are `queued`. */
+export class CallQueue {
+  readonly #calls: PendingCall[] = [];
+  #sent = 0;
+  /** The sum of the weights of those at the server. */
+  #sentBytes = 0;
+
+  get all(): readonly PendingCall[] {
+    return this.#calls;
+  }
+
+  /** A copy. */
+  get sent(): PendingCall[] {
+    return this.#calls.slice(0, this.#sent);
+  }
+
+  get lastSent(): PendingCall | undefined {
+    return this.#sent === 0 ? undefined : this.#calls[this.#sent - 1];
+  }
+
+  /** The one to send next. */
+  get next(): PendingCall | undefined {
+    return this.#calls[this.#sent];
+  }
+
+  get isFull(): boolean {
+    return this.#sentBytes > maxSentBytes;
+  }
+
+  /** A call is at the server that is not known to be a stream. */
+  get awaitsAnswer(): boolean {
+    return this.#calls.find(({ phase }) => phase !== 'streaming')?.phase === 'sent';
+  }
+
+  add(call: PendingCall): void {
+    this.#calls.push(call);
+  }
+
+  /** `next` has gone to the server. */
+  onSent(call: PendingCall): void {
+    this.#sent++;
+    this.#sentBytes += call.weightBytes;
+  }
+
+  /** A stream takes no room from calls. */
+  exempt(call: PendingCall): void {
+    this.#sentBytes -= call.dropWeight();
+  }
+
+  /** The calls from this one on have to be sent again. Default: all. @returns those */
+  unsend(first = this.#calls[0]): PendingCall[] {
+    const calls = first === undefined ? [] : this.#calls.slice(this.#calls.indexOf(first), this.#sent);
+    for (const call of calls) this.#detach(call, 'queued');
+    return calls;
+  }
+
+  remove(call: PendingCall): void {
+    const index = this.#calls.indexOf(call);
+    if (index === 0) this.#calls.shift();
+    else this.#calls.splice(index, 1);
+    this.#detach(call, 'ended');
+  }
+
+  #detach(call: PendingCall, phase: 'queued' | 'ended'): void {
+    if (call.phase !== 'queued') this.#sent--;
+    this.exempt(call);
+    call.detach(phase);
+  }
+}
