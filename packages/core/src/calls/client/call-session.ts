@@ -270,14 +270,15 @@ export class CallSession implements CallOwner {
   #send(call: PendingCall, link: ServerLink): boolean {
     const keys = this.#keys;
     const isSeal = call.method === sealMethod;
-    const movesHistory = link.version >= versionWith.checkpoints;
+    const hasHistory = link.version >= versionWith.checkpoints;
     const needsKey = keys !== undefined && !isSeal && call.key === undefined;
-    if (needsKey && keys.followsHistory && movesHistory && this.#calls.awaitsAnswer) return false;
+    if (needsKey && keys.followsHistory && hasHistory && this.#calls.sent.some((sent) => sent.movesHistory))
+      return false;
     if (this.#phase === 'attached') this.#open(link);
     call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
     if (this.#calls.next !== call || this.#link !== link) return true; // an observer has ended it
     if (needsKey) call.setKey(keys.next(call.method, this.#calls));
-    if (call.key !== undefined) keys?.onSent(call.key, movesHistory);
+    if (call.key !== undefined) keys?.onSent(call.key, hasHistory);
     this.#freshAtMs = undefined;
     try {
       call.send({
@@ -301,6 +302,7 @@ export class CallSession implements CallOwner {
     const call = this.#calls.all.find(({ id }) => id === head.id);
     if (call === undefined || call.phase === 'queued') return;
     this.#search = undefined;
+    if (head.resume !== undefined) call.onResume(head.resume);
     if (head.history !== undefined) {
       this.#history = head.history;
       this.#keys?.onHistory(head.history);

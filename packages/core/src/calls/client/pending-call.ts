@@ -57,6 +57,8 @@ export class PendingCall {
   #link: ServerLink | undefined;
   #isSave: boolean;
   #isCancelled = false;
+  /** Its server has said so. */
+  #isCancelSeen = false;
   #deadlineMs: number;
   /** Its share of what its session may have on the way; 0 without a link, and for a stream. */
   #weightBytes = 0;
@@ -144,6 +146,12 @@ export class PendingCall {
   /** It has got on at the present server, so it is not what kills servers. One checkpoint may be at its very start. */
   get hasProgressed(): boolean {
     return this.#itemsHere > 0 || this.#checkpointsHere > 1;
+  }
+
+  /** An answer is on its way that may move its session's history. */
+  get movesHistory(): boolean {
+    const isLeaving = this.#isCancelled && !this.#isCancelSeen && this.#key !== undefined;
+    return this.#phase === 'sent' || (this.#phase === 'streaming' && isLeaving);
   }
 
   /** What the last item said, or a checkpoint after it. */
@@ -273,12 +281,17 @@ export class PendingCall {
     this.#phase = phase;
   }
 
+  onResume(resume: string): void {
+    this.#resume = resume;
+  }
+
   /** Takes an answer that does not end the call. */
   onProgress({ head, value, encoded }: Received<Answer>): void {
     if (head.type === 'progress') {
-      this.#resume = head.resume ?? this.#resume;
       if (head.commit === 'checkpoint') this.#onCheckpoint();
       if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
+      this.#isCancelSeen ||= head.cancelled === true;
+      if (head.cancelled === true) this.session.pump();
       return;
     }
     const wasStreaming = this.#phase === 'streaming';

@@ -46,6 +46,10 @@ export class CallIdentity {
     return this.#isKeyRead || this.#innerEffects > 0;
   }
 
+  get innerEffects(): number {
+    return this.#innerEffects;
+  }
+
   /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */
   key(isForHandler: boolean): string {
     const { head, input, clientName, digest } = this.#parts;
@@ -70,9 +74,9 @@ export class CallIdentity {
   }
 
   /**
-   * Adds the call to the history. It takes the place of its own last checkpoint there, so it does not matter how many of those it has made.
+   * Adds the call to the history. It takes the place of its own last entry, so it does not matter how many checkpoints or tries it had.
    * @param event what has become of it
-   * @param checkpoint the history's name before the call's checkpoints, and after them
+   * @param last the history's name before that entry, and after it
    * @returns the same for this entry
    */
   record(event: readonly unknown[], [before, after]: readonly string[] = []): readonly string[] {

@@ -37,15 +37,16 @@ export class CallProgress {
   #hasChanges = false;
 
   constructor({ method, delivered, resume: last, state, history }: ProgressParts) {
-    const { checkpoint } = last;
+    const { checkpoint, effect, entry } = last;
     // Behind what the reader has, all that the last run did is done anew.
     const isAnew = delivered.count <= (checkpoint?.items ?? 0);
-    const resume = isAnew ? { checkpoint } : last;
+    const resume = isAnew ? { checkpoint, effect, entry } : last;
     this.position = new StreamPosition(delivered, resume);
     this.#method = method;
     this.#state = state;
     this.#history = history;
     this.#resume = resume;
+    this.#hasChanges = (resume.own?.length ?? 0) > 0;
     this.#told = resumeText(last);
     if (isAnew || state === undefined) return;
     this.#check = new RerunCheck(state.object, resume, (text) => this.#fingerprint(text));
@@ -74,6 +75,11 @@ export class CallProgress {
     return text === this.#told ? undefined : (this.#told = text);
   }
 
+  /** The next run has to know this too. */
+  note(more: Pick<Resume, 'effect' | 'entry'>): void {
+    this.#resume = { ...this.#resume, ...more };
+  }
+
   /** What the run has changed is dropped, and no other follows. */
   onUndone(): void {
     this.#state = this.#check = undefined;
@@ -99,9 +105,9 @@ export class CallProgress {
     const own = looks && this.#state !== undefined ? this.#state.changes() : noFields;
     const failure = this.#failureAt(false, own ?? noFields);
     if (failure !== undefined || kind === 'repeated') return failure ?? false;
-    const listed = own === undefined ? this.#resume.own : this.#listed(own);
+    const listed = own === undefined ? this.#resume.own : this.#listed(own, isPaced);
     const { prologue } = position;
-    this.#hasChanges ||= own === undefined || own.size > 0 || listed !== undefined;
+    this.#hasChanges ||= own === undefined || (listed?.length ?? own.size) > 0;
     if ((listed ?? prologue ?? this.#resume.own) !== undefined)
       this.#resume = { ...this.#resume, own: listed, prologue };
     return true;
@@ -114,16 +120,30 @@ export class CallProgress {
     return this.#check && this.#failureAt(true, this.#state?.changes() ?? noFields);
   }
 
-  /** The state is committed. @param history its name before the call's checkpoints, and now */
-  onCheckpoint(history: readonly string[]): void {
+  /** @returns why an inner call must not be made: it would repeat an effect of the last run with another input, and so with another key */
+  failureOfInnerCall(): CallFailure | undefined {
+    const isRepeating = this.#resume.effect === true && !this.position.hasCaughtUp;
+    return isRepeating && this.#check?.hasMisread === true ? this.#divergence('make other calls') : undefined;
+  }
+
+  /**
+   * The state is committed.
+   * @param hasChanged since the checkpoint before
+   * @param isStep later inner calls get another place
+   * @returns whether the call has got further
+   */
+  onCheckpoint(hasChanged: boolean, isStep: boolean): boolean {
     const { position } = this;
-    const { others, isIncomplete } = position.hasCaughtUp ? ({} as Resume) : this.#resume;
+    const { checkpoint: last, effect, entry, others, isIncomplete } = this.#resume;
+    const isFurther = hasChanged || position.count !== (last?.items ?? 0);
+    const checkpoint = { ...position.checkpoint(isStep), count: (last?.count ?? 0) + Number(isFurther) };
     this.#hasChanges = false;
-    this.#resume = { checkpoint: { ...position.checkpoint(), history }, others, isIncomplete };
+    this.#resume = { checkpoint, effect, entry, ...(!position.hasCaughtUp && { others, isIncomplete }) };
+    return isFurther;
   }
 
   /** A run from a checkpoint leaves nothing out, so it needs no list. */
-  #listed(own: Fields): Resume['own'] {
+  #listed(own: Fields, isPaced: boolean): Resume['own'] {
     const { position } = this;
     if (position.hasCheckpoint) return undefined;
     const before = new Map(this.#resume.own);
@@ -135,14 +155,21 @@ export class CallProgress {
         position.count === 1 || (first !== '' && first === this.#fingerprint(text)) ? first : '',
       );
     }
-    return listed.size === 0 ? undefined : [...listed];
+    // What it changes behind its first `yield` does not show yet.
+    return listed.size === 0 && !(isPaced && position.isContinuing && position.count === 1)
+      ? undefined
+      : [...listed];
   }
 
   #failureAt(commits: boolean, own: Fields): CallFailure | undefined {
     const { hasSkipped, hasCaughtUp } = this.position;
     const wrong = this.#check?.check({ hasSkipped, hasCaughtUp, commits, own });
-    if (wrong === undefined) return undefined;
-    const message = `${this.#method}: ran again, and could commit another ${wrong} than a single run. Commit each step with 'await call.checkpoint()' right after its 'yield'`;
+    if (this.position.hasOtherFirst && own.size > 0) return diverged(this.#method, 1);
+    return wrong === undefined ? undefined : this.#divergence(`commit another ${wrong}`);
+  }
+
+  #divergence(what: string): CallFailure {
+    const message = `${this.#method}: ran again, and could ${what} than a single run. Commit each step with 'await call.checkpoint()' right after its 'yield'`;
     return { code: callFailures.streamDiverged, message, done: 'perhaps' };
   }
 

@@ -26,8 +26,13 @@ export class CallWork {
   readonly #session: HostedSession;
   /** Of the present run. Undefined without a state, and before the first run. */
   #state: WorkingState | undefined;
-  /** It has committed a change. */
-  #hasChanged = false;
+  /** Its commits that have changed the state, and the same at its last checkpoint. */
+  #changes = 0;
+  #changesAtCheckpoint = 0;
+  /** Inner calls with an effect, when their place last changed. */
+  #effectsAtPlace = 0;
+  /** The history says that its reader has left. */
+  #isLeft = false;
   // Made when they are needed, which for most calls is never.
   #identity: CallIdentity | undefined;
   #progress: CallProgress | undefined;
@@ -67,7 +72,7 @@ export class CallWork {
 
   /** The position of a stream that has changes which are not committed. */
   get uncommittedAt(): number | undefined {
-    return this.#progress?.hasChanges === true ? this.#progress.position.count : undefined;
+    return this.#progress?.hasChanges === true ? this.#progress.position.reached.count : undefined;
   }
 
   get isKeyUsed(): boolean {
@@ -82,6 +87,10 @@ export class CallWork {
   get hasCredit(): boolean {
     if (this.#link.isCongested) return false;
     return this.#items?.hasCredit(this.progress.position.count, this.#taken) !== false;
+  }
+
+  get #hasOutsideEffect(): boolean {
+    return this.#identity?.hasOutsideEffect === true || this.#progress?.resume.effect === true;
   }
 
   get #clientHasCheckpoints(): boolean {
@@ -120,6 +129,8 @@ export class CallWork {
     const [items, conflict] = [this.#items, this.#state?.failure];
     if (items === undefined || conflict !== undefined) return conflict && { ...conflict, done: 'yes' };
     items.flush();
+    this.#noteEffect();
+    this.#effectsAtPlace = this.#identity?.innerEffects ?? 0;
     const isNew = this.progress.onItem(item, items.isPaced);
     if (typeof isNew === 'object') return isNew;
     if (isNew && this.hasCheckpoint) items.hold(item);
@@ -151,9 +162,25 @@ export class CallWork {
     this.#items?.flush(false);
     // Before a session has a token, its keys need no history. But a stream may outlast the first save.
     const isRecorded = this.#call.head.key !== undefined || this.#items !== undefined || this.hasCheckpoint;
-    const hasEffect = this.#hasChanged || this.hasCheckpoint || this.#identity?.hasOutsideEffect === true;
-    if (!isRecorded || !hasEffect || !this.#clientHasCheckpoints) return undefined;
-    return { effect: true, history: this.#record([type])[1] };
+    const hasChanged = this.#changes > 0 || this.hasCheckpoint;
+    if (!isRecorded || !(hasChanged || this.#hasOutsideEffect) || !this.#clientHasCheckpoints)
+      return undefined;
+    // What a call that fails leaves behind is its last checkpoint.
+    const checkpoints = type === 'error' ? this.#progress?.resume.checkpoint?.count : undefined;
+    const history = this.#isLeft && !hasChanged ? undefined : this.#record(type, checkpoints);
+    // A hook of the client may try it again, unless it has changed the state.
+    this.#noteEffect();
+    const resume = type === 'error' || !hasChanged ? this.progress.news() : undefined;
+    return { effect: true, history, resume };
+  }
+
+  /** The client waits for this before it makes another key. The handler may take long to end. */
+  onCancel(): void {
+    const { id, key } = this.#call.head;
+    if (this.#items === undefined || key === undefined || this.#session.history === undefined) return;
+    this.#isLeft = this.#hasOutsideEffect;
+    const history = this.#isLeft ? this.#record('result') : undefined;
+    this.#session.answer('progress', id, undefined, { history, cancelled: true });
   }
 
   /** The call is over. */
@@ -206,31 +233,44 @@ export class CallWork {
     const hasTurn = this.#items === undefined || kind === 'exclusive';
     try {
       const failure = this.#state?.commit(isEnd && hasTurn && this.#progress?.isRerun !== true);
-      this.#hasChanged ||= kept?.number !== before;
+      if (kept?.number !== before) this.#changes++;
       return failure && { ...failure, done: 'yes' };
     } catch (thrown) {
       return { ...notData(thrown), done: 'yes' };
     }
   }
 
-  #record(event: readonly unknown[]): readonly string[] {
-    const { position, resume } = this.progress;
-    const at = [position.count, this.#session.positionsBeside(this.#call)];
-    return this.identity.record([...event, ...at], resume.checkpoint?.history);
+  #noteEffect(): void {
+    if (this.#hasOutsideEffect && this.progress.resume.effect !== true) this.progress.note({ effect: true });
+  }
+
+  /** @returns the new name of the history */
+  #record(outcome: 'result' | 'error' | 'checkpoint', checkpoints?: number): string | undefined {
+    const { progress } = this;
+    // How far a stream has run ahead when its reader leaves is chance, so that counts only if the state shows it.
+    const counts = this.#items?.isPaced === true || this.#changes > 0 || this.hasCheckpoint;
+    const items = counts ? progress.position.reached.count : 0;
+    const event = [outcome, checkpoints ?? 0, items, this.#session.positionsBeside(this.#call)];
+    const entry = this.identity.record(event, progress.resume.entry);
+    progress.note({ entry });
+    return entry[1];
   }
 
   #tellCheckpoint(): void {
-    const session = this.#session;
-    this.progress.onCheckpoint(this.#record(['checkpoint', session.kept?.number]));
-    session.onCommit(this.#call);
+    const { progress, identity } = this;
+    // A run that begins with a checkpoint, or with reads, must leave the places of the last one as they are.
+    const hasChanged = this.#changes > this.#changesAtCheckpoint;
+    const isStep = hasChanged && identity.innerEffects > this.#effectsAtPlace;
+    this.#changesAtCheckpoint = this.#changes;
+    if (isStep) this.#effectsAtPlace = identity.innerEffects;
+    this.#noteEffect();
+    const isFurther = progress.onCheckpoint(hasChanged, isStep);
+    const history = isFurther ? this.#record('checkpoint', progress.resume.checkpoint?.count) : undefined;
+    this.#session.onCommit(this.#call);
     this.#tellStream(false);
     this.#items?.flush(false);
-    const details = {
-      commit: 'checkpoint',
-      resume: this.progress.news(),
-      history: session.history?.name,
-    } as const;
-    session.answer('progress', this.#call.head.id, undefined, details);
+    const details = { commit: 'checkpoint', resume: progress.news(), history } as const;
+    this.#session.answer('progress', this.#call.head.id, undefined, details);
   }
 
   /** @param bringsCookie false if the next message does */

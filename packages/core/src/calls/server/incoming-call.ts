@@ -203,6 +203,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       return;
     }
     this.#cancelledAtMs = Math.min(this.#cancelledAtMs, this.#link.options.host.nowMs());
+    this.#work.onCancel();
     this.#handler?.onCancel();
     this.onCredit(Infinity); // nobody takes items any more, and its handler may be waiting for that
   }
@@ -211,6 +212,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   innerKey(digest: string): { readonly key: string; readonly place: string } {
     const { identity, progress } = this.#work;
+    const failure = progress.failureOfInnerCall();
+    if (failure !== undefined) this.abandon(failure); // which cancels the inner call before it is sent
     return { key: identity.key(false), place: progress.position.placeOf(digest) };
   }
 

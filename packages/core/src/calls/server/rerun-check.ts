@@ -28,8 +28,8 @@ export class RerunCheck {
   readonly #stale = new Set<string>();
   readonly #isIncomplete: boolean;
   readonly #fingerprint: (text: string) => string;
-  /** A stale field that it has read. */
-  #misread: string | undefined;
+  /** As found when it last was checked before it had caught up. */
+  #hasMisread = false;
   #phase: 'starting' | 'replaying' | 'caught-up' = 'starting';
 
   constructor(
@@ -50,6 +50,12 @@ export class RerunCheck {
     return this.#lacking.keys();
   }
 
+  /** It has read a stale field before it had caught up. */
+  get hasMisread(): boolean {
+    if (this.#phase === 'caught-up') return this.#hasMisread;
+    return [...this.#stale].some((name) => this.watch.firstUseOf(name) === 'read');
+  }
+
   /** Other calls have changed these fields. */
   onOthers(names: readonly string[]): void {
     if (this.#phase === 'caught-up') return;
@@ -68,8 +74,7 @@ export class RerunCheck {
           this.#forget(name);
       }
     if (this.#phase !== 'caught-up') {
-      if (!hasSkipped)
-        this.#misread ??= [...this.#stale].find((name) => this.watch.firstUseOf(name) === 'read');
+      this.#hasMisread = !hasSkipped && this.hasMisread;
       this.#phase = hasCaughtUp ? 'caught-up' : 'replaying';
       if (hasCaughtUp) for (const name of this.#stale) if (!this.#lacking.has(name)) this.watch.remove(name);
     }
@@ -80,7 +85,7 @@ export class RerunCheck {
     }
     if (this.#isIncomplete && (hasSkipped || own.size > 0)) return 'state';
     const [changed] = own.keys();
-    return this.#misread === undefined || changed === undefined ? undefined : `this.${changed}`;
+    return this.#hasMisread && changed !== undefined ? `this.${changed}` : undefined;
   }
 
   #forget(name: string): void {

@@ -6,15 +6,22 @@ export interface Checkpoint {
   /** Items that it had yielded, and their checksum. */
   readonly items: number;
   readonly checksum: string;
-  /** Checkpoints since the last item that came after an inner call. */
+  /** Checkpoints since the last item that have committed a change after an effect outside of the state. */
   readonly step: number;
-  /** The name of the history before the call's checkpoints, and after them. */
-  readonly history: readonly string[];
+  /** All checkpoints of the call that were further than the one before. */
+  readonly count: number;
 }
 
 export interface Resume {
   readonly checkpoint?: Checkpoint | undefined;
-  /** Fields that the stream has changed and not committed. With each its fingerprint if it is as at the first item, or else ''. */
+  /** The call has had an effect outside of the state. */
+  readonly effect?: boolean | undefined;
+  /** The name of the history before the call's last entry there, and after it. */
+  readonly entry?: readonly string[] | undefined;
+  /**
+   * Fields that the stream has changed and not committed. With each its fingerprint if it is as at the first item, or else ''.
+   * The list is there, even if empty, while a stream that may change fields has yielded a single item.
+   */
   readonly own?: readonly (readonly [name: string, fingerprint: string])[] | undefined;
   /** Fields that other calls have changed since the stream began, or since its checkpoint. */
   readonly others?: readonly string[] | undefined;
@@ -49,14 +56,16 @@ const isTexts = (list: unknown): list is string[] =>
 
 function isResume(resume: unknown): resume is Resume {
   if (!isRecord(resume)) return false;
-  const { checkpoint, own = [], others = [], prologue = [] } = resume;
+  const { checkpoint, own = [], others = [], prologue = [], entry = [] } = resume;
   const isOwn = Array.isArray(own) && own.every((pair) => isTexts(pair) && pair.length === 2);
   return (
-    isOwn && isTexts(others) && isTexts(prologue) && (checkpoint === undefined || isCheckpoint(checkpoint))
+    isOwn &&
+    [others, prologue, entry].every(isTexts) &&
+    (checkpoint === undefined || isCheckpoint(checkpoint))
   );
 }
 
 function isCheckpoint(checkpoint: unknown): boolean {
-  const { items, checksum, step, history } = isRecord(checkpoint) ? checkpoint : {};
-  return [items, step].every(Number.isSafeInteger) && typeof checksum === 'string' && isTexts(history);
+  const { items, checksum, step, count } = isRecord(checkpoint) ? checkpoint : {};
+  return [items, step, count].every(Number.isSafeInteger) && typeof checksum === 'string';
 }

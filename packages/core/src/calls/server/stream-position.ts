@@ -29,22 +29,22 @@ export class StreamPosition {
   #hasSkipped = false;
   /** The reader's only item may differ from its repetition, since the handler could have left it out. */
   readonly #forgivesFirst: boolean;
+  #hasOtherFirst = false;
   #hasCheckpoint: boolean;
   /** As in {@link Checkpoint}. */
   #step = 0;
-  #stepHasInnerCalls = false;
   readonly #prologue: Set<string>;
   /** The last run has said nothing of it. So its server was of version 2, and gave all inner calls the empty place. */
   readonly #isPrologueUnknown: boolean;
   /** No item has been yielded in this run. */
   #isAtStart = true;
 
-  constructor(delivered: Delivered, { checkpoint, own = [], prologue }: Resume) {
+  constructor(delivered: Delivered, { checkpoint, own, prologue }: Resume) {
     // After a single item, nothing tells what the first run did for that item from what it does once for all. So it begins again.
-    const beginsAgain = delivered.count === 1 && own.length + (prologue?.length ?? 0) > 0;
+    const beginsAgain = delivered.count === 1 && (own !== undefined || (prologue?.length ?? 0) > 0);
     this.delivered = delivered;
     this.start = checkpoint?.items ?? (beginsAgain ? 0 : delivered.count);
-    this.#forgivesFirst = beginsAgain && own.length === 0 && checkpoint === undefined;
+    this.#forgivesFirst = beginsAgain && checkpoint === undefined;
     this.#hasCheckpoint = checkpoint !== undefined;
     this.#items = ItemChecksum.behind(checkpoint?.items ?? 0, checkpoint?.checksum);
     this.#step = checkpoint?.step ?? 0;
@@ -67,6 +67,11 @@ export class StreamPosition {
 
   get hasCheckpoint(): boolean {
     return this.#hasCheckpoint;
+  }
+
+  /** It has repeated the reader's only item, and that was not the same. */
+  get hasOtherFirst(): boolean {
+    return this.#hasOtherFirst;
   }
 
   /** The handler follows `start`. */
@@ -96,19 +101,19 @@ export class StreamPosition {
   add(item: EncodedValue): 'new' | 'repeated' | 'diverged' {
     const { count, checksum = '' } = this.delivered;
     this.#items.add(item);
-    this.#isAtStart = this.#stepHasInnerCalls = false;
+    this.#isAtStart = false;
     this.#step = 0;
     if (this.count > count) return 'new';
-    const isCompared =
-      this.count === count && checksum !== '' && !(this.#forgivesFirst && this.#isContinuing);
-    const hasDiverged = isCompared && this.#items.text !== checksum;
-    if (this.count === count) this.#items = ItemChecksum.behind(count, checksum || this.#items.text);
-    return hasDiverged ? 'diverged' : 'repeated';
+    if (this.count < count || checksum === '' || this.#items.text === checksum) return 'repeated';
+    if (!this.#forgivesFirst || !this.#isContinuing) return 'diverged';
+    this.#hasOtherFirst = true;
+    this.#items = ItemChecksum.behind(count, checksum);
+    return 'repeated';
   }
 
-  checkpoint(): Omit<Checkpoint, 'history'> {
-    if (this.#stepHasInnerCalls) this.#step++;
-    this.#stepHasInnerCalls = false;
+  /** @param isStep later inner calls get another place */
+  checkpoint(isStep: boolean): Omit<Checkpoint, 'count'> {
+    if (isStep) this.#step++;
     this.#hasCheckpoint = true;
     return { items: this.count, checksum: this.#items.text, step: this.#step };
   }
@@ -120,7 +125,6 @@ export class StreamPosition {
    */
   placeOf(digest: string): string {
     const name = digest.slice(0, nameLength);
-    this.#stepHasInnerCalls = true;
     if (this.#hasCheckpoint) return `${this.count}.${this.#step}`;
     if (!this.#isContinuing) return '';
     const prologue = this.#prologue;
