@@ -1,6 +1,6 @@
 // Calls: their CPU time beside other systems, many sessions, and overload.
 //   npx tsc -b packages && npx tsx bench/call/run.ts [costs] [sessions] [overload] [--short] [--sessions 1000000] [--only REGEXP]
-// NATS and Redis need Debian's nats-server and redis-server. Except with --short, release 6cb51ea1 is built from git and measured too.
+// NATS and Redis need Debian's nats-server and redis-server. Except with --short, releases 1cb8fd47 and 6cb51ea1 are built from git and measured too.
 import { parseArgs } from 'node:util';
 import { Registrar } from 'rserpool';
 import { compareCosts } from './costs.ts';

@@ -53,9 +53,8 @@ async function serveOrders({ Registrar, serve }: Library, handlers: object): Pro
   return registrar.asapAddress;
 }
 
-async function released(): Promise<Library> {
-  return (await import(pathToFileURL((await builtRelease('6cb51ea1')).library).href)) as Library;
-}
+const released = (commit: '6cb51ea1' | '1cb8fd47') => async (): Promise<Library> =>
+  (await import(pathToFileURL((await builtRelease(commit)).library).href)) as Library;
 
 /** The state is sealed after each call, and kept by the client. */
 const rserpool = (
@@ -213,7 +212,8 @@ const nats: System = {
 export const systems = {
   rserpool: rserpool(Order),
   'rserpool, 10 kB of state': rserpool(LargeOrder),
-  'rserpool 0.1': rserpool(Order, released),
+  'rserpool 0.2': rserpool(Order, released('1cb8fd47')),
+  'rserpool 0.1': rserpool(Order, released('6cb51ea1')),
   'resume, call, save': resumed,
   'stateless call with Redis': stored,
   moleculer,

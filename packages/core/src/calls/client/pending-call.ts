@@ -265,7 +265,7 @@ export class PendingCall {
       whole: wantsWhole || undefined,
       upload,
     };
-    link.sendCall(head, input, this, this.session);
+    link.sendCall(head, input, this);
     this.#phase = 'sent';
     this.#link = link;
     this.#attempts++;

@@ -45,6 +45,7 @@ export interface LinkedSession extends Sender {
 export interface LinkedCall {
   /** Servers in a row that were lost with it. */
   readonly losses: number;
+  readonly session: LinkedSession;
   onPull(taken: number): void;
 }
 
@@ -85,7 +86,7 @@ export class ServerLink implements AssociationHandler {
   /** By the number under which the server knows them. */
   readonly #sessions = new Map<number, LinkedSession>();
   /** Calls that the server has to answer. The session of each is in `#sessions`. */
-  readonly #calls = new Map<number, { readonly call: LinkedCall; readonly session: LinkedSession }>();
+  readonly #calls = new Map<number, LinkedCall>();
   /** In the order of their turns. */
   readonly #blocked = new Set<Sender>();
   #isCongested = false;
@@ -186,11 +187,11 @@ export class ServerLink implements AssociationHandler {
   }
 
   /** @throws TransportError message-size */
-  sendCall(head: CallHead, input: EncodedValue, call: LinkedCall, session: LinkedSession): void {
+  sendCall(head: CallHead, input: EncodedValue, call: LinkedCall): void {
     const { host, silenceTimeoutMs } = this.#options;
     this.send(head, input);
     if (this.#calls.size === 0) this.#heardAtMs = host.nowMs();
-    this.#calls.set(head.id, { call, session });
+    this.#calls.set(head.id, call);
     if (this.#timer === undefined) this.#watch(silenceTimeoutMs);
     this.#idleTimer ??= host.setTimer(idleMs, () => this.#releaseIdle());
   }
@@ -288,7 +289,7 @@ export class ServerLink implements AssociationHandler {
     else if (head.type === 'cookie' && cookie !== undefined)
       this.#sessions.get(head.session)?.onCookie(cookie);
     else if (head.type === 'away') this.#sessions.get(head.id)?.onAway(head);
-    else if (head.type === 'pull') this.#calls.get(head.id)?.call.onPull(head.taken);
+    else if (head.type === 'pull') this.#calls.get(head.id)?.onPull(head.taken);
     else if (head.type === 'welcome') this.#greeted(head);
     else if (head.type === 'leaving') this.#leave('closed');
   }
@@ -315,7 +316,7 @@ export class ServerLink implements AssociationHandler {
       if (this.isReady && this.#calls.size === 0) return;
       // A call that has cost a server may simply block for long, so the next server gets more time.
       let losses = 0;
-      for (const { call } of this.#calls.values()) losses = Math.max(losses, call.losses);
+      for (const call of this.#calls.values()) losses = Math.max(losses, call.losses);
       const leftMs = this.#heardAtMs + silenceTimeoutMs * (1 + losses) - host.nowMs();
       if (leftMs > 0) {
         this.#watch(leftMs);
