@@ -139,6 +139,8 @@ export interface AnswerDetails {
   readonly history?: string | undefined;
   /** The server has seen the cancellation of a stream with a `key`, and the history has what it has done so far. */
   readonly cancelled?: boolean | undefined;
+  /** The key of an inner call depends on `sorted`, so the call must not run again at a server that does not know that. */
+  readonly sorted?: boolean | undefined;
   /** What the next server needs to know if the call runs again. Only servers read it. */
   readonly resume?: string | undefined;
   /** The handler waits for `ack`. A `checkpoint` has committed changes of the call; `defaults` only hands over those of a new state. */

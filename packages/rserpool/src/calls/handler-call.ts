@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { sortedForm } from '@rserpool/core';
+import { canonicalForm, sortedForm } from '@rserpool/core';
 import type { CheckpointEnd, EncodedValue, RunningCall, ServedCall } from '@rserpool/core';
 import { warnOnce } from '../compatibility/deprecations.ts';
 import { ErrorCode } from '../rserpool-error.ts';
@@ -124,9 +124,9 @@ export class HandlerCall implements RunningCall, ParentCall {
 
   keyOfInner(pool: string, method: string, input: EncodedValue): string {
     const served = this.#served;
-    const name = digest(
-      JSON.stringify([pool, method, digest((served.keepsOrder ? input : sortedForm(input)) ?? '')]),
-    );
+    const form = served.keepsOrder ? input : sortedForm(input);
+    const name = digest(JSON.stringify([pool, method, digest(form ?? '')]));
+    if (!served.keepsOrder && form !== canonicalForm(input)) served.onSortedInput();
     if (this.#hasReadReceived) served.continues();
     const { key, place } = served.innerKey(name);
     if (place !== '' && place !== this.#innerAt?.place) this.#innerAt = { place, counts: new Map() };
@@ -158,7 +158,11 @@ export class HandlerCall implements RunningCall, ParentCall {
 
   async sendAll(items: AsyncIterable<unknown>, isPaced: boolean): Promise<void> {
     const served = this.#served;
-    if (!served.beginStream(isPaced)) {
+    const hasBegun = served.beginStream(isPaced);
+    if (this.#hasReadReceived) served.continues();
+    const waits = hasBegun && !served.mayBegin;
+    if (waits) await this.#credit();
+    if (!hasBegun || (waits && this.#isCancelled)) {
       await items[Symbol.asyncIterator]().return?.();
       return;
     }

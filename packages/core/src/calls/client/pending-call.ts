@@ -4,7 +4,7 @@ import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, streamWindow, versionWith } from '../call-messages.ts';
 import type { Answer, CallHead, Received } from '../call-messages.ts';
 import { ItemChecksum } from '../item-checksum.ts';
-import { needsNotes } from '../values.ts';
+import { canonicalForm, needsNotes, sortedForm } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import type { LinkedSession, ServerLink } from './server-link.ts';
@@ -67,6 +67,8 @@ export class PendingCall {
   readonly #firstId: number | undefined;
   #key: string | undefined;
   #isSorted: boolean | undefined;
+  /** A server has said that this matters to an inner call. */
+  #hasSortedInner = false;
 
   /** Servers that got it, without those that have said that they did not do it. */
   #attempts = 0;
@@ -107,6 +109,7 @@ export class PendingCall {
     this.#firstId = repeats.#firstId ?? repeats.id;
     this.#key = repeats.#key;
     this.#isSorted = repeats.#isSorted;
+    this.#hasSortedInner = repeats.#hasSortedInner;
     this.#attempts = repeats.#attempts;
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
@@ -162,7 +165,9 @@ export class PendingCall {
   /** Servers of an older version would get it wrong. */
   get minVersion(): number {
     const { input, upload } = this.#order;
-    if (this.#hasCheckpoint) return versionWith.checkpoints;
+    const wouldGetOtherKey =
+      this.#isSorted === true && (this.#hasSortedInner || sortedForm(input) !== canonicalForm(input));
+    if (this.#hasCheckpoint || wouldGetOtherKey) return versionWith.checkpoints;
     const isPlain = (this.#key ?? upload) === undefined && this.method !== sealMethod && !needsNotes(input);
     return isPlain ? 1 : versionWith.tokens;
   }
@@ -290,6 +295,7 @@ export class PendingCall {
     if (head.type === 'progress') {
       if (head.commit === 'checkpoint') this.#onCheckpoint();
       if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
+      this.#hasSortedInner ||= head.sorted === true;
       this.#isCancelSeen ||= head.cancelled === true;
       if (head.cancelled === true) this.session.pump();
       return;

@@ -26,7 +26,7 @@ const refusals = new Map<string, Refusal>([
     'version 2',
     {
       code: callFailures.oldServer,
-      text: 'the servers run rserpool 0.2, which cannot continue from a checkpoint',
+      text: 'the servers run rserpool 0.2, which cannot continue from a checkpoint, and would give this call another key',
     },
   ],
   ['expired', { code: callFailures.tokenExpired, text: 'the token of the session has expired' }],

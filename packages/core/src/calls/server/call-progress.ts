@@ -20,6 +20,8 @@ export interface ProgressParts {
   /** Undefined if the run commits no state. */
   readonly state: WorkingState | undefined;
   readonly history: SessionHistory | undefined;
+  /** An earlier try may have given its inner calls the keys of version 2. */
+  readonly keepsOldKeys: boolean;
 }
 
 /** How far one run of a stream or a long call has come: whether it agrees with the run before it, and what the run after it has to know. */
@@ -36,12 +38,12 @@ export class CallProgress {
   #lastLooked: Resume | undefined;
   #hasChanges = false;
 
-  constructor({ method, delivered, resume: last, state, history }: ProgressParts) {
-    const { checkpoint, effect, entry } = last;
+  constructor({ method, delivered, resume: last, state, history, keepsOldKeys }: ProgressParts) {
+    const { checkpoint, effect, entry, beside } = last;
     // Behind what the reader has, all that the last run did is done anew.
     const isAnew = delivered.count <= (checkpoint?.items ?? 0);
-    const resume = isAnew ? { checkpoint, effect, entry } : last;
-    this.position = new StreamPosition(delivered, resume);
+    const resume = isAnew ? { checkpoint, effect, entry, beside } : last;
+    this.position = new StreamPosition(delivered, resume, keepsOldKeys);
     this.#method = method;
     this.#state = state;
     this.#history = history;
@@ -85,12 +87,16 @@ export class CallProgress {
     this.#state = this.#check = undefined;
   }
 
-  /** Other calls have changed these fields. */
-  onOthers(names: readonly string[]): void {
-    const { others = [] } = this.#resume;
+  /** Another call has changed these fields. @param taken items that the reader is through with, if that is known exactly */
+  onOthers(names: readonly string[], taken: number | undefined): void {
+    if (names.length === 0) return;
+    const { others = [], beside } = this.#resume;
     this.#check?.onOthers(names);
-    if (names.some((name) => !others.includes(name)))
-      this.#resume = { ...this.#resume, others: [...new Set([...others, ...names])] };
+    this.#resume = {
+      ...this.#resume,
+      others: [...new Set([...others, ...names])],
+      beside: taken === undefined ? beside : this.#history?.fingerprint(`${beside ?? ''} ${taken}`),
+    };
   }
 
   /**
@@ -134,11 +140,17 @@ export class CallProgress {
    */
   onCheckpoint(hasChanged: boolean, isStep: boolean): boolean {
     const { position } = this;
-    const { checkpoint: last, effect, entry, others, isIncomplete } = this.#resume;
+    const { checkpoint: last, effect, entry, beside, others, isIncomplete } = this.#resume;
     const isFurther = hasChanged || position.count !== (last?.items ?? 0);
     const checkpoint = { ...position.checkpoint(isStep), count: (last?.count ?? 0) + Number(isFurther) };
     this.#hasChanges = false;
-    this.#resume = { checkpoint, effect, entry, ...(!position.hasCaughtUp && { others, isIncomplete }) };
+    this.#resume = {
+      checkpoint,
+      effect,
+      entry,
+      beside,
+      ...(!position.hasCaughtUp && { others, isIncomplete }),
+    };
     return isFurther;
   }
 

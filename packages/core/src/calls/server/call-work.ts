@@ -33,6 +33,8 @@ export class CallWork {
   #effectsAtPlace = 0;
   /** The history says that its reader has left. */
   #isLeft = false;
+  /** An inner call has got another key than a server of version 2 would give it. */
+  #hasSortedInput = false;
   // Made when they are needed, which for most calls is never.
   #identity: CallIdentity | undefined;
   #progress: CallProgress | undefined;
@@ -70,11 +72,6 @@ export class CallWork {
     return this.#progress ?? this.#track({ count, checksum }, resume === undefined ? {} : readResume(resume));
   }
 
-  /** The position of a stream that has changes which are not committed. */
-  get uncommittedAt(): number | undefined {
-    return this.#progress?.hasChanges === true ? this.#progress.position.reached.count : undefined;
-  }
-
   get isKeyUsed(): boolean {
     return this.#identity?.isKeyUsed === true;
   }
@@ -87,6 +84,11 @@ export class CallWork {
   get hasCredit(): boolean {
     if (this.#link.isCongested) return false;
     return this.#items?.hasCredit(this.progress.position.count, this.#taken) !== false;
+  }
+
+  /** Whether a stream may run to its first item. One that leaves items out is where its reader is, and waits like one at a `yield`. */
+  get mayBegin(): boolean {
+    return this.#progress?.position.hasSkipped !== true || this.hasCredit;
   }
 
   get #hasOutsideEffect(): boolean {
@@ -193,8 +195,15 @@ export class CallWork {
   /** Another call is about to tell of its commit. */
   onOthers(): void {
     if (this.#items === undefined || this.#state === undefined || this.#call.kind === 'snapshot') return;
-    this.progress.onOthers(this.#state.refresh());
+    this.progress.onOthers(this.#state.refresh(), this.#items.isPaced ? this.#taken : undefined);
     this.#tellProgress();
+  }
+
+  /** The client is told before the inner call is made, so it mostly knows even if this server dies. */
+  onSortedInput(): void {
+    if (!this.#hasSortedInput)
+      this.#session.answer('progress', this.#call.head.id, undefined, { sorted: true });
+    this.#hasSortedInput = true;
   }
 
   onAck(): void {
@@ -221,7 +230,15 @@ export class CallWork {
     const { head, kind } = this.#call;
     const state = kind === 'snapshot' ? undefined : this.#state;
     const { history } = this.#session;
-    return (this.#progress = new CallProgress({ method: head.method, delivered, resume, state, history }));
+    const keepsOldKeys = !this.#clientHasCheckpoints || (head.key !== undefined && this.identity.keepsOrder);
+    return (this.#progress = new CallProgress({
+      method: head.method,
+      delivered,
+      resume,
+      state,
+      history,
+      keepsOldKeys,
+    }));
   }
 
   #commitNow(isEnd: boolean): CallFailure | undefined {
@@ -250,7 +267,7 @@ export class CallWork {
     // How far a stream has run ahead when its reader leaves is chance, so that counts only if the state shows it.
     const counts = this.#items?.isPaced === true || this.#changes > 0 || this.hasCheckpoint;
     const items = counts ? progress.position.reached.count : 0;
-    const event = [outcome, checkpoints ?? 0, items, this.#session.positionsBeside(this.#call)];
+    const event = [outcome, checkpoints ?? 0, items, progress.resume.beside ?? ''];
     const entry = this.identity.record(event, progress.resume.entry);
     progress.note({ entry });
     return entry[1];

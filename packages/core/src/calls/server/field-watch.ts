@@ -1,5 +1,3 @@
-import { define } from '../value-notes.ts';
-
 /** Tells for some fields of an object whether a handler first reads them, or first overwrites them. Until then each is an accessor. */
 export class FieldWatch {
   readonly #object: object;
@@ -32,7 +30,7 @@ export class FieldWatch {
     const set = (value: unknown): void => {
       this.remove(name);
       this.#first.set(name, 'written');
-      define(object, name, value);
+      Reflect.set(object, name, value); // a newer class may have a setter
     };
     this.#first.delete(name);
     if (Reflect.defineProperty(object, name, { get, set, configurable: true, enumerable: own !== undefined }))

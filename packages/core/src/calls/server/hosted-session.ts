@@ -19,8 +19,6 @@ export interface HostedCall extends ScheduledCall {
   readonly head: CallHead;
   readonly kind: CallKind | undefined;
   readonly phase: CallPhase;
-  /** The position of a stream that has changes which are not committed. */
-  readonly uncommittedAt: number | undefined;
   /** The calls before it have ended. */
   onTurn(nowMs: number): void;
   /** Another call is about to tell of its commit. */
@@ -143,12 +141,6 @@ export class HostedSession implements HeldSession {
 
   onDefaultsHeld(): void {
     this.#owesDefaults = false;
-  }
-
-  /** Where the streams are that will commit changes. What they make of a call's commit depends on that. */
-  positionsBeside(call: HostedCall): number[] {
-    if (!this.hasStreams) return [];
-    return [...this.#calls].flatMap((other) => (other === call ? [] : (other.uncommittedAt ?? [])));
   }
 
   /** Starts what may run now. */

@@ -125,8 +125,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.#work.progress.position.start;
   }
 
-  get uncommittedAt(): number | undefined {
-    return this.#work.uncommittedAt;
+  get mayBegin(): boolean {
+    return this.#work.mayBegin;
   }
 
   get #sizeBytes(): number {
@@ -215,6 +215,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const failure = progress.failureOfInnerCall();
     if (failure !== undefined) this.abandon(failure); // which cancels the inner call before it is sent
     return { key: identity.key(false), place: progress.position.placeOf(digest) };
+  }
+
+  onSortedInput(): void {
+    if (!this.#isOver) this.#work.onSortedInput();
   }
 
   countInnerEffects(calls: number): void {

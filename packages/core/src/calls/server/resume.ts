@@ -25,6 +25,8 @@ export interface Resume {
   readonly own?: readonly (readonly [name: string, fingerprint: string])[] | undefined;
   /** Fields that other calls have changed since the stream began, or since its checkpoint. */
   readonly others?: readonly string[] | undefined;
+  /** A fingerprint of where its reader was at each of those commits, since its own changes may depend on that. */
+  readonly beside?: string | undefined;
   /** There were too many fields to list. */
   readonly isIncomplete?: boolean | undefined;
   /** Inner calls that were made before the first item, and never since. */

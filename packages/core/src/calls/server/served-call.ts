@@ -25,6 +25,8 @@ export interface ServedCall {
   readonly upload: string | undefined;
   /** Items that this run may leave out. With a checkpoint it has to. */
   readonly received: number;
+  /** If false, a stream waits for {@link RunningCall.onCredit} before it runs to its first item. */
+  readonly mayBegin: boolean;
   /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
   continues(): void;
   /**
@@ -45,6 +47,8 @@ export interface ServedCall {
    * @param digest tells that call from others
    */
   innerKey(digest: string): { readonly key: string; readonly place: string };
+  /** The input of such a call has its properties in another order than its key. */
+  onSortedInput(): void;
   /** Counts the calls to other services that are not known to be reads. */
   countInnerEffects(calls: number): void;
   /** The handler has taken this many parts of an upload, and wants more. */

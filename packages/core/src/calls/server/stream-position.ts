@@ -36,10 +36,12 @@ export class StreamPosition {
   readonly #prologue: Set<string>;
   /** The last run has said nothing of it. So its server was of version 2, and gave all inner calls the empty place. */
   readonly #isPrologueUnknown: boolean;
+  /** A run from the start gives all its inner calls the empty place, as version 2 does. */
+  readonly #keepsOldKeys: boolean;
   /** No item has been yielded in this run. */
   #isAtStart = true;
 
-  constructor(delivered: Delivered, { checkpoint, own, prologue }: Resume) {
+  constructor(delivered: Delivered, { checkpoint, own, prologue }: Resume, keepsOldKeys: boolean) {
     // After a single item, nothing tells what the first run did for that item from what it does once for all. So it begins again.
     const beginsAgain = delivered.count === 1 && (own !== undefined || (prologue?.length ?? 0) > 0);
     this.delivered = delivered;
@@ -49,7 +51,8 @@ export class StreamPosition {
     this.#items = ItemChecksum.behind(checkpoint?.items ?? 0, checkpoint?.checksum);
     this.#step = checkpoint?.step ?? 0;
     this.#prologue = new Set(this.start === 0 ? [] : prologue);
-    this.#isPrologueUnknown = prologue === undefined;
+    this.#isPrologueUnknown = prologue === undefined || keepsOldKeys;
+    this.#keepsOldKeys = keepsOldKeys;
   }
 
   get count(): number {
@@ -126,7 +129,7 @@ export class StreamPosition {
   placeOf(digest: string): string {
     const name = digest.slice(0, nameLength);
     if (this.#hasCheckpoint) return `${this.count}.${this.#step}`;
-    if (!this.#isContinuing) return '';
+    if (!this.#isContinuing || (this.#keepsOldKeys && !this.#hasSkipped)) return '';
     const prologue = this.#prologue;
     if (this.count === 0 || (this.#isAtStart && this.#isPrologueUnknown)) {
       if (prologue.size < maxPrologue) prologue.add(name);
