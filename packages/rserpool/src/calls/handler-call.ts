@@ -161,8 +161,9 @@ export class HandlerCall implements RunningCall, ParentCall {
     const hasBegun = served.beginStream(isPaced);
     if (this.#hasReadReceived) served.continues();
     const waits = hasBegun && !served.mayBegin;
-    if (waits) await this.#credit();
+    while (waits && !served.mayBegin && !this.#isCancelled) await this.#credit();
     if (!hasBegun || (waits && this.#isCancelled)) {
+      served.continues();
       await items[Symbol.asyncIterator]().return?.();
       return;
     }

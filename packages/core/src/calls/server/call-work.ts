@@ -88,7 +88,8 @@ export class CallWork {
 
   /** Whether a stream may run to its first item. One that leaves items out is where its reader is, and waits like one at a `yield`. */
   get mayBegin(): boolean {
-    return this.#progress?.position.hasSkipped !== true || this.hasCredit;
+    const position = this.#progress?.position;
+    return position?.skips !== true || this.#items?.hasCredit(position.start, this.#taken) !== false;
   }
 
   get #hasOutsideEffect(): boolean {
@@ -180,6 +181,7 @@ export class CallWork {
   onCancel(): void {
     const { id, key } = this.#call.head;
     if (this.#items === undefined || key === undefined || this.#session.history === undefined) return;
+    this.#taken = Infinity;
     this.#isLeft = this.#hasOutsideEffect;
     const history = this.#isLeft ? this.#record('result') : undefined;
     this.#session.answer('progress', id, undefined, { history, cancelled: true });
@@ -267,7 +269,9 @@ export class CallWork {
     // How far a stream has run ahead when its reader leaves is chance, so that counts only if the state shows it.
     const counts = this.#items?.isPaced === true || this.#changes > 0 || this.hasCheckpoint;
     const items = counts ? progress.position.reached.count : 0;
-    const event = [outcome, checkpoints ?? 0, items, progress.resume.beside ?? ''];
+    // A reader that leaves at the last item spares the handler what stands behind its loop.
+    const isLeft = this.#items?.isPaced === true && this.#taken === Infinity;
+    const event = [outcome, isLeft, checkpoints ?? 0, items, progress.resume.beside ?? ''];
     const entry = this.identity.record(event, progress.resume.entry);
     progress.note({ entry });
     return entry[1];

@@ -34,8 +34,8 @@ export class StreamPosition {
   /** As in {@link Checkpoint}. */
   #step = 0;
   readonly #prologue: Set<string>;
-  /** The last run has said nothing of it. So its server was of version 2, and gave all inner calls the empty place. */
-  readonly #isPrologueUnknown: boolean;
+  /** The last run has said that it follows `start`. A server of version 2 says nothing, and gives all inner calls the empty place. */
+  readonly #didContinue: boolean;
   /** A run from the start gives all its inner calls the empty place, as version 2 does. */
   readonly #keepsOldKeys: boolean;
   /** No item has been yielded in this run. */
@@ -51,7 +51,7 @@ export class StreamPosition {
     this.#items = ItemChecksum.behind(checkpoint?.items ?? 0, checkpoint?.checksum);
     this.#step = checkpoint?.step ?? 0;
     this.#prologue = new Set(this.start === 0 ? [] : prologue);
-    this.#isPrologueUnknown = prologue === undefined || keepsOldKeys;
+    this.#didContinue = prologue !== undefined;
     this.#keepsOldKeys = keepsOldKeys;
   }
 
@@ -85,6 +85,11 @@ export class StreamPosition {
   /** It has left out items whose changes were never committed. */
   get hasSkipped(): boolean {
     return this.#hasSkipped;
+  }
+
+  /** It has left items out, or will if it does as the last run did. */
+  get skips(): boolean {
+    return this.#hasSkipped || (this.#didContinue && this.start > 0 && !this.#hasCheckpoint);
   }
 
   /** As {@link Resume} has it. */
@@ -131,7 +136,7 @@ export class StreamPosition {
     if (this.#hasCheckpoint) return `${this.count}.${this.#step}`;
     if (!this.#isContinuing || (this.#keepsOldKeys && !this.#hasSkipped)) return '';
     const prologue = this.#prologue;
-    if (this.count === 0 || (this.#isAtStart && this.#isPrologueUnknown)) {
+    if (this.count === 0 || (this.#isAtStart && (!this.#didContinue || this.#keepsOldKeys))) {
       if (prologue.size < maxPrologue) prologue.add(name);
       return '';
     }
