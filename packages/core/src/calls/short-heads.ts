@@ -18,15 +18,13 @@ export function shortMessage(
 ): Message | undefined {
   if (typeof value === 'object') return undefined;
   if (head.type === 'result' && (head.effect ?? head.history) === undefined)
-    return messageOf([shortType.result, head.id, head.state], [cookie, bytesOf(value)]);
+    return writer.begin(shortType.result).number(head.id).number(head.state).bytes(cookie).end(value);
   if (head.type !== 'call' || !isOrdinary(head)) return undefined;
   const { id, session = 0, at = 0, left = 0, firm, whole, sorted, method, key } = head;
   const flags =
     (firm === true ? flag.firm : 0) | (whole === true ? flag.whole : 0) | (sorted === true ? flag.sorted : 0);
-  return messageOf(
-    [shortType.call, id, session, at, left, flags],
-    [bytesOf(method), bytesOf(key), bytesOf(value)],
-  );
+  writer.begin(shortType.call).number(id).number(session).number(at).number(left).number(flags);
+  return writer.text(method).text(key).end(value);
 }
 
 function isOrdinary({ attempt, received, taken, left, meta, repeats, upload, resume }: CallHead): boolean {
@@ -38,34 +36,65 @@ function isOrdinary({ attempt, received, taken, left, meta, repeats, upload, res
   );
 }
 
-function bytesOf(text: string | undefined): Uint8Array | undefined {
-  return text === undefined ? undefined : encodeUtf8(text);
-}
+/** Gathers the head of one message at a time in a buffer that it keeps, so that only the message itself is allocated. */
+class Writer {
+  #buffer = new Uint8Array(256);
+  #at = 0;
 
-function messageOf(numbers: readonly number[], parts: readonly (Uint8Array | undefined)[]): Message {
-  let sizeBytes = 0;
-  for (const number of numbers) sizeBytes += sizeOf(number);
-  for (const part of parts) sizeBytes += part === undefined ? 1 : sizeOf(part.length) + part.length;
-  const data = allocate(sizeBytes);
-  let at = 0;
-  for (const number of numbers) at = write(data, at, number);
-  for (const part of parts) {
-    at = write(data, at, part?.length ?? 0);
-    if (part === undefined) continue;
-    data.set(part, at);
-    at += part.length;
+  begin(type: number): this {
+    this.#at = 0;
+    return this.number(type);
   }
-  return { payloadProtocolId: PayloadProtocol.unspecified, streamId: 0, data };
+
+  number(number: number): this {
+    this.#reserve(8);
+    for (; number >= 128; number = Math.floor(number / 128)) this.#buffer[this.#at++] = 128 + (number % 128);
+    this.#buffer[this.#at++] = number;
+    return this;
+  }
+
+  bytes(bytes: Uint8Array | undefined): this {
+    this.number(bytes?.length ?? 0);
+    if (bytes === undefined) return this;
+    this.#reserve(bytes.length);
+    this.#buffer.set(bytes, this.#at);
+    this.#at += bytes.length;
+    return this;
+  }
+
+  text(text = ''): this {
+    if (!isShortAscii(text)) return this.bytes(encodeUtf8(text));
+    this.number(text.length).#reserve(text.length);
+    for (let index = 0; index < text.length; index++) this.#buffer[this.#at++] = text.charCodeAt(index);
+    return this;
+  }
+
+  /** A long value is copied only once. */
+  end(value = ''): Message {
+    const long = isShortAscii(value) ? undefined : encodeUtf8(value);
+    if (long === undefined) this.text(value);
+    else this.number(long.length);
+    const data = allocate(this.#at + (long?.length ?? 0));
+    if (this.#at > 128) data.set(this.#buffer.subarray(0, this.#at));
+    else for (let at = 0; at < this.#at; at++) data[at] = this.#buffer[at] ?? 0;
+    if (long !== undefined) data.set(long, this.#at);
+    return { payloadProtocolId: PayloadProtocol.unspecified, streamId: 0, data };
+  }
+
+  #reserve(sizeBytes: number): void {
+    if (this.#at + sizeBytes <= this.#buffer.length) return;
+    const larger = new Uint8Array(2 * (this.#at + sizeBytes));
+    larger.set(this.#buffer);
+    this.#buffer = larger;
+  }
 }
 
-function sizeOf(number: number): number {
-  return number < 128 ? 1 : 1 + sizeOf(Math.floor(number / 128));
-}
+const writer = new Writer();
 
-/** @returns where the number ends */
-function write(data: Uint8Array, at: number, number: number): number {
-  data[at] = number < 128 ? number : 128 + (number % 128);
-  return number < 128 ? at + 1 : write(data, at + 1, Math.floor(number / 128));
+function isShortAscii(text: string): boolean {
+  if (text.length > 64) return false;
+  for (let index = 0; index < text.length; index++) if (text.charCodeAt(index) > 127) return false;
+  return true;
 }
 
 /** Its methods throw for a message that is cut off. */

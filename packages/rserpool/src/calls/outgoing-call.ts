@@ -161,7 +161,10 @@ export class OutgoingCall implements CallObserver {
   #receive(outcome: CallOutcome): CallOutcome {
     const { receive } = this.#request.target.pool.rules;
     try {
-      if ('result' in outcome) return { result: receive(outcome.result, 'result') };
+      if ('result' in outcome) {
+        const result = receive(outcome.result, 'result');
+        return result === outcome.result ? outcome : { result };
+      }
       if (!('failure' in outcome)) return outcome;
       return { ...outcome, failure: { ...outcome.failure, data: receive(outcome.failure.data, 'data') } };
     } catch (thrown) {

@@ -37,6 +37,11 @@ export class CallQueue {
     return this.#calls.find(({ phase }) => phase !== 'streaming')?.phase === 'sent';
   }
 
+  withId(id: number): PendingCall | undefined {
+    for (const call of this.#calls) if (call.id === id) return call;
+    return undefined;
+  }
+
   add(call: PendingCall): void {
     this.#calls.push(call);
   }

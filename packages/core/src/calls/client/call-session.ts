@@ -299,7 +299,7 @@ export class CallSession implements CallOwner {
 
   #take(answer: Received<Answer>): void {
     const { head, value, cookie } = answer;
-    const call = this.#calls.all.find(({ id }) => id === head.id);
+    const call = this.#calls.withId(head.id);
     if (call === undefined || call.phase === 'queued') return;
     this.#search = undefined;
     if (head.resume !== undefined) call.onResume(head.resume);

@@ -155,7 +155,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   start(): void {
     const handsOver = this.#session.owesDefaults && this.method !== sealMethod;
     this.#startedAtMs = this.#link.options.host.nowMs();
-    this.#enter(handsOver ? 'starting' : 'running');
+    this.#enter(handsOver ? 'starting' : 'running', this.#startedAtMs);
     if (handsOver) this.#session.answer('progress', this.head.id, undefined, { commit: 'defaults' });
     else this.#run();
   }
@@ -317,9 +317,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   /** Gives back the room that the last phase took. */
-  #enter(phase: CallPhase): void {
+  #enter(phase: CallPhase, nowMs = this.#link.options.host.nowMs()): void {
     const link = this.#link;
-    const { scheduler, host } = link.options;
+    const { scheduler } = link.options;
     const last = this.#phase;
     this.#phase = phase;
     if (phase === 'over') {
@@ -327,11 +327,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.#work.stop();
     }
     if (last === 'streaming') scheduler.removeStream();
-    if (last === 'running' || last === 'starting')
-      scheduler.finish(this.method, host.nowMs() - this.#startedAtMs);
+    if (last === 'running' || last === 'starting') scheduler.finish(this.method, nowMs - this.#startedAtMs);
     if (last !== 'waiting') return;
     scheduler.remove(this);
-    link.onWaited(this.#sizeBytes, host.nowMs() - this.#readAtMs);
+    link.onWaited(this.#sizeBytes, nowMs - this.#readAtMs);
   }
 
   #encode(value: unknown, name: string): EncodedValue {
