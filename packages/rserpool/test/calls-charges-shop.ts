@@ -69,16 +69,11 @@ abstract class Cart {
     this.stepsDone = 0;
   }
 
-  /** It reads `received` before it returns its stream. Otherwise a second run would be one item ahead of its reader at first. */
-  words(plan: StreamPlan, call: ShopCall): AsyncGenerator<string> {
-    return this.#wordsFrom(plan.style === 'repeats' ? 0 : call.received, plan, call);
-  }
-
-  async *#wordsFrom(
-    first: number,
+  async *words(
     { style, items, change, charges, hasFee }: StreamPlan,
     call: ShopCall,
   ): AsyncGenerator<string> {
+    const first = style === 'repeats' ? 0 : call.received;
     if (typeof style === 'number') await call.checkpoint();
     else if (hasFee) await call.context.charge(call, { fee: this.id }, 'fee');
     for (let item = first; item < items; item++) {
@@ -171,6 +166,7 @@ export class LocalCart {
     const before = structuredClone(cart);
     let committed = before;
     let [effects, items, checkpoints, hasFailed] = [0, 0, 0, false];
+    let isLeft = method === 'words';
     const context: Outside = {
       charge: (_, inner, place) => Promise.resolve().then(() => enter(place, inner)),
       quote: () => Promise.resolve(),
@@ -190,8 +186,9 @@ export class LocalCart {
           items++;
           yield item;
         }
+      isLeft = false;
     } catch (thrown) {
-      hasFailed = true;
+      [isLeft, hasFailed] = [false, true];
       Object.assign(cart, committed);
       throw thrown;
     } finally {
@@ -200,7 +197,7 @@ export class LocalCart {
         method === 'raise' ||
         textOf(before) !== textOf(Object.assign(structuredClone(cart), { price: before.price }));
       if (hasChanged || effects + checkpoints > 0)
-        this.#history.push([method, textOf(input), items, hasFailed && checkpoints]);
+        this.#history.push([method, textOf(input), items, isLeft, hasFailed && checkpoints]);
     }
   }
 }
