@@ -17,8 +17,11 @@ export class FieldWatch {
     return this.#first.get(name);
   }
 
-  /** Watches a field from now on. One that has been read stays so. */
-  add(name: string): void {
+  /**
+   * Watches a field from now on. One that has been read stays so.
+   * @param evenIfAbsent `name in object` then becomes true. Default: an absent field counts as read.
+   */
+  add(name: string, evenIfAbsent = false): void {
     if (this.#untouched.has(name) || this.#first.get(name) === 'read') return;
     const object = this.#object;
     const own = Object.getOwnPropertyDescriptor(object, name);
@@ -33,7 +36,10 @@ export class FieldWatch {
       Reflect.set(object, name, value); // a newer class may have a setter
     };
     this.#first.delete(name);
-    if (Reflect.defineProperty(object, name, { get, set, configurable: true, enumerable: own !== undefined }))
+    if (own === undefined && !evenIfAbsent) this.#first.set(name, 'read');
+    else if (
+      Reflect.defineProperty(object, name, { get, set, configurable: true, enumerable: own !== undefined })
+    )
       this.#untouched.set(name, { get, own });
     else this.#first.set(name, 'read'); // the object is sealed
   }
@@ -57,7 +63,7 @@ export class FieldWatch {
     try {
       return act();
     } finally {
-      for (const name of names) if (!this.#first.has(name)) this.add(name);
+      for (const name of names) if (!this.#first.has(name)) this.add(name, true);
     }
   }
 }

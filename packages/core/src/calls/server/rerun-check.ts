@@ -34,14 +34,16 @@ export class RerunCheck {
 
   constructor(
     object: object,
-    { own, others = [], isIncomplete }: Resume,
+    { own, others = [], isIncomplete, prologue }: Resume,
     fingerprint: (text: string) => string,
   ) {
     this.watch = new FieldWatch(object);
     this.#lacking = new Map(own);
     this.#isIncomplete = isIncomplete === true;
     this.#fingerprint = fingerprint;
-    for (const name of this.#lacking.keys()) this.watch.add(name);
+    // A run that repeats its items has to find the object just as the first one did.
+    const willSkip = prologue !== undefined;
+    for (const name of this.#lacking.keys()) this.watch.add(name, willSkip);
     this.onOthers(others);
   }
 
