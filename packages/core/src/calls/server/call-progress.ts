@@ -40,7 +40,7 @@ export class CallProgress {
 
   constructor({ method, delivered, resume: last, state, history, keepsOldKeys }: ProgressParts) {
     const { checkpoint, effect, entry, beside } = last;
-    // Behind what the reader has, all that the last run did is done anew.
+    // If the reader has nothing beyond the checkpoint, this run does anew all that the last one has not committed.
     const isAnew = delivered.count <= (checkpoint?.items ?? 0);
     const resume = isAnew ? { checkpoint, effect, entry, beside } : last;
     this.position = new StreamPosition(delivered, resume, keepsOldKeys);
@@ -67,6 +67,11 @@ export class CallProgress {
   /** Fields of the object may be accessors, so no other call can use it. */
   get isRerun(): boolean {
     return this.#check !== undefined;
+  }
+
+  /** The checkpoint covers an item that the reader lacks: it came when the reader had cancelled the call, which a hook now tries again. */
+  get #hasGap(): boolean {
+    return this.position.start > this.position.delivered.count;
   }
 
   /** @returns the text for the client, if that has another */
@@ -106,7 +111,7 @@ export class CallProgress {
   onItem(item: EncodedValue, isPaced: boolean): boolean | CallFailure {
     const { position } = this;
     const kind = position.add(item);
-    if (kind === 'diverged') return diverged(this.#method, position.delivered.count);
+    if (kind === 'diverged' || this.#hasGap) return diverged(this.#method, position.delivered.count);
     const looks = isPaced || position.isContinuing || this.#check !== undefined;
     const own = looks && this.#state !== undefined ? this.#state.changes() : noFields;
     const failure = this.#failureAt(false, own ?? noFields);
@@ -122,7 +127,8 @@ export class CallProgress {
   /** @returns why the run must not commit */
   failureToCommit(isEnd: boolean): CallFailure | undefined {
     const { position } = this;
-    if (isEnd && !position.hasCaughtUp) return diverged(this.#method, position.delivered.count);
+    if ((isEnd && !position.hasCaughtUp) || this.#hasGap)
+      return diverged(this.#method, position.delivered.count);
     return this.#check && this.#failureAt(true, this.#state?.changes() ?? noFields);
   }
 

@@ -68,8 +68,7 @@ export class CallWork {
   }
 
   get progress(): CallProgress {
-    const { received: count, checksum, resume } = this.#call.head;
-    return this.#progress ?? this.#track({ count, checksum }, resume === undefined ? {} : readResume(resume));
+    return this.#progress ?? this.#trackFromHead();
   }
 
   get isKeyUsed(): boolean {
@@ -104,7 +103,7 @@ export class CallWork {
   begin(): object {
     const { received, resume } = this.#call.head;
     const object = this.#read();
-    if (received > 0 || resume !== undefined) this.#progress = this.progress; // it watches the object from the start
+    if (received > 0 || resume !== undefined) this.#trackFromHead(); // it watches the object from the start
     return object;
   }
 
@@ -226,6 +225,11 @@ export class CallWork {
     const { kept } = this.#session;
     this.#state = kept && new WorkingState(kept, this.#call.kind === 'snapshot' ? kept.copy() : kept.read());
     return this.#state?.object ?? {};
+  }
+
+  #trackFromHead(): CallProgress {
+    const { received: count, checksum, resume } = this.#call.head;
+    return this.#track({ count, checksum }, resume === undefined ? {} : readResume(resume));
   }
 
   #track(delivered: Delivered, resume: Resume): CallProgress {
