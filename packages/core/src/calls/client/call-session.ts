@@ -1,3 +1,4 @@
+// Longer than most files, because it is one state machine: its invariants can only be checked in one place.
 import { TransportError } from '../../port/transport-error.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures, failureOf } from '../call-failures.ts';
