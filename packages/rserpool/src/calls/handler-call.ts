@@ -160,9 +160,7 @@ export class HandlerCall implements RunningCall, ParentCall {
     const served = this.#served;
     const hasBegun = served.beginStream(isPaced);
     if (this.#hasReadReceived) served.continues();
-    const waits = hasBegun && !served.mayBegin;
-    while (waits && !served.mayBegin && !this.#isCancelled) await this.#credit();
-    if (!hasBegun || (waits && this.#isCancelled)) {
+    if (!hasBegun || !(served.mayBegin || (await this.#readerAsks()))) {
       served.continues();
       await items[Symbol.asyncIterator]().return?.();
       return;
@@ -212,6 +210,12 @@ export class HandlerCall implements RunningCall, ParentCall {
       throw (this.#stop ??= Object.assign(new Error('nobody waits for the call any more'), {
         name: 'AbortError',
       }));
+  }
+
+  /** @returns false if it has left instead */
+  async #readerAsks(): Promise<boolean> {
+    while (!this.#served.mayBegin && !this.#isCancelled) await this.#credit();
+    return !this.#isCancelled;
   }
 
   async #credit(): Promise<void> {
