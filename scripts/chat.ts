@@ -10,8 +10,8 @@ import type { Page } from 'playwright-core';
 import type { ServerHook } from 'rserpool';
 import { startSite } from '../examples/chat/site.ts';
 
-/** Only ends what hangs: CI gives this script the CPU time that others leave. */
-const limitMs = 20 * 60_000;
+/** Only ends what hangs. */
+const limitMs = 10 * 60_000;
 const wordsPerAnswer = 40;
 /** Of an answer, these have arrived when the event comes. */
 const wordsBefore = 15;

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** Only ends what hangs: CI gives this script the CPU time that others leave. */
-const limitMs = 40 * 60_000;
+/** Only ends what hangs. */
+const limitMs = 10 * 60_000;
 const root = fileURLToPath(new URL('..', import.meta.url));
 const source = join(root, 'scripts/frameworks/project');
 const all = readdirSync(join(source, 'checks')).map((file) => basename(file, '.js'));
