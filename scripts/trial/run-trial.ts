@@ -112,13 +112,15 @@ async function conduct(
         const after = await member.memory();
         if (before === undefined) return undefined;
         memory[member.name] = [before, after];
-        return growthProblems(member.name, before, after)[0];
+        const { descriptors } = site.of('registrar').includes(member) ? before : after;
+        return growthProblems(member.name, before, { ...after, descriptors })[0];
       },
       2_000,
       30_000,
     ).catch(complain),
   );
   await Promise.all(shrunk);
+  await until(() => descriptorsOfRegistrars(site, memory), 2_000, 30_000).catch(complain);
   for (const roles of [['client', 'ping'], ['server'], ['registrar']] as const)
     await Promise.all(roles.flatMap((role) => site.of(role)).map((member) => member.end()));
   const receipts = reportsOf(journal.history, 'receipt').map(({ key, cents }) => [key, cents] as const);
@@ -129,6 +131,21 @@ async function conduct(
   ];
   for (const problem of problems) journal.problem(problem);
   journal.note('all processes have ended');
+}
+
+/** A registrar has a socket for each process whose home it is. Faults move those to other registrars, so only the sum stays. */
+async function descriptorsOfRegistrars(
+  site: Site,
+  memory: Record<string, Memory[]>,
+): Promise<string | undefined> {
+  const registrars = site.of('registrar');
+  const sumOf = (readings: readonly (Memory | undefined)[]): Memory => ({
+    ...{ heapBytes: 0, bufferBytes: 0, residentBytes: 0 },
+    descriptors: readings.reduce((sum, reading) => sum + (reading?.descriptors ?? 0), 0),
+  });
+  const before = sumOf(registrars.map(({ name }) => memory[name]?.[0]));
+  const after = sumOf(await Promise.all(registrars.map((registrar) => registrar.memory())));
+  return growthProblems('all registrars', before, after)[0];
 }
 
 /** Only the carts may charge. */
