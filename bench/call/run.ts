@@ -1,11 +1,14 @@
 // Calls: their CPU time beside other systems, many sessions, and overload.
-//   npx tsc -b packages && npx tsx bench/call/run.ts [costs] [sessions] [overload] [--short] [--sessions 1000000] [--only REGEXP]
-// NATS and Redis need Debian's nats-server and redis-server. Except with --short, releases 1cb8fd47 and 6cb51ea1 are built from git and measured too.
+//   npm run build && npx tsx bench/call/run.ts [payloads] [tokens] [sessions] [overload] [--short] [--sessions 1000000]
+// `--only REGEXP` chooses the systems of the first two parts, and `--loads REGEXP` their lines, such as 'tiny, 20'.
+// NATS and Redis need Debian's nats-server and redis-server. Except with --short, release 1cb8fd47 is built from git and measured too.
 import { parseArgs } from 'node:util';
 import { Registrar } from 'rserpool';
 import { compareCosts } from './costs.ts';
+import type { Comparison } from './costs.ts';
 import { manySessions } from './many-sessions.ts';
 import { overload } from './overload.ts';
+import type { Shape } from './shapes.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -13,11 +16,37 @@ const { values, positionals } = parseArgs({
     short: { type: 'boolean', default: false },
     sessions: { type: 'string' },
     only: { type: 'string' },
+    loads: { type: 'string', default: '' },
+    rounds: { type: 'string', default: '7' },
   },
 });
-const { short: isShort, sessions = isShort ? 400 : 100_000, only = isShort ? 'resume|Redis' : '' } = values;
+const {
+  short: isShort,
+  sessions = isShort ? 400 : 100_000,
+  only = isShort ? 'tls|token|redis' : '',
+} = values;
 const wants = (part: string): boolean => positionals.length === 0 || positionals.includes(part);
 const print = (result: object): void => console.log(JSON.stringify({ bench: 'call', ...result }));
+
+const loadsOf = (shape: Shape, ...atOnce: number[]) => atOnce.map((each) => ({ shape, atOnce: each }));
+const comparisons: Record<string, Comparison> = {
+  payloads: {
+    systems: ['default', 'tcp', 'tls', 'release 0.2', 'moleculer', 'grpc', 'nats'],
+    baselines: ['moleculer', 'grpc'],
+    loads: [
+      ...loadsOf('tiny', 20, 1),
+      ...loadsOf('list 2 kB', 20, 1),
+      ...loadsOf('list 100 kB', 4, 1),
+      ...loadsOf('text 500 kB', 1),
+      ...loadsOf('cart of 50', 20, 1),
+    ],
+  },
+  tokens: {
+    systems: ['default', 'token', 'redis'],
+    baselines: ['redis'],
+    loads: [...loadsOf('counter', 50, 1), ...loadsOf('cart of 50', 50, 1)],
+  },
+};
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
 if (wants('sessions')) print(await manySessions(registrar.asapAddress, Number(sessions)));
@@ -27,4 +56,14 @@ if (wants('overload')) {
   for (const result of await Promise.all(results)) print(result);
 }
 await registrar.stop();
-if (wants('costs')) await compareCosts(new RegExp(only), isShort, print);
+
+const timing = isShort
+  ? { warmUpMs: 10, rounds: 1, roundMs: 10 }
+  : { warmUpMs: 1_500, rounds: Number(values.rounds), roundMs: 350 };
+for (const [part, { systems, baselines, loads }] of Object.entries(comparisons)) {
+  const chosen = {
+    systems: systems.filter((name) => new RegExp(only).test(name)),
+    loads: loads.filter(({ shape, atOnce }) => new RegExp(values.loads).test(`${shape}, ${atOnce}`)),
+  };
+  if (wants(part)) await compareCosts({ ...chosen, baselines }, timing, print);
+}

@@ -1,0 +1,105 @@
+// Other systems of RPC. All send JSON, and none encrypts it.
+import { Server, ServerCredentials, credentials, makeGenericClientConstructor } from '@grpc/grpc-js';
+import type { ServiceDefinition, UntypedHandleCall } from '@grpc/grpc-js';
+import { freePorts } from '@rserpool/testkit';
+import { ServiceBroker } from 'moleculer';
+import type { Context } from 'moleculer';
+import { JSONCodec, connect as connectToNats } from 'nats';
+import { answer, withStateAlong } from './shapes.ts';
+import type { Request, System } from './shapes.ts';
+
+function brokerOf(nodeID: string, urls: readonly string[]): ServiceBroker {
+  const options = { udpDiscovery: false, useHostname: false, gossipPeriod: 1, urls };
+  return new ServiceBroker({
+    nodeID,
+    logLevel: 'error',
+    requestTimeout: 10_000,
+    transporter: { type: 'TCP', options },
+  });
+}
+
+/** Over its own TCP transporter, without a broker in between. */
+const moleculer: System = {
+  async serve(address) {
+    const [port = 0] = await freePorts(1);
+    const urls = [`${address}/server`, `127.0.0.1:${port}/client`];
+    const broker = brokerOf('server', urls);
+    broker.createService({
+      name: 'shop',
+      actions: { answer: ({ params }: Context<Request>) => answer(params) },
+    });
+    await broker.start();
+    return urls.join();
+  },
+  async connect(urls) {
+    const broker = brokerOf('client', urls.split(','));
+    await broker.start();
+    await broker.waitForServices('shop', 30_000, 100);
+    return withStateAlong((request) => broker.call('shop.answer', request));
+  },
+};
+
+const toJson = (value: unknown): Buffer => Buffer.from(JSON.stringify(value));
+const fromJson = (data: Buffer): unknown => JSON.parse(data.toString());
+const method = {
+  ...{ path: '/shop/answer', requestStream: false, responseStream: false },
+  ...{
+    requestSerialize: toJson,
+    requestDeserialize: fromJson,
+    responseSerialize: toJson,
+    responseDeserialize: fromJson,
+  },
+};
+const definition: ServiceDefinition = { answer: method };
+
+const grpc: System = {
+  async serve() {
+    const server = new Server();
+    const handle: UntypedHandleCall = (
+      call: { request: Request },
+      respond: (error: null, value: unknown) => void,
+    ) => respond(null, answer(call.request));
+    server.addService(definition, { answer: handle });
+    const port = await new Promise<number>((resolve, reject) =>
+      server.bindAsync('127.0.0.1:0', ServerCredentials.createInsecure(), (error, bound) =>
+        error === null ? resolve(bound) : reject(error),
+      ),
+    );
+    return `127.0.0.1:${port}`;
+  },
+  connect(address) {
+    const Shop = makeGenericClientConstructor(definition, 'shop');
+    const shop = new Shop(address, credentials.createInsecure());
+    const call = (request: Request): Promise<unknown> =>
+      new Promise((resolve, reject) =>
+        shop.makeUnaryRequest(method.path, toJson, fromJson, request, (error, value) =>
+          error === null ? resolve(value) : reject(error),
+        ),
+      );
+    return Promise.resolve(withStateAlong(call));
+  },
+};
+
+const json = JSONCodec();
+
+/** Every message passes through nats-server. */
+const nats: System = {
+  daemon: ['nats-server', '--addr', '127.0.0.1'],
+  async serve(address) {
+    const connection = await connectToNats({ servers: address, waitOnFirstConnect: true });
+    connection.subscribe('shop.answer', {
+      callback: (_, message) => message.respond(json.encode(answer(json.decode(message.data) as Request))),
+    });
+    await connection.flush();
+    return address;
+  },
+  async connect(address) {
+    const connection = await connectToNats({ servers: address, waitOnFirstConnect: true });
+    return withStateAlong(async (request) => {
+      const { data } = await connection.request('shop.answer', json.encode(request), { timeout: 10_000 });
+      return json.decode(data);
+    });
+  },
+};
+
+export const peers = { moleculer, grpc, nats };
