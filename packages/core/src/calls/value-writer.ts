@@ -119,6 +119,7 @@ export class ValueWriter {
     let copy: unknown[] | undefined;
     for (let key = 0; key < items.length; key++) {
       const item = items[key];
+      if (isPlainLeaf(item)) continue;
       const isHole = item === undefined && !(key in items);
       const json = isHole ? this.#note('hole', { parent: place, key }, null) : this.#visit(item, place, key);
       if (json !== item && item !== undefined) (copy ??= items.slice())[key] = json;
@@ -127,18 +128,20 @@ export class ValueWriter {
   }
 
   #visitRecord(record: object, place: Place): unknown {
-    const keys = Object.keys(record);
     const hidden = this.#isState ? hiddenKeyOf(record) : enumerableSymbolOf(record);
     if (hidden !== undefined) throw this.#refusal({ parent: place, key: String(hidden) }, hiddenProperty);
     let copy: Record<string, unknown> | undefined;
     let hasUndefined = false;
-    for (const key of keys) {
+    // In this form of a loop, V8 reads the members without looking up their names.
+    for (const key in record) {
+      if (!Object.prototype.hasOwnProperty.call(record, key)) continue;
       const member = (record as Readonly<Record<string, unknown>>)[key];
+      if (isPlainLeaf(member)) continue;
       hasUndefined ||= member === undefined;
       const json = member === undefined ? undefined : this.#visit(member, place, key);
       if (json !== member) (copy ??= { ...record })[key] = json;
     }
-    return hasUndefined ? this.#note('keys', place, copy ?? record, keys) : (copy ?? record);
+    return hasUndefined ? this.#note('keys', place, copy ?? record, Object.keys(record)) : (copy ?? record);
   }
 
   #note(type: NoteType, step: Step, json: unknown, more?: Path): unknown {
@@ -171,13 +174,19 @@ export function hiddenKeyOf(record: object, except?: ReadonlySet<PropertyKey>): 
     const isData = property?.enumerable === true && 'value' in property;
     if (!isData && except?.has(key) !== true) return key;
   }
-  return Object.getOwnPropertySymbols(record).find((key) => except?.has(key) !== true);
+  for (const key of Object.getOwnPropertySymbols(record)) if (except?.has(key) !== true) return key;
+  return undefined;
 }
 
 function enumerableSymbolOf(record: object): symbol | undefined {
-  return Object.getOwnPropertySymbols(record).find((key) =>
-    Object.prototype.propertyIsEnumerable.call(record, key),
-  );
+  for (const key of Object.getOwnPropertySymbols(record))
+    if (Object.prototype.propertyIsEnumerable.call(record, key)) return key;
+  return undefined;
+}
+
+/** Most members are one of these, and need no visit. */
+function isPlainLeaf(value: unknown): boolean {
+  return typeof value === 'string' || (Number.isFinite(value) && !Object.is(value, -0));
 }
 
 function pathOf(last: Step): Path {
@@ -201,7 +210,9 @@ function needsToJson(value: object): boolean {
 
 /** Not of a subclass. Fake timers replace Date by a class of another name. */
 function isBuiltIn(value: object, name: string): boolean {
-  return classOf(value) === name || value.constructor === globalThis.Date;
+  const { constructor } = value;
+  const isUsual = name === 'Array' && constructor === Array;
+  return isUsual || classOf(value) === name || constructor === globalThis.Date;
 }
 
 /** An instance of a class that has only fields, such as a row of a database, loses nothing but its class. */
