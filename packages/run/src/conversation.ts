@@ -19,7 +19,7 @@ import * as z from 'zod';
  * Each side names its version in its first message, and uses only what the other knows; no version means 1. Unknown members are ignored, so a
  * job that depends on a newer one must not go to an older element. See docs/formats/jobs.md.
  */
-export const formatVersion = 2;
+export const formatVersion = 3;
 
 /** A job ends if its element cannot reach the user for this time, so that a user whose machine is gone keeps no place for ever. */
 export const maxKeepMs = 600_000;
@@ -31,6 +31,9 @@ export const maxKeepMs = 600_000;
 export const timingThatKeeps = (keepMs: number): { readonly heartbeatTimeoutMs: number } => ({
   heartbeatTimeoutMs: 2 * keepMs,
 });
+
+/** Tells a job its number among those that run on its machine, from 1. */
+export const machineSlotVariable = 'RSERPOOL_MACHINE_SLOT';
 
 /** Payload protocol identifier. */
 export const runPpid = 0x52_75_6e_31; // "Run1"
@@ -90,6 +93,10 @@ export const jobRequestSchema = z.object({
   /** A folder on a shared file system, and its inode number as the user sees it. */
   workdir: z.object({ path: z.string(), inode: z.number().optional() }).optional(),
   returns: z.array(relativePath),
+  /** Those of `returns` that have wildcards. */
+  patterns: z.array(z.object({ name: relativePath, glob: relativePath })).optional(),
+  /** A job that fails also returns what it has left of `returns`. */
+  returnsFailed: z.boolean().optional(),
   /** Standard input. */
   stdin: inputFileSchema.optional(),
   variables: z.record(z.string(), z.string()),

@@ -133,6 +133,7 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     retries: values.retries,
     halt: values.halt,
     time: values.time ?? values.timeout,
+    retriesTimeouts: values.time === undefined && values.compatibility === undefined,
     memory: values.memory,
     keepMs: values.keep,
     keepOrder: values.keepOrder,

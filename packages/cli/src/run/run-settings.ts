@@ -133,7 +133,7 @@ const limitSettings = inGroup('Limits', {
     parseHalt,
   ),
   time: time('end a job after this time; with 10m..2h it runs again with twice as much, up to 2 hours'),
-  timeout: time("GNU parallel's name for --time"),
+  timeout: time('the same, but --retries also applies, as in GNU parallel'),
   memory: growing(
     '<size>',
     'kill a job that uses more memory: 500M, or 2G..16G to try again with more',

@@ -21,6 +21,8 @@ export interface Attempt {
   readonly refusal?: string;
   /** The element has said that its machine has failed. */
   readonly isBroken?: boolean;
+  /** It has exceeded a limit, and the next attempt gets no more than it had. */
+  readonly keepsLimits?: boolean;
 }
 
 export function judge({

@@ -5,6 +5,7 @@ import type { Conversation, FileEntry, InputFile, JobRequest } from '../conversa
 import { hashFile, plainPath, sendFile } from '../file-transfer.ts';
 import { listTree } from '../file-tree.ts';
 import type { Job, JobLimits } from '../jobs/job-queue.ts';
+import { hasWildcard } from '../return-patterns.ts';
 import type { Environment } from './environment.ts';
 
 export interface InputOptions {
@@ -61,6 +62,8 @@ export class JobInputs {
       stdin:
         job.stdin === undefined ? undefined : await describeStdin(resolve(directory, job.stdin), version),
       returns: [...job.returns],
+      patterns: job.patterns && [...job.patterns],
+      returnsFailed: true,
       timeMs: job.timeMs,
       memoryBytes: job.memoryBytes,
     };
@@ -109,8 +112,10 @@ async function describeStdin(path: string, version: number): Promise<InputFile> 
 }
 
 /** `> out/a` needs its folder. But a job that makes the folder itself would fail if it were there. */
-function resultFolders({ command, returns }: Job): readonly string[] {
+function resultFolders({ command, returns, patterns = [] }: Job): readonly string[] {
   if (/\b(mkdir|clone|mv|cp -\w*[arR]\w*)\b/.test(command)) return [];
-  const folders = returns.map((path) => posix.dirname(plainPath(path)));
+  const folders = returns
+    .filter((path) => !patterns.some(({ name, glob }) => name === path && hasWildcard(posix.dirname(glob))))
+    .map((path) => posix.dirname(plainPath(path)));
   return folders.filter((folder) => folder !== '.' && command.includes(`${folder}/`));
 }

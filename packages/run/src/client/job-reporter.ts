@@ -98,7 +98,7 @@ export class JobReporter {
     if (outcome !== 'returned') this.#counts.repeated++;
     if (json) this.#later(() => this.#event('repeated', endOf({ job, attempt })));
     else if (outcome !== 'returned') {
-      const again = `runs again${outcome.startsWith('exceeded') ? ' with more' : ''}`;
+      const again = `runs again${outcome.startsWith('exceeded') && attempt.keepsLimits !== true ? ' with more' : ''}`;
       const where = outcome === 'failed' ? ` on ${attempt.host}` : '';
       this.#later(() => this.#tell(`job ${job.seq} ${text}${where}, and ${again}: ${job.command}`));
     }

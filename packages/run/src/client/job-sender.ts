@@ -1,4 +1,4 @@
-import { ConversationEnd, formatVersion } from '../conversation.ts';
+import { ConversationEnd, formatVersion, machineSlotVariable } from '../conversation.ts';
 import type { JobEnd, JobRequest } from '../conversation.ts';
 import { hasCode, messageOf } from '../errors.ts';
 import { isIn, plainPath, receiveFile, wantedPath } from '../file-transfer.ts';
@@ -6,6 +6,7 @@ import { staysIn } from '../file-tree.ts';
 import type { Job, JobLimits } from '../jobs/job-queue.ts';
 import { ownerProof } from '../owner-key.ts';
 import type { JobSigner } from '../permit.ts';
+import { matchesAround } from '../return-patterns.ts';
 import { JobPackages } from '../rsplib/job-packages.ts';
 import { RsplibElement } from '../rsplib/rsplib-element.ts';
 import { judge } from './attempt.ts';
@@ -48,6 +49,8 @@ export class JobSender {
   readonly #newPath: () => string;
   readonly #inputs: JobInputs;
   readonly #packages: JobPackages;
+  /** Older elements take a pattern for a name, which is right until a job shows that it is none. */
+  #needsPatterns = false;
 
   constructor(options: AttemptOptions, scratch: ScratchFolder) {
     const { directory, basefiles, signer } = options;
@@ -87,11 +90,32 @@ export class JobSender {
 
   async #exchange(exchange: Exchange, slot: number): Promise<Ending> {
     const { job, session, tell } = exchange;
-    const { conversation, version, challenge, ownerKey, run } = session;
+    const { version } = session;
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
     const request = this.#options.adaptRequest?.(planned) ?? planned;
-    if (version === 0) return this.#runAtRsplib(exchange, request);
+    const feature = version < 3 ? this.#featureOfVersion3(request) : undefined;
+    if (feature !== undefined) return refused(session.lacks(feature));
+    const ending = await (version === 0
+      ? this.#runAtRsplib(exchange, request)
+      : this.#run(exchange, request));
+    if (version >= 3 || ending.end === undefined) return ending;
+    const { missing } = ending.end;
+    if (request.patterns?.some(({ name }) => missing.includes(name)) !== true) return ending;
+    this.#needsPatterns = true;
+    return refused(session.lacks(patternsFeature));
+  }
+
+  #featureOfVersion3({ command, variables, patterns }: JobRequest): string | undefined {
+    if (patterns !== undefined && this.#needsPatterns) return patternsFeature;
+    // The variables have the exported functions.
+    if ([command, ...Object.values(variables)].some((text) => text.includes(machineSlotVariable)))
+      return machineSlotVariable;
+    return undefined;
+  }
+
+  async #run(exchange: Exchange, request: JobRequest): Promise<Ending> {
+    const { conversation, challenge, ownerKey, run } = exchange.session;
     const text = JSON.stringify(request);
     const proof = ownerKey && ownerProof(ownerKey, challenge, text);
     const signed = this.#options.signer?.sign(text, challenge);
@@ -130,7 +154,11 @@ export class JobSender {
           tell(message.text);
           break;
         case 'ended':
-          return { ...judge(message), end: message, files: await this.#receiveResults(exchange, message) };
+          return {
+            ...judge(message),
+            end: message,
+            files: await this.#receiveResults(session, request, message),
+          };
         case 'broken':
           return {
             outcome: 'lost',
@@ -148,11 +176,15 @@ export class JobSender {
 
   /** Takes only files that the user wants. */
   async #receiveResults(
-    { job: { returns }, session }: Exchange,
+    session: ElementSession,
+    request: JobRequest,
     { files, layout }: JobEnd,
   ): Promise<readonly ReceivedFile[]> {
-    for (const { path } of layout?.folders ?? []) wantedPath(path, returns);
+    const matches = matchesAround(request);
+    const returnsFor = (path: string): readonly string[] => [...request.returns, ...matches(path)];
+    for (const { path } of layout?.folders ?? []) wantedPath(path, returnsFor(path));
     for (const { path, target } of layout?.links ?? []) {
+      const returns = returnsFor(path);
       const link = wantedPath(path, returns);
       if (
         !returns.some((name) => link !== plainPath(name) && isIn(link, name) && staysIn(name, link, target))
@@ -161,13 +193,16 @@ export class JobSender {
     }
     const results: ReceivedFile[] = [];
     for (const file of files) {
-      const result = { ...file, path: wantedPath(file.path, returns), receivedAt: this.#newPath() };
+      const path = wantedPath(file.path, returnsFor(file.path));
+      const result = { ...file, path, receivedAt: this.#newPath() };
       await receiveFile(session.conversation, result.receivedAt, file);
       results.push(result);
     }
     return results;
   }
 }
+
+const patternsFeature = 'patterns in --return';
 
 const refused = (refusal: string): Ending => ({ outcome: 'returned', text: refusal, refusal });
 

@@ -228,7 +228,7 @@ export class PoolRun {
         slot,
         onTaken,
       );
-      await this.#ended(job, attempt, machine);
+      await this.#ended(job, attempt, machine, session);
       if (attempt.refusal !== undefined) return { refusal: attempt.refusal };
       if (attempt.end === undefined || session.version === 0) break; // RSPLIB runs one job in a session
       const turn = await session.nextTurn();
@@ -243,7 +243,7 @@ export class PoolRun {
     this.#nextStartAtMs = performance.now() + (this.#options.delayMs ?? 0);
   }
 
-  async #ended(job: Job, received: Attempt, machine: Machine): Promise<void> {
+  async #ended(job: Job, received: Attempt, machine: Machine, session: ElementSession): Promise<void> {
     if (this.#stop.signal.aborted) return;
     const scene = this.#sceneOf(received, machine);
     const problem =
@@ -252,19 +252,33 @@ export class PoolRun {
         : undefined;
     const attempt: Attempt =
       problem === undefined ? received : { ...received, outcome: 'failed', text: problem };
-    if (this.#queue.ended(job, attempt.outcome, scene) === 'again') {
+    const { timeMs } = this.#queue.limitsOf(job);
+    const verdict = this.#queue.ended(job, attempt.outcome, scene);
+    if (verdict === 'again') {
+      this.#scratch.discard(attempt.files);
       attempt.stdout.discard();
       attempt.stderr.discard();
-      this.#options.onRepeat(job, attempt);
+      const keepsLimits = attempt.outcome === 'exceeded-time' && this.#queue.limitsOf(job).timeMs === timeMs;
+      this.#options.onRepeat(job, { ...attempt, keepsLimits });
       this.#search.resume();
     } else {
       if (this.#queue.isHalted) this.#haltedBy ??= attempt;
       this.#reporting++;
+      if (verdict === 'given-up') await this.#keepFailed(job, attempt, session);
+      this.#scratch.discard(attempt.files);
       if (job.stdin !== undefined) await rm(resolve(this.#options.directory, job.stdin));
       await this.#options.onEnd(job, attempt);
       this.#reporting--;
     }
     this.#finishIfDone();
+  }
+
+  async #keepFailed({ seq, returns }: Job, { files, end }: Attempt, session: ElementSession): Promise<void> {
+    const { version, host } = session;
+    const text = await this.#scratch.keepFailed(seq, files);
+    if (text !== undefined) this.#options.tell(`job ${seq} ${text}`);
+    else if (returns.length > 0 && end !== undefined && version > 0 && version < 3)
+      this.#search.tellOnce(`${host} runs an older rserpool, which does not return the files of failed jobs`);
   }
 
   #sceneOf(

@@ -55,8 +55,10 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
         );
         return false;
       } else {
+        const { timeMs } = queue.limitsOf(job);
         const verdict = queue.ended(job, attempt.outcome);
-        if (verdict === 'again') onRepeat(job, attempt);
+        const keepsLimits = attempt.outcome === 'exceeded-time' && queue.limitsOf(job).timeMs === timeMs;
+        if (verdict === 'again') onRepeat(job, { ...attempt, keepsLimits });
         else {
           await onEnd(job, attempt);
           return verdict === 'accepted';

@@ -1,4 +1,4 @@
-import { accessSync, constants, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -10,6 +10,7 @@ import type { ResultNames } from './result-names.ts';
 /** Waiting for the disk with several files at once is faster, but a process can open only so many. */
 const filesAtOnce = 50;
 const prefix = `.rserpool-run-${hostname()}-`;
+const failedFolder = 'rserpool-failed';
 
 /** A file that a job has left, not yet at its place. */
 export interface ReceivedFile extends Omit<FileEntry, 'sizeBytes'> {
@@ -83,9 +84,36 @@ export class ScratchFolder {
       return undefined;
     } catch (thrown) {
       return `has a result that cannot be stored (${messageOf(thrown)})`;
-    } finally {
-      for (const { receivedAt } of received) rmSync(receivedAt, { force: true });
     }
+  }
+
+  /**
+   * Keeps the files of a job that has failed, where no pattern for results finds them: neither `out-*` nor `find -name '*.png'`.
+   * @returns says where they are, if there are any
+   */
+  async keepFailed(seq: number, received: readonly ReceivedFile[]): Promise<string | undefined> {
+    const files = received.filter(({ receivedAt }) => existsSync(receivedAt)); // `accept` may have placed some
+    const [first] = files;
+    if (first === undefined) return undefined;
+    const folder = join(failedFolder, String(seq));
+    const pathOf = ({ path }: ReceivedFile): string =>
+      join(folder, `${path.replace(/^(\.\.\/)+/, '')}.failed`);
+    try {
+      for (const file of files) {
+        const place = join(this.#directory, pathOf(file));
+        await mkdir(dirname(place), { recursive: true });
+        await move(file, place);
+      }
+    } catch (thrown) {
+      return `has failed, and its files cannot be kept (${messageOf(thrown)})`;
+    }
+    if (files.length === 1) return `has failed, and its file is kept as ${pathOf(first)}`;
+    return `has failed, and its ${files.length} files are kept in ${folder}`;
+  }
+
+  /** Removes the files that have got no place. */
+  discard(received: readonly ReceivedFile[]): void {
+    for (const { receivedAt } of received) rmSync(receivedAt, { force: true });
   }
 
   remove(): void {

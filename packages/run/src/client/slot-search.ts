@@ -112,7 +112,7 @@ export class SlotSearch {
       const text = `${session.host} ${end === 'gone' ? 'cannot be reached' : `refuses the jobs: ${end.refusal}`}`;
       machine.obstacle = { text, isRefusal: end !== 'gone' };
       machine.askAtMs = performance.now() + pauseMs.unusable;
-      if (end !== 'gone') this.#tellOnce(text);
+      if (end !== 'gone') this.tellOnce(text);
     }
     answered();
   }
@@ -127,12 +127,12 @@ export class SlotSearch {
       ? 'the machines are busy with other runs'
       : (present[0]?.obstacle?.text ?? this.#whyNoMachine);
     if (present.length === 0 || present.some(({ obstacle }) => obstacle?.isRefusal !== true))
-      this.#tellOnce(`waiting: ${why}`);
+      this.tellOnce(`waiting: ${why}`);
     else if (present.every(({ sessions }) => sessions === 0))
       throw new RSerPoolError(ErrorCode.noElement, `no machine takes the jobs. ${why}`);
   }
 
-  #tellOnce(text: string): void {
+  tellOnce(text: string): void {
     if (!this.#told.has(text)) this.#seeker.tell(text);
     this.#told.add(text);
   }

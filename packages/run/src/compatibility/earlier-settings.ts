@@ -59,6 +59,7 @@ export function earlierRequest(request: JobRequest): JobRequest {
     variables: Object.fromEntries(variables),
     files: request.files.map(withoutTime),
     layout: undefined,
+    returnsFailed: undefined,
     sharesTmpdir: true,
     killsAtOnce: true,
   };

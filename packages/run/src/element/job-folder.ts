@@ -1,10 +1,12 @@
 import { accessSync, constants, existsSync, readdirSync, realpathSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import type { JobEnd } from '../conversation.ts';
+import { isBelow } from '../conversation.ts';
+import type { JobEnd, JobRequest } from '../conversation.ts';
 import { messageOf } from '../errors.ts';
-import { isIn } from '../file-transfer.ts';
-import { listTree } from '../file-tree.ts';
+import { isIn, plainPath } from '../file-transfer.ts';
+import { isInAny, listTree } from '../file-tree.ts';
+import { returnedPaths } from '../return-patterns.ts';
 
 /** Enough to show what kind of files a user is losing. */
 const maxUnasked = 5;
@@ -33,35 +35,61 @@ export async function stampFiles(folder: string, returns: readonly string[]): Pr
   return stamps;
 }
 
-/**
- * The files that a job should have left: all, or none if one is missing or not whole.
- * @param unfinished files whose writers were stopped
- */
+/** How a job has ended, as far as its files are concerned. */
+interface Ending {
+  readonly hasSucceeded: boolean;
+  /** Files whose writers were stopped. */
+  readonly unfinished: readonly string[];
+}
+
+/** The files that a job should have left. If it has failed, or one is missing or not whole, they travel only with `returnsFailed`. */
 export async function findResults(
   folder: string,
-  returns: readonly string[],
+  request: JobRequest,
   before: Stamps,
-  unfinished: readonly string[],
+  { hasSucceeded, unfinished }: Ending,
   tell: (text: string) => void,
 ): Promise<Results> {
+  const { returns, returnsFailed = false } = request;
+  if (!hasSucceeded && (!returnsFailed || returns.length === 0)) return noResults;
   const after = await stampFiles(folder, returns);
-  const unasked = [...after.keys()]
-    .filter((path) => after.get(path) !== before.get(path))
-    .sort()
-    .slice(0, maxUnasked);
-  const missing = returns.filter((path) => !existsSync(join(folder, path)));
-  if (returns.length === 0 || missing.length > 0) return { files: [], missing, unasked };
+  const changed = [...after.keys()].filter((path) => after.get(path) !== before.get(path));
+  const found = returns.map(matcherOf(folder, request, before, changed));
+  const names = new Set(found.flat().map(plainPath));
+  const isReturned = (path: string): boolean => isInAny(path, names) || (names.has('.') && isBelow(path));
+  const missing = returns.filter((_, index) => found[index]?.length === 0);
+  const unasked = changed.filter((path) => !isReturned(path)).sort();
+  const report = hasSucceeded ? { missing, unasked: unasked.slice(0, maxUnasked) } : { missing: [] };
+  if (names.size === 0 || (missing.length > 0 && !returnsFailed)) return { files: [], ...report };
   try {
-    const cut = unfinished
-      .map((path) => relative(realpathSync(folder), path))
-      .find((path) => returns.some((name) => isIn(path, name)));
-    if (cut !== undefined) throw new Error(`a process in the background was still writing ${cut}`);
-    const { files, layout, skipped } = await listTree(folder, returns);
+    const cut = unfinished.map((path) => relative(realpathSync(folder), path)).find(isReturned);
+    const problem = cut && `a process in the background was still writing ${cut}`;
+    if (problem !== undefined && !returnsFailed) throw new Error(problem);
+    const { files, layout, skipped } = await listTree(folder, [...names]);
     for (const { path } of files) accessSync(join(folder, path), constants.R_OK);
     if (skipped.length > 0)
       tell(`cannot return what is neither file nor folder: ${skipped.slice(0, maxUnasked).join(', ')}`);
-    return { files, layout, missing, unasked };
+    return { files, layout, problem, ...report };
   } catch (thrown) {
     return { files: [], missing: [...returns], problem: messageOf(thrown) };
   }
+}
+
+/** A pattern does not match what the job was given and has left as it was: that is no result. */
+function matcherOf(
+  folder: string,
+  request: JobRequest,
+  before: Stamps,
+  changed: readonly string[],
+): (name: string) => readonly string[] {
+  const given = withFolders(request.patterns === undefined ? [] : before.keys());
+  for (const path of withFolders(changed)) given.delete(path);
+  return (name) => returnedPaths(folder, request, name).filter((path) => path === name || !given.has(path));
+}
+
+function withFolders(paths: Iterable<string>): Set<string> {
+  const all = new Set<string>();
+  for (const path of paths)
+    for (let end = path.length; end > 0; end = path.lastIndexOf('/', end - 1)) all.add(path.slice(0, end));
+  return all;
 }

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { machineSlotVariable } from '../conversation.ts';
 import type { Conversation, InputFile, JobRequest } from '../conversation.ts';
 import { receiveFile, sendFile } from '../file-transfer.ts';
 import { restoreLayout, withoutLinked } from '../file-tree.ts';
@@ -25,6 +26,8 @@ export class JobRunner {
   readonly processes: JobProcesses;
   readonly #scratch: ScratchSpace;
   readonly #environments: Environments;
+  /** The numbers of the jobs that run, of whatever user. */
+  readonly #slots = new Set<number>();
 
   constructor(scratch: ScratchSpace) {
     this.#scratch = scratch;
@@ -42,6 +45,9 @@ export class JobRunner {
     this.#scratch.repair();
     const folder = this.#scratch.newFolder();
     const [temporary, stdin] = [`${folder}.tmp`, request.stdin && `${folder}.stdin`];
+    let slot = 1;
+    while (this.#slots.has(slot)) slot++;
+    this.#slots.add(slot);
     try {
       mkdirSync(temporary);
       if (!(await this.#prepare(request, folder, user))) return;
@@ -49,9 +55,14 @@ export class JobRunner {
         await user.conversation.sendControl({ type: 'need', files: [request.stdin.sha256] });
         await receiveFile(user.conversation, stdin, request.stdin); // it is not kept, so its hash does not matter
       }
-      const variables = { ...(request.sharesTmpdir !== true && { TMPDIR: temporary }), ...request.variables };
+      const variables = {
+        ...(request.sharesTmpdir !== true && { TMPDIR: temporary }),
+        ...request.variables,
+        [machineSlotVariable]: String(slot),
+      };
       await this.#execute({ ...request, variables }, folder, stdin, user);
     } finally {
+      this.#slots.delete(slot);
       if (stdin !== undefined) removeFile(stdin);
       await Promise.all([folder, temporary].map(removeFolder));
     }
@@ -101,7 +112,7 @@ export class JobRunner {
       },
     });
     const hasSucceeded = end.exitCode === 0 && end.signal === 0 && end.exceeded === undefined;
-    const results = hasSucceeded ? await findResults(folder, returns, before, unfinished, tell) : noResults;
+    const results = await findResults(folder, request, before, { hasSucceeded, unfinished }, tell);
     await conversation.sendControl({ type: 'ended', ...end, ...results });
     for (const { path, sizeBytes } of results.files)
       await sendFile(conversation, join(folder, path), sizeBytes);

@@ -1,3 +1,4 @@
+import type { ReturnPattern } from '../return-patterns.ts';
 import type { JobValues } from './command-template.ts';
 
 /** What a user of the pool wants done. */
@@ -16,6 +17,8 @@ export interface Job extends JobValues {
   readonly inputs: readonly string[];
   /** Files that the job leaves and the user gets. */
   readonly returns: readonly string[];
+  /** Those of `returns` that have wildcards. */
+  readonly patterns?: readonly ReturnPattern[] | undefined;
   /** A file that the job reads as its standard input, relative to the working directory. It is removed when the job is over. */
   readonly stdin?: string | undefined;
 }
@@ -85,6 +88,8 @@ export interface QueueOptions {
   readonly halt?: HaltRule | undefined;
   /** In milliseconds. */
   readonly time?: Limit | undefined;
+  /** A job that exceeds the largest `time` has failed like any other, so that `retries` applies, as in GNU parallel. */
+  readonly retriesTimeouts?: boolean | undefined;
   /** In bytes. */
   readonly memory?: Limit | undefined;
 }
@@ -232,7 +237,9 @@ export class JobQueue {
         return (isFree && ++troubles.losses < maxLosses) || ++troubles.failures < this.#options.retries;
       }
       case 'exceeded-time':
-        return this.#grow(job, troubles, 'time');
+        if (this.#grow(job, troubles, 'time')) return true;
+        dislikes.set(machine, 1);
+        return this.#options.retriesTimeouts === true && ++troubles.failures < this.#options.retries;
       case 'exceeded-memory':
         return this.#grow(job, troubles, 'memory');
     }

@@ -1,4 +1,6 @@
 import { isBelow } from '../conversation.ts';
+import { hasWildcard, withoutWildcards } from '../return-patterns.ts';
+import type { ReturnPattern } from '../return-patterns.ts';
 import { fill, fillCommand, formerlyQuoted, placeholdersIn } from './command-template.ts';
 import type { FillOptions, JobValues } from './command-template.ts';
 import type { Job } from './job-queue.ts';
@@ -24,6 +26,7 @@ export function planJob(template: JobTemplate, row: JobValues): Job {
     throw new Error(
       `the command of job ${row.seq} is too long: at most ${maxCommandBytes} bytes. Send long values as files, or with --pipe`,
     );
+  const patterns = template.returns.flatMap((text) => patternsOf(text, template, row));
   return {
     seq: row.seq,
     values: row.values,
@@ -37,17 +40,27 @@ export function planJob(template: JobTemplate, row: JobValues): Job {
       : undefined,
     inputs: template.inputs.flatMap((text) => pathsOf(text, template, row)),
     returns: template.returns.flatMap((text) => pathsOf(text, template, row)),
+    ...(patterns.length > 0 && { patterns }),
   };
+}
+
+function patternsOf(text: string, template: JobTemplate, row: JobValues): readonly ReturnPattern[] {
+  if (!/[*?[]/.test(text)) return [];
+  const globs = pathsOf(text, template, row, withoutWildcards);
+  return pathsOf(text, template, row)
+    .map((name, index) => ({ name, glob: globs[index] ?? name }))
+    .filter(({ glob }) => hasWildcard(glob));
 }
 
 function pathsOf(
   text: string,
   { replace, isGrouped = false }: JobTemplate,
   row: JobValues,
+  quote?: (value: string) => string,
 ): readonly string[] {
   const isForEach = isGrouped && placeholdersIn(text, { replace }).some(({ key }) => key === '');
   const rows = isForEach ? row.values.map((value) => ({ ...row, values: [value] })) : [row];
-  return rows.map((each) => checkedPath(fill(text, each, { replace })));
+  return rows.map((each) => checkedPath(fill(text, each, { replace, quote })));
 }
 
 /** @throws Error */

@@ -94,7 +94,7 @@ async function sha1(content: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
 }
 
 /** The job has a folder of its own, so that no name can be that of a file of RSPLIB or of this script. */
-function scriptFor({ command, variables, returns, stdin }: JobRequest): string {
+function scriptFor({ command, variables, returns, returnsFailed, stdin }: JobRequest): string {
   const settings = Object.entries(variables).map(([name, value]) => shellQuoted(`${name}=${value}`));
   const paths = returns.map((path) => shellQuoted(posix.join('job', path)));
   return `#!/bin/sh
@@ -107,7 +107,7 @@ code=$?
 echo $code >exit-code
 result=$1
 set -- exit-code stdout stderr
-[ $code = 0 ] && for path in ${paths.join(' ')}; do
+${returnsFailed === true ? '' : '[ $code = 0 ] && '}for path in ${paths.join(' ')}; do
   [ -e "$path" ] && set -- "$@" "$path"
 done
 tar -chf "$result" "$@" 2>/dev/null
@@ -162,5 +162,5 @@ export async function unpack(
     files: [],
     missing,
   };
-  return { end, files: missing.length > 0 ? [] : files };
+  return { end, files };
 }
