@@ -3,7 +3,7 @@ import { addressText } from './address.ts';
 import { callerOf, endReasons } from './call.ts';
 import type { Call } from './call.ts';
 import { uriOf } from './sip/sip-fields.ts';
-import { headerOf } from './text-message.ts';
+import { headerOf, readable } from './text-message.ts';
 
 export const recordSchema = z.object({
   version: z.literal(1),
@@ -41,8 +41,8 @@ export function recordOf(
     version: 1,
     id: call.id,
     direction: callerOf(call) === 'client' ? 'in' : 'out',
-    from: uriOf(headerOf(request, 'From')),
-    to: uriOf(headerOf(request, 'To')) || (call.uri ?? ''),
+    from: readable(uriOf(headerOf(request, 'From'))),
+    to: readable(uriOf(headerOf(request, 'To')) || (call.uri ?? '')),
     client: addressText(call.client),
     server: addressText(call.server),
     startedAt: time(call.startedAtMs),

@@ -1,3 +1,5 @@
+import { isToken, token, trimmed, unfolded } from './text-message.ts';
+
 /** Longest message of SIP or RTSP over TCP. A connection with a longer one is closed. */
 const maxMessageBytes = 65_536;
 
@@ -15,7 +17,8 @@ export interface Part {
 
 const problem = 'neither SIP nor RTSP, or too long';
 const frameMark = 0x24; // '$'
-const startLine = /^(?:[A-Z_]+ \S+ (?:SIP|RTSP)\/\d\.\d|(?:SIP|RTSP)\/\d\.\d \d{3}(?: .*)?)$/;
+const version = String.raw`(?:SIP|RTSP)/\d\.\d`;
+const startLine = new RegExp(String.raw`^(?:${token} [^ \t\r\n]+ ${version}|${version} \d{3}(?: .*)?)$`, 'i');
 
 /** Cuts the bytes of a TCP connection into messages of SIP or RTSP (RFC 3261 section 18.3). */
 export class MessageReader {
@@ -54,11 +57,11 @@ export class MessageReader {
     const headEnd = this.#data.indexOf('\r\n\r\n');
     const head = this.#data.toString('latin1', 0, headEnd < 0 ? undefined : headEnd);
     if (headEnd < 0) {
-      if (/^[A-Z]/.test(head) && head.length <= maxMessageBytes) return undefined;
+      if (isToken(head.charAt(0)) && head.length <= maxMessageBytes) return undefined;
       throw new Error(problem);
     }
     const [start = ''] = head.split('\r\n', 1);
-    const length = /^(?:content-length|l)[ \t]*:[ \t]*(.*?)[ \t]*$/im.exec(head)?.[1] ?? '0';
+    const length = trimmed(/\r\n(?:content-length|l)[ \t]*:(.*)/i.exec(unfolded(head))?.[1] ?? '0');
     const sizeBytes = headEnd + 4 + Number(length);
     if (!startLine.test(start) || !/^\d+$/.test(length) || sizeBytes > maxMessageBytes)
       throw new Error(problem);

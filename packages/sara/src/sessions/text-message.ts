@@ -42,6 +42,34 @@ export interface TextMessage {
   readonly body: string;
 }
 
+/** A pattern for the name of a method or header (RFC 3261 section 25.1). */
+export const token = "[\\w\\-.!%*+`'~]+";
+const wholeToken = new RegExp(`^${token}$`);
+
+export function isToken(text: string): boolean {
+  return wholeToken.test(text);
+}
+
+/** Text without the spaces and tabs around it. `trim` and `\s` also take the byte A0 for a space, which is part of many characters in UTF-8. */
+export function trimmed(text: string): string {
+  let start = 0;
+  let end = text.length;
+  while (text[start] === ' ' || text[start] === '\t') start++;
+  while (end > start && (text[end - 1] === ' ' || text[end - 1] === '\t')) end--;
+  return text.slice(start, end);
+}
+
+/** The head of a message with each header on one line (RFC 3261 section 7.3.1). */
+export function unfolded(head: string): string {
+  return head.replaceAll(/\r\n[ \t]+/g, ' ');
+}
+
+/** The characters that the bytes of a message stand for, for people to read. Bytes that are no UTF-8 count as Latin-1. */
+export function readable(bytes: string): string {
+  const text = Buffer.from(bytes, 'latin1').toString();
+  return text.includes('\ufffd') ? bytes : text;
+}
+
 /** The first header of this name. */
 export function headerOf({ headers }: Pick<TextMessage, 'headers'>, name: HeaderName): string {
   for (const field of headers) if (field[0] === name) return field[1];
@@ -72,16 +100,15 @@ export function parseMessage(data: Uint8Array): TextMessage | undefined {
   const text = Buffer.from(data.buffer, data.byteOffset, data.length).toString('latin1');
   const headEnd = text.indexOf('\r\n\r\n');
   if (headEnd <= 0) return undefined;
-  const unfolded = text.slice(0, headEnd).replaceAll(/\r\n[ \t]+/g, ' ');
-  const lines = unfolded.split('\r\n');
+  const lines = unfolded(text.slice(0, headEnd)).split('\r\n');
   const start = lines.shift() ?? '';
   const headers: HeaderField[] = [];
   for (const line of lines) {
     const colon = line.indexOf(':');
-    const written = line.slice(0, Math.max(0, colon)).trimEnd();
+    const written = trimmed(line.slice(0, Math.max(0, colon)));
     const name = nameOf.get(written) ?? nameOf.get(written.toLowerCase());
-    if (name === undefined && !/^[\w\-.!%*+`'~]+$/.test(written)) return undefined;
-    headers.push([name ?? written, line.slice(colon + 1).trim()]);
+    if (name === undefined && !isToken(written)) return undefined;
+    headers.push([name ?? written, trimmed(line.slice(colon + 1))]);
   }
   const body = text.slice(headEnd + 4);
   const length = headerOf({ headers }, 'Content-Length');

@@ -1,7 +1,7 @@
 import { callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
-import { headerOf } from '../text-message.ts';
+import { headerOf, trimmed } from '../text-message.ts';
 import { dialogFor, dialogsOf, maxDialogs, mediaDialog, newDialog, partyOf } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
 import { afterAnswer, afterFirstAnswer, afterOffer } from './offer-answer.ts';
@@ -120,7 +120,7 @@ function afterSubscribe(dialog: Dialog, response: SipMessage): Dialog {
 function afterNotify(dialog: Dialog, notify: SipMessage): Dialog {
   const state = headerOf(notify, 'Subscription-State');
   const field = headerOf(notify, 'Event');
-  const event = `${field.split(';', 1)[0]?.trim() ?? ''};${idIn(field) ?? ''}`;
+  const event = `${trimmed(field.split(';', 1)[0] ?? '')};${idIn(field) ?? ''}`;
   const isSame = ([name]: Dialog['subscriptions'][number]): boolean => name === event || name === '';
   const others = dialog.subscriptions.filter((known) => !isSame(known)).slice(1 - maxDialogs);
   if (/^terminated/i.test(state)) return { ...dialog, subscriptions: others };

@@ -5,7 +5,15 @@ import type { Call, Side } from '../call.ts';
 import { hostFor } from '../protocol.ts';
 import type { DispatcherOptions } from '../protocol.ts';
 import type { HeaderField } from '../text-message.ts';
-import { parameterReader, parseUri, transportNamed, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
+import {
+  fitsRequestLine,
+  parameterReader,
+  parseUri,
+  transportNamed,
+  uriAddress,
+  uriOf,
+  valuesOf,
+} from './sip-fields.ts';
 import type { SipUri } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
@@ -104,7 +112,7 @@ export class OwnAddresses {
       flow ??= flowIn(route.user);
       routes.shift();
     }
-    if (leg === undefined || !/^\S+$/.test(uri)) return { request, leg: 0, flow };
+    if (leg === undefined || !fitsRequestLine(uri)) return { request, leg: 0, flow };
     const headers = request.headers.filter((field) => field[0] !== 'Route');
     for (const route of routes) headers.push(['Route', route]);
     return { request: { ...request, start: `${request.method} ${uri} SIP/2.0`, uri, headers }, leg, flow };

@@ -8,7 +8,7 @@ import { firstRequestOf } from './call-state.ts';
 import { hopTo } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
 import type { OwnAddresses } from './own-addresses.ts';
-import { tagOf, uriOf, valuesOf } from './sip-fields.ts';
+import { fitsRequestLine, tagOf, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
 /** Above all that a side has sent. */
@@ -44,7 +44,7 @@ export function dialogRequest(
   const { uri, routes } = dialog[side];
   const branch = `z9hG4bK-${method}-${side}-${hashOf(callKey(call))}-${hashOf(caller + callee)}`;
   return {
-    start: `${method} ${/^\S+$/.test(uri) ? uri : `sip:${addressText(hop)}`} SIP/2.0`,
+    start: `${method} ${fitsRequestLine(uri) ? uri : `sip:${addressText(hop)}`} SIP/2.0`,
     headers: [
       own.via(call, side, hop, branch),
       ...routes.map((route) => ['Route', route] as const),

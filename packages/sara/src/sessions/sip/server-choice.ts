@@ -6,7 +6,7 @@ import { callerOf, isLiveCall, isOver } from '../call.ts';
 import type { Call, SipServer } from '../call.ts';
 import type { CallTable } from '../call-table.ts';
 import type { Protocol } from '../protocol.ts';
-import { headerOf } from '../text-message.ts';
+import { headerOf, trimmed } from '../text-message.ts';
 import { firstRequestOf } from './call-state.ts';
 import { registrationOf, userTopic } from './registrations.ts';
 import { uriOf, userOf } from './sip-fields.ts';
@@ -16,7 +16,7 @@ import type { SipMessage } from './sip-message.ts';
 export function namedCall(calls: CallTable, request: SipMessage): Call | undefined {
   const field =
     headerOf(request, 'Replaces') || headerOf(request, 'Join') || headerOf(request, 'Target-Dialog');
-  return field === '' ? undefined : calls.legs(field.split(';', 1)[0]?.trim() ?? '').find(isLiveCall);
+  return field === '' ? undefined : calls.legs(trimmed(field.split(';', 1)[0] ?? '')).find(isLiveCall);
 }
 
 /** What requests have in common that the operator wants at one server. */

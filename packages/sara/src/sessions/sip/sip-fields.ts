@@ -1,12 +1,12 @@
 import { isPort } from '../address.ts';
 import type { SipAddress } from '../address.ts';
-import { headerOf, unescaped } from '../text-message.ts';
+import { headerOf, trimmed, unescaped } from '../text-message.ts';
 import type { HeaderName, TextMessage } from '../text-message.ts';
 
 /** The values in a header. Commas within quotes and angle brackets separate nothing (RFC 3261 section 7.3.1). */
 export function splitValues(text: string): readonly string[] {
   if (!text.includes(',')) return [text];
-  return (text.match(/(?:"(?:[^"\\]|\\.)*"?|<[^>]*>?|[^,])+/g) ?? []).map((value) => value.trim());
+  return (text.match(/(?:"(?:[^"\\]|\\.)*"?|<[^>]*>?|[^,])+/g) ?? []).map(trimmed);
 }
 
 /** The values of all headers of a name, in their order. */
@@ -24,7 +24,7 @@ function unquoted(field: string): string {
 
 /** Makes a reader of one parameter of a header or URI. It gives '' if that has no value, and undefined if it is missing. */
 export function parameterReader(name: string): (field: string) => string | undefined {
-  const pattern = new RegExp(`;\\s*${name}\\s*(?:=\\s*([^;,\\s]*)|;|$)`, 'i');
+  const pattern = new RegExp(`;[ \t]*${name}[ \t]*(?:=[ \t]*([^;, \t\r\n]*)|;|$)`, 'i');
   return (field) => {
     const text = unquoted(field);
     const found = pattern.exec(text.slice(text.indexOf('>') + 1));
@@ -45,7 +45,7 @@ export function tagOf(field: string): string {
 export function uriOf(field: string): string {
   const text = unquoted(field);
   const open = text.indexOf('<');
-  return open < 0 ? (text.split(';', 1)[0]?.trim() ?? '') : text.slice(open + 1, text.indexOf('>', open));
+  return open < 0 ? trimmed(text.split(';', 1)[0] ?? '') : text.slice(open + 1, text.indexOf('>', open));
 }
 
 /** Longest life of a registration or subscription that nobody refreshes: a week. */
@@ -55,6 +55,11 @@ const maxExpiresSeconds = 604_800;
 export function expiresMs(message: Pick<TextMessage, 'headers'>, field: string): number | undefined {
   const text = expiresIn(field) ?? headerOf(message, 'Expires');
   return /^\d+$/.test(text) ? 1_000 * Math.min(Number(text), maxExpiresSeconds) : undefined;
+}
+
+/** Whether a URI can stand in the first line of a request. */
+export function fitsRequestLine(uri: string): boolean {
+  return /^[^ \t\r\n]+$/.test(uri);
 }
 
 /** RFC 3261 section 19.1. */

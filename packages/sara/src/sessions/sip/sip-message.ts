@@ -29,7 +29,7 @@ export function parseSip(data: Uint8Array): SipMessage | undefined {
   if (callId === '' || callId.includes('\n') || from === '' || to === '' || headerOf(message, 'Via') === '')
     return undefined;
   const sequence = /^0*(\d{1,10})\s+([\w\-.!%*+`'~]+)$/.exec(headerOf(message, 'CSeq'));
-  const line = /^(?:SIP\/2\.0 ([1-6]\d\d)(?: |$)|(\S+) (\S+) SIP\/2\.0$)/i.exec(start);
+  const line = /^(?:SIP\/2\.0 ([1-6]\d\d)(?: |$)|(\S+) ([^ \t\r\n]+) SIP\/2\.0$)/i.exec(start);
   const method = sequence?.[2];
   if (method === undefined || line === null || (line[2] ?? method) !== method) return undefined;
   const status = line[1] === undefined ? undefined : Number(line[1]);
