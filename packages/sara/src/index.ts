@@ -12,6 +12,7 @@ export { shareAddress } from './forwarding/direct/server-address.ts';
 export { findLocalServer, sipServerCheck } from './availability/local-server.ts';
 export type { DispatcherStatus, ServerStatus } from './status.ts';
 export { affinities } from './selection/affinity.ts';
+export { latchings } from './sessions/latching.ts';
 export { sourceTest } from './forwarding/allowed-sources.ts';
 export { whyUnusable } from './forwarding/data-planes.ts';
 export { reportLoad, untilCallsEnd } from './load/server-agent.ts';

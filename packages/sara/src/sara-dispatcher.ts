@@ -31,6 +31,8 @@ export interface SaraDispatcherOptions extends DataPlaneOptions, ServerPoolOptio
   readonly partner?: PartnerOptions;
   /** Networks from which clients may call or register, such as `192.0.2.0/24`. Default: all. */
   readonly allow?: readonly string[];
+  /** Networks for which `sourceLimitPerSecond` does not hold, such as those of trunks. */
+  readonly sourceLimitExempt?: readonly string[];
 }
 
 export interface SaraDispatcherEvents {
@@ -165,13 +167,14 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
   }
 
   #newHost(): DispatcherHost {
-    const { user, allow, address } = this.#options;
+    const { user, allow, sourceLimitExempt = [], address } = this.#options;
     const dns = new SipDns(systemDns(isIP(address.host)));
     return Object.assign<NodeHost, Omit<DispatcherHost, keyof NodeHost>>(new NodeHost(user?.log ?? silent), {
       dateMs: () => Date.now(),
       isActive: () => this.#isActive(),
       mayLackCalls: () => this.#partnership?.mayLackCalls ?? false,
       isAllowed: sourceTest(allow),
+      isExempt: sourceTest(sourceLimitExempt),
       findServers: (onFound) =>
         void this.#servers.forCall().then((servers) => onFound(this.#plane.usable(servers))),
       knownServers: () => this.#servers.known,

@@ -9,6 +9,7 @@ export function testHost(base: Host, given: Partial<DispatcherHost>): Dispatcher
     isActive: () => true,
     mayLackCalls: () => false,
     isAllowed: () => true,
+    isExempt: () => false,
     sendSip: () => undefined,
     isConnected: () => false,
     takePorts: () => undefined,

@@ -1,12 +1,11 @@
 import { isIP } from 'node:net';
-import { createSecureContext } from 'node:tls';
-import { admissionKinds, affinities, sourceTest, whyUnusable } from '@rserpool/sara';
+import { admissionKinds, affinities, latchings, sourceTest, whyUnusable } from '@rserpool/sara';
 import type { PartnerOptions, SaraDispatcherOptions } from '@rserpool/sara';
 import { preSharedKeyTls } from 'rserpool';
 import type { Log } from 'rserpool';
 import { type HostAndPort, hostAndPortText, parseHostAndPort } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
-import { keyFileForm, readKeyFile, readOptionFile, wrongOption } from '../settings/option-file.ts';
+import { checkOption, keyFileForm, readKeyFile, wrongOption } from '../settings/option-file.ts';
 import {
   choice,
   duration,
@@ -23,6 +22,7 @@ import {
 import type { SettingValues } from '../settings/setting.ts';
 import { clientOptions, clientSettings, given, untilStdinEnds } from '../settings/shared-settings.ts';
 import { defaultHttp } from './dispatcher-state.ts';
+import { watchedCertificate } from './sip-certificate.ts';
 
 const sipPort = 5060;
 const partnerPort = 7060;
@@ -62,6 +62,19 @@ export const settings = {
     ),
     'proxy',
   ),
+  mediaTimeout: duration(
+    '<seconds>',
+    'hang up a SIP call that is not on hold after this time without any media (default: off)',
+    { minMs: 1_000 },
+  ),
+  mediaLatching: withDefault(
+    choice(
+      '<kind>',
+      'from where a phone behind NAT may send its first RTP: addresses that SIP and SDP name, also their /24 network, or any',
+      latchings,
+    ),
+    'nearby',
+  ),
   json: flag('print one JSON object for each event'),
   untilStdinEnds,
   ...inGroup('Addresses and clients', {
@@ -69,7 +82,20 @@ export const settings = {
     innerAddress: parsed('<ip>', 'address towards the servers, if they are on another network', readHost),
     domain: texts('<name>', 'DNS name of the dispatcher; the first is that of its certificate'),
     allow: texts('<network>', 'only clients from here may call or register, such as 192.0.2.0/24'),
-    sipTlsCertificate: text('<file>', 'PEM certificate chain: take SIP over TLS too'),
+    sourceLimit: integer(
+      '<n>',
+      'new requests a second from each source, or connections with --rtsp and --tcp; more are refused (default: off)',
+      { min: 1 },
+    ),
+    sourceLimitExempt: texts('<network>', 'has no such limit, such as a trunk'),
+    sourceHeader: text(
+      '<name>',
+      "SIP header in which servers get the client's IP address, such as X-Source-IP",
+    ),
+    sipTlsCertificate: text(
+      '<file>',
+      'PEM certificate chain: take SIP over TLS too; read again when it changes',
+    ),
     sipTlsKey: text('<file>', 'its PEM private key (default: in the same file)'),
     sipTlsPort: withDefault(integer('<port>', 'port for SIP over TLS', { min: 1, max: 0xffff }), 5061),
   }),
@@ -149,12 +175,15 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
     throw wrongOption('--affinity', 'expected only with SIP');
   if (values.thresholds !== undefined && !values.admission.startsWith('sa2c'))
     throw wrongOption('--thresholds', 'expected only with --admission sa2c or sa2c-as-printed');
+  if (values.sourceLimitExempt.length > 0 && values.sourceLimit === undefined)
+    throw wrongOption('--source-limit-exempt', 'expected together with --source-limit');
   const options: SaraDispatcherOptions = {
     address: { host, port: port === 0 ? (values.rtsp ? rtspPort : sipPort) : port },
     protocol: values.tcp ? 'tcp' : values.rtsp ? 'rtsp' : 'sip',
     dataPlane,
     pool: values.pool,
     mediaPorts: values.mediaPorts,
+    mediaLatching: values.mediaLatching,
     domains: values.domain,
     tlsPort: values.sipTlsPort,
     user: { log, ...clientOptions(values, 'connects') },
@@ -170,8 +199,12 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
       innerHost: values.innerAddress,
       interface: values.interface,
       innerInterface: values.innerInterface,
-      allow: allowedNetworks(values.allow),
-      sipTls: sipTls(values),
+      allow: networksIn('--allow', values.allow),
+      sourceLimitPerSecond: values.sourceLimit,
+      sourceLimitExempt: networksIn('--source-limit-exempt', values.sourceLimitExempt),
+      sourceHeader: values.sourceHeader,
+      mediaTimeoutMs: values.mediaTimeout,
+      sipTls: watchedCertificate(values.sipTlsCertificate, values.sipTlsKey, log),
       affinity: values.affinity,
       callsPerServer: values.callsPerServer,
       thresholds: values.thresholds,
@@ -183,38 +216,10 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
   return options;
 }
 
-/** @throws CommandError usage with what the check throws */
-function check(option: string, run: () => unknown): void {
-  try {
-    run();
-  } catch (error) {
-    throw wrongOption(option, error instanceof Error ? error.message : String(error), error);
-  }
-}
-
-function allowedNetworks(lists: readonly string[]): readonly string[] | undefined {
+function networksIn(option: string, lists: readonly string[]): readonly string[] | undefined {
   const networks = lists.flatMap((list) => list.split(','));
-  check('--allow', () => sourceTest(networks));
+  checkOption(option, () => sourceTest(networks));
   return networks.length === 0 ? undefined : networks;
-}
-
-function sipTls({
-  sipTlsCertificate,
-  sipTlsKey = sipTlsCertificate,
-}: SettingValues<typeof settings>): SaraDispatcherOptions['sipTls'] {
-  if (sipTlsKey === undefined) return undefined;
-  if (sipTlsCertificate === undefined)
-    throw wrongOption('--sip-tls-key', 'expected together with --sip-tls-certificate');
-  const tls = {
-    cert: readOptionFile('--sip-tls-certificate', sipTlsCertificate),
-    key: readOptionFile('--sip-tls-key', sipTlsKey),
-  };
-  if (!tls.cert.includes('BEGIN CERTIFICATE'))
-    throw wrongOption('--sip-tls-certificate', `expected a PEM certificate in ${sipTlsCertificate}`);
-  if (!tls.key.includes('PRIVATE KEY'))
-    throw wrongOption('--sip-tls-key', `expected a PEM private key in ${sipTlsKey}`);
-  check('--sip-tls-certificate', () => createSecureContext(tls));
-  return tls;
 }
 
 function readHost(given: string): string {

@@ -7,9 +7,13 @@ export { keyFileForm, readKeyFile } from 'rserpool';
  * Reads a file that an option names.
  * @throws CommandError usage
  */
-export function readOptionFile(option: string, path: string): string {
+export function readOptionFile(
+  option: string,
+  path: string,
+  read: (option: string, path: string) => string = readTextFile,
+): string {
   try {
-    return readTextFile(option, path);
+    return read(option, path);
   } catch (cause) {
     if (!(cause instanceof RSerPoolError)) throw cause;
     throw new CommandError(ExitCode.usage, cause.message.replace(`[${cause.code}] `, ''), { cause });
@@ -19,4 +23,13 @@ export function readOptionFile(option: string, path: string): string {
 /** The error for options that contradict each other, or whose file is wrong. */
 export function wrongOption(option: string, text: string, cause?: unknown): CommandError {
   return new CommandError(ExitCode.usage, `${option}: ${text}`, { cause });
+}
+
+/** @throws CommandError usage with what the check throws */
+export function checkOption<Result>(option: string, check: () => Result): Result {
+  try {
+    return check();
+  } catch (error) {
+    throw wrongOption(option, error instanceof Error ? error.message : String(error), error);
+  }
 }

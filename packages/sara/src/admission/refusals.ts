@@ -16,6 +16,7 @@ export type DropReason =
   | 'malformed'
   | 'bad-via'
   | 'source-not-allowed'
+  | 'source-limit'
   | 'no-route'
   | 'unknown-extension'
   | 'unknown-dialog'

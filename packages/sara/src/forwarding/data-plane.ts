@@ -25,8 +25,8 @@ export interface DataPlaneOptions extends DispatcherOptions {
    * On one machine only: takes the address from the other dispatcher when that hangs. Any user of the machine could do the same. Default false.
    */
   readonly reuseAddress?: boolean;
-  /** Certificate and key, with which clients may use SIP over TLS. */
-  readonly sipTls?: SecureContextOptions;
+  /** Certificate and key, with which clients may use SIP over TLS. A function renews them by returning another object. */
+  readonly sipTls?: SecureContextOptions | (() => SecureContextOptions);
 }
 
 /** What a data plane adds to the host of its protocol. */

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import { platform } from 'node:os';
+import { isNewHeaderName } from '../sessions/text-message.ts';
 import type { DataPlane, DataPlaneContext, DataPlaneOptions } from './data-plane.ts';
 import { DirectSipPlane } from './direct/direct-sip-plane.ts';
 import { DirectTcpPlane } from './direct/direct-tcp-plane.ts';
@@ -17,7 +18,15 @@ export function dataPlaneFor(context: DataPlaneContext): DataPlane {
 
 /** Why a dispatcher cannot work with these options; undefined if it can. */
 export function whyUnusable(options: DataPlaneOptions, system = platform()): string | undefined {
-  const { address, advertisedHost, innerHost, protocol = 'sip', dataPlane = 'proxy', sipTls } = options;
+  const {
+    address,
+    advertisedHost,
+    innerHost,
+    protocol = 'sip',
+    dataPlane = 'proxy',
+    sipTls,
+    sourceHeader,
+  } = options;
   for (const host of [address.host, advertisedHost, innerHost]) {
     // RTSP names the dispatcher as the client does.
     if (host === undefined || (host === address.host && protocol === 'rtsp' && dataPlane === 'proxy'))
@@ -33,6 +42,12 @@ export function whyUnusable(options: DataPlaneOptions, system = platform()): str
   if (options.innerInterface !== undefined && innerHost === undefined)
     return 'an inner interface needs an inner address';
   if (sipTls !== undefined && protocol !== 'sip') return 'TLS is for SIP only';
+  if (options.mediaTimeoutMs !== undefined && (protocol !== 'sip' || dataPlane === 'direct'))
+    return 'a media timeout is for SIP only, and not for direct server return, where the dispatcher neither hears the servers nor can send them a BYE';
+  if (sourceHeader !== undefined && (protocol !== 'sip' || dataPlane === 'direct'))
+    return "a source header is for SIP only, and not for direct server return, where servers see the client's address";
+  if (sourceHeader !== undefined && !isNewHeaderName(sourceHeader))
+    return `'${sourceHeader}' cannot be the source header: expected a name that SIP does not use, such as X-Source-IP`;
   if (dataPlane === 'kernel' && isIP(innerHost ?? address.host) !== isIP(address.host))
     return 'the kernel cannot relay between IPv4 and IPv6';
   if (dataPlane !== 'direct')

@@ -21,9 +21,12 @@ const sipAddress = address.extend({
 });
 const server = sipAddress.extend({ elementId: z.number() });
 const media = z.object({ rtp: address.exactOptional(), rtcp: address.exactOptional() });
-const formerEnd = media.extend({ announced: media.exactOptional() });
+const formerEnd = media.extend({
+  announced: media.exactOptional(),
+  firstSource: z.enum(['nearby', 'any']).exactOptional(),
+});
 const mediaEnd = formerEnd.extend({ former: formerEnd.exactOptional() });
-const description = list(media).exactOptional();
+const description = list(media.extend({ isTwoWayAudio: z.boolean().exactOptional() })).exactOptional();
 const agreed = z.object({ client: description, server: description });
 const party = z.object({ uri: z.string(), routes: list(z.string()), hop: sipAddress.exactOptional() });
 const dialog = z.object({
@@ -69,6 +72,7 @@ const call: z.ZodType<Call> = z.object({
   revision: maybeNumber,
   startedAtMs: maybeNumber,
   answeredAtMs: maybeNumber,
+  endedAtMs: maybeNumber,
   status: maybeNumber,
   endReason: z.enum(endReasons).exactOptional(),
 } satisfies Record<keyof Call, unknown>);

@@ -47,7 +47,7 @@ export function recordOf(
     server: addressText(call.server),
     startedAt: time(call.startedAtMs),
     answeredAt: time(call.answeredAtMs),
-    endedAt: new Date(endedAtMs).toISOString(),
+    endedAt: new Date(call.endedAtMs ?? endedAtMs).toISOString(),
     reason: call.endReason ?? 'closed',
     status: call.status,
     packets,

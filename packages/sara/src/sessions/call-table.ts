@@ -3,6 +3,7 @@ import { isSameAddress } from './address.ts';
 import type { Address } from './address.ts';
 import { callKey, isLiveCall, isOver, otherSide } from './call.ts';
 import type { Call, EndReason, Side, Stream } from './call.ts';
+import { endAfterPacket } from './latching.ts';
 import { portUses, secondAddress } from './streams.ts';
 
 /** How long a message may be sent again (RFC 3261 section 17, timers B, F, H and J). */
@@ -165,8 +166,7 @@ export class CallTable {
   }
 
   /**
-   * A packet has come to a port. Its source is remembered (RFC 7362): clients and servers often send from another address than they announce (several
-   * networks, NAT). But only the machines that the call is about may do that, or anybody could take its audio.
+   * A packet has come to a port. Its source is remembered, see {@link endAfterPacket}.
    * @returns undefined: drop it
    */
   route(port: number, from: Address): Onward | undefined {
@@ -178,17 +178,18 @@ export class CallTable {
     const { entry, index, late } = found;
     const { side, kind } = use;
     const end = stream[side];
-    if (isSameAddress(end[kind], from)) late[offset] = 0;
+    if (isSameAddress(end[kind], from) && (end.firstSource === undefined || kind === 'rtcp'))
+      late[offset] = 0;
     else {
       const { call } = entry;
-      const mayMove = [end[kind], end.announced?.[kind], call[side]].some((at) => at?.host === from.host);
+      const moved = endAfterPacket(call, stream, side, kind, from);
       const count = late[offset] ?? 0;
       if (count < latePackets && isSameAddress(end.former?.[kind], from)) late[offset] = count + 1;
-      else if (!mayMove) return undefined;
+      else if (moved === undefined) return undefined;
       else
         this.put({
           ...call,
-          streams: call.streams.with(index, { ...stream, [side]: { ...end, [kind]: from } }),
+          streams: call.streams.with(index, { ...stream, [side]: moved }),
         });
     }
     entry.packets[side]++;

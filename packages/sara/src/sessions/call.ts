@@ -26,6 +26,8 @@ export interface MediaAddresses {
 export interface MediaEnd extends MediaAddresses {
   /** What its SDP says. */
   readonly announced?: MediaAddresses;
+  /** It is behind NAT and has sent no RTP yet, which may then come from a host that no message names. */
+  readonly firstSource?: 'nearby' | 'any';
   /** Where it was before it moved. Packets from there may be late, and it may move back. */
   readonly former?: Omit<MediaEnd, 'former'>;
 }
@@ -95,6 +97,8 @@ export interface Call {
   /** Milliseconds since 1970. */
   readonly startedAtMs?: number;
   readonly answeredAtMs?: number;
+  /** Of a call that the dispatcher has hung up for its silence: when it was last heard. */
+  readonly endedAtMs?: number;
   /** Of the final response to the first request. */
   readonly status?: number;
   readonly endReason?: EndReason;

@@ -52,11 +52,7 @@ export class ConnectionDispatcher extends Protocol {
       else this.#onUnanswered(known.server);
       return;
     }
-    if (!this.host.isAllowed(client.host)) {
-      this.refusals.drop('source-not-allowed', client);
-      return;
-    }
-    if (this.#new.has(id)) return;
+    if (this.#new.has(id) || !this.mayConnect(client)) return;
     this.#new.add(id);
     this.host.findServers((servers) => {
       this.#new.delete(id);

@@ -2,12 +2,14 @@ import type { Host } from '@rserpool/core';
 import { AdmissionControl } from '../admission/admission-control.ts';
 import type { AdmissionOptions } from '../admission/admission-control.ts';
 import { Refusals } from '../admission/refusals.ts';
+import { SourceLimit } from '../admission/source-limit.ts';
 import type { Affinity } from '../selection/affinity.ts';
 import type { Address, SipAddress } from './address.ts';
 import { callKey, isLiveCall } from './call.ts';
 import type { Call, Side, SipServer } from './call.ts';
 import { CallTable } from './call-table.ts';
 import type { CallTableEvents } from './call-table.ts';
+import type { Latching } from './latching.ts';
 import type { SipUri } from './sip/sip-fields.ts';
 
 export interface DispatcherOptions extends AdmissionOptions {
@@ -27,6 +29,14 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly retryAfterMs?: number;
   /** Calls without any packet for this long are forgotten. Default one hour. */
   readonly silentCallMs?: number;
+  /** SIP calls that are not on hold get BYEs after this time without any media. Default: never. */
+  readonly mediaTimeoutMs?: number;
+  /** Default 'nearby'. */
+  readonly mediaLatching?: Latching;
+  /** How many SIP requests outside of dialogs, or connections of RTSP or TCP, each source may send a second. Default: no limit. */
+  readonly sourceLimitPerSecond?: number;
+  /** The name of a SIP header in which servers get the IP address of the client. Default: only Via has it. */
+  readonly sourceHeader?: string;
 }
 
 /** What a protocol needs from outside. */
@@ -39,6 +49,8 @@ export interface DispatcherHost extends Host {
   mayLackCalls(): boolean;
   /** Whether a client at this IP address may begin something. */
   isAllowed(host: string): boolean;
+  /** Whether the limit for each source does not hold for this IP address. */
+  isExempt(host: string): boolean;
   /** Sends from the address that a side knows. An open connection with the same address is used again. */
   sendSip(data: Uint8Array, to: SipAddress, side: Side): void;
   /** Whether there is an open connection with a peer. */
@@ -59,6 +71,7 @@ export abstract class Protocol {
   readonly calls: CallTable;
   readonly admission: AdmissionControl;
   readonly refusals: Refusals;
+  readonly sourceLimit: SourceLimit;
   /** Whether a standby can continue its sessions. */
   readonly isReplicated: boolean = true;
   readonly host: DispatcherHost;
@@ -71,6 +84,15 @@ export abstract class Protocol {
     this.calls = new CallTable(host, events);
     this.admission = new AdmissionControl(host, options);
     this.refusals = new Refusals(host);
+    this.sourceLimit = new SourceLimit(host, options.sourceLimitPerSecond);
+  }
+
+  /** Whether a client may begin a session with a connection. If not, that is counted. */
+  mayConnect(client: Address): boolean {
+    if (!this.host.isAllowed(client.host)) this.refusals.drop('source-not-allowed', client);
+    else if (!this.sourceLimit.admits(client)) this.refusals.drop('source-limit', client);
+    else return true;
+    return false;
   }
 
   /** This dispatcher serves from now on. */

@@ -43,11 +43,13 @@ export function secondAddress(end: MediaEnd, kind: keyof MediaAddresses): Addres
 /**
  * One end of a stream after its side has described it. What was learned about an address holds as long as the address does.
  * @param reach where an announced host is probably reached, until a packet shows it
+ * @param firstSource of an end that is new
  */
 export function movedEnd(
   end: MediaEnd,
   announced: MediaAddresses,
   reach: (host: string) => string,
+  firstSource: MediaEnd['firstSource'],
 ): MediaEnd {
   const isSame = (known: MediaEnd | undefined): known is MediaEnd =>
     known?.announced !== undefined &&
@@ -59,11 +61,12 @@ export function movedEnd(
   const { rtp, rtcp } = announced;
   const moved: MediaEnd =
     rtp === undefined || rtcp === undefined
-      ? { announced }
+      ? { announced: {} }
       : {
           rtp: { host: reach(rtp.host), port: rtp.port },
           rtcp: { host: reach(rtcp.host), port: rtcp.port },
-          announced,
+          announced: { rtp, rtcp },
+          ...(firstSource && { firstSource }),
         };
   return present.rtp === undefined ? moved : { ...moved, former: present };
 }

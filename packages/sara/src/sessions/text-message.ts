@@ -50,6 +50,11 @@ export function isToken(text: string): boolean {
   return wholeToken.test(text);
 }
 
+/** Whether a header of this name can be added or removed without harm to routing. Single letters are short forms. */
+export function isNewHeaderName(name: string): boolean {
+  return isToken(name) && name.length > 1 && !nameOf.has(name.toLowerCase());
+}
+
 /** Text without the spaces and tabs around it. `trim` and `\s` also take the byte A0 for a space, which is part of many characters in UTF-8. */
 export function trimmed(text: string): string {
   let start = 0;

@@ -2,6 +2,8 @@ import type { SipServer } from '../../sessions/call.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
 import { hostFor } from '../../sessions/protocol.ts';
 import type { Protocol } from '../../sessions/protocol.ts';
+import { MediaTimeout } from '../../sessions/sip/media-timeout.ts';
+import { SipProtocol } from '../../sessions/sip/sip-protocol.ts';
 import type { DataPlane, DataPlaneContext, DataPlaneOptions, Transmitter } from '../data-plane.ts';
 import { KernelFlows, sampleSeconds } from '../linux/kernel-flows.ts';
 import { MediaPorts } from './media-ports.ts';
@@ -27,6 +29,7 @@ export class RelayPlane implements DataPlane {
   readonly returnHost: string;
   readonly #options: DataPlaneOptions;
   readonly #signalling: Signalling;
+  readonly #timeout: MediaTimeout | undefined;
   #kernel: KernelFlows | undefined;
   /** While it serves. */
   #media: MediaPorts | undefined;
@@ -38,11 +41,13 @@ export class RelayPlane implements DataPlane {
       onCall: (call) => {
         context.onCall(call);
         this.#kernel?.update(call);
+        this.#timeout?.onCall(call);
         for (const { port } of call.streams) this.#media?.keep(port);
       },
       onCallGone: (call) => {
         context.onCallGone(call);
         this.#kernel?.counters.forget(call);
+        this.#timeout?.onCallGone(call);
       },
       onPortsFree: (port) => {
         this.#media?.close(port);
@@ -59,6 +64,8 @@ export class RelayPlane implements DataPlane {
     this.protocol = this.#signalling.protocol;
     this.blindMs = options.dataPlane === 'kernel' ? 1_000 * sampleSeconds : 0;
     this.returnHost = hostFor('server', options);
+    if (options.mediaTimeoutMs !== undefined && this.protocol instanceof SipProtocol)
+      this.#timeout = new MediaTimeout(this.protocol, options.mediaTimeoutMs, this.blindMs);
   }
 
   async open(): Promise<void> {
@@ -71,6 +78,7 @@ export class RelayPlane implements DataPlane {
   serve(isWanted: () => boolean): Promise<void> {
     const { address, reuseAddress = false, mediaPorts: [first, last] = [20_000, 59_999] } = this.#options;
     const { host, calls, refusals } = this.protocol;
+    this.#timeout?.onActive();
     return this.#signalling.listen(isWanted, () => {
       const inUse = calls.values().flatMap(({ streams }) => streams.map(({ port }) => port));
       const ports = {

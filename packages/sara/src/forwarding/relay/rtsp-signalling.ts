@@ -28,11 +28,9 @@ export class RtspSignalling implements Signalling {
     this.#reuseAddress = options.reuseAddress;
     this.protocol = new RtspDispatcher(host, options, events);
     this.#listener = new TcpListener(host, options.address, (socket) => {
-      if (host.isAllowed(peerOf(socket).host)) joinRtsp(socket, this.protocol, hostFor('server', options));
-      else {
-        this.protocol.refusals.drop('source-not-allowed', peerOf(socket));
-        socket.destroy();
-      }
+      if (this.protocol.mayConnect(peerOf(socket)))
+        joinRtsp(socket, this.protocol, hostFor('server', options));
+      else socket.destroy();
     });
   }
 

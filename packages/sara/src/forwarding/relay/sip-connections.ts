@@ -1,7 +1,7 @@
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { SecureContextOptions } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import { addressText, transportName } from '../../sessions/address.ts';
 import type { SipAddress } from '../../sessions/address.ts';
 import { MessageReader } from '../../sessions/message-reader.ts';
@@ -13,7 +13,7 @@ const connectLimitMs = 10_000;
 
 interface SipConnectionOptions {
   /** For connections that it opens. The peer's certificate is always checked. */
-  readonly tls?: SecureContextOptions;
+  readonly secureContext?: () => SecureContext;
   readonly onError?: (peer: SipAddress, error: Error) => void;
 }
 
@@ -67,7 +67,7 @@ export class SipConnections {
     const plain = connect({ host, port, localAddress: this.#localAddress, noDelay: true });
     const isTls = to.transport === 'tls';
     const socket = isTls
-      ? connectTls({ ...this.#options.tls, socket: plain, host, servername: name })
+      ? connectTls({ secureContext: this.#options.secureContext?.(), socket: plain, host, servername: name })
       : plain;
     const limit = setTimeout(
       () => socket.destroy(new Error('no answer to a new connection')),

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:dgram';
-import { createSecureContext, TLSSocket } from 'node:tls';
+import { TLSSocket } from 'node:tls';
+import type { SecureContext } from 'node:tls';
 import type { Address, SipAddress } from '../../sessions/address.ts';
 import type { Side } from '../../sessions/call.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
@@ -7,6 +8,7 @@ import { Dispatcher } from '../../sessions/sip/dispatcher.ts';
 import type { DataPlaneContext, DataPlaneOptions, Transmitter } from '../data-plane.ts';
 import { openWhenFree } from './open-socket.ts';
 import type { Signalling } from './relay-plane.ts';
+import { secureContexts } from './secure-contexts.ts';
 import { SipConnections } from './sip-connections.ts';
 import { TcpListener } from './tcp-listener.ts';
 
@@ -28,9 +30,11 @@ export class SipSignalling implements Signalling {
   readonly #options: DataPlaneOptions;
   readonly #faces: Readonly<Record<Side, Face>>;
   readonly #listeners: TcpListener[] = [];
+  readonly #secureContext: () => SecureContext;
 
   constructor(context: DataPlaneContext, takePorts: Transmitter['takePorts'], events: CallTableEvents) {
     const { address, innerHost, sipTls, tlsPort = 5061 } = (this.#options = context.options);
+    this.#secureContext = secureContexts(sipTls ?? {});
     const host = context.hostWith({
       takePorts,
       isConnected: (peer) => this.#faces.client.connections.has(peer),
@@ -48,10 +52,9 @@ export class SipSignalling implements Signalling {
       server: innerHost === undefined ? client : this.#face({ ...address, host: innerHost }, 'server'),
     };
     if (sipTls === undefined) return;
-    const secureContext = createSecureContext(sipTls);
     this.#listeners.push(
       new TcpListener(host, { ...address, port: tlsPort }, (plain) => {
-        const socket = new TLSSocket(plain, { isServer: true, secureContext });
+        const socket = new TLSSocket(plain, { isServer: true, secureContext: this.#secureContext() });
         const limit = setTimeout(() => socket.destroy(new Error('no TLS handshake')), handshakeLimitMs);
         for (const event of ['secure', 'close']) socket.once(event, () => clearTimeout(limit));
         client.connections.accept(socket, 'tls');
@@ -86,7 +89,7 @@ export class SipSignalling implements Signalling {
 
   #face(address: Address, side: Side | undefined): Face {
     const connections = new SipConnections(address.host, (data, from) => this.#onSip(data, from, side), {
-      tls: this.#options.sipTls ?? {},
+      secureContext: this.#secureContext,
       onError: (peer, error) => this.protocol.refusals.drop('connection-failed', peer, error),
     });
     this.#listeners.push(new TcpListener(this.protocol.host, address, connections.accept));

@@ -1,13 +1,14 @@
-import { isPrivate } from '../address.ts';
+import { isNumeric, isPrivate } from '../address.ts';
 import { isOver } from '../call.ts';
-import type { Call, MediaAddresses, MediaEnd, Side, Stream } from '../call.ts';
+import type { Call, MediaEnd, Side, Stream } from '../call.ts';
 import type { DispatcherOptions } from '../protocol.ts';
 import { movedEnd } from '../streams.ts';
 import { headerOf } from '../text-message.ts';
 import { firstNegotiation, mediaDialog } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
+import { earlierHops } from './earlier-hops.ts';
 import { announcedBy, negotiates } from './offer-answer.ts';
-import type { Description } from './offer-answer.ts';
+import type { DescribedStream, Description } from './offer-answer.ts';
 import { descriptionIn, mediaTargets, withMediaPorts } from './session-description.ts';
 import { parseUri, uriOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
@@ -19,7 +20,7 @@ const maxStreams = 32;
 export interface Sdp {
   readonly place: readonly [start: number, end: number];
   /** See {@link mediaTargets}. */
-  readonly targets: readonly (MediaAddresses | undefined)[];
+  readonly targets: readonly (DescribedStream | undefined)[];
   readonly description: Description;
 }
 
@@ -52,7 +53,8 @@ export function withStreams(
 }
 
 /** The call with its streams going where its offers and answers say. */
-export function withNegotiatedMedia(call: Call, { address, advertisedHost }: DispatcherOptions): Call {
+export function withNegotiatedMedia(call: Call, options: DispatcherOptions): Call {
+  const { address, advertisedHost, mediaLatching = 'nearby' } = options;
   if (call.streams.length === 0 || isOver(call)) return call;
   const dialog = mediaDialog(call);
   const media = dialog?.media ?? firstNegotiation(call);
@@ -60,13 +62,10 @@ export function withNegotiatedMedia(call: Call, { address, advertisedHost }: Dis
     const announced = announcedBy(media, side, index);
     const end = stream[side];
     if (announced === undefined) return end;
+    const natOf = (host: string): string | undefined =>
+      side === 'client' ? natHost(call, dialog, host) : undefined;
     // Many NATs keep the port, so a phone that has not sent yet may well hear us at its public address.
-    const reach = (host: string): string =>
-      host === advertisedHost
-        ? address.host
-        : side === 'client' && isBehindNat(call, dialog, host)
-          ? call.client.host
-          : host;
+    const reach = (host: string): string => (host === advertisedHost ? address.host : (natOf(host) ?? host));
     // Version 1 of the replication format does not say what was announced. Behind NAT, what was learned is the best guess.
     const host = announced.rtp?.host;
     const isLearned =
@@ -74,7 +73,10 @@ export function withNegotiatedMedia(call: Call, { address, advertisedHost }: Dis
       host !== undefined &&
       host !== end.rtp?.host &&
       reach(host) === end.rtp?.host;
-    return isLearned ? { ...end, announced } : movedEnd(end, announced, reach);
+    const isOpen = mediaLatching !== 'signalled' && natOf(host ?? '') !== undefined;
+    return isLearned
+      ? { ...end, announced }
+      : movedEnd(end, announced, reach, isOpen ? mediaLatching : undefined);
   };
   const streams = call.streams.map((stream, index) => ({
     port: stream.port,
@@ -84,11 +86,15 @@ export function withNegotiatedMedia(call: Call, { address, advertisedHost }: Dis
   return { ...call, streams };
 }
 
-/** Whether a host in the SDP of a client is its own address behind NAT, and not that of a media gateway. */
-function isBehindNat({ client, isFlow, request }: Call, dialog: Dialog | undefined, host: string): boolean {
-  if (host === client.host || !isPrivate(host)) return false;
+/** The outer address of a client, if a host in its SDP is its own behind NAT, and not that of a media gateway. */
+function natHost(call: Call, dialog: Dialog | undefined, host: string): string | undefined {
+  const { client, isFlow, request } = call;
+  if (host === client.host || !isPrivate(host)) return undefined;
+  const phone = earlierHops(call).at(-1);
+  if (phone?.named === host && phone.seenAt !== host && isNumeric(phone.seenAt)) return phone.seenAt;
   const contact = dialog?.client.uri ?? uriOf(headerOf({ headers: request }, 'Contact'));
-  return !isPrivate(client.host) || (isFlow === true && parseUri(contact)?.host === host);
+  const isBehindNat = !isPrivate(client.host) || (isFlow === true && parseUri(contact)?.host === host);
+  return isBehindNat ? client.host : undefined;
 }
 
 /** The body of a message that tells its receiver to send the streams to the dispatcher at `host`. */

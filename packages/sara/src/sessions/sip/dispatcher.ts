@@ -19,6 +19,7 @@ import { registrationOf, returnTopic, withReturnTopic } from './registrations.ts
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 import { SipProtocol } from './sip-protocol.ts';
+import { withSourceHeader } from './sources.ts';
 import {
   attemptIn,
   branchFrom,
@@ -251,7 +252,11 @@ export class Dispatcher extends SipProtocol {
     const hops = headerOf(request, 'Max-Forwards');
     if (hops === '') added.push(['Max-Forwards', '70']);
     const headers = added.concat(
-      withHeader(request.headers, 'Max-Forwards', hops === '' ? undefined : String(Number(hops) - 1)),
+      withHeader(
+        withSourceHeader(request, asker, this.options.sourceHeader),
+        'Max-Forwards',
+        hops === '' ? undefined : String(Number(hops) - 1),
+      ),
     );
     const message = { start: request.start, headers, body };
     // Whoever sends over a connection relies on it, and does not repeat what UDP loses behind us.
@@ -359,6 +364,6 @@ export class Dispatcher extends SipProtocol {
 }
 
 /** Whether the dispatcher itself has ended a call, and told both sides. */
-function isGivenUp({ endReason }: Call): boolean {
-  return endReason === 'server-lost' || endReason === 'no-answer';
+function isGivenUp({ endReason, endedAtMs }: Call): boolean {
+  return endReason === 'server-lost' || endReason === 'no-answer' || endedAtMs !== undefined;
 }

@@ -2,8 +2,14 @@ import { otherSide } from '../call.ts';
 import type { MediaAddresses, Side } from '../call.ts';
 import type { SipMessage } from './sip-message.ts';
 
-/** Where a side takes each stream, in the order of its SDP. */
-export type Description = readonly MediaAddresses[];
+/** What a side says of a stream. */
+export interface DescribedStream extends MediaAddresses {
+  /** It is audio that the side will send and receive. A side on hold does not say so (RFC 3264 section 8.4). */
+  readonly isTwoWayAudio?: boolean;
+}
+
+/** A side's streams, in the order of its SDP. */
+export type Description = readonly DescribedStream[];
 
 /** A re-INVITE or UPDATE without a final response. */
 interface Exchange {

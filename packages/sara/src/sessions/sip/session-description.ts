@@ -1,7 +1,7 @@
 import { isNumeric, isPort } from '../address.ts';
-import type { MediaAddresses } from '../call.ts';
 import { headerOf } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
+import type { DescribedStream } from './offer-answer.ts';
 
 /** The lines of a session description before its first stream, and those of each stream (RFC 8866 section 5). */
 function sectionsOf(description: string): readonly (readonly string[])[] {
@@ -18,24 +18,32 @@ function hostIn(connection: string | undefined): string | undefined {
   return /^IN IP[46] ([^\s/]+)/i.exec(connection ?? '')?.[1];
 }
 
+/** RFC 8866 section 6.7. */
+function directionIn(lines: readonly string[]): string | undefined {
+  return lines.find((line) => /^a=(?:sendrecv|sendonly|recvonly|inactive)\b/i.test(line));
+}
+
 /**
  * Where one side takes the streams that it offers or accepts, in their order.
  * @returns undefined for a stream that does not come over UDP now: it is refused, on hold, or uses TCP. One without addresses goes to where its packets
  * come from.
  */
-export function mediaTargets(description: string): readonly (MediaAddresses | undefined)[] {
+export function mediaTargets(description: string): readonly (DescribedStream | undefined)[] {
   const [session = [], ...streams] = sectionsOf(description);
   return streams.map((lines) => {
-    const [, port = '', protocol = ''] = lines[0]?.split(' ') ?? [];
+    const [kind, port = '', protocol = ''] = lines[0]?.split(' ') ?? [];
     const host = hostIn(valueOf(lines, 'c=') ?? valueOf(session, 'c='));
     const isOnHold = host === '0.0.0.0' || host === '::'; // as RFC 2543 had it
     const rtp = Number.parseInt(port);
     if (isOnHold || !(rtp > 0 && rtp < 0xffff) || /^TCP/i.test(protocol)) return undefined;
-    if (host === undefined || !isNumeric(host)) return {}; // nobody looks a name up for each packet
+    const isTwoWayAudio =
+      kind === 'm=audio' && (directionIn(lines) ?? directionIn(session) ?? 'a=sendrecv') === 'a=sendrecv';
+    if (host === undefined || !isNumeric(host)) return { isTwoWayAudio }; // nobody looks a name up for each packet
     const [, rtcp = rtp + 1, other] = /^(\d{1,5})(.*)/.exec(valueOf(lines, 'a=rtcp:') ?? '') ?? []; // RFC 3605
     return {
       rtp: { host, port: rtp },
       rtcp: { host: hostIn(other?.trim()) ?? host, port: isPort(Number(rtcp)) ? Number(rtcp) : rtp + 1 },
+      isTwoWayAudio,
     };
   });
 }

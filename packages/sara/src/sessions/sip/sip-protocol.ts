@@ -19,6 +19,7 @@ import { affinityTopic, chooseServer } from './server-choice.ts';
 import { userOf, valuesOf } from './sip-fields.ts';
 import { parseSip } from './sip-message.ts';
 import type { SipMessage } from './sip-message.ts';
+import { isOfRegisteredPhone } from './sources.ts';
 import { branchOf } from './via.ts';
 
 /** A call that nobody answers ends after this silence (RFC 3261 section 16.6, timer C). */
@@ -49,6 +50,11 @@ export abstract class SipProtocol extends Protocol {
     // The other dispatcher may have had no time to tell both sides.
     for (const call of this.calls.values())
       if (call.endReason === 'server-lost') this.outbox.hangUp(call, unavailable);
+  }
+
+  /** Hangs up a call whose ends have vanished. @param endedAtMs when it was last heard, in milliseconds since 1970 */
+  endSilent(call: Call, endedAtMs: number): void {
+    this.#hangUp({ ...call, endedAtMs }, 'silence', unavailable);
   }
 
   protected endOrphan(call: Call): void {
@@ -93,6 +99,12 @@ export abstract class SipProtocol extends Protocol {
       if (!this.#waiting.has(transactionKey(request))) this.reject(request, sender, 'unknown-dialog'); // or else it comes again
     } else if (server === undefined && legsBegunBy(legs, request, sender).some(isLate))
       this.refusals.drop('late-copy', from, request);
+    else if (
+      server === undefined &&
+      !this.own.has(from) &&
+      !this.sourceLimit.admits(from, () => isOfRegisteredPhone(this.calls, request, from))
+    )
+      this.reject(request, sender, 'source-limit');
     else if (legs.length >= maxLegs) this.reject(request, sender, 'loop');
     else if (this.refusals.has(request)) this.outbox.answer(request, unavailable, senderSide(sender));
     else if (this.calls.size >= maxSessions) this.refuse(request, senderSide(sender), 'overload');
@@ -225,6 +237,7 @@ const rejections = {
   'unknown-extension': '420 Bad Extension',
   'unknown-dialog': '481 Call/Transaction Does Not Exist',
   loop: '483 Too Many Hops',
+  'source-limit': unavailable,
 } satisfies Partial<Record<DropReason, string>>;
 
 function transactionKey(request: SipMessage): string {
