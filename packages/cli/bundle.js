@@ -40,6 +40,23 @@ const { metafile } = await build({
   logLevel: 'warning',
 });
 
+// `rserpool run` sends its worker through ssh, so that is one small file, which Node can run from memory.
+const worker = await build({
+  absWorkingDir: root,
+  entryPoints: [file('../run/src/private-pool/worker.ts')],
+  outfile: join(outdir, 'job-worker.cjs'),
+  conditions: ['@rserpool/source'],
+  external: ['koffi'],
+  bundle: true,
+  minify: true,
+  define: { 'import.meta.url': '"file:///job-worker.cjs"' },
+  metafile: true,
+  platform: 'node',
+  format: 'cjs',
+  target: 'node20.19',
+  logLevel: 'warning',
+});
+
 /** Licences want their text beside the code. */
 function licenceText(folder) {
   const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
@@ -56,5 +73,6 @@ const licences = 'third-party-licences.txt';
 const texts = [...bundled].sort().map((folder) => licenceText(join(root, folder)));
 writeFileSync(join(outdir, licences), texts.join(`\n${'-'.repeat(80)}\n\n`));
 
-const written = new Set([licences, ...Object.keys(metafile.outputs).map((path) => basename(path))]);
+const outputs = Object.keys({ ...metafile.outputs, ...worker.metafile.outputs });
+const written = new Set([licences, ...outputs.map((path) => basename(path))]);
 for (const name of readdirSync(outdir)) if (!written.has(name)) rmSync(join(outdir, name));

@@ -115,6 +115,9 @@ export interface SessionEvents {
   close: [event: SessionClosed];
 }
 
+/** How a session finds elements. */
+type Attempts = Pick<ElementAttempts, 'what' | 'selector' | 'connect' | 'found' | 'obstacle'>;
+
 const defaultRequestTimeoutMs = 30_000;
 
 /**
@@ -129,7 +132,7 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   readonly #opened: Promise<void>;
   readonly #closed: Promise<void>;
   readonly #host: Host;
-  readonly #attempts: ElementAttempts;
+  readonly #attempts: Attempts;
   /** Messages other than requests were sent. Only the application knows which of them still lack an answer. */
   #hasSent = false;
   /** Requests that wait for their replies. */
@@ -146,7 +149,7 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   /** Use {@link PoolUser.openSession}. @internal */
   constructor(
     options: Omit<SessionEngineOptions, 'selector' | 'connectElement'> & Pick<SessionOptions, 'deriveState'>,
-    attempts: ElementAttempts,
+    attempts: Attempts,
     signal: AbortSignal | undefined,
   ) {
     super();
@@ -386,7 +389,7 @@ function inUse(what: string, why: string): RSerPoolError {
 
 function closedError(
   { code }: SessionClosed,
-  { what, obstacle }: ElementAttempts,
+  { what, obstacle }: Attempts,
   signal: AbortSignal | undefined,
 ): RSerPoolError | undefined {
   if (code === 'closed') return undefined;

@@ -20,5 +20,7 @@ export { isExported } from './jobs/job-variables.ts';
 export { checkedPath, planJob } from './jobs/plan-jobs.ts';
 export type { JobTemplate } from './jobs/plan-jobs.ts';
 export { JobSigner } from './permit.ts';
+export { hasOnlyPrivateMachines, hasOnlyThisMachine } from './private-pool/machines.ts';
 export { runJobs } from './run-jobs.ts';
 export type { RunJobsOptions, RunProgress, RunSummary } from './run-jobs.ts';
+export { readLogins } from './ssh/logins.ts';

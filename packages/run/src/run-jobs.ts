@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { ErrorCode, PoolUser, RSerPoolError } from 'rserpool';
-import type { PoolUserOptions } from 'rserpool';
+import { ErrorCode, RSerPoolError } from 'rserpool';
+import type { PoolUser, PoolUserOptions } from 'rserpool';
 import type { CommandLine } from './client/command-line.ts';
 import { defaultKeepMs } from './client/element-session.ts';
 import { readEnvironment } from './client/environment.ts';
@@ -11,8 +11,6 @@ import type { ReporterOptions } from './client/job-reporter.ts';
 import { PoolRun } from './client/pool-run.ts';
 import type { RunOptions } from './client/pool-run.ts';
 import { runOnAll } from './client/run-on-all.ts';
-import { startInSlurm } from './client/slurm.ts';
-import type { SlurmOptions } from './client/slurm.ts';
 import type { Conventions } from './compatibility/earlier-settings.ts';
 import { meaningOf } from './compatibility/meaning.ts';
 import { timingThatKeeps } from './conversation.ts';
@@ -22,13 +20,18 @@ import type { HaltRule, Job } from './jobs/job-queue.ts';
 import { tableFormat } from './jobs/job-results.ts';
 import { pipeBlocks } from './jobs/line-blocks.ts';
 import { JobSigner } from './permit.ts';
+import { limitsOfRun, machinesFromSlurm, poolUserOf } from './private-pool/machines.ts';
+import type { MachineOptions } from './private-pool/machines.ts';
 
 /** Of each output of a job, if that has to become a string of JSON or a cell of a table. */
 const defaultMaxTextBytes = 32 * 2 ** 20;
 
-export interface RunJobsOptions extends Partial<
-  Omit<RunOptions, 'signer' | 'environment' | 'pipe' | 'more' | 'names'> & ReporterOptions & PlanOptions
-> {
+export interface RunJobsOptions
+  extends
+    Partial<
+      Omit<RunOptions, 'signer' | 'environment' | 'pipe' | 'more' | 'names'> & ReporterOptions & PlanOptions
+    >,
+    MachineOptions {
   readonly client?: PoolUserOptions | undefined;
   /** Path of the SSH key that signs the jobs. */
   readonly sign?: string | undefined;
@@ -36,7 +39,6 @@ export interface RunJobsOptions extends Partial<
   readonly env?: string | undefined;
   /** Runs in that folder once on each machine. */
   readonly setup?: string | undefined;
-  readonly slurm?: Pick<SlurmOptions, 'elements' | 'options' | 'command' | 'checkIntervalMs'> | undefined;
   /** Write the commands, and run nothing. */
   readonly isDryRun?: boolean | undefined;
   /** Jobs that are read from a stream before their turn. Default 1,000. */
@@ -82,7 +84,7 @@ export async function runJobs(
   if (settings.isDryRun === true) return printCommands(source, settings);
   const { client, keepMs = defaultKeepMs } = settings;
   const luggage = await luggageOf(settings);
-  const user = new PoolUser({
+  const user = poolUserOf(settings, {
     items: Infinity,
     multipath: true,
     ...client,
@@ -232,11 +234,12 @@ async function runFrom(
   const ahead = halt?.isPercent === true && count === undefined ? Infinity : readAhead;
   const run = new PoolRun(user, [], {
     ...settings,
+    ...limitsOfRun(settings),
     names: plan.names,
     more: { jobs: jobs(), ahead, count },
     pipe: pipe && newJob && { ...pipe, newJob: (stdin) => announced(newJob(stdin)) },
   });
-  const leaveSlurm = count === 0 ? undefined : machinesFromSlurm(run, settings);
+  const leaveSlurm = count === 0 ? undefined : await machinesFromSlurm(run, user, settings);
   const unwatch = settings.watch?.(() => ({ ...run.state, skipped: plan.skipped }), user);
   try {
     await run.run(() => reporter.flush());
@@ -254,22 +257,6 @@ async function runFrom(
     leaveSlurm?.();
     await unwatch?.();
   }
-}
-
-/** @returns gives them back */
-function machinesFromSlurm(run: PoolRun, { slurm, tell }: Settings): (() => void) | undefined {
-  if (slurm === undefined) return undefined;
-  return startInSlurm({
-    ...slurm,
-    tell,
-    isBusy: () => run.state.waiting > 0,
-    progress: () => run.state.succeeded + run.state.failed,
-    onGiveUp: (reason) => {
-      if (run.state.running > 0)
-        tell(reason); // the pool has other machines
-      else run.fail(new RSerPoolError(ErrorCode.noElement, reason));
-    },
-  });
 }
 
 function exitCodeOf({ state: { failed, total }, haltedBy }: PoolRun, halt: HaltRule | undefined): number {

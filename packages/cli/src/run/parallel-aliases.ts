@@ -9,6 +9,7 @@ const aliases: Readonly<Record<string, readonly string[]>> = {
   '--tf <file>': ['transferfile'],
   '--transfer': ['transferfile={}'],
   '--trc <file>': ['transferfile={}', 'return'],
+  '--slf <file>': ['sshloginfile'],
   '--xapply': ['link'],
   '--no-run-if-empty': ['skip-empty'],
   '--col-sep <regexp>': ['colsep'],

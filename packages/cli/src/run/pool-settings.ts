@@ -1,58 +1,77 @@
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
-import type { RunJobsOptions } from '@rserpool/run';
+import { fileURLToPath } from 'node:url';
+import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpool/run';
+import { parseHostAndPort } from 'rserpool/internal';
 import { wrongOption } from '../settings/option-file.ts';
-import { optionTexts } from '../settings/read-settings.ts';
-import { inGroup, integer, type SettingValues, text } from '../settings/setting.ts';
-import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
+import { inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';
+import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
+
+/** Written by bundle.js. The path is the same from the source, from the bundle, and in the installed package. */
+const workerPath = (): string => fileURLToPath(new URL('../../dist/bundle/job-worker.cjs', import.meta.url));
 
 /** How a command that sends jobs gets its machines. */
 export const poolSettings = {
   sign: text('<key>', 'your SSH key; other machines run only jobs with a signature that they know'),
+  ...inGroup('SSH', {
+    sshlogin: {
+      ...texts(
+        '<logins>',
+        "run jobs on these hosts, which need only sshd and Node.js: host,user@host:22,4/host,'ssh -J gate host'; : is this machine. -j then counts for each host",
+      ),
+      short: 'S',
+      repeatable: false, // the environment variable holds one list, which may have spaces
+    },
+    sshloginfile: texts('<file>', 'the same, with a login in each line; - is standard input'),
+    ssh: text('<command>', 'use this instead of ssh (default: $PARALLEL_SSH, or ssh)'),
+    sshNode: text('<path>', 'where the hosts have Node.js (default: node or nodejs in their PATH)'),
+  }),
   ...inGroup('Slurm', {
-    slurm: integer('<n>', 'get machines from Slurm: up to this many, until the run is over; needs --sign', {
+    slurm: integer('<n>', 'get machines from Slurm: up to this many, while there are jobs for them', {
       min: 1,
     }),
     slurmOptions: text('<options>', "options for sbatch: '-p short -t 2:00:00 -c 8'"),
-    slurmCredential: text('<folder>', 'with --credential: one for the machines, with the role serve'),
+    slurmListen: parsed(
+      '<host:port>',
+      'where the machines connect to this run, with TLS (default: a free port at all addresses)',
+      (given) => parseHostAndPort(given, { host: '', port: 0 }),
+    ),
+    slurmCredential: text('<folder>', 'has no effect: the machines get a key from the run'),
   }),
   ...clientSettings,
 };
 
 type PoolValues = SettingValues<typeof poolSettings>;
 
-/** @throws CommandError usage */
+/** Whether the command gets machines of its own. */
+export function bringsMachines(values: Pick<PoolValues, 'slurm' | 'sshlogin' | 'sshloginfile'>): boolean {
+  return values.slurm !== undefined || values.sshlogin.length + values.sshloginfile.length > 0;
+}
+
+/** Reads the files of logins. @throws CommandError usage; RSerPoolError invalid-argument */
 export function poolOptions(
   values: PoolValues,
   pool: string,
-): Pick<RunJobsOptions, 'pool' | 'client' | 'sign' | 'slurm'> {
-  return { pool, client: clientOptions(values, 'connects'), sign: values.sign, slurm: slurmOf(values, pool) };
+): Pick<RunJobsOptions, 'pool' | 'client' | 'sign' | 'slurm' | 'ssh'> {
+  const machines = { ssh: sshOf(values), slurm: slurmOf(values) };
+  if (hasOnlyPrivateMachines(machines)) return { pool, ...machines };
+  return { pool, client: clientOptions(values, 'connects'), sign: values.sign, ...machines };
 }
 
-function slurmOf(values: PoolValues, pool: string): RunJobsOptions['slurm'] {
-  const { slurm, slurmOptions = '', sign } = values;
+function sshOf({ sshlogin, sshloginfile, ssh, sshNode, slurm }: PoolValues): RunJobsOptions['ssh'] {
+  if (sshlogin.length + sshloginfile.length === 0) return undefined;
+  if (slurm !== undefined) throw wrongOption('--slurm', 'cannot be used with -S or --sshloginfile');
+  const command = [ssh, process.env['PARALLEL_SSH']].find(Boolean);
+  return { logins: readLogins(sshlogin, sshloginfile), worker: workerPath(), command, node: sshNode };
+}
+
+function slurmOf(values: PoolValues): RunJobsOptions['slurm'] {
+  const { slurm, slurmOptions = '', slurmListen, sign, registrar, announce } = values;
   if (slurm === undefined) return undefined;
-  const allow = resolve(`${sign?.replace(/\.pub$/, '') ?? ''}.pub`);
-  if (sign === undefined || !existsSync(allow))
-    throw wrongOption('--slurm', 'expected also --sign with an SSH key that has its .pub file beside it');
-  if (values.registrar.length === 0 && !values.announce)
-    throw wrongOption('--slurm', 'expected also --registrar with an address that the cluster can reach');
-  if (values.credential !== undefined && values.slurmCredential === undefined)
-    throw wrongOption('--slurm', 'expected also --slurm-credential, because machines need the role serve');
-  const shared = Object.fromEntries(
-    Object.entries(values).filter(
-      ([name]) => Object.hasOwn(clientSettings, name) && Object.hasOwn(elementSettings, name),
-    ),
-  );
-  const command = [process.execPath, resolve(process.argv[1] ?? ''), 'serve', 'scripting'];
-  command.push(
-    ...optionTexts({
-      ...shared,
-      pool,
-      allow,
-      credential: values.slurmCredential,
-      label: values.requireLabel,
-    }),
-  );
-  return { elements: slurm, options: slurmOptions, command };
+  return {
+    elements: slurm,
+    options: slurmOptions,
+    worker: workerPath(),
+    listen: slurmListen,
+    // Releases 0.1 and 0.2 needed these options, and gave jobs to the other machines of the pool too.
+    usesSharedPool: sign !== undefined && (registrar.length > 0 || announce),
+  };
 }

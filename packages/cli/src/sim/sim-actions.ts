@@ -23,6 +23,7 @@ import {
 } from '@rserpool/simulator/figures';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { CommandContext } from '../program/define-command.ts';
+import { bringsMachines } from '../run/pool-settings.ts';
 import { poolRunner } from './pool-runner.ts';
 import { printResult } from './print-result.ts';
 import { simPoolOptions, type SimValues } from './sim-settings.ts';
@@ -108,10 +109,10 @@ function runOptionsOf(
   values: SimValues,
   folder: string | undefined,
 ): RunOptions {
-  const { precision, workers, quick, repetitions = quick ? 1 : undefined, slurm } = values;
+  const { precision, workers, quick, repetitions = quick ? 1 : undefined } = values;
   const {
     store = folder && join(folder, 'runs.jsonl'),
-    pool = slurm === undefined ? undefined : scriptingPool,
+    pool = bringsMachines(values) ? scriptingPool : undefined,
   } = values;
   const inPool = pool === undefined ? undefined : simPoolOptions(values, pool);
   return {

@@ -80,7 +80,8 @@ export class SlotSearch {
     const view = await this.#user
       .members(pool, { signal, timeoutMs: patienceMs })
       .catch((thrown: unknown) => {
-        if (!(thrown instanceof RSerPoolError) || thrown.code !== ErrorCode.noRegistrar) throw thrown;
+        if (!(thrown instanceof RSerPoolError)) throw thrown;
+        if (thrown.code !== ErrorCode.noRegistrar && thrown.code !== ErrorCode.unknownPool) throw thrown;
         this.#whyNoMachine = thrown.message;
         return [];
       });

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { stat } from 'node:fs/promises';
-import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScriptingMessage } from '@rserpool/wire';
 import type { Log, ServedSession } from 'rserpool';
@@ -25,11 +24,14 @@ import type { ScratchSpace } from './scratch-space.ts';
 
 /** What the sessions of an element share. */
 export interface JobWorkshop {
+  /** What users call the machine. */
+  readonly host: string;
   readonly scratch: ScratchSpace;
   readonly runner: JobRunner;
   readonly slots: FairSlots;
   readonly access: Access;
-  readonly door: OwnerDoor;
+  /** Only where users of version 1 can come. */
+  readonly door?: OwnerDoor;
   readonly log: Log;
   /** Changes what users of version 1 ask for, who cannot name the members of later ones. */
   readonly adaptVersion1?: ((request: JobRequest) => JobRequest) | undefined;
@@ -92,14 +94,14 @@ export class JobSession {
   }
 
   async #open(): Promise<boolean> {
-    const { access, slots, door } = this.#workshop;
+    const { access, slots, door, host } = this.#workshop;
     if (access.rule !== 'owner' && slots.take(this.#claim)) {
-      await greet(this.#conversation, access.rule === 'everybody' ? 'ready' : 'signed');
+      await greet(this.#conversation, access.rule === 'everybody' ? 'ready' : 'signed', host);
       return access.rule === 'everybody' || this.#sendReady();
     }
-    await greet(this.#conversation, 'claim');
+    await greet(this.#conversation, 'claim', host);
     if ((await Promise.race([this.#peek(), sleep(claimWithinMs)])) !== undefined) return true;
-    if (access.rule === 'owner') {
+    if (access.rule === 'owner' && door !== undefined) {
       const who = await door.identify(this.#session);
       if (who === 'sent') return false;
       if (who === 'other') return this.#sendReady(); // to hear why its job is refused
@@ -170,7 +172,7 @@ export class JobSession {
       return `it has no folder ${workdir.path}, and --wd needs a shared file system`;
     if (!this.#hasTaken && found.ino !== (workdir.inode ?? found.ino))
       this.#tell(
-        `runs in a ${workdir.path} that may not be yours: if it is not shared, files stay on ${hostname()}`,
+        `runs in a ${workdir.path} that may not be yours: if it is not shared, files stay on ${this.#workshop.host}`,
       );
     return undefined;
   }
@@ -219,7 +221,7 @@ export class JobSession {
     await this.#conversation.sendControl({
       type: 'ready',
       version: formatVersion,
-      host: hostname(),
+      host: this.#workshop.host,
       challenge,
       keyFile,
       pid: keyFile === undefined ? undefined : process.pid,

@@ -19,17 +19,17 @@ rm -rf "$2" || { [ ! -h "$2" ] && chmod -R u+rwX "$2" && rm -rf "$2"; }`;
  * @returns tells it the process groups of the jobs, for systems without /proc and processes that have cleared their environment
  */
 export function startKeeper(mark: string, folder: string): (groups: readonly number[]) => void {
-  let input: Writable;
+  let input: Writable | undefined;
   const start = (): void => {
     const keeper = spawn('/bin/sh', ['-c', script, 'rserpool-keeper', mark, folder], {
-      stdio: ['pipe', 'ignore', 'ignore'],
+      stdio: ['pipe', 'ignore', 'ignore', 2], // while it holds our standard error, an ssh waits for it
       detached: true, // Ctrl-C must not reach it
     });
     keeper.unref();
-    input = keeper.stdin.on('error', () => undefined); // it was killed
+    input = keeper.stdin?.on('error', () => undefined); // it was killed
     keeper.on('error', () => undefined); // the element runs without one, and only SIGKILL leaves jobs behind
     keeper.on('exit', () => setTimeout(start, 1_000).unref());
   };
   start();
-  return (groups) => void input.write(`${groups.join(' ')}\n`);
+  return (groups) => void input?.write(`${groups.join(' ')}\n`);
 }

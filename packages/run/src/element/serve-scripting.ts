@@ -1,17 +1,15 @@
 import { ErrorCode, PoolElement, RSerPoolError, silent } from 'rserpool';
-import type { Log, Policy, PoolElementOptions } from 'rserpool';
+import type { Policy, PoolElementOptions } from 'rserpool';
 import { earlierRequest } from '../compatibility/earlier-settings.ts';
 import { maxKeepMs, timingThatKeeps } from '../conversation.ts';
 import { wrongInput } from '../errors.ts';
-import { FairSlots } from '../jobs/fair-slots.ts';
+import type { FairSlots } from '../jobs/fair-slots.ts';
 import { JobGuard } from '../permit.ts';
-import { Access } from './access.ts';
-import { JobRunner } from './job-runner.ts';
 import { JobSession } from './job-session.ts';
 import type { JobWorkshop } from './job-session.ts';
 import { OwnerDoor } from './owner-door.ts';
-import { ScratchSpace } from './scratch-space.ts';
 import { usableCpus } from './usable-cpus.ts';
+import { newWorkshop, scratchCheck } from './workshop.ts';
 
 /** The pool of the scripting service, as in RSPLIB. */
 export const scriptingPool = 'ScriptingPool';
@@ -50,13 +48,13 @@ export async function serveScripting({
   const { log = silent } = options;
   const listen = allow === undefined && !allowUnsigned ? { listen: onlyHere(options) } : {};
   const guard = allow === undefined ? undefined : new JobGuard(allow, pool, log);
-  const scratch = new ScratchSpace();
-  const access = new Access(guard ?? (allowLocal || allowUnsigned ? 'everybody' : 'owner'), scratch.key, log);
-  const runner = new JobRunner(scratch);
-  const slots = new FairSlots(jobs);
+  const rule = guard ?? (allowLocal || allowUnsigned ? 'everybody' : 'owner');
+  const basics = newWorkshop({ jobs, rule, log });
   // With degradation, users that select at the same time do not all take the same element.
   const policy = options.policy ?? { name: 'least-used-degradation', load: 0, degradation: 1 / jobs };
-  const hasScratch = scratchCheck(scratch, log);
+  const hasScratch = scratchCheck(basics.scratch, (text) => {
+    if (text !== undefined) log('error', 'no scratch space', { text });
+  });
   const registered = PoolElement.register({
     multipath: true,
     ...options,
@@ -69,33 +67,12 @@ export async function serveScripting({
     serve: async (session) => new JobSession(session, await workshop).run(),
   });
   const workshop: Promise<JobWorkshop> = registered.then((element) => {
-    const reportLoad = loadReporter(element, policy, slots);
+    const reportLoad = loadReporter(element, policy, basics.slots);
     const adaptVersion1 = options.compatibility === '0.1' ? earlierRequest : undefined;
-    return {
-      scratch,
-      runner,
-      slots,
-      access,
-      log,
-      reportLoad,
-      adaptVersion1,
-      door: new OwnerDoor(element, pool),
-    };
+    return { ...basics, reportLoad, adaptVersion1, door: new OwnerDoor(element, pool) };
   });
   await workshop;
   return registered;
-}
-
-/** An element without usable scratch space leaves the pool, and says why. */
-function scratchCheck(scratch: ScratchSpace, log: Log): () => boolean {
-  let last: string | undefined;
-  return () => {
-    const text = scratch.problem();
-    if (text !== undefined && last === undefined) log('error', 'no scratch space', { text });
-    if (text !== undefined) scratch.clearCaches();
-    last = text;
-    return text === undefined;
-  };
 }
 
 function loadReporter(element: PoolElement, policy: Policy, slots: FairSlots): () => void {

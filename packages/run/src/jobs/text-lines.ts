@@ -26,7 +26,7 @@ export async function* textLines(
   if (rest !== '') yield [delimiter === undefined ? rest.replace(/\r$/, '') : rest];
 }
 
-function encodingOf([first, second]: Uint8Array): string {
+export function encodingOf([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 }

@@ -1,4 +1,3 @@
-import { hostname } from 'node:os';
 import { NotReadyReason, scriptingMaxInfoBytes } from '@rserpool/wire';
 import { formatVersion } from '../conversation.ts';
 import type { Conversation } from '../conversation.ts';
@@ -15,9 +14,10 @@ const mark = ' (rserpool)';
 export function greet(
   conversation: Conversation<unknown>,
   state: 'ready' | 'signed' | 'claim',
+  host: string,
 ): Promise<void> {
   const end = (state === 'signed' ? ': only signed jobs' : '') + mark;
-  const info = hostname().slice(0, scriptingMaxInfoBytes - end.length) + end;
+  const info = host.slice(0, scriptingMaxInfoBytes - end.length) + end;
   if (state === 'ready') return conversation.sendRsplib({ type: 'ready', info }, formatVersion);
   const reason = state === 'claim' ? NotReadyReason.full : NotReadyReason.outOfResources;
   return conversation.sendRsplib({ type: 'not-ready', reason, info }, formatVersion);

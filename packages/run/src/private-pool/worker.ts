@@ -1,0 +1,85 @@
+// The program that a run starts on each machine of its private pool. It is bundled into one file, which needs only Node.
+import { hostname } from 'node:os';
+import { plainCookies } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import { NodeHost, ServedSession, silent } from 'rserpool';
+import { JobSession } from '../element/job-session.ts';
+import { scriptingPool } from '../element/serve-scripting.ts';
+import { usableCpus } from '../element/usable-cpus.ts';
+import { newWorkshop, scratchCheck } from '../element/workshop.ts';
+import { messageOf } from '../errors.ts';
+import { callBack, takeInvitation } from './call-back.ts';
+import { Link } from './link.ts';
+
+/** Time between two looks at the scratch space, and at whether there is work. */
+const lookIntervalMs = 1_000;
+
+interface Terms {
+  readonly cpus: number;
+  /** After SIGTERM, jobs get this time to end. */
+  readonly leaveLimitMs: number;
+  /** The worker leaves after this time without a session. */
+  readonly idleLimitMs: number;
+}
+
+/** Exits when the link ends. The keeper then ends the jobs, and removes their files. */
+function work(link: Link, terms: Terms): void {
+  link.on('end', (problem) => leave(problem && `the connection to the run has ended: ${problem}`));
+  link.on('note', (note) => {
+    if (note.type === 'start') serve(link, note.name, note.slots, terms);
+  });
+  link.tell({ type: 'hello', host: hostname(), cpus: terms.cpus });
+}
+
+function serve(link: Link, host: string, jobs: number, { leaveLimitMs, idleLimitMs }: Terms): void {
+  const workshop = newWorkshop({ jobs, host, rule: 'everybody', log: silent });
+  const options = { host: new NodeHost(silent), poolHandle: poolHandle(scriptingPool), seal: plainCookies };
+  const sessions = new Set<ServedSession>();
+  let [idleMs, isLeaving] = [0, false];
+  link.accept = (association) => {
+    const session = new ServedSession(association, options);
+    idleMs = 0;
+    sessions.add(session);
+    session.once('end', () => sessions.delete(session));
+    queueMicrotask(() => {
+      if (isLeaving) session.reject();
+      else new JobSession(session, workshop).run().catch(() => session.abort());
+    });
+    return session.handler;
+  };
+  const hasScratch = scratchCheck(workshop.scratch, (text) => {
+    if (!isLeaving) link.tell({ type: 'obstacle', text: text && `has no scratch space: ${text}` });
+  });
+  hasScratch();
+  setInterval(() => {
+    hasScratch();
+    idleMs = sessions.size > 0 ? 0 : idleMs + lookIntervalMs;
+    if (idleMs > (isLeaving ? 0 : idleLimitMs)) leave();
+  }, lookIntervalMs);
+  process.on('SIGTERM', () => {
+    isLeaving = true;
+    link.tell({ type: 'obstacle', text: 'is shutting down' });
+    for (const session of sessions) session.emit('drain');
+    setTimeout(() => sessions.forEach((session) => session.close()), leaveLimitMs);
+    setTimeout(() => leave(), leaveLimitMs + 2 * lookIntervalMs);
+  });
+}
+
+function leave(problem?: string): never {
+  if (problem !== undefined) console.error(`rserpool on ${hostname()}: ${problem}`);
+  process.exit(problem === undefined ? 0 : 1);
+}
+
+const invitation = takeInvitation(process.env);
+if (invitation === undefined)
+  work(new Link(process.stdin, process.stdout), {
+    cpus: usableCpus(),
+    leaveLimitMs: 10_000,
+    idleLimitMs: Infinity,
+  });
+else
+  callBack(invitation).then(
+    (socket) =>
+      work(new Link(socket, socket), { ...invitation, cpus: Number(process.env['SLURM_CPUS_ON_NODE']) || 1 }),
+    (thrown: unknown) => leave(messageOf(thrown)),
+  );
