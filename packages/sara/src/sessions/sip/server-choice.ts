@@ -9,10 +9,10 @@ import type { Protocol } from '../protocol.ts';
 import { headerOf, trimmed } from '../text-message.ts';
 import { firstRequestOf } from './call-state.ts';
 import { registrationOf, userTopic } from './registrations.ts';
-import { uriOf, userOf } from './sip-fields.ts';
+import { parseUri, uriOf, userOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
-/** The call that a request replaces, joins or is about (RFC 3891, 3911, 4538). No other server knows it. */
+/** The call that a request replaces, joins or is about (RFC 3891, 3911, 4538). */
 export function namedCall(calls: CallTable, request: SipMessage): Call | undefined {
   const field =
     headerOf(request, 'Replaces') || headerOf(request, 'Join') || headerOf(request, 'Target-Dialog');
@@ -51,8 +51,18 @@ export function chooseServer(
       ? admission.choose(candidates, (elementId) => calls.countOf(elementId))
       : (candidates[0] ?? 'no-server');
 
+  const topic = affinityTopic(request, options.affinity);
+  const related =
+    topic === undefined ? [] : calls.about(topic).filter((call) => !isOver(call) && isUsable(call.server));
+  const registration = related.findLast(({ kind }) => kind === 'registration');
+
   const named = namedCall(calls, request);
-  if (named !== undefined && isUsable(named.server)) return named.server;
+  if (named !== undefined) {
+    // A phone knows its own calls, and only its registrar knows the way to it. A server's own Contact is no phone.
+    const isForPhone = options.affinity === 'callee' && parseUri(request.uri)?.host !== named.server.host;
+    if (registration !== undefined && isForPhone) return offeredFor(registration) ?? registration.server;
+    if (isUsable(named.server)) return named.server;
+  }
   // A password has to reach the server that asked for it, and a corrected request the one that objected.
   const earlier = calls
     .legs(request.callId)
@@ -66,10 +76,7 @@ export function chooseServer(
   const same = offeredFor(earlier);
   if (same !== undefined && admit([same]) === same) return same;
 
-  const topic = affinityTopic(request, options.affinity);
-  const related =
-    topic === undefined ? [] : calls.about(topic).filter((call) => !isOver(call) && isUsable(call.server));
-  const home = related.findLast(({ kind }) => kind === 'registration') ?? related[0];
+  const home = registration ?? related[0];
   if (request.method === 'REGISTER') {
     const registrar = offeredFor(home ?? registrationOf(calls, uriOf(headerOf(request, 'Contact')), request));
     if (registrar !== undefined) return registrar;
