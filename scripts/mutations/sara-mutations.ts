@@ -13,15 +13,15 @@ export const saraMutations: readonly Mutation[] = [
     name: 'calls-not-listed',
     broken: 'a dispatcher that connects again does not get the calls that it has missed',
     file: 'recovery/replication.ts',
-    from: 'if (call !== undefined) this.onCall(call);',
+    from: 'this.onCall(this.#withTimeLeft(next.value));',
     to: '',
   },
   {
     name: 'missed-calls-dropped',
     broken: 'calls are lost that only the standby knows',
     file: 'recovery/replication.ts',
-    from: 'call === undefined || this.version === 1',
-    to: 'true',
+    from: 'if (this.version === 1) this.#calls.remove(key);',
+    to: "if (key !== '') this.#calls.remove(key);",
   },
   {
     name: 'changes-not-told',
@@ -69,7 +69,7 @@ export const saraMutations: readonly Mutation[] = [
     name: 'calls-not-counted',
     broken: 'full servers get further calls',
     file: 'sessions/call-table.ts',
-    from: '    this.#count(call, 1);\n',
+    from: '    this.counts.count(call, 1);\n',
     to: '',
   },
   {

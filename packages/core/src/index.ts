@@ -52,6 +52,7 @@ export type {
   RegistrarTimers,
 } from './registrar/registrar-options.ts';
 export { RegistrarStatistics } from './registrar/registrar-statistics.ts';
+export { IndexedHeap } from './structures/indexed-heap.ts';
 export { SharedPlaces } from './structures/shared-places.ts';
 export { hashOf } from './structures/text-hash.ts';
 export * from './calls/index.ts';

@@ -18,13 +18,13 @@ import type { Partnership, PartnershipEvents } from './recovery/partnership.ts';
 import type { Replication } from './recovery/replication.ts';
 import { joinPartner, untilHandedOver } from './recovery/second-dispatcher.ts';
 import type { PartnerOptions } from './recovery/second-dispatcher.ts';
-import { callKey, isLiveCall, isOver } from './sessions/call.ts';
+import { callKey } from './sessions/call.ts';
 import type { Call, EndReason } from './sessions/call.ts';
 import { recordOf } from './sessions/call-record.ts';
 import type { CallDetailRecord } from './sessions/call-record.ts';
 import { CallTable } from './sessions/call-table.ts';
 import type { DispatcherHost } from './sessions/protocol.ts';
-import { serverStatus } from './status.ts';
+import { registrationsByServer, serverStatus } from './status.ts';
 import type { DispatcherStatus, ServerStatus } from './status.ts';
 
 export interface SaraDispatcherOptions extends DataPlaneOptions, ServerPoolOptions, HealthOptions {
@@ -117,7 +117,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
 
   /** Calls that are not over. */
   get calls(): readonly Call[] {
-    return this.#plane.protocol.calls.values().filter(isLiveCall);
+    return this.#plane.protocol.calls.live();
   }
 
   /** Of the latest calls that have ended here, the oldest first. */
@@ -127,17 +127,18 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
 
   get status(): DispatcherStatus {
     const { calls, refusals } = this.#plane.protocol;
-    const sessions = calls.values().filter((call) => !isOver(call));
+    const { counts } = calls;
     return {
       role: this.#partnership?.role ?? (this.#isServing ? 'active' : 'starting'),
       partner: this.#partnership?.partner,
       isStandbyReady: this.#partnership?.isStandbyReady ?? false,
       pool: this.#options.pool,
       load: this.#load,
-      servers: this.#serverStatus(sessions),
-      streams: sessions.reduce((sum, { streams }) => sum + streams.length, 0),
-      registrations: sessions.filter(({ kind }) => kind === 'registration').length,
-      subscriptions: sessions.filter(({ kind }) => kind === 'subscription').length,
+      servers: this.#serverStatus(),
+      streams: counts.total('streams'),
+      registrations: counts.total('registration'),
+      registrationsByServer: registrationsByServer(counts),
+      subscriptions: counts.total('subscription'),
       refused: refusals.counts,
       dropped: refusals.dropped,
       ended: this.#ended,
@@ -162,6 +163,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     this.#stopServing();
     for (const address of this.#addresses) address.close();
     this.#plane.close();
+    this.#plane.protocol.calls.close();
     for (const end of this.#endings) end();
     await this.#servers.close();
   }
@@ -204,7 +206,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
         this.emit('standby', reason);
       },
       onServers: (servers) => {
-        if (this.#servers.pool.adopt(servers)) this.#servers.update(calls.values());
+        if (this.#servers.pool.adopt(servers)) this.#servers.update(calls.counts);
       },
     };
     this.#endings.push(await joinPartner(partner, copied, events, (made) => (this.#partnership = made)));
@@ -219,7 +221,8 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     if (!isWanted()) return; // the other dispatcher serves again
     this.#isServing = true;
     this.#measureLoad();
-    this.emit('active', reason, this.calls.length);
+    const { counts } = this.#plane.protocol.calls;
+    this.emit('active', reason, counts.total('ringing') + counts.total('talking'));
   }
 
   #stopServing(): void {
@@ -260,27 +263,28 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     if (!isNews && protocol.calls.countOf(elementId) === 0) return;
     this.#lost.add(probe);
     if (isNews) this.#servers.pool.reportFailure(elementId);
-    const ended = protocol.onServerLost(elementId, probe.state.flowTest(protocol.host.nowMs(), blindMs));
-    if (ended > 0 || protocol.calls.countOf(elementId) === 0) this.emit('server-lost', elementId, ended);
+    protocol.onServerLost(elementId, probe.state.flowTest(protocol.host.nowMs(), blindMs), (ended) => {
+      if (ended > 0 || protocol.calls.countOf(elementId) === 0) this.emit('server-lost', elementId, ended);
+    });
   }
 
   #refresh(): void {
     const { calls, admission } = this.#plane.protocol;
-    const sessions = calls.values();
     this.#load = this.#measureLoad();
-    this.#servers.update(sessions);
+    this.#servers.update(calls.counts);
     admission.observe(
-      this.#serverStatus(sessions).filter(({ state }) => state !== 'left'),
+      this.#serverStatus().filter(({ state }) => state !== 'left'),
       this.#isServing ? this.#load : 0, // starting and copying are no reason to refuse calls afterwards
     );
     void this.#servers.pool.refresh().then((hasChanged) => {
-      if (hasChanged && !this.#isStopped) this.#servers.update(calls.values());
+      if (hasChanged && !this.#isStopped) this.#servers.update(calls.counts);
     });
   }
 
-  #serverStatus(sessions: readonly Call[]): readonly ServerStatus[] {
+  #serverStatus(): readonly ServerStatus[] {
+    const { calls, admission } = this.#plane.protocol;
     const healthOf = (elementId: number): Health => this.#servers.healthOf(elementId);
-    return serverStatus(this.#servers.pool.servers, sessions, this.#plane.protocol.admission, healthOf);
+    return serverStatus(this.#servers.pool.servers, calls.counts, admission, healthOf);
   }
 
   #onCallEnded(call: Call, packets: CallDetailRecord['packets']): void {

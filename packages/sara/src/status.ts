@@ -3,8 +3,9 @@ import type { AdmissionControl, ServerUse } from './admission/admission-control.
 import { healthKinds } from './availability/server-health.ts';
 import type { Health } from './availability/server-health.ts';
 import { roles } from './recovery/partner-messages.ts';
-import { isLiveCall } from './sessions/call.ts';
-import type { Call, SipServer } from './sessions/call.ts';
+import { addressText } from './sessions/address.ts';
+import type { SipServer } from './sessions/call.ts';
+import type { SessionCounts } from './sessions/session-counts.ts';
 
 const counts = z.record(z.string(), z.number());
 
@@ -38,6 +39,8 @@ export const statusSchema = z.object({
   /** Streams of all calls, such as their audio. */
   streams: z.number(),
   registrations: z.number().optional(),
+  /** By `host:port`, also of servers that have left the pool. Missing before release 0.3. */
+  registrationsByServer: counts.optional(),
   subscriptions: z.number().optional(),
   /** Since the start, by reason: calls that were refused, messages that went no further, and calls that have ended. */
   refused: z.object({
@@ -59,30 +62,22 @@ export type ServerStatus = Readonly<z.infer<typeof serverSchema>>;
  */
 export function serverStatus(
   pool: readonly (SipServer & Pick<ServerUse, 'load'>)[],
-  calls: Iterable<Call>,
+  sessions: SessionCounts,
   admission: AdmissionControl,
   healthOf: (elementId: number) => Health,
 ): readonly ServerStatus[] {
   const statuses = new Map(
-    pool.map((server): [number, Counted] => {
+    pool.map((server): [number, ServerStatus] => {
       const health = healthOf(server.elementId);
       const state = health === 'up' ? 'works' : 'dead';
       return [server.elementId, { ...server, state, health, ringing: 0, talking: 0 }];
     }),
   );
-  for (const call of calls) {
-    if (!isLiveCall(call)) continue;
-    const { server, state } = call;
-    const status = statuses.get(server.elementId) ?? {
-      ...server,
-      state: 'left',
-      health: healthOf(server.elementId),
-      load: undefined,
-      ringing: 0,
-      talking: 0,
-    };
-    statuses.set(server.elementId, status);
-    status[state === 'established' ? 'talking' : 'ringing']++;
+  for (const { server, ringing, talking } of sessions.servers) {
+    if (ringing + talking === 0) continue;
+    const { elementId } = server;
+    const left = { ...server, state: 'left', health: healthOf(elementId), load: undefined } as const;
+    statuses.set(elementId, { ...(statuses.get(elementId) ?? left), ringing, talking });
   }
   return [...statuses.values()].map((status) => {
     const hasRoom = admission.hasRoom(status.elementId, status.ringing + status.talking);
@@ -90,4 +85,10 @@ export function serverStatus(
   });
 }
 
-type Counted = Omit<ServerStatus, 'ringing' | 'talking'> & { ringing: number; talking: number };
+/** By address, since a server gets another identifier when its `sara node` restarts. */
+export function registrationsByServer(sessions: SessionCounts): Readonly<Record<string, number>> {
+  const sums: Record<string, number> = {};
+  for (const { server, registration } of sessions.servers)
+    if (registration > 0) sums[addressText(server)] = (sums[addressText(server)] ?? 0) + registration;
+  return sums;
+}

@@ -1,5 +1,5 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { SipServer } from '../src/sessions/call.ts';
 import { ConnectionDispatcher } from '../src/sessions/connection-dispatcher.ts';
 import { own, phone, servers } from './signalling.ts';
@@ -82,6 +82,8 @@ test('a connection is forgotten if its client never says anything, is silent for
   for (let minutes = 1; minutes < 60; minutes++) expect(sweep()).toBe(1);
   expect(sweep()).toBe(0);
   test.open();
-  expect(dispatcher.onServerLost(1)).toBe(1);
+  const onEnded = vi.fn();
+  dispatcher.onServerLost(1, undefined, onEnded);
+  expect(onEnded).toHaveBeenCalledWith(1);
   expect(dispatcher.calls.size).toBe(0);
 });

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Address } from '../src/sessions/address.ts';
 import { headerOf } from '../src/sessions/text-message.ts';
 import { audio, own, phone, request, response, servers, TestDispatcher } from './signalling.ts';
@@ -106,7 +106,9 @@ test('calls of a dead server end: callers are told until they answer, also those
   const [ringing] = test.take(request({ method: 'INVITE', from: phone, callId: 'call-2' }), phone);
   if (ringing !== undefined) test.take(response(ringing, '180 Ringing', 'ben'), serverOne);
   test.sent.length = 0;
-  expect(test.dispatcher.onServerLost(1)).toBe(2);
+  const onEnded = vi.fn();
+  test.dispatcher.onServerLost(1, undefined, onEnded);
+  expect(onEnded).toHaveBeenCalledWith(2);
   expect(starts(test.sent)).toEqual([
     ['BYE sip:anna@10.0.1.7:5062 SIP/2.0', phone],
     ['BYE sip:ben@10.0.0.1:5060 SIP/2.0', serverOne],

@@ -4,6 +4,7 @@ import type { DataPlaneOptions } from '../src/forwarding/data-plane.ts';
 import { whyUnusable } from '../src/forwarding/data-planes.ts';
 import { LoadMeter, ioQueueLoad, memoryLoad, overallLoad, waiting } from '../src/load/machine-load.ts';
 import type { Call } from '../src/sessions/call.ts';
+import { SessionCounts } from '../src/sessions/session-counts.ts';
 import { serverStatus } from '../src/status.ts';
 import { phone, servers } from './signalling.ts';
 
@@ -53,20 +54,19 @@ test('the status names servers that have left the pool and still have calls', ()
     ...{ id, state, server, client: phone, clientTag: 'a', serverTag: 'b', serverUri: 'c' },
     ...{ streams: [], request: [] },
   });
-  const calls = [
-    call('1', 'open'),
-    call('2', 'established'),
-    call('3', 'ended'),
-    call('4', 'established', two),
-  ];
+  const calls = new SessionCounts();
+  calls.count(call('1', 'open'), 1);
+  calls.count(call('2', 'established'), 1);
+  calls.count(call('3', 'ended'), 1);
+  calls.count(call('4', 'established', two), 1);
   const admission = new AdmissionControl({ randomUint32: () => 0 }, { callsPerServer: 2 });
   expect(serverStatus([{ ...one, load: 0.5 }], calls, admission, () => 'up')).toEqual([
     { ...one, state: 'full', health: 'up', talking: 1, ringing: 1, load: 0.5 },
     { ...two, state: 'left', health: 'up', talking: 1, ringing: 0, load: undefined },
   ]);
-  expect(serverStatus([{ ...one, load: 0.5 }], [], admission, () => 'silent')).toMatchObject([
-    { state: 'dead' },
-  ]);
+  expect(serverStatus([{ ...one, load: 0.5 }], new SessionCounts(), admission, () => 'silent')).toMatchObject(
+    [{ state: 'dead' }],
+  );
 });
 
 test('the longest I/O queue counts', () => {

@@ -302,6 +302,7 @@ test.each([
     () => true,
   );
   for (const leg of [0, 1]) calls.put({ ...call('spiral'), leg });
+  calls.countMedia('spiral', 'client', 1);
   replication.onAlive({ type: 'alive', id: 2, role: 'starting', epoch: 0, ...said });
   replication.sendPackets();
   expect(sent).toEqual(types);

@@ -31,7 +31,7 @@ test('without Path, the Contact leads there, and the way is kept open, until the
   const scene = new Scene();
   register(scene);
   scene.wait(590_000);
-  expect(scene.pinged).toEqual(Array(30).fill(outside));
+  expect(scene.pinged).toEqual(Array(29).fill(outside));
   expect(scene.ask('MESSAGE', { from: one, uri: `${contact};ob` }).to).toEqual(outside);
   scene.wait(40_000);
   expect(scene.dispatcher.calls.size).toBe(0);

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { recordedAnswer, recording } from './rtsp-recording.ts';
 import { play, servers, TestRtsp, transportOf } from './test-rtsp.ts';
 
@@ -83,13 +83,16 @@ test('a dead server ends its sessions at once; who has heard nothing of it gets 
   const [playing, asking] = [test.connect(1), test.connect(2)];
   play(playing);
   asking.ask(options + describe);
-  expect(test.dispatcher.onServerLost(1)).toBe(2);
+  const onEnded = vi.fn();
+  test.dispatcher.onServerLost(1, undefined, onEnded);
+  expect(onEnded).toHaveBeenLastCalledWith(2);
   test.clock.runFor(2);
   expect([playing.isClosed, asking.isClosed]).toEqual([true, false]);
   expect(test.openPorts.size).toBe(0);
   expect(asking.servers).toEqual(servers);
   expect(asking.answer(recordedAnswer(options))).toContain('200 OK');
-  expect(test.dispatcher.onServerLost(2)).toBe(1);
+  test.dispatcher.onServerLost(2, undefined, onEnded);
+  expect(onEnded).toHaveBeenLastCalledWith(1);
   expect(asking.isClosed).toBe(true);
 });
 

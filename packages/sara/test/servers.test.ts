@@ -87,9 +87,11 @@ test.each([
   scene.call();
   state.onClosed();
   let passedMs = 0;
+  let ended = 0;
   for (; passedMs < 100_000; passedMs += 200) {
     if (passedMs <= flowsMs) scene.speak('server', voice);
-    if (scene.dispatcher.onServerLost(1, state.flowTest(scene.clock.nowMs, 0)) > 0) break;
+    scene.dispatcher.onServerLost(1, state.flowTest(scene.clock.nowMs, 0), (count) => (ended += count));
+    if (ended > 0) break;
     scene.wait(200);
   }
   expect([passedMs, scene.records[0]?.reason]).toEqual([endsMs, 'server-lost']);

@@ -1,6 +1,6 @@
 import { isSameAddress } from '../sessions/address.ts';
-import { isOver } from '../sessions/call.ts';
-import type { Call, SipServer } from '../sessions/call.ts';
+import type { SipServer } from '../sessions/call.ts';
+import type { SessionCounts } from '../sessions/session-counts.ts';
 import type { Health } from './server-health.ts';
 import { withoutLoad } from './server-pool.ts';
 import type { ServerPool } from './server-pool.ts';
@@ -43,11 +43,11 @@ export class Servers {
   }
 
   /** Call this each second. */
-  update(calls: readonly Call[]): void {
+  update(counts: SessionCounts): void {
     const inPool = new Map(this.pool.servers.map((server) => [server.elementId, withoutLoad(server)]));
     const all = new Map(inPool);
-    for (const call of calls)
-      if (!all.has(call.server.elementId) && !isOver(call)) all.set(call.server.elementId, call.server);
+    for (const { server } of counts.servers)
+      if (!all.has(server.elementId)) all.set(server.elementId, server);
     for (const server of all.values()) this.#watch(server);
     for (const [elementId, probe] of this.#probes) {
       probe.state.isInPool = inPool.has(elementId);

@@ -87,6 +87,9 @@ export const partnerMessages = z.discriminatedUnion('type', [
     epoch: z.number(),
     version: maybeNumber,
     list: maybeNumber,
+    // Since release 0.3: how many calls it has got of the list that is coming, and whether all its ports are open.
+    copied: maybeNumber,
+    isListening: z.boolean().exactOptional(),
   }),
   // All calls follow, then 'listed'.
   z.object({ type: z.literal('list'), list: maybeNumber }),

@@ -170,7 +170,7 @@ export class Partnership {
    */
   handOver(reason: string): boolean {
     if (!this.isActive() || !this.isStandbyReady) return false;
-    this.replication.sendPackets();
+    this.replication.sendPackets(true);
     this.#follow(reason);
     this.#heardAtMs += this.#options.startMs; // the partner has much to open now
     this.replication.sendExtended({ type: 'handover' });
@@ -272,6 +272,7 @@ export class Partnership {
       epoch: this.#epoch,
       version: replicationVersion,
       list: this.replication.list,
+      copied: this.replication.copied,
     });
   }
 

@@ -2,12 +2,15 @@ import type { Host } from '@rserpool/core';
 import { callKey, isLiveCall } from '../sessions/call.ts';
 import type { Call } from '../sessions/call.ts';
 import type { CallTable } from '../sessions/call-table.ts';
+import { inSlices } from '../sessions/slices.ts';
 import { fitsVersion1, fromVersion1, replicationVersion } from './partner-messages.ts';
 import type { PartnerMessage } from './partner-messages.ts';
 
 /** Calls that are sent at once. A process that is busy for long would look like one that hangs. */
 const batchSize = 25;
 const batchPauseMs = 4;
+/** Calls of a list that may be under way. Changes and heartbeats wait behind them, so a slow standby must not get more. */
+const maxUnconfirmed = 1_000;
 /** A standby that has not begun with a list after this time has missed it. One of version 1, which does not say, has it by then. */
 const listedMs = 1_000;
 /** Calls whose end is remembered for a standby that is away. It may bring older ones back, which then end by their silence. */
@@ -21,13 +24,19 @@ export class Replication {
   list = -1;
   /** Whether both had the same list when the partner last spoke. */
   isInStep = false;
+  /** How many calls the standby, this one or the other, has got since the latest list began. */
+  copied = 0;
   readonly #host: Host;
   readonly #calls: CallTable;
   readonly #send: (message: PartnerMessage) => void;
   readonly #isActive: () => boolean;
   #listedAtMs = -Infinity;
-  /** The list that is coming, and the calls of which it has not spoken yet. */
-  #coming: { readonly list: number; readonly unlisted: Set<string> } | undefined;
+  /** The list that is coming. */
+  #coming: number | undefined;
+  /** Counts those that have begun to come. */
+  #lists = 0;
+  /** Whether the partner says how many calls it has got. Releases before 0.3 don't. */
+  #isConfirming = false;
   /** Since the standby was last in step. */
   readonly #forgotten = new Set<string>();
 
@@ -67,40 +76,47 @@ export class Replication {
     this.isInStep = false;
     this.#coming = undefined;
     const list = (this.list = 1 + this.#host.randomUint32());
+    this.copied = 0;
     if (this.version === undefined) return;
-    // Calls that go on come first, in case that the copy is cut short.
-    const keys = this.#calls
-      .values()
-      .toSorted((one, other) => Number(isLiveCall(other)) - Number(isLiveCall(one)))
-      .map(callKey);
-    const sendFrom = (first: number): void => {
+    const calls = liveFirst(this.#calls);
+    let sent = 0;
+    const sendBatch = (): void => {
       if (this.list !== list || !this.#isActive()) return;
-      this.#listedAtMs = this.#host.nowMs();
-      for (const key of keys.slice(first, first + batchSize)) {
-        const call = this.#calls.get(key);
-        if (call !== undefined) this.onCall(call);
+      if (!this.#isConfirming) this.copied = sent;
+      if (sent - this.copied < maxUnconfirmed) this.#listedAtMs = this.#host.nowMs();
+      for (let count = 0; count < batchSize && sent - this.copied < maxUnconfirmed; count++) {
+        const next = calls.next();
+        if (next.done === true) {
+          this.#send({ type: 'listed', list });
+          return;
+        }
+        if (next.value === undefined) continue;
+        this.onCall(this.#withTimeLeft(next.value));
+        sent++;
       }
-      if (first + batchSize < keys.length)
-        this.#host.setTimer(batchPauseMs, () => sendFrom(first + batchSize));
-      else this.#send({ type: 'listed', list });
+      this.#host.setTimer(batchPauseMs, sendBatch);
     };
     this.#send({ type: 'list', list });
-    sendFrom(0);
+    sendBatch();
   }
 
-  /** For the records of calls that end at the partner. */
-  sendPackets(): void {
-    const counts = this.#calls
-      .values()
-      .filter(isLiveCall)
-      .map((call): [string, number, number] => {
-        const { client = 0, server = 0 } = this.#calls.activity(callKey(call))?.packets ?? {};
-        return [callKey(call), client, server];
-      });
-    while (counts.length > 0) this.sendExtended({ type: 'packets', counts: counts.splice(0, batchSize) });
+  /** For the records of calls that end at the partner. @param isLast before a handover, after which no slice would count */
+  sendPackets(isLast = false): void {
+    const counts: [string, number, number][] = [];
+    const flush = (): void => {
+      if (counts.length > 0) this.sendExtended({ type: 'packets', counts: counts.splice(0) });
+    };
+    const add = (call: Call): void => {
+      const { client = 0, server = 0 } = this.#calls.activity(callKey(call))?.packets ?? {};
+      if (client + server > 0 && counts.push([callKey(call), client, server]) === batchSize) flush();
+    };
+    if (isLast) {
+      for (const call of this.#calls.walkOf('live')) add(call);
+      flush();
+    } else inSlices(this.#host, this.#calls.walkOf('live'), add, flush);
   }
 
-  onAlive({ role, version = 1, list }: PartnerMessage & { type: 'alive' }): void {
+  onAlive({ role, version = 1, list, copied }: PartnerMessage & { type: 'alive' }): void {
     const common = Math.min(version, replicationVersion);
     const isNew = this.version !== common;
     this.version = common;
@@ -108,6 +124,8 @@ export class Replication {
       if (role === 'active') this.isInStep = list === undefined ? this.list > 0 : list === this.list;
       return;
     }
+    this.#isConfirming = copied !== undefined;
+    if (list === 0) this.copied = copied ?? this.copied;
     const isDue = role === 'standby' && this.#host.nowMs() - this.#listedAtMs > listedMs;
     this.isInStep = list === undefined ? isDue : role === 'standby' && list === this.list;
     if (isNew || (isDue && !this.isInStep && list !== 0)) this.sendList();
@@ -119,7 +137,9 @@ export class Replication {
     if (this.#isActive()) {
       if (message.type === 'missed') this.#onMissed(message.call); // all else is from before a takeover
     } else if (message.type === 'list') {
-      this.#coming = { list: message.list ?? 1, unlisted: new Set(calls.values().map(callKey)) };
+      this.#coming = message.list ?? 1;
+      this.#lists++;
+      this.copied = 0;
       this.list = 0;
       this.isInStep = false;
     } else if (message.type === 'call') this.#onCopy(message.call);
@@ -133,22 +153,36 @@ export class Replication {
   #onCopy(call: Call): void {
     const key = callKey(call);
     const own = this.#calls.get(key);
-    this.#coming?.unlisted.delete(key);
     if (own !== undefined && isLater(own, call)) this.sendExtended({ type: 'missed', call: own });
     else this.#calls.copy(call.revision === undefined ? fromVersion1(call) : call);
+    const activity = this.#calls.activity(key);
+    if (activity !== undefined) activity.listed = this.#lists;
+    this.copied++;
+  }
+
+  /** The copy of a registration has to expire with the original, however late it is made. */
+  #withTimeLeft(call: Call): Call {
+    if (call.kind !== 'registration') return call;
+    return { ...call, keptMs: Math.ceil(this.#calls.leftMs(callKey(call))) };
   }
 
   /** A call that the list lacks has ended meanwhile, or else the partner took over before it had heard of it. */
   #onListed(list: number): void {
-    if (this.#coming?.list !== list) return;
-    for (const key of this.#coming.unlisted) {
-      const call = this.#calls.get(key);
-      if (call === undefined || this.version === 1) this.#calls.remove(key);
-      else this.sendExtended({ type: 'missed', call });
-    }
-    this.#coming = undefined;
-    this.list = list;
-    this.isInStep = true;
+    if (this.#coming !== list) return;
+    const lists = this.#lists;
+    const isLatest = (): boolean => this.#coming === list && this.#lists === lists;
+    const offer = (call: Call): void => {
+      const key = callKey(call);
+      if (!isLatest() || this.#calls.activity(key)?.listed === lists) return;
+      if (this.version === 1) this.#calls.remove(key);
+      else this.sendExtended({ type: 'missed', call: this.#withTimeLeft(call) });
+    };
+    inSlices(this.#host, this.#calls.walk(), offer, () => {
+      if (!isLatest()) return;
+      this.#coming = undefined;
+      this.list = list;
+      this.isInStep = true;
+    });
   }
 
   #onMissed(call: Call): void {
@@ -162,6 +196,12 @@ export class Replication {
       if (own !== undefined) this.onCall(own);
     }
   }
+}
+
+/** Calls that go on come first, in case that the copy is cut short. Each has a second turn, for which it gives undefined. */
+function* liveFirst(calls: CallTable): Generator<Call | undefined> {
+  yield* calls.walkOf('live');
+  for (const call of calls.walk()) yield isLiveCall(call) ? undefined : call;
 }
 
 const progress = { open: 0, established: 1, refused: 2, ended: 2 };

@@ -1,9 +1,12 @@
-import type { Host, Timer } from '@rserpool/core';
+import type { Host } from '@rserpool/core';
 import { isSameAddress } from './address.ts';
 import type { Address } from './address.ts';
-import { callKey, isLiveCall, isOver, otherSide } from './call.ts';
+import { callKey, isGivenUp, isLiveCall, isOver, otherSide } from './call.ts';
 import type { Call, EndReason, Side, Stream } from './call.ts';
 import { endAfterPacket } from './latching.ts';
+import { SessionCounts } from './session-counts.ts';
+import { Index, ShardedMap, present } from './session-index.ts';
+import { Agenda } from './slices.ts';
 import { portUses, secondAddress } from './streams.ts';
 
 /** How long a message may be sent again (RFC 3261 section 17, timers B, F, H and J). */
@@ -28,11 +31,23 @@ export interface Activity {
   signalledAtMs: number;
   /** A side has left a dialog, and the other one has not agreed yet. */
   closing: { readonly side: Side; readonly tag: string; readonly atMs: number } | undefined;
+  /** Counts the lists of the other dispatcher: the latest that has had this call. */
+  listed: number;
 }
 
 interface Entry extends Activity {
   call: Call;
-  expiry: Timer | undefined;
+  expiresAtMs: number;
+  visitAtMs: number;
+  /** In the agenda. */
+  slot: number;
+}
+
+/** Looks after sessions from time to time, each at a time of its own. */
+export interface Visitor {
+  /** Time until the next visit; Infinity for none. */
+  waitMs(call: Call): number;
+  visit(call: Call): void;
 }
 
 interface StreamEntry {
@@ -53,21 +68,24 @@ export interface CallTableEvents {
   onCallEnded?(call: Call, activity: Activity): void;
 }
 
-/** All sessions, and whose packets come to which port. */
+/** All sessions, and whose packets come to which port. Nothing here takes longer with more sessions, but for the walks. */
 export class CallTable {
+  readonly counts = new SessionCounts();
+  visitor: Visitor | undefined;
   readonly #host: Host;
   readonly #events: CallTableEvents;
-  readonly #entries = new Map<string, Entry>();
-  readonly #legs = new Index();
-  readonly #topics = new Index();
+  readonly #entries = new ShardedMap<Entry>();
+  readonly #legs = new Index<Entry>();
+  readonly #topics = new Index<Entry>();
+  readonly #groups = new Map<Group, Set<Entry>>();
   /** By their first port. */
   readonly #streams = new Map<number, StreamEntry>();
-  /** Calls that have not ended, by server. */
-  readonly #counts = new Map<number, number>();
+  readonly #agenda: Agenda<Entry>;
 
   constructor(host: Host, events: CallTableEvents) {
     this.#host = host;
     this.#events = events;
+    this.#agenda = new Agenda(host, (entry) => this.#onDue(entry));
   }
 
   /** With those that have ended a moment ago. */
@@ -84,23 +102,45 @@ export class CallTable {
     return this.#entries.get(key);
   }
 
+  /** A walk over all sessions. Each is as it is when its turn comes, so the walk may pause, and it has to: see `inSlices`. */
+  *walk(): Generator<Call> {
+    for (const { call } of this.#entries.values()) yield call;
+  }
+
+  /** A walk over a group of them. */
+  *walkOf(group: Group): Generator<Call> {
+    for (const { call } of present(this.#groups.get(group) ?? new Set<Entry>())) yield call;
+  }
+
+  /** All at once, which only a small table can afford. */
   values(): readonly Call[] {
-    return Array.from(this.#entries.values(), ({ call }) => call);
+    return [...this.walk()];
+  }
+
+  /** Calls that ring or talk. */
+  live(): readonly Call[] {
+    return [...this.walkOf('live')];
   }
 
   /** All with one Call-ID. */
   legs(id: string): readonly Call[] {
-    return this.#legs.get(id);
+    return this.#legs.get(id).map(({ call }) => call);
   }
 
   /** All with a topic, the one that changed last at the end. */
   about(topic: string): readonly Call[] {
-    return this.#topics.get(topic);
+    return this.#topics.get(topic).map(({ call }) => call);
   }
 
   /** Calls of a server that have not ended. */
   countOf(elementId: number): number {
-    return this.#counts.get(elementId) ?? 0;
+    const counts = this.counts.of(elementId);
+    return counts === undefined ? 0 : counts.ringing + counts.talking;
+  }
+
+  /** Time until a session is forgotten unless it changes. */
+  leftMs(key: string): number {
+    return Math.max(0, (this.#entries.get(key)?.expiresAtMs ?? 0) - this.#host.nowMs());
   }
 
   /** Adds or changes a call. */
@@ -117,13 +157,18 @@ export class CallTable {
     const hasEnded = known !== undefined && isLiveCall(known.call) && isOver(call);
     const entry = known ?? this.#add(key, call);
     if (known !== undefined) this.#unlist(known, call.streams);
+    this.#regroup(entry, known === undefined ? [] : groupsOf(known.call), groupsOf(call));
+    const nowMs = this.#host.nowMs();
     entry.call = call;
-    entry.signalledAtMs = this.#host.nowMs();
-    this.#count(call, 1);
+    entry.signalledAtMs = nowMs;
+    this.counts.count(call, 1);
     for (const topic of call.topics ?? []) this.#topics.add(topic, entry);
     call.streams.forEach(({ port }, index) => this.#streams.set(port, { entry, index, late: [0, 0, 0, 0] }));
-    const keptMs = call.keptMs ?? (isOver(call) ? retransmissionMs : undefined);
-    if (keptMs !== undefined) entry.expiry = this.#host.setTimer(keptMs, () => this.remove(key));
+    entry.expiresAtMs = nowMs + (call.keptMs ?? (isOver(call) ? retransmissionMs : Infinity));
+    // A call that changes all the time must not put its visit off.
+    const waitMs = this.visitor?.waitMs(call) ?? Infinity;
+    entry.visitAtMs = Math.min(nowMs + waitMs, isLiveCall(call) ? entry.visitAtMs : Infinity);
+    this.#agenda.set(entry, Math.min(entry.expiresAtMs, entry.visitAtMs));
     this.#events.onCall(call);
     if (hasEnded) this.#events.onCallEnded?.(call, entry);
   }
@@ -136,6 +181,8 @@ export class CallTable {
     this.#entries.delete(key);
     this.#legs.delete(call.id, entry);
     this.#unlist(entry, []);
+    this.#regroup(entry, groupsOf(call), []);
+    this.#agenda.delete(entry);
     if (endReason !== undefined && isLiveCall(call))
       this.#events.onCallEnded?.({ ...call, endReason }, entry);
     this.#events.onCallGone(call);
@@ -144,11 +191,16 @@ export class CallTable {
   /** Silence counts from now on, since another dispatcher has heard the calls until now. */
   restartClocks(): void {
     const nowMs = this.#host.nowMs();
-    for (const entry of this.#entries.values()) {
+    for (const entry of this.#groups.get('live') ?? []) {
       entry.signalledAtMs = nowMs;
       entry.closing = undefined;
       if (entry.call.streams.length > 0) entry.mediaAtMs.server = nowMs;
     }
+  }
+
+  /** Ends its timer. */
+  close(): void {
+    this.#agenda.close();
   }
 
   /** Whether another call has one of the ports of this one. */
@@ -202,21 +254,45 @@ export class CallTable {
   #add(key: string, call: Call): Entry {
     const entry = {
       call,
-      expiry: undefined,
+      expiresAtMs: Infinity,
+      visitAtMs: Infinity,
+      slot: -1,
+      listed: 0,
       packets: { client: 0, server: 0 },
       mediaAtMs: { client: -Infinity, server: -Infinity },
       signalledAtMs: this.#host.nowMs(),
       closing: undefined,
     };
     this.#entries.set(key, entry);
-    this.#legs.add(call.id, entry);
+    if (call.kind !== 'registration') this.#legs.add(call.id, entry);
     return entry;
+  }
+
+  #onDue(entry: Entry): void {
+    const { call, expiresAtMs, visitAtMs } = entry;
+    if (expiresAtMs <= visitAtMs) {
+      this.remove(callKey(call));
+      return;
+    }
+    entry.visitAtMs = this.#host.nowMs() + (this.visitor?.waitMs(call) ?? Infinity);
+    this.#agenda.set(entry, Math.min(expiresAtMs, entry.visitAtMs));
+    this.visitor?.visit(call);
+  }
+
+  /** An entry keeps its place in the groups that it stays in, so that a walk meets it once. */
+  #regroup(entry: Entry, before: readonly Group[], after: readonly Group[]): void {
+    for (const group of after)
+      this.#groups.set(group, (this.#groups.get(group) ?? new Set<Entry>()).add(entry));
+    for (const group of before) {
+      const entries = this.#groups.get(group);
+      if (!after.includes(group) && entries?.delete(entry) === true && entries.size === 0)
+        this.#groups.delete(group);
+    }
   }
 
   #unlist(entry: Entry, kept: readonly Stream[]): void {
     const { call } = entry;
-    entry.expiry?.cancel();
-    this.#count(call, -1);
+    this.counts.count(call, -1);
     for (const topic of call.topics ?? []) this.#topics.delete(topic, entry);
     for (const { port } of call.streams) {
       // The other dispatcher may have given them to a newer call.
@@ -225,32 +301,13 @@ export class CallTable {
       this.#events.onPortsFree(port);
     }
   }
-
-  #count(call: Call, change: number): void {
-    if (!isLiveCall(call)) return;
-    const { elementId } = call.server;
-    const count = this.countOf(elementId) + change;
-    if (count === 0) this.#counts.delete(elementId);
-    else this.#counts.set(elementId, count);
-  }
 }
 
-/** Entries by a name that several may share. */
-class Index {
-  readonly #entries = new Map<string, Set<Entry>>();
+/** Calls that ring or talk; calls that the dispatcher itself has ended; or all but the registrations of a server, by its element identifier. */
+type Group = 'live' | 'given-up' | number;
 
-  get(name: string): readonly Call[] {
-    const calls: Call[] = [];
-    for (const { call } of this.#entries.get(name) ?? []) calls.push(call);
-    return calls;
-  }
-
-  add(name: string, entry: Entry): void {
-    this.#entries.set(name, (this.#entries.get(name) ?? new Set<Entry>()).add(entry));
-  }
-
-  delete(name: string, entry: Entry): void {
-    const entries = this.#entries.get(name);
-    if (entries?.delete(entry) === true && entries.size === 0) this.#entries.delete(name);
-  }
+function groupsOf(call: Call): readonly Group[] {
+  if (call.kind === 'registration') return [];
+  const { elementId } = call.server;
+  return isLiveCall(call) ? [elementId, 'live'] : isGivenUp(call) ? [elementId, 'given-up'] : [elementId];
 }

@@ -118,6 +118,11 @@ export function isLiveCall(call: Call): boolean {
   return call.kind === undefined && !isOver(call);
 }
 
+/** Whether the dispatcher itself has ended a call, and told both sides. */
+export function isGivenUp({ endReason }: Call): boolean {
+  return endReason === 'server-lost' || endReason === 'no-answer';
+}
+
 export function callerOf({ caller = 'client' }: Call): Side {
   return caller;
 }

@@ -11,6 +11,7 @@ import { CallTable } from './call-table.ts';
 import type { CallTableEvents } from './call-table.ts';
 import type { Latching } from './latching.ts';
 import type { SipUri } from './sip/sip-fields.ts';
+import { inSlices } from './slices.ts';
 
 export interface DispatcherOptions extends AdmissionOptions {
   /** Where the dispatcher takes signalling and media. */
@@ -76,6 +77,8 @@ export abstract class Protocol {
   readonly isReplicated: boolean = true;
   readonly host: DispatcherHost;
   readonly options: DispatcherOptions;
+  /** Dead servers whose sessions are being ended. */
+  readonly #lost = new Set<number>();
 
   /** @param events tells the data plane and the standby what has changed */
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
@@ -103,18 +106,30 @@ export abstract class Protocol {
   /**
    * Ends the sessions of a dead server, so that its clients don't stay on a dead line. Call it again and again.
    * @param isFlowing whether media still flows that last came from the server's side at this time. Such a call goes on
-   * @returns how many calls it has ended
+   * @param onDone learns how many calls it has ended
    */
-  onServerLost(elementId: number, isFlowing: (mediaAtMs: number) => boolean = () => false): number {
-    const { calls } = this;
+  onServerLost(
+    elementId: number,
+    isFlowing: (mediaAtMs: number) => boolean = () => false,
+    onDone?: (ended: number) => void,
+  ): void {
+    const { calls, host } = this;
+    if (this.#lost.has(elementId)) return;
+    this.#lost.add(elementId);
+    let ended = 0;
     const hasMedia = (leg: Call): boolean =>
       leg.state === 'established' && isFlowing(calls.activity(callKey(leg))?.mediaAtMs.server ?? -Infinity);
-    // Between two phones, one of which is on hold, only one leg hears anything from the server's side.
-    const orphans = calls
-      .values()
-      .filter((call) => call.server.elementId === elementId && !calls.legs(call.id).some(hasMedia));
-    for (const call of orphans) this.endOrphan(call);
-    return orphans.filter(isLiveCall).length;
+    const end = (call: Call): void => {
+      // Between two phones, one of which is on hold, only one leg hears anything from the server's side.
+      if (!host.isActive() || calls.legs(call.id).some(hasMedia)) return;
+      if (isLiveCall(call)) ended++;
+      this.endOrphan(call);
+    };
+    // Registrations stay, since other servers may share them.
+    inSlices(host, calls.walkOf(elementId), end, () => {
+      this.#lost.delete(elementId);
+      onDone?.(ended);
+    });
   }
 
   /** Ends a session in place of its dead server. */

@@ -4,6 +4,7 @@ import type { Address } from '../../sessions/address.ts';
 import { callKey } from '../../sessions/call.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
 import { DirectDispatcher, announcedFlows } from '../../sessions/sip/direct-dispatcher.ts';
+import { inSlices } from '../../sessions/slices.ts';
 import type { DataPlane, DataPlaneContext } from '../data-plane.ts';
 import { NftTable } from '../linux/nft-table.ts';
 import { openSocket, openWhenFree } from '../relay/open-socket.ts';
@@ -116,10 +117,11 @@ export class DirectSipPlane implements DataPlane {
   }
 
   #onHeard(heard: ReadonlySet<string>): void {
-    const { calls } = this.protocol;
-    for (const call of calls.values())
+    const { calls, host } = this.protocol;
+    inSlices(host, calls.walkOf('live'), (call) => {
       if (elementsOf(call, this.#address).some(({ key }) => heard.has(key.replace(' . ', ':'))))
         calls.countMedia(callKey(call), 'client', 0);
+    });
   }
 }
 

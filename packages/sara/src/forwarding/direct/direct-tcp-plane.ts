@@ -3,7 +3,6 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FilterInstruction } from '@rserpool/transport';
 import { addressText } from '../../sessions/address.ts';
 import type { Address } from '../../sessions/address.ts';
-import { isLiveCall } from '../../sessions/call.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
 import { ConnectionDispatcher } from '../../sessions/connection-dispatcher.ts';
 import type { DataPlane, DataPlaneContext } from '../data-plane.ts';
@@ -83,7 +82,7 @@ export class DirectTcpPlane implements DataPlane {
    * that makes no sense (RFC 9293 section 3.10.7.4).
    */
   async #wake(): Promise<void> {
-    for (const { client } of this.protocol.calls.values().filter(isLiveCall)) {
+    for (const { client } of this.protocol.calls.walkOf('live')) {
       this.#link.sendPacket(senselessSegment(this.#address, client), client.host);
       await nextTurn(); // a process that is busy for long would look like one that hangs
     }

@@ -80,7 +80,7 @@ export class RelayPlane implements DataPlane {
     const { host, calls, refusals } = this.protocol;
     this.#timeout?.onActive();
     return this.#signalling.listen(isWanted, () => {
-      const inUse = calls.values().flatMap(({ streams }) => streams.map(({ port }) => port));
+      const inUse = calls.live().flatMap(({ streams }) => streams.map(({ port }) => port));
       const ports = {
         address,
         innerHost: this.returnHost,

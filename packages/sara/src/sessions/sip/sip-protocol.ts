@@ -7,6 +7,7 @@ import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
 import { Protocol } from '../protocol.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
+import { inSlices } from '../slices.ts';
 import { afterBye, afterRequest, afterResponse, firstRequestOf } from './call-state.ts';
 import { dialogsOf } from './dialog.ts';
 import { legsBegunBy, newLeg, senderSide } from './legs.ts';
@@ -25,6 +26,11 @@ import { branchOf } from './via.ts';
 /** A call that nobody answers ends after this silence (RFC 3261 section 16.6, timer C). */
 const ringingLimitMs = 180_000;
 const sweepIntervalMs = 10_000;
+/** Many NATs forget after 30 s. */
+const keepAliveIntervalMs = 20_000;
+const keepAlive = Buffer.from('\r\n\r\n');
+/** A standby visits each session this much later than the active dispatcher, so a takeover leaves no keep-alive out. */
+const standbyLagMs = 3_000;
 /** How long a BYE waits for a client that has no connection. */
 const owedByeMs = 3_600_000;
 /** Legs of one Call-ID. More are a loop. */
@@ -42,14 +48,22 @@ export abstract class SipProtocol extends Protocol {
 
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
     super(host, options, events);
-    this.#sweepLater(0);
+    this.calls.visitor = {
+      waitMs: (call) => this.#untilVisitMs(call),
+      visit: (call) => {
+        if (!host.isActive()) return;
+        if (isLiveCall(call)) this.#sweep(call);
+        else host.sendSip(keepAlive, call.client, 'client');
+      },
+    };
   }
 
   override onActive(): void {
     super.onActive();
     // The other dispatcher may have had no time to tell both sides.
-    for (const call of this.calls.values())
+    inSlices(this.host, this.calls.walkOf('given-up'), (call) => {
       if (call.endReason === 'server-lost') this.outbox.hangUp(call, unavailable);
+    });
   }
 
   /** Hangs up a call whose ends have vanished. @param endedAtMs when it was last heard, in milliseconds since 1970 */
@@ -58,9 +72,9 @@ export abstract class SipProtocol extends Protocol {
   }
 
   protected endOrphan(call: Call): void {
-    // A subscriber then gets 481, and subscribes anew. A registration stays, since other servers may share it.
+    // A subscriber then gets 481, and subscribes anew.
     if (isLiveCall(call)) this.#hangUp(call, 'server-lost', unavailable);
-    else if (call.kind !== 'registration' && call.state === 'open') {
+    else if (call.state === 'open') {
       // If this answer is lost, the request comes again, and is then a new one.
       if (callerOf(call) === 'client') this.outbox.answerFirst(call, unavailable);
       this.calls.remove(callKey(call));
@@ -194,16 +208,13 @@ export abstract class SipProtocol extends Protocol {
     this.outbox.hangUp(call, status);
   }
 
-  #sweepLater(sweeps: number): void {
-    this.host.setTimer(sweepIntervalMs, () => {
-      for (const call of this.host.isActive() ? this.calls.values() : []) {
-        if (isLiveCall(call)) this.#sweep(call);
-        // Many NATs forget after 30 s.
-        else if (sweeps % 2 === 0 && needsKeepAlive(call))
-          this.host.sendSip(Buffer.from('\r\n\r\n'), call.client, 'client');
-      }
-      this.#sweepLater(sweeps + 1);
-    });
+  /** Visits count from the start of a session, so both dispatchers have the same times, whenever they got it. */
+  #untilVisitMs(call: Call): number {
+    if (!isLiveCall(call) && !needsKeepAlive(call)) return Infinity;
+    const intervalMs = isLiveCall(call) ? sweepIntervalMs : keepAliveIntervalMs;
+    const ageMs = this.host.dateMs() - (call.startedAtMs ?? 0) - (this.host.isActive() ? 0 : standbyLagMs);
+    const waitMs = intervalMs - (((ageMs % intervalMs) + intervalMs) % intervalMs);
+    return waitMs < 10 ? waitMs + intervalMs : waitMs; // the timer's clock may be a little ahead of the date
   }
 
   /** Ends a call whose end nobody has told us. */
