@@ -6,8 +6,8 @@ export const saraMutations: readonly Mutation[] = [
     name: 'serves-after-a-sleep',
     broken: 'a dispatcher that was stopped serves on when it wakes, although the other one has taken over',
     file: 'recovery/partnership.ts',
-    from: "    if (this.#role === 'active' && this.#hasPartner && nowMs - this.#spokeAtMs >= this.#options.takeoverMs)\n",
-    to: '    if (nowMs < 0)\n',
+    from: "this.#role === 'active' && nowMs - this.#spokeAtMs >= patienceMs",
+    to: 'patienceMs < 0',
   },
   {
     name: 'calls-not-listed',

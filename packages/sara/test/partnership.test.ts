@@ -159,6 +159,34 @@ test('whoever was stopped notices it, even if a connection is the first that it 
   expect(first.reasons.at(-1)).toMatch(/^this process was stopped/);
 });
 
+test('whoever was stopped before it heard of its new standby does not serve when it wakes', async () => {
+  const pair = new Pair(5);
+  const [first] = pair.halves;
+  await pair.runFor(500);
+  pair.network.kill(addresses[1]);
+  await pair.runFor(500);
+  pair.network.suspend(addresses[0]);
+  const second = (pair.halves[1] = pair.start(1));
+  await pair.runFor(1_500);
+  expect(pair.serving).toEqual([second]);
+  pair.network.resume(addresses[0]);
+  expect(first.partnership.isActive()).toBe(false);
+  await pair.runFor(2_000);
+  expect(pair.serving).toEqual([second]);
+});
+
+test('one that was stopped, and is still alone, serves again', async () => {
+  const pair = new Pair(5);
+  await pair.runFor(500);
+  pair.network.kill(addresses[1]);
+  await pair.runFor(500);
+  pair.network.suspend(addresses[0]);
+  await pair.runFor(1_500);
+  pair.network.resume(addresses[0]);
+  await pair.runFor(500);
+  expect(pair.serving).toEqual([pair.halves[0]]);
+});
+
 test.each([0, 1] as const)(
   'when the cable of dispatcher %i is pulled, the other one serves, also afterwards',
   async (index) => {

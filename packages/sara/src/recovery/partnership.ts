@@ -294,7 +294,10 @@ export class Partnership {
     this.#heardAtMs = Math.max(this.#heardAtMs + sleptMs, nowMs - limitMs + wakeMs);
     if (this.#answeredAtMs !== undefined) this.#answeredAtMs = nowMs;
     // What counts is how long the partner has heard nothing.
-    if (this.#role === 'active' && this.#hasPartner && nowMs - this.#spokeAtMs >= this.#options.takeoverMs)
+    // One that has started meanwhile, or just before, serves too by now. To stand by drops the messages that have waited.
+    const { takeoverMs, startMs } = this.#options;
+    const patienceMs = this.#hasPartner ? takeoverMs : startMs - takeoverMs;
+    if (this.#role === 'active' && nowMs - this.#spokeAtMs >= patienceMs)
       this.#follow(`this process was stopped for ${Math.round(sleptMs)} ms`);
   }
 
