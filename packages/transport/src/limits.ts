@@ -71,7 +71,7 @@ export const defaultTransportTiming: TransportTiming = {
 /** A receiver acknowledges at once after this many messages. */
 export const acknowledgeEveryMessages = 256;
 /** A receiver acknowledges at once after this many bytes. */
-export const acknowledgeEveryBytes = 64 * 1024;
+export const acknowledgeEveryBytes = 256 * 1024;
 /** Shortest interval between heartbeats, whatever the peer asks for. */
 export const minHeartbeatIntervalMs = 20;
 /** Log entries per second for each level. More are only counted, except the first of each event, so that nobody can fill the disk. */

@@ -141,7 +141,7 @@ describe('acknowledgements', () => {
     peer.socket.destroy();
   });
 
-  it('are sent at once if the sender asks for it, and after every 256 messages or 64 KiB', async () => {
+  it('are sent at once if the sender asks for it, and after every 256 messages or 256 KiB', async () => {
     const echo = await EchoEndpoint.open({
       timing: { acknowledgeDelayMs: 60_000, heartbeatIntervalMs: 60_000, heartbeatTimeoutMs: 0 },
     });
@@ -155,7 +155,7 @@ describe('acknowledgements', () => {
     await peer.bytes(asking).until(acknowledged(1));
     await peer.bytes(...Array.from({ length: 256 }, () => dataFrame(message('x')))).until(acknowledged(257));
     await peer
-      .data({ payloadProtocolId: 0, streamId: 0, data: new Uint8Array(65_536) })
+      .data({ payloadProtocolId: 0, streamId: 0, data: new Uint8Array(262_144) })
       .until(acknowledged(258));
     peer.socket.destroy();
   });

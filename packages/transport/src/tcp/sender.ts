@@ -3,7 +3,7 @@ import { PayloadProtocol } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { encodeControlFrame } from '@rserpool/wire';
 import { Outbox } from '../outbox.ts';
-import { currentTurn } from './turns.ts';
+import { currentTurn, isCurrentTurn } from './turns.ts';
 import type { Receipt } from './receipt.ts';
 import { batchFrames } from './write-batch.ts';
 
@@ -39,6 +39,9 @@ export class Sender {
   #closing = false;
   #scheduled = false;
   #flushedInTurn = -1;
+  #flushesSinceRead = 0;
+  /** Reads and writes have taken turns, as those of requests and answers do. */
+  #isAlternating = false;
   #heartbeatToken: number | undefined;
   #answerToken: number | undefined;
   /** Number of acknowledged messages, modulo 2^32. */
@@ -103,6 +106,12 @@ export class Sender {
     return true;
   }
 
+  /** Bytes have arrived. */
+  hasRead(): void {
+    if (this.#flushesSinceRead > 0) this.#isAlternating = this.#flushesSinceRead === 1;
+    this.#flushesSinceRead = 0;
+  }
+
   /**
    * Schedules a flush. The first one in a turn of the event loop runs as soon as the caller returns. Everything added later in the same turn is
    * sent together at its end, so that updates about hundreds of elements need only one write to a registrar's peer.
@@ -110,13 +119,15 @@ export class Sender {
   schedule(): void {
     if (this.#scheduled) return;
     this.#scheduled = true;
-    if (this.#flushedInTurn === currentTurn()) setImmediate(this.#flushScheduled);
+    if (isCurrentTurn(this.#flushedInTurn)) setImmediate(this.#flushScheduled);
     else process.nextTick(this.#flushScheduled);
   }
 
   readonly #flushScheduled = (): void => {
     this.#scheduled = false;
-    this.#flushedInTurn = currentTurn();
+    this.#flushesSinceRead += 1;
+    // Counting turns costs another round of the event loop, which is wasted if no second flush follows.
+    if (!this.#isAlternating || this.#flushesSinceRead > 1) this.#flushedInTurn = currentTurn();
     this.#flush();
   };
 
@@ -160,14 +171,17 @@ export class Sender {
 
   /** @returns false if there was nothing to write */
   #writeFrames(messages: readonly Message[]): boolean {
-    const before = this.#controlFrames(messages.length > 0);
+    const { receipt } = this.#options;
+    const before = this.#heartbeatFrames();
+    const hasAck = receipt.isDue || (messages.length > 0 && receipt.isPending);
+    const ackCount = hasAck ? receipt.acknowledge() : undefined;
     const after: Uint8Array[] = [];
     if (this.#closing && !this.closeSent && this.outbox.unsentCount === 0) {
       this.closeSent = true;
-      after.push(encodeControlFrame({ type: 'close', count: this.#options.receipt.acknowledge() }));
+      after.push(encodeControlFrame({ type: 'close', count: receipt.acknowledge() }));
     }
-    if (before.length + messages.length + after.length === 0) return false;
-    this.#write(batchFrames(before, messages, after, this.#ackNow));
+    if (!hasAck && before.length + messages.length + after.length === 0) return false;
+    this.#write(batchFrames({ before, ackCount, messages, ackNow: this.#ackNow, after }));
     if (this.outbox.unsentCount === 0) this.#ackNow = false;
     return true;
   }
@@ -181,7 +195,7 @@ export class Sender {
     if (pieces.length > 1) socket.uncork();
   }
 
-  #controlFrames(withMessages: boolean): Uint8Array[] {
+  #heartbeatFrames(): Uint8Array[] {
     const { receipt } = this.#options;
     const frames: Uint8Array[] = [];
     if (this.#answerToken !== undefined) {
@@ -195,9 +209,6 @@ export class Sender {
       );
     }
     this.#answerToken = this.#heartbeatToken = undefined;
-    if (receipt.isDue || (withMessages && receipt.isPending)) {
-      frames.push(encodeControlFrame({ type: 'ack', count: receipt.acknowledge() }));
-    }
     return frames;
   }
 

@@ -10,6 +10,7 @@ import { Inbox } from './inbox.ts';
 import { Receipt } from './receipt.ts';
 import type { RepeatedHandshake } from './repeated-handshake.ts';
 import { Sender } from './sender.ts';
+import { shareReads } from './shared-reads.ts';
 import { endAfterWriting, reset } from './socket-endings.ts';
 import { tcpTransportOf } from './tcp-address.ts';
 import { mustWait, waitForTurn } from './turns.ts';
@@ -79,7 +80,10 @@ export class TcpAssociation implements Association {
       maxMessageBytes: limits.maxMessageBytes,
       acceptBareAsap: options.acceptBareAsap,
     });
-    this.#receipt = new Receipt(timing.acknowledgeDelayMs, () => this.#sender.schedule());
+    // Behind the promises that the message settles, so that the ACK shares a write with what they send.
+    this.#receipt = new Receipt(timing.acknowledgeDelayMs, () =>
+      queueMicrotask(() => this.#sender.schedule()),
+    );
     const [address = ''] = this.#remoteTransport.addresses;
     this.#inbox = new Inbox({ limits, receipt: this.#receipt, budgets: options.budgets, address });
     this.#sender = new Sender({
@@ -212,6 +216,7 @@ export class TcpAssociation implements Association {
   #receive(chunk: Uint8Array): void {
     if (this.#phase !== 'opening' && this.#phase !== 'up') return;
     this.#heartbeat.received();
+    this.#sender.hasRead();
     this.#decoder.push(chunk);
     if (!this.#deliver() || !this.#isUp() || this.#decoder.bufferedBytes <= maxControlFrameBytes) return;
     if (!this.#bare) this.#receipt.receivedPart();
@@ -227,6 +232,14 @@ export class TcpAssociation implements Association {
    * or if the association has ended
    */
   #deliver(): boolean {
+    try {
+      return this.#handleFrames();
+    } finally {
+      this.#decoder.keep(); // the next read of any socket overwrites the chunk
+    }
+  }
+
+  #handleFrames(): boolean {
     while (this.#phase === 'opening' || (this.#phase === 'up' && !this.#waitsForTurn)) {
       if (this.#phase === 'up' && mustWait()) {
         this.#waitsForTurn = true;
@@ -321,6 +334,8 @@ export class TcpAssociation implements Association {
     if (!this.#isUp()) return;
     this.#sender.open(this.#bare ? 'bare' : 'framed', hello?.maxMessageBytes ?? limits.maxMessageBytes);
     if (!this.#acceptsMessages) this.#startClosing();
+    // Without framing, the stream must hold back the end of the connection until its last messages are read.
+    if (!this.#bare) shareReads(this.#socket, (chunk) => this.#receive(chunk));
     this.#startHeartbeat(hello);
     this.handshakes?.open(hello?.repeatsHandshake === true);
   }

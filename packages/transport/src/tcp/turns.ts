@@ -13,6 +13,11 @@ export function currentTurn(): number {
   return turn;
 }
 
+/** @param earlier a result of {@link currentTurn} */
+export function isCurrentTurn(earlier: number): boolean {
+  return earlier === turn;
+}
+
 /** Time in one turn of the event loop in which all TCP associations together process messages; the rest is for timers and other sockets. */
 const maxTurnMs = 10;
 /** Reading the clock for each message would cost more than some messages. */

@@ -1,100 +1,75 @@
 const nothing = new Uint8Array(0);
-/** A larger gathering buffer is released after use, so that idle connections stay small. */
-const keptBufferBytes = 64 * 1024;
+
+const leastBufferBytes = 64;
+const mostSpareBytes = 2 * 1024 * 1024;
+/**
+ * At most one unused buffer of each size, for all queues. New memory for each large frame would cost more than all else
+ * in a call, since V8 answers it with full collections.
+ */
+const spares = new Map<number, Uint8Array | undefined>();
 
 /**
- * Bytes that arrive in arbitrary chunks and are read in pieces. A piece inside one chunk is not copied. A piece that
- * spans several chunks is gathered in a buffer that doubles its size. So even chunks of one byte take linear time, and
+ * Bytes that arrive in arbitrary chunks and are read in pieces. A chunk that finds the queue empty is read in place.
+ * Otherwise the bytes are gathered in a buffer that doubles its size. So even chunks of one byte take linear time, and
  * at most twice their size in memory.
  */
 export class ByteQueue {
-  /** The readable region is `bytes` from `start` to `end`: a chunk, or the gathering buffer. */
+  /** The queue is `length` bytes of `bytes` from `start` on: of a chunk, or of the gathering buffer. */
   bytes: Uint8Array = nothing;
   start = 0;
-  #end = 0;
-  #gathering = nothing;
-  /** Chunks after the region; `nextChunk` is the index of the oldest. */
-  #chunks: Uint8Array[] = [];
-  #nextChunk = 0;
-  #waitingBytes = 0;
+  length = 0;
+  #isGathering = false;
 
-  /** Number of bytes in the queue. */
-  get length(): number {
-    return this.#end - this.start + this.#waitingBytes;
-  }
-
-  /** Appends bytes without copying them. The caller must not change them afterwards. */
+  /** Appends bytes. The caller must not change them before it has called `keep`. */
   push(chunk: Uint8Array): void {
-    if (chunk.length === 0) return;
-    this.#chunks.push(chunk);
-    this.#waitingBytes += chunk.length;
-  }
-
-  /**
-   * Makes the first bytes readable in one piece at `bytes[start]`.
-   * @returns false if there are fewer
-   */
-  ensure(sizeBytes: number): boolean {
-    if (this.#end === this.start) this.#openNextChunk();
-    while (this.#end - this.start < sizeBytes) {
-      if (this.#waitingBytes === 0) return false;
-      this.#gather(sizeBytes);
-    }
-    return true;
-  }
-
-  /** Removes bytes from the readable region. */
-  skip(sizeBytes: number): void {
-    this.start += sizeBytes;
-    if (this.start < this.#end) return;
-    this.bytes = nothing; // releases a chunk that has been read
-    this.start = this.#end = 0;
-    if (this.#gathering.length > keptBufferBytes) this.#gathering = nothing;
-  }
-
-  #openNextChunk(): void {
-    const chunk = this.#chunks[this.#nextChunk] ?? nothing;
-    this.bytes = chunk;
-    this.start = 0;
-    this.#end = chunk.length;
-    this.#waitingBytes -= chunk.length;
-    this.#dropChunk();
-  }
-
-  /** Moves bytes of the next chunk into the region until it has `sizeBytes` or the chunk is used up. */
-  #gather(sizeBytes: number): void {
-    const chunk = this.#chunks[this.#nextChunk] ?? nothing;
-    const held = this.#end - this.start;
-    const taken = Math.min(chunk.length, sizeBytes - held);
-    this.#makeRoom(held + taken, sizeBytes);
-    this.bytes.set(chunk.subarray(0, taken), this.#end);
-    this.#end += taken;
-    this.#waitingBytes -= taken;
-    if (taken === chunk.length) this.#dropChunk();
-    else this.#chunks[this.#nextChunk] = chunk.subarray(taken);
-  }
-
-  #dropChunk(): void {
-    this.#chunks[this.#nextChunk] = nothing;
-    this.#nextChunk += 1;
-    // Shortened only when half of it is empty, so the total time stays linear.
-    if (2 * this.#nextChunk < this.#chunks.length) return;
-    this.#chunks = this.#chunks.slice(this.#nextChunk);
-    this.#nextChunk = 0;
-  }
-
-  /** Makes the gathering buffer the region, with room for `neededBytes`. It will never need more than `finalBytes`. */
-  #makeRoom(neededBytes: number, finalBytes: number): void {
-    const held = this.bytes.subarray(this.start, this.#end);
-    if (this.#gathering.length < neededBytes) {
-      const doubled = Math.max(64, 2 * this.#gathering.length);
-      this.#gathering = new Uint8Array(Math.max(neededBytes, Math.min(doubled, finalBytes)));
-    } else if (this.bytes === this.#gathering && this.start === 0) {
+    if (this.length === 0) {
+      this.bytes = chunk;
+      this.length = chunk.length;
       return;
     }
-    this.#gathering.set(held); // set() allows overlapping ranges
-    this.bytes = this.#gathering;
-    this.start = 0;
-    this.#end = held.length;
+    const length = this.length + chunk.length;
+    if (!this.#isGathering || this.start + length > this.bytes.length) this.#move(length);
+    this.bytes.set(chunk, this.start + this.length);
+    this.length = length;
   }
+
+  /** Copies what is unread of the last chunk, and gives up a buffer that has become too large. */
+  keep(): void {
+    if (this.length === 0) return;
+    if (!this.#isGathering || bufferBytesFor(this.length) < this.bytes.length) this.#move(this.length);
+  }
+
+  /** Whether this many bytes are readable at `bytes[start]`. */
+  has(sizeBytes: number): boolean {
+    return this.length >= sizeBytes;
+  }
+
+  /** Removes the first bytes. */
+  skip(sizeBytes: number): void {
+    this.start += sizeBytes;
+    this.length -= sizeBytes;
+    if (this.length === 0) this.#replace(nothing);
+  }
+
+  #move(neededBytes: number): void {
+    const sizeBytes = bufferBytesFor(neededBytes);
+    const spare = spares.get(sizeBytes);
+    if (spare !== undefined) spares.set(sizeBytes, undefined);
+    const buffer = spare ?? new Uint8Array(sizeBytes);
+    buffer.set(this.bytes.subarray(this.start, this.start + this.length));
+    this.#replace(buffer);
+  }
+
+  #replace(buffer: Uint8Array): void {
+    if (this.#isGathering && this.bytes.length <= mostSpareBytes) spares.set(this.bytes.length, this.bytes);
+    this.bytes = buffer;
+    this.start = 0;
+    this.#isGathering = buffer !== nothing;
+  }
+}
+
+function bufferBytesFor(neededBytes: number): number {
+  let sizeBytes = leastBufferBytes;
+  while (sizeBytes < neededBytes) sizeBytes *= 2;
+  return sizeBytes;
 }

@@ -75,6 +75,15 @@ export function writeDataHeader(
   target.setUint32(offset + 8, message.payloadProtocolId);
 }
 
+export const ackSizeBytes = 12;
+
+/** Writes an ACK frame in place, since one goes with nearly every message. */
+export function writeAck(target: DataView, offset: number, count: number): void {
+  target.setUint32(offset, FrameType.ack << 24);
+  target.setUint32(offset + 4, 4);
+  target.setUint32(offset + 8, count);
+}
+
 function writeHeader(writer: ByteWriter, type: number, lengthBytes: number, streamId = 0): void {
   writer.u8(type);
   writer.u8(0);

@@ -58,9 +58,14 @@ export class FrameDecoder {
     return this.#queue.length;
   }
 
-  /** Adds received bytes without copying them. The caller must not change the chunk afterwards. */
+  /** Adds received bytes. The caller must not change the chunk before it has called `keep`. */
   push(chunk: Uint8Array): void {
     if (this.#failure === undefined) this.#queue.push(chunk);
+  }
+
+  /** Copies the bytes that are not read yet, and frees the memory of those that are. */
+  keep(): void {
+    this.#queue.keep();
   }
 
   /** The next frame; undefined if more bytes are needed. After a malformed frame it always returns that frame again. */
@@ -81,16 +86,15 @@ export class FrameDecoder {
 
   #opening(): DecodedFrame | undefined {
     const queue = this.#queue;
-    if (!queue.ensure(1)) return undefined;
+    if (!queue.has(1)) return undefined;
     if (this.#options.acceptBareAsap && speaksBareAsap(queue.bytes[queue.start] ?? 0)) {
       this.#dialect = 'bare-asap';
       return { type: 'bare-asap' };
     }
     const startBytes = Math.min(queue.length, frameHeaderSizeBytes);
-    queue.ensure(startBytes);
     const size = measureHello(queue.bytes.subarray(queue.start, queue.start + startBytes));
     if (typeof size !== 'number') return size;
-    if (!queue.ensure(size)) return undefined;
+    if (!queue.has(size)) return undefined;
     const hello = decodeHello(queue.bytes.subarray(queue.start, queue.start + size));
     queue.skip(size);
     this.#dialect = 'framed';
@@ -99,17 +103,16 @@ export class FrameDecoder {
 
   #framed(): DecodedFrame | undefined {
     const queue = this.#queue;
-    if (!queue.ensure(frameHeaderSizeBytes)) return undefined;
+    if (!queue.has(frameHeaderSizeBytes)) return undefined;
     const type = queue.bytes[queue.start] ?? 0;
     const lengthBytes = u32(queue.bytes, queue.start + 4);
     const malformed = this.#checkLength(type, lengthBytes);
     if (malformed !== undefined) return malformed;
     const sizeBytes = frameHeaderSizeBytes + lengthBytes;
-    if (!queue.ensure(sizeBytes)) return undefined;
-    const frame =
-      type === FrameType.data
-        ? this.#data(queue.bytes, queue.start, queue.start + sizeBytes)
-        : decodeControl(type, new ByteReader(queue.bytes, queue.start, queue.start + sizeBytes));
+    if (!queue.has(sizeBytes)) return undefined;
+    const { bytes, start } = queue;
+    const end = start + sizeBytes;
+    const frame = type === FrameType.data ? this.#data(bytes, start, end) : decodeControl(bytes, start, end);
     queue.skip(sizeBytes);
     return frame;
   }
@@ -172,7 +175,7 @@ export class FrameDecoder {
   /** A message has the length that its header says, padded to 4 bytes (RFC 5354 section 4). */
   #bareAsap(): DecodedFrame | undefined {
     const queue = this.#queue;
-    if (!queue.ensure(asapHeaderSizeBytes)) return undefined;
+    if (!queue.has(asapHeaderSizeBytes)) return undefined;
     const header = new ByteReader(queue.bytes, queue.start);
     header.skip(2);
     const lengthBytes = header.u16();
@@ -182,7 +185,7 @@ export class FrameDecoder {
     const limit = this.#options.maxMessageBytes;
     if (paddedBytes > limit)
       return malformed('oversized', `ASAP message of ${lengthBytes} bytes, limit ${limit}`);
-    if (!queue.ensure(paddedBytes)) return undefined;
+    if (!queue.has(paddedBytes)) return undefined;
     const data = new ByteReader(queue.bytes, queue.start).bytes(paddedBytes);
     queue.skip(paddedBytes);
     return {
@@ -203,16 +206,18 @@ function u32(bytes: Uint8Array, at: number): number {
   );
 }
 
-/** @param reader is at the start of a complete frame whose length has been checked */
-function decodeControl(type: number, reader: ByteReader): DecodedFrame {
+/** The frame is complete and its length has been checked. */
+function decodeControl(bytes: Uint8Array, start: number, end: number): DecodedFrame {
+  const type = bytes[start];
+  // An ACK comes with nearly every message, so it does without a reader too.
+  if (type === FrameType.ack) return { type: 'ack', count: u32(bytes, start + frameHeaderSizeBytes) };
+  const reader = new ByteReader(bytes, start, end);
   reader.skip(2);
   const streamId = reader.u16();
   reader.skip(4);
   switch (type) {
     case FrameType.handshake:
       return { type: 'handshake', round: streamId, data: reader.bytes(reader.remaining) };
-    case FrameType.ack:
-      return { type: 'ack', count: reader.u32() };
     case FrameType.heartbeat:
       return { type: 'heartbeat', count: reader.u32(), token: reader.u32() };
     case FrameType.heartbeatAck:

@@ -89,6 +89,31 @@ describe('FrameDecoder', () => {
     );
   });
 
+  it('needs no chunk after keep, also if decoders take turns and read late', () => {
+    const stream = fc.tuple(hello, fc.array(fc.oneof(data, control), { maxLength: 12 }), cuts, fc.nat(2));
+    fc.assert(
+      fc.property(fc.array(stream, { minLength: 2, maxLength: 3 }), (streams) => {
+        const readers = streams.map(([first, rest, sizes, framesOfTurn]) => ({
+          frames: [first, ...rest],
+          chunks: cut(concatenate([first, ...rest].map(encode)), sizes),
+          decoder: new FrameDecoder({ maxMessageBytes, acceptBareAsap: false }),
+          decoded: [] as (DecodedFrame | undefined)[],
+          framesOfTurn,
+        }));
+        while (readers.some(({ chunks }) => chunks.length > 0))
+          for (const { chunks, decoder, decoded, framesOfTurn } of readers) {
+            const chunk = chunks.shift() ?? new Uint8Array(0);
+            decoder.push(chunk);
+            for (let read = 0; read < framesOfTurn; read += 1) decoded.push(decoder.next());
+            decoder.keep();
+            chunk.fill(0xff);
+          }
+        for (const { frames, decoder, decoded } of readers)
+          expect([...decoded.filter(Boolean), ...drain(decoder)]).toEqual(frames);
+      }),
+    );
+  });
+
   it('takes any bytes without an exception, the same however they are cut', () => {
     const opening = fc.constantFrom(
       new Uint8Array(0),
@@ -158,7 +183,7 @@ describe('ByteQueue', () => {
     try {
       for (let index = 0; index < sizeBytes; index += 1) {
         queue.push(Uint8Array.of(index));
-        if (queue.ensure(sizeBytes)) completeAt = index;
+        if (queue.has(sizeBytes)) completeAt = index;
       }
     } finally {
       set.mockRestore();
@@ -174,20 +199,41 @@ describe('ByteQueue', () => {
   it('allocates by what came, not by what was announced', () => {
     const queue = new ByteQueue();
     for (let index = 0; index < 20; index += 1) queue.push(Uint8Array.of(index));
-    expect(queue.ensure(1_000_000)).toBe(false);
+    expect(queue.has(1_000_000)).toBe(false);
     expect(queue.length).toBe(20);
     expect(queue.bytes.length).toBeLessThanOrEqual(64);
+  });
+
+  it('keeps no large buffer for the first bytes behind a large piece', () => {
+    const queue = new ByteQueue();
+    queue.push(new Uint8Array(100_000));
+    queue.push(new Uint8Array(100_001).fill(7));
+    queue.skip(200_000);
+    queue.keep();
+    expect(queue.bytes.length).toBeLessThanOrEqual(64);
+    expect([queue.length, queue.bytes[queue.start]]).toEqual([1, 7]);
+  });
+
+  it('gathers in the memory that another queue is through with', () => {
+    const [first, second] = [new ByteQueue(), new ByteQueue()].map((queue) => {
+      queue.push(new Uint8Array(100_000));
+      queue.push(new Uint8Array(100_000));
+      const { bytes } = queue;
+      queue.skip(200_000);
+      return bytes;
+    });
+    expect(first === second).toBe(true);
   });
 
   it('lets large buffers go when they have been read', () => {
     const queue = new ByteQueue();
     queue.push(new Uint8Array(100_000));
     queue.push(new Uint8Array(100_000));
-    expect(queue.ensure(200_000)).toBe(true);
+    expect(queue.has(200_000)).toBe(true);
     queue.skip(200_000);
     queue.push(Uint8Array.of(1));
     queue.push(Uint8Array.of(2));
-    expect(queue.ensure(2)).toBe(true);
+    expect(queue.has(2)).toBe(true);
     expect(queue.bytes.length).toBeLessThanOrEqual(64);
   });
 });

@@ -1,0 +1,33 @@
+import type { Socket } from 'node:net';
+
+/** As much as Node reads at once. */
+const buffer = new Uint8Array(64 * 1024);
+const { buffer: memory } = buffer;
+
+/** Bun and Deno have other sockets behind the same API. */
+const isNode = !('bun' in process.versions || 'deno' in process.versions);
+
+interface Internals {
+  readonly _handle?: { useUserBuffer?(buffer: Uint8Array): void } | null;
+}
+
+/**
+ * Lets a socket read into one buffer of the process instead of emitting 'data', for which Node allocates 64 KiB each time. This is the option
+ * `onread` of `net.connect`, which Node does not offer for accepted sockets. Where its fields are not found, 'data' goes on.
+ * @param onChunk must copy what it still needs when it returns
+ */
+export function shareReads(socket: Socket, onChunk: (chunk: Uint8Array) => void): void {
+  const keys = Object.getOwnPropertySymbols(socket);
+  const bufferKey = keys.find(({ description }) => description === 'kBuffer');
+  const callbackKey = keys.find(({ description }) => description === 'kBufferCb');
+  const handle = (socket as Internals)._handle;
+  if (!isNode || bufferKey === undefined || callbackKey === undefined || handle?.useUserBuffer === undefined)
+    return;
+  if (socket.readableLength > 0) return; // later bytes would overtake those that wait in the stream
+  Reflect.set(socket, bufferKey, buffer);
+  Reflect.set(socket, callbackKey, (sizeBytes: number): boolean => {
+    onChunk(new Uint8Array(memory, 0, sizeBytes));
+    return !socket.isPaused();
+  });
+  handle.useUserBuffer(buffer);
+}
