@@ -18,8 +18,12 @@ export interface PreSharedKeyOptions {
   keyOf(identity: string): Uint8Array | undefined;
 }
 
-/** Cipher suites with pre-shared keys for TLS 1.2. In TLS 1.3, all suites support them. */
+/**
+ * In TLS 1.3 a pre-shared key needs a suite with SHA-256. OpenSSL would prefer ChaCha20, which takes nearly twice as long as AES does in
+ * hardware. The suites for TLS 1.2 follow.
+ */
 const pskCiphers =
+  'TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_256_GCM_SHA384:' +
   'ECDHE-PSK-AES128-CBC-SHA256:DHE-PSK-AES128-GCM-SHA256:PSK-AES128-GCM-SHA256:PSK-AES128-CBC-SHA';
 
 /**
