@@ -25,8 +25,23 @@ export class ItemChecksum {
     const form = canonicalForm(item) ?? '';
     this.count++;
     this.#mix(typeof form === 'string' ? form.length : ~form.length);
-    for (let at = 0; at < form.length; at++)
-      this.#mix(typeof form === 'string' ? form.charCodeAt(at) : (form[at] ?? 0));
+    if (typeof form !== 'string') this.#mixBytes(form);
+    else for (let at = 0; at < form.length; at++) this.#mix(form.charCodeAt(at));
+  }
+
+  /** As `#mix` for each byte. A download spends most of its time here, so the sums stay in registers. */
+  #mixBytes(bytes: Uint8Array): void {
+    let high = this.#high | 0;
+    let low = this.#low | 0;
+    for (let at = 0; at < bytes.length; at++) {
+      const unit = bytes[at] ?? 0;
+      high = Math.imul(high ^ unit, 0x9e3779b1);
+      low = Math.imul(low ^ unit, 0x85ebca6b);
+      high ^= high >>> 15;
+      low ^= low >>> 13;
+    }
+    this.#high = high;
+    this.#low = low;
   }
 
   #mix(unit: number): void {
