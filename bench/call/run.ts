@@ -1,11 +1,12 @@
 // Calls: their CPU time beside other systems, many sessions, and overload.
-//   npm run build && npx tsx bench/call/run.ts [payloads] [tokens] [sessions] [overload] [--short] [--sessions 1000000]
+//   npm run build && npx tsx bench/call/run.ts [payloads] [tokens] [download] [sessions] [overload] [--short] [--sessions 1000000]
 // `--only REGEXP` chooses the systems of the first two parts, and `--loads REGEXP` their lines, such as 'tiny, 20'.
 // NATS and Redis need Debian's nats-server and redis-server. Except with --short, release 1cb8fd47 is built from git and measured too.
 import { parseArgs } from 'node:util';
 import { Registrar } from 'rserpool';
 import { compareCosts } from './costs.ts';
 import type { Comparison } from './costs.ts';
+import { download } from './download.ts';
 import { manySessions } from './many-sessions.ts';
 import { overload } from './overload.ts';
 import type { Shape } from './shapes.ts';
@@ -67,3 +68,4 @@ for (const [part, { systems, baselines, loads }] of Object.entries(comparisons))
   };
   if (wants(part)) await compareCosts({ ...chosen, baselines }, timing, print);
 }
+if (wants('download')) print(await download(timing));
