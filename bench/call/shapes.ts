@@ -19,7 +19,7 @@ const answers = {
 /** The name of an answer, or of a state that the call changes. */
 export type Shape = keyof typeof answers | keyof typeof states;
 
-export class Counter {
+class Counter {
   count = 0;
 
   change(): number {
@@ -28,9 +28,10 @@ export class Counter {
 }
 
 class Cart {
-  items = products(50);
+  items = products(0);
 
   change(): number {
+    if (this.items.length === 0) this.items = products(50);
     const [item = { cents: 0 }] = this.items;
     return (item.cents += 1);
   }
@@ -62,6 +63,7 @@ export type Call = (shape: Shape, visitor: number) => Promise<unknown>;
 /** The calls of a system without sessions. */
 export function withStateAlong(call: (request: Request) => Promise<unknown>): Call {
   const held = new Map(Object.entries(states).map(([shape, State]) => [shape, new State()]));
+  for (const state of held.values()) state.change();
   return (shape) => call({ shape, state: held.get(shape) });
 }
 

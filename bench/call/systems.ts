@@ -5,7 +5,7 @@ import { Redis } from 'ioredis';
 import * as current from 'rserpool';
 import { peers } from './peers.ts';
 import { answer, change, isState, states } from './shapes.ts';
-import type { Call, Counter, Shape, System } from './shapes.ts';
+import type { Call, Shape, System } from './shapes.ts';
 
 type Library = typeof current;
 type Network = Pick<current.NetworkOptions, 'transport' | 'tls'>;
@@ -21,12 +21,16 @@ async function servePools({ Registrar, serve }: Library, plain: object, network:
   return registrar.asapAddress;
 }
 
-type Pool = current.Pool<typeof Counter>;
+/** Every call that changes a state has the same input. */
+interface Changing {
+  change(input: { readonly shape: Shape; readonly visitor: number }): number | Promise<number>;
+}
+type Pool = current.Pool<new () => Changing>;
 
 /** @param inPool gives the call of a visitor who has a state in that pool */
 function rserpool(
   network: Network,
-  inPool: (pool: Pool) => () => Promise<unknown> = inSession,
+  inPool: (pool: Pool) => Call = inSession,
   library = (): Promise<Library> => Promise.resolve(current),
 ): System {
   return {
@@ -37,36 +41,32 @@ function rserpool(
       const plain = connect<{ answer: typeof answer }>('plain', options);
       const stateful = new Map(
         Object.keys(states).map((name) => {
-          const calls: (() => Promise<unknown>)[] = [];
-          return [name, { pool: connect<typeof Counter>(name, options), calls }];
+          const calls: Call[] = [];
+          return [name, { pool: connect<new () => Changing>(name, options), calls }];
         }),
       );
       return (shape, visitor) => {
         const found = stateful.get(shape);
         if (found === undefined) return plain.answer({ shape });
-        return (found.calls[visitor] ??= inPool(found.pool))();
+        return (found.calls[visitor] ??= inPool(found.pool))(shape, visitor);
       };
     },
   };
 }
 
-function inSession(pool: Pool): () => Promise<unknown> {
+function inSession(pool: Pool): Call {
   const session = pool.session();
-  return () => session.change();
+  return (shape, visitor) => session.change({ shape, visitor });
 }
 
 /** What a front end does for each HTTP request. */
-function fromToken(pool: Pool): () => Promise<unknown> {
+function fromToken(pool: Pool): Call {
   let token: string | undefined;
-  return async () => {
+  return async (shape, visitor) => {
     const session = pool.session({ from: token });
-    await session.change();
+    await session.change({ shape, visitor });
     token = await session.save();
   };
-}
-
-interface Stored {
-  change(input: { readonly shape: Shape; readonly visitor: number }): Promise<number>;
 }
 
 /** The usual way to the same end as a token: a call without a state, whose handler reads and writes Redis. */
@@ -74,7 +74,7 @@ const withRedis = (network: Network): System => ({
   daemon: ['redis-server', '--bind', '127.0.0.1', '--save', ''],
   serve(address) {
     const redis = new Redis(`redis://${address}`);
-    const stored: Stored = {
+    const stored: Changing = {
       async change({ shape, visitor }) {
         if (!isState(shape)) throw new Error(`expected a state, got ${shape}`);
         const name = `${shape}:${visitor}`;
@@ -88,7 +88,7 @@ const withRedis = (network: Network): System => ({
     return servePools(current, stored, network);
   },
   connect(address) {
-    const pool = current.connect<Stored>('plain', { registrars: [address], ...network });
+    const pool = current.connect<Changing>('plain', { registrars: [address], ...network });
     return Promise.resolve<Call>((shape, visitor) => pool.change({ shape, visitor }));
   },
 });
