@@ -36,7 +36,8 @@ export const nodeCookieCrypto: CookieCrypto = {
     decipher.setAuthTag(ciphertextAndTag.subarray(tagStart));
     const plaintext = decipher.update(ciphertextAndTag.subarray(0, tagStart));
     try {
-      return plain(Buffer.concat([plaintext, decipher.final()]));
+      decipher.final(); // only checks the tag: GCM holds no bytes back
+      return plain(plaintext);
     } catch {
       return undefined; // the tag is wrong; OpenSSL reports it by throwing
     }

@@ -11,14 +11,16 @@ export const historyNameLength = 16;
 /** A sequence with a name has this bit, then 32 bits of the name, then 20 bits of zero. */
 const named = 2 ** 52;
 const zeros = 2 ** 20;
+/** Holds one name at a time. */
+const viewed = new Uint8Array(12);
+const view = new DataView(viewed.buffer);
 
 export function isHistoryName(value: unknown): boolean {
   return typeof value === 'string' && /^[\dA-Za-z+/]{16}$/.test(value);
 }
 
 export function orderWithName(name: string): CookieOrder {
-  const { buffer, byteOffset } = fromBase64(name);
-  const view = new DataView(buffer, byteOffset);
+  viewed.set(fromBase64(name));
   return { sessionId: view.getBigUint64(0), sequence: named + view.getUint32(8) * zeros };
 }
 
@@ -27,10 +29,9 @@ export function historyNameOf(cookie: Uint8Array): string | undefined {
   const header = decodeHeader(cookie);
   if (typeof header === 'string' || header.sequence < named || header.sequence % zeros !== 0)
     return undefined;
-  const view = new DataView(new ArrayBuffer(12));
   view.setBigUint64(0, header.sessionId);
   view.setUint32(8, (header.sequence - named) / zeros);
-  return toBase64(new Uint8Array(view.buffer));
+  return toBase64(viewed);
 }
 
 /** What keeps a given key to the session of this cookie. Servers of version 2 ignore the mark, but keep the session's number in the header. */

@@ -1,6 +1,6 @@
 import type { PoolHandle } from '@rserpool/wire';
 import { poolHandleBytes } from '@rserpool/wire';
-import { allocate } from '../structures/small-bytes.ts';
+import { allocate, copyBytes } from '../structures/small-bytes.ts';
 import type { CookieOrigin } from './cookie-seal.ts';
 
 /*
@@ -66,31 +66,42 @@ export interface SealedCookieHeader extends CookieOrigin {
   readonly keyId: number;
 }
 
+/** Holds one header at a time. To make a view for each takes longer than to copy it. */
+const viewed = new Uint8Array(headerBytes);
+const view = new DataView(viewed.buffer);
+
+function setUint53(at: number, value: number): void {
+  view.setUint32(at, Math.floor(value / 2 ** 32));
+  view.setUint32(at + 4, value % 2 ** 32);
+}
+
+function getUint53(at: number): number {
+  return view.getUint32(at) * 2 ** 32 + view.getUint32(at + 4);
+}
+
 export function encodeHeader(header: SealedCookieHeader, ofVersion = version): Uint8Array {
-  const bytes = allocate(headerBytes);
-  bytes.set([magic, ofVersion, header.form, header.keyId]);
-  const view = new DataView(bytes.buffer, bytes.byteOffset);
+  view.setUint16(0, (magic << 8) | ofVersion);
+  view.setUint8(2, header.form);
+  view.setUint8(3, header.keyId);
   view.setBigUint64(4, header.sessionId);
-  view.setBigUint64(12, BigInt(header.sequence));
-  view.setBigUint64(20, BigInt(Math.round(header.issuedAtMs)));
-  return bytes;
+  setUint53(12, header.sequence);
+  setUint53(20, Math.round(header.issuedAtMs));
+  return copyBytes(viewed);
 }
 
 export function decodeHeader(
   cookie: Uint8Array,
   ofVersion = version,
 ): SealedCookieHeader | 'malformed' | 'unknown-version' {
-  const [first, second, form, keyId] = cookie;
-  if (cookie.length < headerBytes || first !== magic || form === undefined || keyId === undefined)
-    return 'malformed';
-  if (second !== ofVersion) return 'unknown-version';
-  const view = new DataView(cookie.buffer, cookie.byteOffset);
+  if (cookie.length < headerBytes || cookie[0] !== magic) return 'malformed';
+  if (cookie[1] !== ofVersion) return 'unknown-version';
+  for (let at = 0; at < headerBytes; at++) viewed[at] = cookie[at] ?? 0;
   return {
-    form,
-    keyId,
+    form: view.getUint8(2),
+    keyId: view.getUint8(3),
     sessionId: view.getBigUint64(4),
-    sequence: Number(view.getBigUint64(12)),
-    issuedAtMs: Number(view.getBigUint64(20)),
+    sequence: getUint53(12),
+    issuedAtMs: getUint53(20),
   };
 }
 
@@ -106,9 +117,9 @@ export function nameOf(whole: Uint8Array): Uint8Array {
 export function isChangeOf(whole: Uint8Array, cookie: Uint8Array): boolean {
   if (whole[0] !== magic || whole.length < headerBytes || cookie.length < headerBytes) return false;
   const alikeBytes = 12;
-  return cookie
-    .subarray(0, alikeBytes)
-    .every((byte, at) => byte === (at === 2 ? changeForm | (whole[at] ?? 0) : whole[at]));
+  for (let at = 0; at < alikeBytes; at++)
+    if (cookie[at] !== (at === 2 ? changeForm | (whole[at] ?? 0) : whole[at])) return false;
+  return true;
 }
 
 export function join(whole: Uint8Array, change: Uint8Array): Uint8Array {
@@ -120,8 +131,8 @@ export function join(whole: Uint8Array, change: Uint8Array): Uint8Array {
 
 /** The reverse of {@link join}; the change is undefined for a cookie that is whole. */
 export function partsOf(cookie: Uint8Array): readonly [whole: Uint8Array, change: Uint8Array | undefined] {
-  const [first, second, form] = cookie;
-  if (first !== magic || second !== version || form !== cookieForm.joined) return [cookie, undefined];
+  if (cookie[0] !== magic || cookie[1] !== version || cookie[2] !== cookieForm.joined)
+    return [cookie, undefined];
   if (cookie.length < joinedHeaderBytes) return [cookie, undefined];
   const end = joinedHeaderBytes + new DataView(cookie.buffer, cookie.byteOffset).getUint32(4);
   return [cookie.subarray(joinedHeaderBytes, end), cookie.subarray(end)];
@@ -132,9 +143,14 @@ export function partsOf(cookie: Uint8Array): readonly [whole: Uint8Array, change
  * unambiguous.
  */
 export function poolPrefix(poolHandle: PoolHandle): Uint8Array {
-  const handle = poolHandleBytes(poolHandle);
-  return concatenate(Uint8Array.of(handle.length >>> 8, handle.length & 0xff), handle);
+  if (lastPrefix?.poolHandle !== poolHandle) {
+    const handle = poolHandleBytes(poolHandle);
+    lastPrefix = { poolHandle, bytes: Uint8Array.of(handle.length >>> 8, handle.length & 0xff, ...handle) };
+  }
+  return lastPrefix.bytes;
 }
+
+let lastPrefix: { readonly poolHandle: PoolHandle; readonly bytes: Uint8Array } | undefined;
 
 /** Not in constant time. */
 export function sameBytes(left: Uint8Array, right: Uint8Array): boolean {

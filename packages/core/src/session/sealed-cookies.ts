@@ -198,9 +198,8 @@ export class SealedCookies implements CookieSeal {
     this.#encryption.cookiesLeft--;
     const { keySalt, key } = this.#encryption;
     const nonce = crypto.randomBytes(saltBytes - keySaltBytes);
-    const salt = concatenate(keySalt, nonce);
-    const additionalData = concatenate(poolPrefix(poolHandle), front, salt, name);
-    return concatenate(front, salt, crypto.encryptAes256Gcm(key, nonce, additionalData, state));
+    const additionalData = concatenate(poolPrefix(poolHandle), front, keySalt, nonce, name);
+    return concatenate(front, keySalt, nonce, crypto.encryptAes256Gcm(key, nonce, additionalData, state));
   }
 
   /** @param whole for a change, the name of the cookie that comes with it */
@@ -266,8 +265,10 @@ export class SealedCookies implements CookieSeal {
   }
 
   #derive(key: PoolKey, keySalt: Uint8Array): Uint8Array {
-    const name = String.fromCharCode(...keySalt);
-    const derived = key.derived.get(name) ?? this.#options.crypto.hmacSha256(key.encrypting, keySalt);
+    const name = Reflect.apply(String.fromCharCode, undefined, keySalt) as string; // a spread would iterate, which is slow
+    const known = key.derived.get(name);
+    if (known !== undefined) return known;
+    const derived = this.#options.crypto.hmacSha256(key.encrypting, keySalt);
     if (key.derived.size === maxDerivedKeys) key.derived.clear();
     key.derived.set(name, derived);
     return derived;

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { CallServer, StateKey, StateSealing } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
@@ -63,8 +63,8 @@ function parsedKey(text: string): StateKey {
     throw new RSerPoolError(ErrorCode.invalidArgument, message);
   }
   const key = new Uint8Array(Buffer.from(hex, 'hex'));
-  const hash = createHash('sha256').update(key).digest();
-  return stateKey(key, hash.readUInt8(), hash.toString('hex', 0, 8));
+  const sum = hash('sha256', key, 'buffer');
+  return stateKey(key, sum.readUInt8(), sum.toString('hex', 0, 8));
 }
 
 function stateKey(key: Uint8Array, id: number, fingerprint: string): StateKey {
@@ -72,7 +72,7 @@ function stateKey(key: Uint8Array, id: number, fingerprint: string): StateKey {
 }
 
 export function digest(data: Uint8Array | string): string {
-  return createHash('sha256').update(data).digest('base64url');
+  return hash('sha256', data, 'base64url');
 }
 
 /** A key that everybody knows will do on loopback: others on this machine could register servers of their own anyway. */

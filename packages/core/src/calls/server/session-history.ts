@@ -1,9 +1,8 @@
 import type { Host } from '../../port/host.ts';
 import { concatenate } from '../../session/sealed-cookie-format.ts';
-import { encodeUtf8 } from '../../structures/small-bytes.ts';
+import { borrowUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
 import { historyNameLength } from '../history-name.ts';
 import { toBase64 } from '../value-notes.ts';
-import { bytesOf } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Digest } from './server-options.ts';
 
@@ -67,8 +66,9 @@ export class SessionHistory {
 
   /** @param event what has happened @param from the name to go on from */
   advance(event: readonly unknown[], input: EncodedValue, from = this.#name): void {
+    const step = JSON.stringify([this.#secret, from, event]);
     this.#name = this.#hash(
-      concatenate(encodeUtf8(JSON.stringify([this.#secret, from, event])), bytesOf(input)),
+      typeof input === 'object' ? concatenate(borrowUtf8(step), input) : borrowUtf8(step + (input ?? '')),
     );
   }
 
