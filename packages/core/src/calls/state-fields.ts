@@ -1,4 +1,5 @@
 // The fields of a state, each encoded by itself, and their text in a cookie (docs/formats/calls.md).
+import { forEachMember } from './json-members.ts';
 import { applyNotes, define } from './value-notes.ts';
 import { ValueWriter, cannotTravel, hiddenKeyOf, hiddenProperty } from './value-writer.ts';
 import { encodeText, jsonPart, notesMark, notesOf, requiredMark } from './values.ts';
@@ -139,13 +140,9 @@ export function readCookieText(
   text: string,
   fields: Map<string, string>,
 ): { readonly number: number; readonly history: string | undefined } {
-  const [number = '', values, removed, notes, history] = text.split('\n');
-  for (const [name, value] of entriesOf(values)) fields.set(name, JSON.stringify(value));
-  for (const [name] of entriesOf(removed)) fields.delete(name);
-  for (const [name, note] of entriesOf(notes)) fields.set(name, (fields.get(name) ?? '') + String(note));
+  const [number = '', values = '', removed = '', notes = '', history] = text.split('\n');
+  forEachMember(values, (name, json) => fields.set(name, json));
+  forEachMember(removed, (name) => fields.delete(name));
+  forEachMember(notes, (name, json) => fields.set(name, (fields.get(name) ?? '') + String(JSON.parse(json))));
   return { number: Number.parseInt(number), history };
-}
-
-function entriesOf(json: string | undefined): [string, unknown][] {
-  return json === undefined || json === '{}' ? [] : Object.entries(JSON.parse(json) as object);
 }
