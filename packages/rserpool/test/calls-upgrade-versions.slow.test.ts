@@ -312,3 +312,16 @@ test.each(versions)(
     expect(await cart.add({ cents: 0 })).toBe(15);
   },
 );
+
+test.each([
+  ['first', 'new'],
+  ['old', 'new'],
+  ['new', 'old'],
+] as const)('a long text reaches the %s client from the %s server', async (client, server) => {
+  const shared = { registrars: [(await startRegistrar({ timers: {} })).asapAddress], log: current.silent };
+  const handlers = { page: () => '"ü"\n'.repeat(10_000) };
+  const served = await libraries[server].serve('pages', handlers, shared);
+  const pages = libraries[client].connect<typeof handlers>('pages', shared);
+  onTestFinished(() => pages.close().then(() => served.abort()));
+  expect(await pages.page()).toBe(handlers.page());
+});

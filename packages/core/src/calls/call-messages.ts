@@ -3,21 +3,12 @@ import { PayloadProtocol } from '../port/association.ts';
 import type { Message } from '../port/association.ts';
 import { concatenate } from '../session/sealed-cookie-format.ts';
 import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
+import { callVersion, versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
-import { readShortCall, readShortResult, shortType } from './short-heads.ts';
+import { readShortReply, readShortRequest } from './short-heads.ts';
 import { isBuffer, toBuffer } from './value-notes.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
-
-/** The newest version of the format. */
-export const callVersion = 3;
-/** The first version that has each of these. */
-export const versionWith = {
-  /** Many sessions on a connection, tokens, uploads, given keys, and values beyond JSON. */
-  tokens: 2,
-  /** Also histories, and the announcement of streams. */
-  checkpoints: 3,
-} as const;
 
 /** A server of version 1 does not answer `hello`, but it refuses a call with this number. Newer servers ignore that call. */
 export const probeId = 0;
@@ -135,6 +126,8 @@ export interface AnswerDetails {
   readonly paced?: 'unchanged' | 'changed' | undefined;
   /** At the end of a call with a `key`: it has changed a state, or used its key. */
   readonly effect?: boolean | undefined;
+  /** The result is a string, and travels as it is, without JSON. */
+  readonly isText?: boolean | undefined;
   /** The new name of the session's history. */
   readonly history?: string | undefined;
   /** The server has seen the cancellation of a stream with a `key`, and the history has what it has done so far. */
@@ -275,12 +268,12 @@ function encode(head: CallRequest | CallReply, value: EncodedValue, cookie?: Uin
 
 /** @returns undefined for anything but a request */
 export function readRequest(message: Message): Received<CallRequest> | undefined {
-  return read(message, isRequest, message.data[0] === shortType.call ? readShortCall : undefined);
+  return read(message, isRequest, readShortRequest);
 }
 
 /** @returns undefined for anything but a reply */
 export function readReply(message: Message): Received<CallReply> | undefined {
-  return read(message, isReply, message.data[0] === shortType.result ? readShortResult : undefined);
+  return read(message, isReply, readShortReply);
 }
 
 const lineFeed = 0x0a; // JSON without indentation has none
@@ -288,10 +281,11 @@ const lineFeed = 0x0a; // JSON without indentation has none
 function read<Head>(
   { data }: Message,
   isHead: (head: Fields) => head is Fields & Head,
-  readShort: ((data: Uint8Array) => Received<Head>) | undefined,
+  readShort: (data: Uint8Array) => Received<Head> | undefined,
 ): Received<Head> | undefined {
   try {
-    if (readShort !== undefined) return readShort(data);
+    const short = readShort(data);
+    if (short !== undefined) return short;
     const start = data.indexOf(lineFeed) + 1 || data.length;
     const head: unknown = JSON.parse(decodeUtf8(data, 0, start));
     if (!isRecord(head) || !isHead(head)) return undefined;
@@ -305,7 +299,8 @@ function read<Head>(
       return { head, value: buffer === true ? toBuffer(encoded) : new Uint8Array(encoded), encoded, cookie };
     }
     const encoded = start === end ? undefined : decodeUtf8(data, start, end);
-    return { head, value: encoded === undefined ? undefined : decodeText(encoded), encoded, cookie };
+    const value = encoded === undefined || head['isText'] === true ? encoded : decodeText(encoded);
+    return { head, value, encoded, cookie };
   } catch {
     return undefined; // the readers report mistakes by throwing
   }

@@ -2,29 +2,58 @@
 // type, then numbers in LEB128, and texts behind their length (docs/formats/calls.md).
 import { PayloadProtocol } from '../port/association.ts';
 import type { Message } from '../port/association.ts';
-import { allocate, decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
-import type { CallHead, CallReply, CallRequest, Received } from './call-messages.ts';
+import { allocate, borrowUtf8, decodeUtf8 } from '../structures/small-bytes.ts';
+import type { Answer, CallHead, CallReply, CallRequest, Received } from './call-messages.ts';
+import { versionWith } from './call-versions.ts';
+import { isHistoryName } from './history-name.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
-export const shortType = { call: 1, result: 2 } as const;
+/** The last two are those of version 3. */
+const shortType = { call: 1, result: 2, detailedResult: 3, open: 4 } as const;
 const flag = { firm: 1, whole: 2, sorted: 4 } as const;
+const resultFlag = { effect: 1, text: 2 } as const;
 
 /** @returns undefined if the message needs a head in JSON */
 export function shortMessage(
+  version: number,
   head: CallRequest | CallReply,
   value: EncodedValue,
   cookie?: Uint8Array,
 ): Message | undefined {
   if (typeof value === 'object') return undefined;
-  if (head.type === 'result' && (head.effect ?? head.history) === undefined)
-    return writer.begin(shortType.result).number(head.id).number(head.state).bytes(cookie).end(value);
+  if (head.type === 'result') return shortResult(head, value, cookie);
+  if (head.type === 'open' && version >= versionWith.checkpoints && head.maxAgeMs !== 0) {
+    writer
+      .begin(shortType.open)
+      .number(head.session)
+      .number(Number(head.token === true));
+    return writer
+      .number(head.maxAgeMs ?? 0)
+      .text(head.history)
+      .bytes(cookie)
+      .end();
+  }
   if (head.type !== 'call' || !isOrdinary(head)) return undefined;
   const { id, session = 0, at = 0, left = 0, firm, whole, sorted, method, key } = head;
   const flags =
     (firm === true ? flag.firm : 0) | (whole === true ? flag.whole : 0) | (sorted === true ? flag.sorted : 0);
   writer.begin(shortType.call).number(id).number(session).number(at).number(left).number(flags);
   return writer.text(method).text(key).end(value);
+}
+
+/** Only a client of version 3 is told any details. */
+function shortResult(head: Answer, value: string | undefined, cookie?: Uint8Array): Message | undefined {
+  const { id, state, effect, history, isText, resume } = head;
+  if (resume !== undefined) return undefined;
+  const flags = (effect === true ? resultFlag.effect : 0) | (isText === true ? resultFlag.text : 0);
+  const isDetailed = flags !== 0 || history !== undefined;
+  writer
+    .begin(isDetailed ? shortType.detailedResult : shortType.result)
+    .number(id)
+    .number(state);
+  if (isDetailed) writer.number(flags).text(history);
+  return writer.bytes(cookie).end(value);
 }
 
 function isOrdinary({ attempt, received, taken, left, meta, repeats, upload, resume }: CallHead): boolean {
@@ -63,7 +92,7 @@ class Writer {
   }
 
   text(text = ''): this {
-    if (!isShortAscii(text)) return this.bytes(encodeUtf8(text));
+    if (!isShortAscii(text)) return this.bytes(borrowUtf8(text));
     this.number(text.length).#reserve(text.length);
     for (let index = 0; index < text.length; index++) this.#buffer[this.#at++] = text.charCodeAt(index);
     return this;
@@ -71,7 +100,7 @@ class Writer {
 
   /** A long value is copied only once. */
   end(value = ''): Message {
-    const long = isShortAscii(value) ? undefined : encodeUtf8(value);
+    const long = isShortAscii(value) ? undefined : borrowUtf8(value);
     if (long === undefined) this.text(value);
     else this.number(long.length);
     const data = allocate(this.#at + (long?.length ?? 0));
@@ -125,11 +154,17 @@ class Reader {
     return start === this.#at ? undefined : decodeUtf8(this.#data, start, this.#at);
   }
 
+  history(): string | undefined {
+    const name = this.text();
+    if (name === undefined || isHistoryName(name)) return name;
+    throw new RangeError('not the name of a history');
+  }
+
   /** Reads the value, which is last. */
-  received<Head>(head: Head, cookie?: Uint8Array): Received<Head> {
+  received<Head>(head: Head, cookie?: Uint8Array, isText = false): Received<Head> {
     const encoded = this.text();
     if (this.#at !== this.#data.length) throw new RangeError('too long');
-    return { head, value: encoded === undefined ? undefined : decodeText(encoded), encoded, cookie };
+    return { head, value: encoded === undefined || isText ? encoded : decodeText(encoded), encoded, cookie };
   }
 
   #skipPart(): number {
@@ -140,9 +175,23 @@ class Reader {
   }
 }
 
-/** @throws Error for anything else */
-export function readShortCall(data: Uint8Array): Received<CallRequest> {
-  const reader = new Reader(data);
+/** @returns undefined if its head is not short @throws Error if it is malformed */
+export function readShortRequest(data: Uint8Array): Received<CallRequest> | undefined {
+  if (data[0] === shortType.call) return readCall(new Reader(data));
+  return data[0] === shortType.open ? readOpen(new Reader(data)) : undefined;
+}
+
+function readOpen(reader: Reader): Received<CallRequest> {
+  const session = reader.number();
+  const token = reader.number() === 1 || undefined;
+  const maxAgeMs = reader.number() || undefined;
+  return reader.received(
+    { type: 'open', session, token, maxAgeMs, history: reader.history() },
+    reader.bytes(),
+  );
+}
+
+function readCall(reader: Reader): Received<CallRequest> {
   const id = reader.number();
   const session = reader.number() || undefined;
   const at = reader.number();
@@ -170,8 +219,15 @@ export function readShortCall(data: Uint8Array): Received<CallRequest> {
   });
 }
 
-/** @throws Error for anything else */
-export function readShortResult(data: Uint8Array): Received<CallReply> {
+/** @returns undefined if its head is not short @throws Error if it is malformed */
+export function readShortReply(data: Uint8Array): Received<CallReply> | undefined {
+  if (data[0] !== shortType.result && data[0] !== shortType.detailedResult) return undefined;
   const reader = new Reader(data);
-  return reader.received({ type: 'result', id: reader.number(), state: reader.number() }, reader.bytes());
+  const id = reader.number();
+  const state = reader.number();
+  if (data[0] === shortType.result) return reader.received({ type: 'result', id, state }, reader.bytes());
+  const flags = reader.number();
+  const effect = (flags & resultFlag.effect) !== 0 || undefined;
+  const head = { type: 'result', id, state, effect, history: reader.history() } as const;
+  return reader.received(head, reader.bytes(), (flags & resultFlag.text) !== 0);
 }

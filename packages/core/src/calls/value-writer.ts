@@ -19,6 +19,8 @@ interface Place {
 export class ValueWriter {
   readonly #name: string;
   readonly #isState: boolean;
+  /** The first object, and the others. Most inputs are a single one, and a Map takes longer to make than they do. */
+  #top: { readonly value: object; readonly place: Place } | undefined;
   #places: Map<object, Place> | undefined;
   #notes: Note[] = [];
 
@@ -73,10 +75,10 @@ export class ValueWriter {
   #visitOnce(value: object, parent: Place | undefined, key: string | number): unknown {
     const place: Place = { parent, key, depth: (parent?.depth ?? 0) + 1, json: undefined };
     if (place.depth > maxDepth) throw this.#refusal(place, `nested more than ${maxDepth} deep`);
-    this.#places ??= new Map();
-    const first = this.#places.get(value);
+    const first = this.#top?.value === value ? this.#top.place : this.#places?.get(value);
     if (first === undefined) {
-      this.#places.set(value, place);
+      if (this.#top === undefined) this.#top = { value, place };
+      else (this.#places ??= new Map()).set(value, place);
       place.json = this.#visitObject(value, place);
       return place.json;
     }

@@ -1,12 +1,12 @@
 // Inputs, results, items and fields of a state as they travel: JSON, and behind a tab the notes, if there are any.
 import { textBytes } from '@rserpool/wire';
 import { TransportError } from '../port/transport-error.ts';
-import { applyNotes, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
+import { applyNotes, define, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
 import type { Note } from './value-notes.ts';
 import { ValueWriter } from './value-writer.ts';
 
 /** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
-const maxValueBytes = 1_048_576 - 4_096;
+export const maxValueBytes = 1_048_576 - 4_096;
 
 /** In front of notes; JSON without indentation has no tab. */
 export const notesMark = '\t';
@@ -100,13 +100,19 @@ export function sortedForm(value: EncodedValue): EncodedValue {
 }
 
 function sorted(value: unknown): unknown {
+  if (typeof value !== 'object') return value;
   if (Array.isArray(value)) return value.map(sorted);
   if (value instanceof Set) return new Set(Array.from(value, sorted));
   if (value instanceof Map)
     return new Map(Array.from(value, ([key, member]) => [sorted(key), sorted(member)]));
   if (tagOf(value) !== 'Object') return value;
-  const members = Object.entries(value as object).sort(([one], [other]) => (one < other ? -1 : 1));
-  return Object.fromEntries(members.map(([name, member]) => [name, sorted(member)]));
+  const copy: Record<string, unknown> = {};
+  for (const name of Object.keys(value as object).sort()) {
+    const member = sorted(Reflect.get(value as object, name));
+    if (name in copy) define(copy, name, member);
+    else copy[name] = member;
+  }
+  return copy;
 }
 
 /**

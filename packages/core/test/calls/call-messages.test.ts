@@ -56,13 +56,43 @@ test('a short head says the same as one in JSON, and is refused if it is cut off
     fc.property(fields, fc.json(), fc.uint8Array({ minLength: 1 }), (more, value, cookie) => {
       const call = { ...head, ...more };
       const result = { type: 'result', id: more.id, state: more.at } as const;
-      const [request, reply] = [shortMessage(call, value), shortMessage(result, value, cookie)];
+      const [request, reply] = [shortMessage(2, call, value), shortMessage(2, result, value, cookie)];
       if (request === undefined || reply === undefined) throw new Error('expected short heads');
       expect(readRequest(request)).toEqual(readRequest(callMessage(call, value)));
       expect(readReply(reply)).toMatchObject({ head: result, encoded: value, cookie });
       expect(
         readRequest({ ...request, data: request.data.subarray(0, more.id % request.data.length) }),
       ).toBeUndefined();
+    }),
+  );
+});
+
+test('the short heads of version 3 say the same as those in JSON, and version 2 gets none of them', () => {
+  const maybe = <T>(value: fc.Arbitrary<T>) => fc.option(value, { nil: undefined });
+  const fields = fc.record({
+    id: fc.maxSafeNat(),
+    flag: maybe(fc.constant(true)),
+    isText: maybe(fc.constant(true)),
+    maxAgeMs: maybe(fc.maxSafeNat()),
+    history: maybe(fc.stringMatching(/^[\dA-Za-z+/]{16}$/)),
+    cookie: maybe(fc.uint8Array({ minLength: 1 })),
+  });
+  fc.assert(
+    fc.property(fields, fc.json(), ({ id, flag, isText, maxAgeMs, history, cookie }, value) => {
+      const open = { type: 'open', session: id, token: flag, maxAgeMs, history } as const;
+      const inJson = callMessage(open, undefined, cookie);
+      const request = readRequest(shortMessage(3, open, undefined, cookie) ?? inJson);
+      expect(request?.cookie).toEqual(cookie);
+      expect({ ...request?.head, cookie: undefined }).toEqual(open);
+      expect(shortMessage(2, open, undefined, cookie)).toBeUndefined();
+
+      const result = { type: 'result', id, state: 1, effect: flag, history, isText } as const;
+      const expected = { value: isText ? value : JSON.parse(value), encoded: value, cookie };
+      for (const message of [shortMessage(3, result, value, cookie), callMessage(result, value, cookie)]) {
+        const { head: said, ...rest } = readReply(message);
+        expect(rest).toEqual(expected);
+        expect({ ...said, cookie: undefined, isText }).toEqual(result);
+      }
     }),
   );
 });

@@ -2,7 +2,8 @@
 import { TransportError } from '../../port/transport-error.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures, failureOf } from '../call-failures.ts';
-import { sealMethod, versionWith } from '../call-messages.ts';
+import { sealMethod } from '../call-messages.ts';
+import { versionWith } from '../call-versions.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQueue } from './call-queue.ts';

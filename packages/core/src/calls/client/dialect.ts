@@ -19,7 +19,7 @@ export function dialectOf(welcome: Welcome): ServerDialect {
     version: welcome.version,
     welcome,
     write: (request, value, cookie) =>
-      shortMessage(request, value, cookie) ?? callMessage(request, value, cookie),
+      shortMessage(welcome.version, request, value, cookie) ?? callMessage(request, value, cookie),
     read: (reply) => reply,
   };
 }

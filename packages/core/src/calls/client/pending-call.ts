@@ -1,7 +1,8 @@
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { sealMethod, streamWindow, versionWith } from '../call-messages.ts';
+import { sealMethod, streamWindow } from '../call-messages.ts';
+import { versionWith } from '../call-versions.ts';
 import type { Answer, CallHead, Received } from '../call-messages.ts';
 import { sessionKeyMark } from '../history-name.ts';
 import { ItemChecksum } from '../item-checksum.ts';

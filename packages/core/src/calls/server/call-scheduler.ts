@@ -101,6 +101,7 @@ export class CallScheduler {
   add(call: ScheduledCall): void {
     const { maxConcurrentCalls, maxQueuedCalls } = this.limits;
     if (this.#running + this.#queue.size >= maxConcurrentCalls + maxQueuedCalls) call.shed();
+    else if (this.#queue.size === 0 && this.#hasRoom && !this.#isStarting) this.#startNext(call);
     else {
       this.#queue.add(call);
       this.#startNext();
@@ -120,18 +121,28 @@ export class CallScheduler {
     if (this.#queue.size > 0) this.#startNext();
   }
 
-  #startNext(): void {
+  get #hasRoom(): boolean {
+    return this.#running < this.limits.maxConcurrentCalls && this.#begunMs < sliceMs;
+  }
+
+  /** @param first has room, and has skipped the empty queue, as most calls do */
+  #startNext(first?: ScheduledCall): void {
     if (this.#isStarting) return; // a call has ended as soon as it was started
     this.#isStarting = true;
+    if (first !== undefined) this.#giveTurn(first);
     for (const call of this.#queue) {
-      if (this.#running >= this.limits.maxConcurrentCalls || this.#begunMs >= sliceMs) break;
+      if (!this.#hasRoom) break;
       this.#queue.delete(call);
-      if (call.defer?.() === true) continue;
-      const usualMs = this.#durationsMs.get(call.method) ?? sliceMs;
-      if (this.#isTooLate(call, usualMs)) call.shed();
-      else this.#start(call, usualMs);
+      this.#giveTurn(call);
     }
     this.#isStarting = false;
+  }
+
+  #giveTurn(call: ScheduledCall): void {
+    if (call.defer?.() === true) return;
+    const usualMs = this.#durationsMs.get(call.method) ?? sliceMs;
+    if (this.#isTooLate(call, usualMs)) call.shed();
+    else this.#start(call, usualMs);
   }
 
   /** A call that has hardly waited gets its chance however slow its method is. A tenth of its time is kept for the way back. */

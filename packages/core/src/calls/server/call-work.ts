@@ -1,6 +1,6 @@
 import { notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { versionWith } from '../call-messages.ts';
+import { versionWith } from '../call-versions.ts';
 import type { AnswerDetails } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
 import { CallIdentity } from './call-identity.ts';
@@ -169,11 +169,11 @@ export class CallWork {
       return undefined;
     // What a call that fails leaves behind is its last checkpoint.
     const checkpoints = type === 'error' ? this.#progress?.resume.checkpoint?.count : undefined;
-    const history = this.#isLeft && !hasChanged ? undefined : this.#record(type, checkpoints);
     // A hook of the client may try it again, unless it has changed the state.
+    if (type === 'result' && hasChanged) return { effect: true, history: this.#record(this.#progress, type) };
+    const history = this.#isLeft && !hasChanged ? undefined : this.#record(this.progress, type, checkpoints);
     this.#noteEffect();
-    const resume = type === 'error' || !hasChanged ? this.progress.news() : undefined;
-    return { effect: true, history, resume };
+    return { effect: true, history, resume: this.progress.news() };
   }
 
   /** The client waits for this before it makes another key. The handler may take long to end. */
@@ -182,7 +182,7 @@ export class CallWork {
     if (this.#items === undefined || key === undefined || this.#session.history === undefined) return;
     this.#taken = Infinity;
     this.#isLeft = this.#hasOutsideEffect;
-    const history = this.#isLeft ? this.#record('result') : undefined;
+    const history = this.#isLeft ? this.#record(this.progress, 'result') : undefined;
     this.#session.answer('progress', id, undefined, { history, cancelled: true });
   }
 
@@ -267,17 +267,23 @@ export class CallWork {
     if (this.#hasOutsideEffect && this.progress.resume.effect !== true) this.progress.note({ effect: true });
   }
 
-  /** @returns the new name of the history */
-  #record(outcome: 'result' | 'error' | 'checkpoint', checkpoints?: number): string | undefined {
-    const { progress } = this;
+  /**
+   * @param progress undefined for a call that has none, and does not run again
+   * @returns the new name of the history
+   */
+  #record(
+    progress: CallProgress | undefined,
+    outcome: 'result' | 'error' | 'checkpoint',
+    checkpoints?: number,
+  ): string | undefined {
     // How far a stream has run ahead when its reader leaves is chance, so that counts only if the state shows it.
     const counts = this.#items?.isPaced === true || this.#changes > 0 || this.hasCheckpoint;
-    const items = counts ? progress.position.reached.count : 0;
+    const items = counts ? (progress?.position.reached.count ?? 0) : 0;
     // A reader that leaves at the last item spares the handler what stands behind its loop.
     const isLeft = this.#items?.isPaced === true && this.#taken === Infinity;
-    const event = [outcome, isLeft, checkpoints ?? 0, items, progress.resume.beside ?? ''];
-    const entry = this.identity.record(event, progress.resume.entry);
-    progress.note({ entry });
+    const event = [outcome, isLeft, checkpoints ?? 0, items, progress?.resume.beside ?? ''];
+    const entry = this.identity.record(event, progress?.resume.entry);
+    progress?.note({ entry });
     return entry[1];
   }
 
@@ -290,7 +296,9 @@ export class CallWork {
     if (isStep) this.#effectsAtPlace = identity.innerEffects;
     this.#noteEffect();
     const isFurther = progress.onCheckpoint(hasChanged, isStep);
-    const history = isFurther ? this.#record('checkpoint', progress.resume.checkpoint?.count) : undefined;
+    const history = isFurther
+      ? this.#record(progress, 'checkpoint', progress.resume.checkpoint?.count)
+      : undefined;
     this.#session.onCommit(this.#call);
     this.#tellStream(false);
     this.#items?.flush(false);

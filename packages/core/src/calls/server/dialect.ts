@@ -25,7 +25,7 @@ export function dialectOf(version: number, connection: ServedSession): ClientDia
     canMove: true,
     read: (request) => (request.head.type === 'call' && request.head.id === probeId ? undefined : request),
     send: (reply, value, cookie) =>
-      connection.send(shortMessage(reply, value, cookie) ?? callMessage(reply, value, cookie)),
+      connection.send(shortMessage(version, reply, value, cookie) ?? callMessage(reply, value, cookie)),
     adapt: (value) => value,
     finish: () => false,
   };

@@ -2,6 +2,8 @@ import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, uploadWindow } from '../call-messages.ts';
 import type { CallHead, CallMeta, Received } from '../call-messages.ts';
+import { versionWith } from '../call-versions.ts';
+import { travelsAsText } from '../text-results.ts';
 import { losslessCodec } from '../value-codec.ts';
 import { decodeText } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
@@ -276,14 +278,15 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   done(result: unknown): void {
     if (this.#isOver) return;
+    const isText = this.#link.version >= versionWith.checkpoints && travelsAsText(result);
     let value: EncodedValue;
     try {
-      value = this.#encode(result, 'result');
+      value = isText ? result : this.#encode(result, 'result');
     } catch (thrown) {
       this.fail({ ...notData(thrown), done: 'yes' });
       return;
     }
-    this.#work.commit(true, (failure) => (failure ? this.fail(failure) : this.#end('result', value)));
+    this.#work.commit(true, (failure) => (failure ? this.fail(failure) : this.#end('result', value, isText)));
   }
 
   fail(failure: CallFailure): void {
@@ -318,8 +321,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.#handler = this.#link.options.service.run(this, state);
   }
 
-  #end(type: 'result' | 'error', value: EncodedValue): void {
-    this.#session.onEnd(this, type, value, this.#work.finish(type));
+  #end(type: 'result' | 'error', value: EncodedValue, isText = false): void {
+    const details = this.#work.finish(type);
+    this.#session.onEnd(this, type, value, isText ? { ...details, isText } : details);
     const nowMs = this.#link.options.host.nowMs();
     if (!this.#isShed) this.#link.meterOf(this.method)?.onAnswer(this.method, nowMs - this.#readAtMs);
     this.#enter('over', nowMs);

@@ -1,5 +1,5 @@
 import type { CookieRefusal } from '../../session/cookie-seal.ts';
-import { versionWith } from '../call-messages.ts';
+import { versionWith } from '../call-versions.ts';
 import type { Open } from '../call-messages.ts';
 import { historyNameOf, tokenNameOf } from '../history-name.ts';
 import { KeptState } from './kept-state.ts';
