@@ -6,8 +6,9 @@ import {
   reportSentSip,
   shareAddress,
   sipServerCheck,
-  untilCallsEnd,
+  untilDrained,
 } from '@rserpool/sara';
+import type { Remaining } from '@rserpool/sara';
 import { parseServiceAddress } from 'rserpool';
 import { hostAndPortText, type ServerAddress } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
@@ -46,7 +47,7 @@ export const nodeCommand = defineCommand({
     ),
     dispatcher: texts(
       '<host:port>',
-      "where a dispatcher serves HTTP: at the end, wait until its calls at this server are over; with --address, report the server's SIP to it",
+      "where a dispatcher serves HTTP: at the end, wait until its calls and registrations have left this server; with --address, report the server's SIP to it",
     ),
     drainLimit: withDefault(duration('<seconds>', 'longest time to wait for them', { minMs: 0 }), 600_000),
     json: flag('print one JSON object for each change'),
@@ -59,12 +60,13 @@ export const nodeCommand = defineCommand({
     ['sara node', 'put the SIP server at port 5060 of this machine into the pool SipServers'],
     [
       'sara node --dispatcher 10.2.0.2 --dispatcher 10.2.0.3',
-      'on Ctrl-C or SIGTERM, get no new calls, and end when the last call is over',
+      'on Ctrl-C or SIGTERM, get no new calls, and end when the last call and registration have left',
     ],
   ],
   notes: [
     'It asks the server each second by OPTIONS. The server leaves the pool after two missing answers, and comes back',
     'when it answers again. A server that never answers OPTIONS stays while its port is open.',
+    'The exit code is 1 if phones are still registered at the server after --drain-limit.',
     ...addressNotes,
   ],
   async run({ output, log, interruption }, values) {
@@ -110,17 +112,23 @@ export const nodeCommand = defineCommand({
       signal,
     );
     await element.deregister();
-    if (dispatchers.length > 0)
-      await untilCallsEnd(
-        element.address.replace(/^\w+:\/\//, ''),
-        dispatchers,
-        values.drainLimit,
-        (calls) => {
-          if (json) output.json({ event: 'draining', calls });
-          else output.line(`gets no new calls; ${calls ?? 'no dispatcher says how many'} go on`);
-        },
-      );
+    const server = element.address.replace(/^\w+:\/\//, '');
+    const limitMs = dispatchers.length === 0 ? 0 : values.drainLimit;
+    const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, limitMs, (remaining) => {
+      if (json) output.json({ event: 'draining', ...remaining });
+      else output.line(drainText(remaining));
+    });
     endReports?.();
-    return ExitCode.ok;
+    if (calls > 0) log('warn', 'calls still go on at the server after --drain-limit', { calls });
+    if (registrations === 0) return ExitCode.ok;
+    throw new CommandError(
+      ExitCode.failure,
+      `registrations that remain after --drain-limit: ${registrations}; without this server, their phones may be unreachable until they register again`,
+    );
   },
 });
+
+function drainText({ calls, registrations }: Remaining): string {
+  const unknown = 'no dispatcher says how many';
+  return `gets no new calls; ${calls ?? unknown} go on; ${registrations ?? unknown} registrations remain`;
+}

@@ -78,6 +78,7 @@ function show(
     partner,
     isStandbyReady,
     dropped = {},
+    registrationsByServer = {},
   }: DispatcherStatus,
   calls: readonly ListedCall[] | undefined,
 ): void {
@@ -94,6 +95,8 @@ function show(
         ? 'the standby is ready'
         : `no standby is ready: the other dispatcher is ${partner.state}`,
     );
+  const registered = Object.entries(registrationsByServer).map(([server, count]) => `${count} at ${server}`);
+  if (registered.length > 0) output.line(`registrations: ${registered.join(', ')}`);
   const drops = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);
   if (drops.length > 0) output.line(`not forwarded since its start: ${drops.join(', ')}`);
   for (const [reason, count] of Object.entries(refused))

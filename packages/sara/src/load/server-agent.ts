@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import type { Log } from 'rserpool';
 import { addressText } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
@@ -28,25 +29,75 @@ export async function reportLoad(
   }
 }
 
+/** What still needs a server. Undefined: no dispatcher says; those before release 0.3 do not count a server's registrations. */
+export interface Remaining {
+  readonly calls: number | undefined;
+  readonly registrations: number | undefined;
+}
+
 /**
- * Waits until no dispatcher has calls at a server that has left the pool.
- * @param onCalls gets their number whenever it changes; undefined: no dispatcher answers
+ * Waits until no dispatcher has calls or registrations at a server that has left the pool. A phone leaves it with its next REGISTER.
+ * @param onChange gets their numbers whenever they change
+ * @returns what remains at the end
  */
+export function untilDrained(
+  server: string,
+  dispatchers: readonly Address[],
+  limitMs: number,
+  onChange: (remaining: Remaining) => void,
+): Promise<Remaining> {
+  return untilNone(
+    async () => remainingAt(server, await Promise.all(dispatchers.map(readStatus))),
+    limitMs,
+    onChange,
+  );
+}
+
+/** As {@link untilDrained}, but only for calls. */
 export async function untilCallsEnd(
   server: string,
   dispatchers: readonly Address[],
   limitMs: number,
   onCalls: (calls: number | undefined) => void,
 ): Promise<void> {
+  const ask = async (): Promise<Remaining> => ({
+    ...remainingAt(server, await Promise.all(dispatchers.map(readStatus))),
+    registrations: undefined,
+  });
+  await untilNone(ask, limitMs, ({ calls }) => onCalls(calls));
+}
+
+async function untilNone(
+  ask: () => Promise<Remaining>,
+  limitMs: number,
+  onChange: (remaining: Remaining) => void,
+): Promise<Remaining> {
   const endMs = performance.now() + limitMs;
-  for (let known: number | undefined = NaN; known !== 0 && performance.now() < endMs;) {
+  let known: Remaining | undefined;
+  while (performance.now() < endMs && (known?.calls !== 0 || (known.registrations ?? 0) > 0)) {
     await sleep(askIntervalMs); // first, since a dispatcher may have chosen this server a moment ago
-    const states = await Promise.all(dispatchers.map(readStatus));
-    const counts = states.flatMap((state) => (state === undefined ? [] : callsAt(server, state)));
-    const calls = counts.length === 0 ? undefined : Math.max(...counts);
-    if (calls !== known) onCalls(calls);
-    known = calls;
+    const remaining = await ask();
+    if (!isDeepStrictEqual(remaining, known)) onChange(remaining);
+    known = remaining;
   }
+  return known ?? { calls: undefined, registrations: undefined };
+}
+
+function remainingAt(server: string, states: readonly (DispatcherStatus | undefined)[]): Remaining {
+  // A standby that is still copying knows too little.
+  const informed = states.flatMap((state) =>
+    state !== undefined && (state.role === 'active' || state.isStandbyReady !== false) ? state : [],
+  );
+  const most = (counts: readonly number[]): number | undefined =>
+    counts.length === 0 ? undefined : Math.max(...counts);
+  return {
+    calls: most(informed.map((state) => callsAt(server, state))),
+    registrations: most(
+      informed.flatMap(({ registrationsByServer: counts }) =>
+        counts === undefined ? [] : (counts[server] ?? 0),
+      ),
+    ),
+  };
 }
 
 function callsAt(server: string, { servers }: DispatcherStatus): number {
