@@ -13,10 +13,11 @@ import { sourceTest } from './forwarding/allowed-sources.ts';
 import type { DataPlane, DataPlaneOptions } from './forwarding/data-plane.ts';
 import { dataPlaneFor, whyUnusable } from './forwarding/data-planes.ts';
 import { SipDns, systemDns } from './forwarding/sip-dns.ts';
+import { untilHandedOver, untilSuccessorListens } from './recovery/handover.ts';
 import { MovingAddress } from './recovery/moving-address.ts';
 import type { Partnership, PartnershipEvents } from './recovery/partnership.ts';
 import type { Replication } from './recovery/replication.ts';
-import { joinPartner, untilHandedOver } from './recovery/second-dispatcher.ts';
+import { joinPartner } from './recovery/second-dispatcher.ts';
 import type { PartnerOptions } from './recovery/second-dispatcher.ts';
 import { callKey } from './sessions/call.ts';
 import type { Call, EndReason } from './sessions/call.ts';
@@ -65,6 +66,9 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
   readonly #measureLoad = eventLoopMeter();
   #load = 0;
   #partnership: Partnership | undefined;
+  #closeLink: (() => void) | undefined;
+  /** Resolves when the connections of clients have been closed after a handover. */
+  #madeWay = Promise.resolve();
   #isServing = false;
   #isStopped = false;
   #wasStandbyReady = false;
@@ -147,12 +151,17 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
 
   /**
    * Call this before {@link stop} to lose nothing: it serves on until the partner has all calls, and then has that one serve.
-   * @returns false if there are calls, and the partner was not ready for them in time
+   * @param limitMs for a partner whose copy does not grow, and for calls that ring on connections
+   * @returns false if there are calls, registrations or subscriptions that the partner has not taken
    */
   async handOver(limitMs: number): Promise<boolean> {
-    const { isReplicated } = this.#plane.protocol;
-    if (this.#partnership === undefined) return true;
-    return untilHandedOver(this.#partnership, () => isReplicated && this.calls.length > 0, limitMs);
+    const partnership = this.#partnership;
+    if (partnership === undefined) return true;
+    const hasLostNothing = await untilHandedOver(partnership, this.#plane.protocol, limitMs);
+    // Release 0.1 takes over when the connection ends.
+    if (partnership.replication.version === 1 && !partnership.isActive()) this.#leavePartner();
+    await this.#madeWay;
+    return hasLostNothing;
   }
 
   /** Ends at once, as if the process had died: the partner takes over. */
@@ -165,6 +174,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     this.#plane.close();
     this.#plane.protocol.calls.close();
     for (const end of this.#endings) end();
+    this.#leavePartner();
     await this.#servers.close();
   }
 
@@ -201,15 +211,22 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
           this.emit('error', error instanceof Error ? error : new Error(String(error))),
         );
       },
-      onStandby: (reason) => {
-        this.#stopServing();
+      onStandby: (reason, isHandover = false) => {
+        if (isHandover) this.#madeWay = this.#makeWay();
+        else this.#stopServing();
         this.emit('standby', reason);
       },
       onServers: (servers) => {
         if (this.#servers.pool.adopt(servers)) this.#servers.update(calls.counts);
       },
     };
-    this.#endings.push(await joinPartner(partner, copied, events, (made) => (this.#partnership = made)));
+    this.#closeLink = await joinPartner(partner, copied, events, (made) => (this.#partnership = made));
+  }
+
+  #leavePartner(): void {
+    this.#partnership?.stop();
+    this.#closeLink?.();
+    this.#closeLink = undefined;
   }
 
   async #serve(reason: string): Promise<void> {
@@ -220,9 +237,21 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     await this.#plane.serve(isWanted);
     if (!isWanted()) return; // the other dispatcher serves again
     this.#isServing = true;
+    this.#partnership?.onListening();
     this.#measureLoad();
     const { counts } = this.#plane.protocol.calls;
     this.emit('active', reason, counts.total('ringing') + counts.total('talking'));
+  }
+
+  /** Keeps connections, and the address that their end is told from, until their clients can connect to the successor. */
+  async #makeWay(): Promise<void> {
+    const turn = ++this.#turns;
+    this.#isServing = false;
+    if (this.#plane.stopListening !== undefined && this.#partnership !== undefined) {
+      this.#plane.stopListening();
+      await untilSuccessorListens(this.#partnership);
+    }
+    if (turn === this.#turns) this.#stopServing();
   }
 
   #stopServing(): void {

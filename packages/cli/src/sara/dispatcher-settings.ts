@@ -131,7 +131,7 @@ export const settings = {
     ),
     innerInterface: text('<name>', 'the same for --inner-address'),
     handoverLimit: withDefault(
-      duration('<seconds>', 'after SIGTERM, longest wait until the other dispatcher has all calls', {
+      duration('<seconds>', 'after SIGTERM, longest wait for another dispatcher that copies nothing', {
         minMs: 0,
       }),
       8_000,

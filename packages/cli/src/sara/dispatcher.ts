@@ -3,7 +3,7 @@ import { SaraDispatcher } from '@rserpool/sara';
 import { idText } from '@rserpool/wire';
 import type { Log } from 'rserpool';
 import { type HostAndPort, hostAndPortText, type HttpServer } from 'rserpool/internal';
-import { ExitCode } from '../exit-code.ts';
+import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { wrongOption } from '../settings/option-file.ts';
 import { dispatcherOptions, settings } from './dispatcher-settings.ts';
@@ -37,6 +37,7 @@ export const dispatcherCommand = defineCommand({
   ],
   notes: [
     'It rewrites SDP, and relays SIP and RTP in both directions. Only servers of the pool may call out through it.',
+    'On SIGTERM, it hands over. The exit code is 1 if the other dispatcher has not taken all calls and registrations.',
     'On different machines, two dispatchers need --interface, or something else that moves the virtual IP to the active one.',
   ],
   async run({ output, log, interruption }, values) {
@@ -71,8 +72,8 @@ export const dispatcherCommand = defineCommand({
       await dispatcher.start();
       tell('started', `started`, { pid: process.pid, http: http?.address });
       await Promise.race([interruption.wait(), failed]);
-      if (!(await dispatcher.handOver(values.handoverLimit)))
-        log('warn', 'no other dispatcher has taken over', { calls: dispatcher.calls.length });
+      if (!(await Promise.race([dispatcher.handOver(values.handoverLimit), failed])))
+        throw failedHandover(dispatcher);
     } finally {
       await dispatcher.stop();
       await http?.close();
@@ -81,6 +82,13 @@ export const dispatcherCommand = defineCommand({
     return ExitCode.ok;
   },
 });
+
+function failedHandover({ calls, status }: SaraDispatcher): CommandError {
+  const { registrations = 0, subscriptions = 0, partner } = status;
+  const why = partner?.state === 'absent' ? 'does not answer' : 'has not taken all of them';
+  const sessions = `calls: ${calls.length}, registrations: ${registrations}, subscriptions: ${subscriptions}`;
+  return new CommandError(ExitCode.failure, `sessions are lost: the other dispatcher ${why}; ${sessions}`);
+}
 
 /** Imports the HTTP server only when it is needed, because the metrics library takes longer to load than everything else. */
 async function startHttp(

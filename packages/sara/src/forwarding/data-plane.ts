@@ -55,6 +55,8 @@ export interface DataPlane {
   open(): Promise<void>;
   /** Takes the packets of clients from now on. @param isWanted ends it early @throws Error if an address cannot be used */
   serve(isWanted: () => boolean): Promise<void>;
+  /** Frees its ports for a successor, but keeps connections until `standBy`. Missing if it has none to keep. */
+  stopListening?(): void;
   standBy(): void;
   close(): void;
   /** Those of the servers that it can send to. */

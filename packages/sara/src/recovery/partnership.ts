@@ -18,8 +18,8 @@ export interface PartnershipOptions {
 export interface PartnershipEvents {
   /** This dispatcher has to serve from now on. */
   onActive(reason: string): void;
-  /** Another one serves. This one has to stop at once. */
-  onStandby(reason: string): void;
+  /** Another one serves. This one has to stop at once. @param isHandover this one has told it to, a moment ago */
+  onStandby(reason: string, isHandover?: boolean): void;
   /** The partner has said which servers the pool has. */
   onServers?(pool: readonly SipServer[]): void;
   /** Sends a message if there is a connection, which may be a new one since `onConnected`. */
@@ -55,6 +55,8 @@ const beatsPerCount = 100;
  */
 export class Partnership {
   readonly replication: Replication;
+  /** Whether the partner serves with all its ports open; undefined for releases before 0.3, which do not say. */
+  isPartnerListening: boolean | undefined;
   readonly #host: Host;
   readonly #options: Required<PartnershipOptions>;
   readonly #events: PartnershipEvents;
@@ -77,6 +79,7 @@ export class Partnership {
   #isProven = false;
   #hasPartner = false;
   #isStopped = false;
+  #isListening = false;
   #partnerRole: Role | undefined;
   /** The partner cannot know a call that this one does not. */
   #hasAllCalls = false;
@@ -135,6 +138,12 @@ export class Partnership {
     if (this.#role === 'active') this.replication.sendList();
   }
 
+  /** This dispatcher has opened all its ports. */
+  onListening(): void {
+    this.#isListening = true;
+    this.#tell();
+  }
+
   /** A server has answered this dispatcher, so its network works. */
   onAnswer(): void {
     const nowMs = (this.#answeredAtMs = this.#host.nowMs());
@@ -171,7 +180,7 @@ export class Partnership {
   handOver(reason: string): boolean {
     if (!this.isActive() || !this.isStandbyReady) return false;
     this.replication.sendPackets(true);
-    this.#follow(reason);
+    this.#follow(reason, true);
     this.#heardAtMs += this.#options.startMs; // the partner has much to open now
     this.replication.sendExtended({ type: 'handover' });
     return true;
@@ -207,6 +216,7 @@ export class Partnership {
     if (message.type === 'alive') {
       const { version } = this.replication;
       this.#partnerRole = message.role;
+      this.isPartnerListening = message.isListening;
       this.#onAlive(message);
       this.replication.onAlive(message);
       this.#hasAllCalls ||= this.replication.isInStep;
@@ -273,6 +283,7 @@ export class Partnership {
       version: replicationVersion,
       list: this.replication.list,
       copied: this.replication.copied,
+      isListening: this.#role === 'active' && this.#isListening,
     });
   }
 
@@ -321,16 +332,16 @@ export class Partnership {
     this.#role = 'active';
     this.#epoch++;
     this.#servesSinceMs = this.#host.nowMs();
-    this.#isProven = false;
+    this.#isProven = this.#isListening = false;
     this.#events.onActive(reason);
     if (isCopied) this.#tell();
     else this.onConnected();
   }
 
-  #follow(reason: string): void {
+  #follow(reason: string, isHandover = false): void {
     const wasActive = this.#role === 'active';
     this.#role = 'standby';
     this.#heardAtMs = this.#host.nowMs();
-    if (wasActive) this.#events.onStandby(reason);
+    if (wasActive) this.#events.onStandby(reason, isHandover);
   }
 }

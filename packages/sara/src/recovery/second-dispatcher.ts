@@ -1,4 +1,3 @@
-import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { Network } from 'rserpool';
 import type { Log, NetworkOptions } from 'rserpool';
 import type { CallTable } from '../sessions/call-table.ts';
@@ -20,7 +19,6 @@ export interface PartnerOptions {
 
 /** After a fault of the network, dispatchers have to find each other before either thinks that it is alone. */
 const partnerTiming = { connectTimeoutMs: 500, heartbeatIntervalMs: 100, heartbeatTimeoutMs: 500 };
-const lookAgainMs = 20;
 
 /**
  * Runs a partnership over the network.
@@ -65,27 +63,4 @@ function withoutRepeats(log: Log): Log {
     log(line === last ? 'debug' : level, event, fields);
     if (level !== 'debug') last = line;
   };
-}
-
-/**
- * Waits until the partner serves, with all calls. Until it is ready for that, this one serves on.
- * @param hasCalls whether there is anything to wait for
- * @returns false if the time is over first
- */
-export async function untilHandedOver(
-  partnership: Partnership,
-  hasCalls: () => boolean,
-  limitMs: number,
-): Promise<boolean> {
-  const endMs = performance.now() + limitMs;
-  do {
-    await nextTurn(); // what waits to be sent has left
-    const { state, version } = partnership.partner;
-    if (!partnership.isActive() && state === 'active' && partnership.isStandbyReady) return true;
-    const hasStopped = partnership.handOver('this dispatcher ends');
-    if (!hasStopped && !hasCalls()) return true;
-    await sleep(lookAgainMs);
-    if (hasStopped && version === 1) return true; // that takes over when the connection ends
-  } while (performance.now() < endMs);
-  return false;
 }

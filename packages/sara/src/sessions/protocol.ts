@@ -132,6 +132,16 @@ export abstract class Protocol {
     });
   }
 
+  /** Calls that nobody could answer once the connections of this dispatcher have ended. */
+  ringingOnConnections(): readonly Call[] {
+    return [];
+  }
+
+  /** Ends one of them, and tells both sides. */
+  endRinging(call: Call): void {
+    this.endOrphan(call);
+  }
+
   /** Ends a session in place of its dead server. */
   protected abstract endOrphan(call: Call): void;
 }

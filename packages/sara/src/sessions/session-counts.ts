@@ -17,6 +17,11 @@ export class SessionCounts {
     return [...this.#servers.values()];
   }
 
+  /** All but single requests, which their senders repeat. */
+  get lasting(): number {
+    return [...this.#servers.values()].reduce((sum, { all, request }) => sum + all - request, 0);
+  }
+
   of(elementId: number): ServerCounts | undefined {
     return this.#servers.get(elementId);
   }

@@ -13,6 +13,8 @@ export interface Signalling {
   readonly protocol: Protocol;
   /** @param isWanted ends it early @param onBound called as soon as the addresses are this process's */
   listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void>;
+  /** Frees the ports, and keeps the connections. */
+  stopListening(): void;
   close(): void;
 }
 
@@ -99,10 +101,15 @@ export class RelayPlane implements DataPlane {
     });
   }
 
-  standBy(): void {
+  stopListening(): void {
     // First, since the other dispatcher opens them as soon as it gets the port for signalling.
     this.#media?.closeAll();
     this.#media = undefined;
+    this.#signalling.stopListening();
+  }
+
+  standBy(): void {
+    this.stopListening();
     this.#signalling.close();
   }
 

@@ -45,9 +45,14 @@ export class RtspSignalling implements Signalling {
     if (isWanted()) await this.#listener.listen();
   }
 
-  close(): void {
-    this.#listener.close();
+  stopListening(): void {
+    this.#listener.stopListening();
     for (const socket of this.#sockets.splice(0)) socket.close();
+  }
+
+  close(): void {
+    this.stopListening();
+    this.#listener.close();
   }
 }
 

@@ -78,13 +78,18 @@ export class SipSignalling implements Signalling {
     if (isWanted()) await Promise.all(this.#listeners.map((listener) => listener.listen()));
   }
 
-  close(): void {
-    for (const listener of this.#listeners) listener.close();
+  stopListening(): void {
+    for (const listener of this.#listeners) listener.stopListening();
     for (const face of Object.values(this.#faces)) {
-      face.connections.close();
       face.udp?.close();
       face.udp = undefined;
     }
+  }
+
+  close(): void {
+    this.stopListening();
+    for (const listener of this.#listeners) listener.close();
+    for (const face of Object.values(this.#faces)) face.connections.close();
   }
 
   #face(address: Address, side: Side | undefined): Face {

@@ -51,12 +51,17 @@ export class TcpListener {
     this.#again = this.#host.setTimer(listenAgainMs, () => void this.listen());
   }
 
-  /** Ends all connections, too. */
-  close(): void {
+  /** Keeps the connections. */
+  stopListening(): void {
     this.#again?.cancel();
     this.#again = undefined;
     this.#server?.close();
     this.#server = undefined;
+  }
+
+  /** Ends all connections, too. */
+  close(): void {
+    this.stopListening();
     for (const socket of this.#sockets) socket.destroy();
   }
 }

@@ -38,6 +38,8 @@ const maxLegs = 256;
 /** Sessions of all kinds, with those that have ended a moment ago. More are refused. */
 const maxSessions = 500_000;
 const unavailable = '503 Service Unavailable';
+/** After a 503, the caller would avoid the dispatcher's address, where the successor waits (RFC 3261 section 21.5.4). */
+const interrupted = '480 Temporarily Unavailable';
 
 /** How SIP sessions begin and end, whether the dispatcher is their proxy or only watches them. */
 export abstract class SipProtocol extends Protocol {
@@ -63,7 +65,18 @@ export abstract class SipProtocol extends Protocol {
     // The other dispatcher may have had no time to tell both sides.
     inSlices(this.host, this.calls.walkOf('given-up'), (call) => {
       if (call.endReason === 'server-lost') this.outbox.hangUp(call, unavailable);
+      else if (call.status === Number.parseInt(interrupted)) this.outbox.hangUp(call, interrupted);
     });
+  }
+
+  override ringingOnConnections(): readonly Call[] {
+    return this.calls
+      .live()
+      .filter(({ state, client }) => state === 'open' && client.transport !== undefined);
+  }
+
+  override endRinging(call: Call): void {
+    this.#hangUp(call, 'no-answer', interrupted);
   }
 
   /** Hangs up a call whose ends have vanished. @param endedAtMs when it was last heard, in milliseconds since 1970 */

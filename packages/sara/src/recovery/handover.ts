@@ -1,0 +1,98 @@
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import type { Protocol } from '../sessions/protocol.ts';
+import { fitsVersion1 } from './partner-messages.ts';
+import type { Partnership } from './partnership.ts';
+
+const lookAgainMs = 20;
+/** A successor has opened its ports by then, or has given up. */
+const successorLimitMs = 3_000;
+/** Releases before 0.3 do not say when they listen. */
+const olderSuccessorMs = 300;
+
+/**
+ * Waits until the partner serves, with all sessions. Until it is ready for that, this one serves on.
+ * @param limitMs for a partner whose copy does not grow, and for calls that ring on connections
+ * @returns false if sessions are lost when this dispatcher ends now
+ */
+export async function untilHandedOver(
+  partnership: Partnership,
+  protocol: Protocol,
+  limitMs: number,
+): Promise<boolean> {
+  const { host, calls, isReplicated } = protocol;
+  const ringingEndMs = host.nowMs() + limitMs;
+  const tell = onceEach((text) => host.log('info', text));
+  let endMs = ringingEndMs;
+  let mostCopied = 0;
+  let hasTried = false;
+  do {
+    await nextTurn(); // what waits to be sent has left
+    if (isReplaced(partnership) && partnership.isStandbyReady) return true;
+    const isReady = partnership.isActive() && partnership.isStandbyReady;
+    const { copied, version } = partnership.replication;
+    if (partnership.isActive() && !hasTried && (isReady || copied > mostCopied)) {
+      if (host.nowMs() > ringingEndMs && !isReady) tell('serves on, since the standby is still copying');
+      mostCopied = Math.max(mostCopied, copied);
+      endMs = host.nowMs() + limitMs;
+    }
+    if (isReady && host.nowMs() < ringingEndMs && protocol.ringingOnConnections().length > 0)
+      tell('serves on while calls ring on TCP or TLS connections');
+    else if (isReady) {
+      await endRinging(protocol);
+      const hasStopped = partnership.handOver('this dispatcher ends');
+      if (hasStopped && version === 1) {
+        await sleep(lookAgainMs); // it takes over when the connection ends
+        return fitsRelease01(protocol);
+      }
+      if (hasStopped && !hasTried) endMs = Math.max(endMs, host.nowMs() + successorLimitMs);
+      hasTried ||= hasStopped;
+    } else if (!isReplicated || calls.counts.lasting === 0) return true;
+    await sleep(lookAgainMs);
+  } while (host.nowMs() < endMs);
+  await endRinging(protocol);
+  return isReplaced(partnership); // a standby that ends takes nothing away
+}
+
+/** Call this after a handover. Clients connect again at once, so their connections should last until then. */
+export async function untilSuccessorListens(partnership: Partnership): Promise<void> {
+  const startMs = performance.now();
+  for (;;) {
+    await sleep(lookAgainMs);
+    const { isPartnerListening, role } = partnership;
+    const limitMs = isPartnerListening === undefined ? olderSuccessorMs : successorLimitMs;
+    if (isPartnerListening === true || role === 'active' || performance.now() - startMs >= limitMs) return;
+  }
+}
+
+function isReplaced(partnership: Partnership): boolean {
+  return (
+    !partnership.isActive() &&
+    partnership.partner.state === 'active' &&
+    partnership.isPartnerListening !== false
+  );
+}
+
+/** Nobody could answer these calls once their connections have ended. */
+async function endRinging(protocol: Protocol): Promise<void> {
+  const ringing = protocol.host.isActive() ? protocol.ringingOnConnections() : [];
+  if (ringing.length === 0) return;
+  protocol.host.log('warn', 'ends calls that still ring on TCP or TLS connections', {
+    calls: ringing.length,
+  });
+  for (const call of ringing) protocol.endRinging(call);
+  await nextTurn(); // both sides have been told
+}
+
+function fitsRelease01({ calls, host }: Protocol): boolean {
+  const lost = calls.counts.total('registration') + calls.live().filter((call) => !fitsVersion1(call)).length;
+  if (lost > 0) host.log('error', 'release 0.1 takes no registrations, outgoing calls or TLS', { lost });
+  return lost === 0;
+}
+
+function onceEach(tell: (text: string) => void): (text: string) => void {
+  const told = new Set<string>();
+  return (text) => {
+    if (!told.has(text)) tell(text);
+    told.add(text);
+  };
+}
