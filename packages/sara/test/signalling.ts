@@ -36,6 +36,8 @@ export class TestDispatcher {
   readonly openPorts = new Set<number>();
   servers = servers;
   isActive = true;
+  /** Gets each call that is new or has changed, as a data plane does. */
+  onCall: ((call: Call) => void) | undefined;
   /** How many streams there are ports for. */
   freeBlocks = Infinity;
   readonly dispatcher: Dispatcher;
@@ -68,7 +70,10 @@ export class TestDispatcher {
       host,
       { address: own, ...options },
       {
-        onCall: (call) => this.replicated.set(callKey(call), call),
+        onCall: (call) => {
+          this.replicated.set(callKey(call), call);
+          this.onCall?.(call);
+        },
         onPortsFree: (port) => this.openPorts.delete(port),
         onCallGone: (call) => this.replicated.delete(callKey(call)),
         onCallEnded: (call, { packets }) => this.records.push(recordOf(call, this.clock.nowMs, packets)),

@@ -82,6 +82,10 @@ test.each([
   ['--allow 10.0.0.0/33', "got '10.0.0.0/33'"],
   ['--admission sa2c --thresholds 0.8,0.9,0.95', 'three rising percentages'],
   ['--dead-after 300ms', '--suspect-after'],
+  ['--rtsp --media-timeout 60', 'for SIP only'],
+  ['--data-plane direct --interface eth0 --media-timeout 60', 'not for direct server return'],
+  ['--source-header via', 'a name that SIP does not use'],
+  ['--source-limit-exempt 192.0.2.1', 'together with --source-limit'],
   ['--sip-tls-certificate package.json', 'expected a PEM certificate'],
 ])('a dispatcher does not start with %s', async (options, reason) => {
   const { code, stderr } = await runHere(['sara', 'dispatcher', ...options.split(' ')]);
