@@ -138,3 +138,19 @@ test.each([
   }
   expect(viewer.servers).toEqual(ids.map((id) => servers[id - 1]));
 });
+
+test('a client that closes its sending half gets all answers and frames, until the server closes', () => {
+  const test = new TestRtsp();
+  const [viewer, visitor] = [test.connect(1), test.connect(2)];
+  viewer.ask(options + describe);
+  viewer.session.onClientEnd();
+  expect(viewer.isHalfClosed).toBe(false); // its second request still waits
+  viewer.answer(recordedAnswer(options));
+  expect(viewer.asked).toContain('DESCRIBE');
+  expect(viewer.isHalfClosed).toBe(true);
+  expect(viewer.answer('$\x00\x00\x02hi')).toBe('$\x00\x00\x02hi');
+  expect(viewer.isClosed).toBe(false);
+  viewer.session.onServerClosed();
+  visitor.session.onClientEnd();
+  expect([viewer.isClosed, visitor.isClosed]).toEqual([true, true]);
+});

@@ -49,6 +49,7 @@ export class TestConnection {
   readonly session: RtspSession;
   readonly servers: Address[] = [];
   isClosed = false;
+  isHalfClosed = false;
   /** What the server got last. */
   asked = '';
   /** What the client got last. */
@@ -60,6 +61,7 @@ export class TestConnection {
       toClient: (data) => (this.heard += Buffer.from(data).toString('latin1')),
       toServer: (data) => (this.asked += Buffer.from(data).toString('latin1')),
       connect: (server) => void this.servers.push(server),
+      endToServer: () => (this.isHalfClosed = true),
       close: () => (this.isClosed = true),
     });
   }

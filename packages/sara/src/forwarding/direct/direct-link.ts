@@ -9,12 +9,14 @@ import type { Address } from '../../sessions/address.ts';
 import { callKey } from '../../sessions/call.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
+import { heardWithinMs } from '../../sessions/connection-dispatcher.ts';
+import { inSlices } from '../../sessions/slices.ts';
 import type { DataPlaneContext } from '../data-plane.ts';
 import { run } from '../linux/helper-process.ts';
 import { NftTable } from '../linux/nft-table.ts';
 
 const table = NftTable.name;
-const sweepMs = 60_000;
+const sweepMs = heardWithinMs / 2;
 const neighbourAgainMs = 20;
 const neighbourTries = 25;
 /** What is read of a packet. The head of an RTSP request fits into one. */
@@ -35,8 +37,9 @@ export interface DirectLinkOptions {
   readonly host: Host;
   /** Commands that add maps, and rules to the chain `arrivals`, which gets the packets for the address. */
   readonly create: string;
-  /** Gets each minute what those rules have put into the set `heard`, as `host:port`. */
-  readonly onHeard: (heard: ReadonlySet<string>) => void;
+  /** Gets each minute what those rules have put into the set `heard`, one by one. */
+  readonly onHeard: (heard: Address) => void;
+  readonly onAllHeard?: () => void;
 }
 
 /** Sends packets of clients on to servers that have the same address as the dispatcher, and has the kernel do so. */
@@ -107,6 +110,11 @@ export class DirectLink {
     }
     if (keys.length === 0) this.#keys.delete(session);
     else this.#keys.set(session, keys);
+  }
+
+  /** The sessions that want an element. */
+  sessionsWith(element: MapElement): Iterable<string> {
+    return this.#wanted.get(keyOf(element))?.keys() ?? [];
   }
 
   /** Resolves when the kernel does all that it has been told. */
@@ -180,7 +188,13 @@ export class DirectLink {
     try {
       const heard = await run('nft', 'list', 'set', ...table.split(' '), 'heard');
       const clients = heard.matchAll(/(\d+\.\d+\.\d+\.\d+) \. (\d+)/g);
-      this.#options.onHeard(new Set(Array.from(clients, ([, host, port]) => `${host}:${port}`)));
+      const { onHeard, onAllHeard } = this.#options;
+      inSlices(
+        this.#options.host,
+        clients,
+        ([, host = '', port]) => onHeard({ host, port: Number(port) }),
+        onAllHeard,
+      );
     } catch (error) {
       this.#options.host.log('error', 'nftables', { text: String(error) });
     }
@@ -202,7 +216,7 @@ function deleteCommand({ map, key }: MapElement): string {
 function tableCommands({ address: { host }, device, create }: DirectLinkOptions): string {
   return `
 add table ${table} { flags owner; }
-add set ${table} heard { type ipv4_addr . inet_service; size 262144; flags dynamic, timeout; timeout ${(2 * sweepMs) / 1_000}s; }
+add set ${table} heard { type ipv4_addr . inet_service; size 262144; flags dynamic, timeout; timeout ${heardWithinMs / 1_000}s; }
 add chain ${table} arrivals { type filter hook ingress device "${device}" priority 0; }
 # What switches flood has another receiver. Two dispatchers would send it to each other for ever.
 add rule ${table} arrivals meta pkttype != host accept

@@ -1,10 +1,8 @@
 import type { Socket } from 'node:dgram';
 import { isIPv4 } from 'node:net';
 import type { Address } from '../../sessions/address.ts';
-import { callKey } from '../../sessions/call.ts';
 import type { Call, SipServer } from '../../sessions/call.ts';
 import { DirectDispatcher, announcedFlows } from '../../sessions/sip/direct-dispatcher.ts';
-import { inSlices } from '../../sessions/slices.ts';
 import type { DataPlane, DataPlaneContext } from '../data-plane.ts';
 import { NftTable } from '../linux/nft-table.ts';
 import { openSocket, openWhenFree } from '../relay/open-socket.ts';
@@ -116,12 +114,9 @@ export class DirectSipPlane implements DataPlane {
     this.#unreported.delete(from.host);
   }
 
-  #onHeard(heard: ReadonlySet<string>): void {
-    const { calls, host } = this.protocol;
-    inSlices(host, calls.walkOf('live'), (call) => {
-      if (elementsOf(call, this.#address).some(({ key }) => heard.has(key.replace(' . ', ':'))))
-        calls.countMedia(callKey(call), 'client', 0);
-    });
+  #onHeard({ host, port }: Address): void {
+    for (const key of this.#link.sessionsWith({ map: 'announced', key: `${host} . ${port}` }))
+      this.protocol.calls.countMedia(key, 'client', 0);
   }
 }
 

@@ -43,7 +43,8 @@ export class DirectTcpPlane implements DataPlane {
       device,
       host,
       create: tableCommands(address, device),
-      onHeard: (heard) => this.protocol.sweep(heard),
+      onHeard: (client) => this.protocol.onHeard(client),
+      onAllHeard: () => this.protocol.sweep(),
     });
     this.protocol = new ConnectionDispatcher(
       host,
@@ -93,7 +94,8 @@ export class DirectTcpPlane implements DataPlane {
     const client = { host, port: segment.readUInt16BE(0) };
     const flags = segment[flagsAt] ?? 0;
     if ((flags & (tcpFlag.syn | tcpFlag.ack)) === tcpFlag.syn) this.#onOpen(client, frame);
-    else if ((flags & (tcpFlag.fin | tcpFlag.rst)) !== 0) this.protocol.onEnd(client);
+    else if ((flags & tcpFlag.rst) !== 0) this.protocol.onEnd(client, 'rst');
+    else if ((flags & tcpFlag.fin) !== 0) this.protocol.onEnd(client, 'fin');
     else this.protocol.onSetup(client, segment.toString('latin1'));
   }
 
@@ -117,11 +119,12 @@ export class DirectTcpPlane implements DataPlane {
   }
 }
 
-function elementsOf({ client, server, streams }: Call): readonly MapElement[] {
+function elementsOf({ client, server, streams, state }: Call): readonly MapElement[] {
   if (!isIPv4(client.host) || !isIPv4(server.host)) return [];
   const ports = streams.flatMap(({ client: { rtp, rtcp } }) => [rtp?.port, rtcp?.port]);
   return [
     { map: 'connections', key: `${client.host} . ${client.port}`, server: server.host },
+    ...(state === 'ended' ? [{ map: 'closed', key: `${client.host} . ${client.port}` }] : []),
     { map: 'clients', key: String(hostNumber(client.host)), server: server.host },
     ...[...new Set(ports)].flatMap((port) =>
       port === undefined ? [] : [{ map: 'media', key: `${client.host} . ${port}`, server: server.host }],
@@ -137,7 +140,10 @@ add map ${table} connections { type ipv4_addr . inet_service : ipv4_addr; }
 add map ${table} media { type ipv4_addr . inet_service : ipv4_addr; }
 add map ${table} clients { typeof ${source} : ip saddr; }
 add set ${table} refused { type ipv4_addr . inet_service; }
+add set ${table} closed { type ipv4_addr . inet_service; }
 add chain ${table} connections
+# A new connection from the port of a closed one gets a server anew.
+add rule ${table} connections tcp flags & (syn | ack) == syn ip saddr . tcp sport @closed drop
 add rule ${table} connections tcp flags & (syn | rst) == 0 update @heard { ip saddr . tcp sport }
 add rule ${table} connections fwd ip to ip saddr . tcp sport map @connections device "${device}"
 add rule ${table} connections tcp flags & (syn | ack) == syn ip saddr . tcp sport != @refused drop

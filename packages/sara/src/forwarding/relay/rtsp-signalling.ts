@@ -14,6 +14,8 @@ import { TcpListener, peerOf } from './tcp-listener.ts';
 
 /** How long a peer may take for the last bytes of a session. */
 const lingerMs = 5_000;
+/** How long a client that can say no more waits for anything: the default timeout of a session (RFC 2326 section 12.37). */
+const halfClosedMs = 60_000;
 
 /** RTSP over TCP. */
 export class RtspSignalling implements Signalling {
@@ -77,6 +79,7 @@ function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: stri
       socket.on('close', () => session.onServerClosed());
       server = socket;
     },
+    endToServer: () => server?.end(),
     close: () => {
       for (const socket of [client, server]) {
         socket?.setTimeout(lingerMs, () => socket.destroy());
@@ -85,6 +88,12 @@ function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: stri
     },
   });
   client.on('data', (data) => session.onClientData(data));
+  // It may have closed only its sending half, and wait for answers and streams.
+  client.allowHalfOpen = true;
+  client.on('end', () => {
+    client.setTimeout(halfClosedMs, () => session.end());
+    session.onClientEnd();
+  });
   client.on('drain', () => server?.resume());
   client.on('error', () => undefined);
   client.on('close', () => session.end());

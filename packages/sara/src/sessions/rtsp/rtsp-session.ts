@@ -22,6 +22,8 @@ export interface RtspConnections {
   toServer(data: Uint8Array): void;
   /** Connects to a server, instead of an earlier one. */
   connect(server: Address): void;
+  /** Tells the server that the client will say no more. The server then decides when the session ends. */
+  endToServer(): void;
   /** Ends both connections when what was sent has arrived. */
   close(): void;
 }
@@ -44,6 +46,7 @@ export class RtspSession {
   /** The ANNOUNCE that waits for its answer. */
   #announce: TextMessage | undefined;
   #isReading = false;
+  #hasClientEnded = false;
   #isOver = false;
   /** `host:port` by which the client calls us. */
   #ownName: string;
@@ -66,6 +69,12 @@ export class RtspSession {
   onClientData(data: Uint8Array): void {
     this.#fromClient.push(data);
     if (this.#isWaiting() && this.#fromClient.heldBytes > maxEarlyBytes) this.end();
+    this.#readClient();
+  }
+
+  /** The client has closed its sending half. */
+  onClientEnd(): void {
+    this.#hasClientEnded = true;
     this.#readClient();
   }
 
@@ -126,6 +135,9 @@ export class RtspSession {
       else if (part.kind === 'frames' && this.#streams !== undefined) this.#passFrames(part, 'client');
     }
     this.#isReading = false;
+    if (!this.#hasClientEnded || this.#isWaiting()) return;
+    if (this.#streams === undefined) this.end();
+    else this.#connections.endToServer();
   }
 
   #onClientMessage(data: Uint8Array): void {
