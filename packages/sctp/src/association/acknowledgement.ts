@@ -108,9 +108,9 @@ export class Acknowledgement {
   }
 
   /** Size of a SACK chunk with everything that it has to report, up to a full packet: the peer would treat omitted gap blocks as revoked. */
-  #sizeBytes({ maxPacketBytes }: Path): number {
+  #sizeBytes({ safePacketBytes }: Path): number {
     const sizeBytes = sackSizeBytes(this.#received.rangeCount, this.#duplicates.length);
-    return Math.min(sizeBytes, maxPacketBytes - commonHeaderBytes);
+    return Math.min(sizeBytes, safePacketBytes - commonHeaderBytes);
   }
 
   /** Adds a SACK chunk to a packet if there is room. @param reservedBytes for a chunk that follows in any case */

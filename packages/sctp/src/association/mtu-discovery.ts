@@ -15,14 +15,15 @@ const raiseWaitMs = 600_000;
 const leastPacketsInWindow = 8;
 
 interface Search {
-  /** What the path had before any probe. */
-  readonly baseBytes: number;
   probe: { readonly nonce: Uint8Array; readonly sizeBytes: number } | undefined;
   unanswered: number;
   notBeforeMs: number;
 }
 
-/** Path MTU discovery without ICMP (RFC 8899): a size is used once a HEARTBEAT that was padded to it has been answered. */
+/**
+ * Path MTU discovery without ICMP (RFC 8899): a size is used once a HEARTBEAT that was padded to it has been answered. A larger packet holds more
+ * chunks, not larger ones: see {@link Path.safePacketBytes}.
+ */
 export class MtuDiscovery {
   readonly #block: ControlBlock;
   readonly #mostBytes: number;
@@ -34,7 +35,7 @@ export class MtuDiscovery {
     this.#mostBytes = peerWindowBytes / leastPacketsInWindow;
   }
 
-  /** A packet with DATA had no room for all that waits. A chunk must fit every path, so idle ones get probes too. */
+  /** A packet with DATA had no room for all that waits. On one machine chunks grow, and must fit every path, so idle ones get probes too. */
   onFullPacket(): void {
     this.#packets += 1;
     if (this.#packets % packetsBetweenProbes !== 0) return;
@@ -53,7 +54,7 @@ export class MtuDiscovery {
   /** T3-rtx has expired, or the route has changed. The path may now drop large packets in silence, so the search begins anew. */
   fallBack(path: Path): void {
     const search = this.#searches?.get(path);
-    if (search !== undefined) this.#use(path, search, search.baseBytes);
+    if (search !== undefined) this.#use(path, search, path.basePacketBytes);
   }
 
   #use(path: Path, search: Search, sizeBytes: number): void {
@@ -65,15 +66,11 @@ export class MtuDiscovery {
 
   #probe(path: Path): void {
     const block = this.#block;
-    const search = this.#searches?.get(path) ?? {
-      baseBytes: path.maxPacketBytes,
-      probe: undefined,
-      unanswered: 0,
-      notBeforeMs: 0,
-    };
+    const search = this.#searches?.get(path) ?? { probe: undefined, unanswered: 0, notBeforeMs: 0 };
     const nowMs = block.host.nowMs();
     // With room reserved for an AUTH chunk, a probe would not have the size of the packets that it stands for.
-    if (nowMs < search.notBeforeMs || search.baseBytes !== block.link.maxPacketBytes(path.address)) return;
+    if (nowMs < search.notBeforeMs || path.basePacketBytes !== block.link.maxPacketBytes(path.address))
+      return;
     const sizeBytes = block.link.nextPacketBytes?.(path.address, path.maxPacketBytes);
     if (sizeBytes === undefined || sizeBytes > this.#mostBytes) return;
     (this.#searches ??= new WeakMap()).set(path, search);

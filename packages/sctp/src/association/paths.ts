@@ -24,7 +24,7 @@ export class Paths {
   #all: readonly Path[] = [];
   /** Their addresses and the smallest packet size; undefined after a change. */
   #addresses: readonly string[] | undefined;
-  #maxPacketBytes: number | undefined;
+  #safePacketBytes: number | undefined;
   #primary: Path | undefined;
   /** Bytes that an extension needs in each packet. */
   #reservedBytes = 0;
@@ -58,9 +58,9 @@ export class Paths {
     return (this.#addresses ??= [...this.#byAddress.keys()]);
   }
 
-  /** Size of a packet that fits every path. */
-  get maxPacketBytes(): number {
-    return (this.#maxPacketBytes ??= Math.min(...this.all.map(({ maxPacketBytes }) => maxPacketBytes)));
+  /** Size of a packet that fits every path, also after its MTU has fallen. */
+  get safePacketBytes(): number {
+    return (this.#safePacketBytes ??= Math.min(...this.all.map(({ safePacketBytes }) => safePacketBytes)));
   }
 
   /** Addresses where the peer has not answered yet. They may belong to somebody else (section 5.4). */
@@ -117,6 +117,7 @@ export class Paths {
     const source = localAddress ?? sourceFor(this.#link, remote.address, this.#localAddresses, turn);
     if (source === undefined) return undefined;
     const path = this.stranger(remote, parameters, source);
+    path.isLocal = this.#link.routes?.isOwn(remote.address) === true;
     this.#byAddress.set(remote.address, path);
     this.#changed();
     this.#primary ??= path;
@@ -142,7 +143,10 @@ export class Paths {
   /** Every packet must leave this much room. */
   reserve(sizeBytes: number): void {
     this.#reservedBytes += sizeBytes;
-    for (const path of this.all) path.maxPacketBytes -= sizeBytes;
+    for (const path of this.all) {
+      path.maxPacketBytes -= sizeBytes;
+      path.basePacketBytes -= sizeBytes;
+    }
     this.#changed();
   }
 
@@ -150,13 +154,13 @@ export class Paths {
   resize(path: Path, maxPacketBytes: number): void {
     path.maxPacketBytes = maxPacketBytes;
     path.congestion.resize(maxPacketBytes - commonHeaderBytes);
-    this.#maxPacketBytes = undefined;
+    this.#safePacketBytes = undefined;
   }
 
   #changed(): void {
     this.#all = [...this.#byAddress.values()];
     this.#addresses = undefined;
-    this.#maxPacketBytes = undefined;
+    this.#safePacketBytes = undefined;
   }
 
   /** Notifies the application. */
