@@ -20,8 +20,8 @@ export const sctpAssociationMutations: readonly Mutation[] = [
     name: 'packets-too-large',
     broken: 'DATA chunks are cut four bytes too large for a packet',
     file: 'association/transmitter.ts',
-    from: '    return (this.#block.paths.maxPacketBytes - commonHeaderBytes - dataHeaderBytes) & ~3;',
-    to: '    return ((this.#block.paths.maxPacketBytes - commonHeaderBytes - dataHeaderBytes) & ~3) + 4;',
+    from: '    return (this.#block.paths.safePacketBytes - commonHeaderBytes - dataHeaderBytes) & ~3;',
+    to: '    return ((this.#block.paths.safePacketBytes - commonHeaderBytes - dataHeaderBytes) & ~3) + 4;',
   },
   {
     name: 'verification-tag-unchecked',
@@ -160,7 +160,7 @@ export const sctpAssociationMutations: readonly Mutation[] = [
     name: 'shutdown-not-repeated',
     broken: 'T2-shutdown is not started',
     file: 'association/shutdown.ts',
-    from: '    this.#retransmission.set(path.timeout.timeoutMs);\n',
+    from: '    this.#retransmission.set(block.paths.timeoutMs(path, block.parameters));\n',
     to: '',
   },
   {

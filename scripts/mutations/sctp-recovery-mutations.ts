@@ -104,14 +104,14 @@ export const sctpRecoveryMutations: readonly Mutation[] = [
     name: 'retransmission-timer-not-started',
     broken: 'T3-rtx is not started',
     file: 'association/loss-recovery.ts',
-    from: '      retransmissionAlarm.set(path.timeout.timeoutMs, chunk.sentAtMs); // section 6.3.2, R1',
+    from: '      retransmissionAlarm.set(this.#block.paths.timeoutMs(path, this.#block.parameters), chunk.sentAtMs); // section 6.3.2, R1',
     to: '      void retransmissionAlarm;',
   },
   {
     name: 'retransmission-timer-not-restarted',
     broken: 'T3-rtx is not restarted when the earliest chunk is acknowledged',
     file: 'association/sack-reader.ts',
-    from: '      else if (path.retransmissionIsStale) path.retransmissionAlarm.set(path.timeout.timeoutMs); // R3\n',
+    from: '      else if (path.retransmissionIsStale) path.retransmissionAlarm.set(paths.timeoutMs(path, parameters)); // R3\n',
     to: '',
   },
   {

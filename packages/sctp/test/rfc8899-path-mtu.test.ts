@@ -5,10 +5,12 @@ import type { PacketLink, SctpHost } from '../src/index.ts';
 
 const messageBytes = 1_000_000;
 
-/** An association over a path that silently drops larger packets, unless IP may fragment them. */
+/** An association over a path that silently drops larger packets. Within one machine, IP can fragment them. */
 function pathOf(network: {
   mtuBytes: number;
+  isLocal?: boolean;
 }): (sizeBytes?: number) => { maxPacketBytes: number | undefined; receivedBytes: number; lost: number } {
+  const { isLocal = false } = network;
   const clock = new VirtualClock(1);
   const random = clock.randomStream('tags');
   const host: SctpHost = {
@@ -28,11 +30,13 @@ function pathOf(network: {
     const below = hub.link([address]);
     const link: PacketLink = {
       localAddresses: [address],
+      routes: { isOwn: () => isLocal, sourceTo: () => address },
       udpPortsToTry: () => [0],
       maxPacketBytes: () => 1_200,
       nextPacketBytes: (_address, sizeBytes) => [1_400, 4_000, 9_000].find((next) => next > sizeBytes),
       send: (packet, from, to, fragmentation) => {
-        if (packet.length <= network.mtuBytes || fragmentation === 'allow') below.send(packet, from, to);
+        if (packet.length <= network.mtuBytes || (isLocal && fragmentation === 'allow'))
+          below.send(packet, from, to);
         else seen.lost += 1;
       },
     };
@@ -63,11 +67,14 @@ test('the largest size that arrives is used, and only three probes are lost', ()
   expect(send()).toEqual({ maxPacketBytes: 4_000, receivedBytes: 5 * messageBytes, lost: 3 });
 });
 
-test('when the MTU falls in silence, everything arrives, and the new one is found', () => {
-  const network = { mtuBytes: 9_000 };
-  const send = pathOf(network);
-  send();
-  expect(send().maxPacketBytes).toBe(9_000);
-  network.mtuBytes = 1_500;
-  expect(send()).toMatchObject({ maxPacketBytes: 1_400, receivedBytes: 3 * messageBytes });
-});
+test.each([false, true])(
+  'when the MTU falls in silence, all arrives, and the new one is found; on one machine: %s',
+  (isLocal) => {
+    const network = { mtuBytes: 9_000, isLocal };
+    const send = pathOf(network);
+    send();
+    expect(send().maxPacketBytes).toBe(9_000);
+    network.mtuBytes = 1_500;
+    expect(send()).toMatchObject({ maxPacketBytes: 1_400, receivedBytes: 3 * messageBytes });
+  },
+);

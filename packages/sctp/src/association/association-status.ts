@@ -13,7 +13,10 @@ export type AssociationState =
   | 'shutdown-received'
   | 'shutdown-ack-sent';
 
-/** RFC 9260 section 11.1.8; `unconfirmed` until the peer has answered a HEARTBEAT there (section 5.4). */
+/**
+ * RFC 9260 section 11.1.8; `unconfirmed` until the peer has answered a HEARTBEAT there (section 5.4), and while the answers need the link of another
+ * path.
+ */
 export type PathState = 'unconfirmed' | 'active' | 'inactive';
 
 /** A change of a path (RFC 6458 section 6.1.2): a new state, or the peer has added an address, removed one, or asked us to use one as primary. */
@@ -87,7 +90,7 @@ export function statusOf(
     unsentBytes,
     unacknowledgedBytes: bufferedBytes - unsentBytes,
     heldBytes: transfer?.receiver.heldBytes ?? 0,
-    paths: paths.all.map((path) => path.status(path === primary)),
+    paths: paths.all.map((path) => paths.statusOf(path, path === primary)),
     counters: counters.now(),
   };
 }

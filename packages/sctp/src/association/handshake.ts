@@ -279,7 +279,7 @@ export class Handshake {
     this.#alarm.set(this.#timeoutMs);
     const path = paths.get(target.address);
     if (path === undefined) return;
-    if (this.#transmissions > targets.length) paths.changeSource(path);
+    if (this.#transmissions > targets.length) paths.changeSource(path, this.#block.parameters);
     this.#endProbe = link.probe?.(path.localAddress, target, () => {
       target.isRefused = true;
       this.#transmissions -= 1;

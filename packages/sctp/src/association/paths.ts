@@ -3,9 +3,9 @@ import type { EndpointLimits } from '../port/endpoint-limits.ts';
 import type { PacketLink, PathAddress } from '../port/packet-link.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
-import { canReach, sourceFor, withoutOwn } from '../port/address-scope.ts';
+import { sourceFor, suitableSources, withoutOwn } from '../port/address-scope.ts';
 import { SctpError } from '../sctp-error.ts';
-import type { PathChange } from './association-status.ts';
+import type { PathChange, PathStatus } from './association-status.ts';
 import { Path } from './path.ts';
 import type { PathAlarms } from './path.ts';
 
@@ -89,7 +89,7 @@ export class Paths {
     this.#localAddresses = addresses;
     const present = addresses.filter((address) => this.#link.localAddresses.includes(address));
     return this.all.filter((path) => {
-      if (present.includes(path.localAddress)) return false;
+      if (suitableSources(this.#link, path.address, present).includes(path.localAddress)) return false;
       const next = sourceFor(this.#link, path.address, present, 0);
       if (next === undefined) return false;
       path.localAddress = next;
@@ -231,8 +231,20 @@ export class Paths {
     return best !== undefined && (best.state === 'active' || rank(best) < rank(path)) ? best : undefined;
   }
 
-  failsOverQuickly({ quickFailover = false, multipath = 'off' }: ProtocolParameters): boolean {
+  failsOverQuickly({ quickFailover = true, multipath = 'off' }: ProtocolParameters): boolean {
     return this.#all.length > 1 && (quickFailover || multipath !== 'off');
+  }
+
+  /** Another path takes over at the first timeout of this one, or has done so. */
+  hasSubstitute(path: Path, parameters: ProtocolParameters): boolean {
+    if (!this.failsOverQuickly(parameters) || path.state === 'unconfirmed') return false;
+    return this.#all.some((other) => other !== path && other.works);
+  }
+
+  /** How long DATA or a SHUTDOWN on a path waits for its answer. */
+  timeoutMs(path: Path, parameters: ProtocolParameters): number {
+    const { timeout } = path;
+    return this.hasSubstitute(path, parameters) ? timeout.failoverMs(parameters) : timeout.timeoutMs;
   }
 
   /** The peer answers on this path. */
@@ -248,7 +260,7 @@ export class Paths {
   failed(path: Path, parameters: ProtocolParameters): void {
     path.isPotentiallyFailed = this.failsOverQuickly(parameters);
     path.errorCount += 1;
-    if (path.errorCount > 1) this.changeSource(path);
+    if (path.errorCount > 1 || !this.suits(path, path.localAddress)) this.changeSource(path, parameters);
     if (path.errorCount <= parameters.pathMaxRetransmissions || path.state !== 'active') return;
     path.state = 'inactive';
     this.#onChange(path, 'state');
@@ -260,11 +272,38 @@ export class Paths {
     this.failed(path, parameters);
   }
 
-  /** Tries another source address, because the failing address may be ours. */
-  changeSource(path: Path): void {
-    const sources = this.#localAddresses.filter((address) => canReach(address, path.address));
-    path.localAddress =
-      sources[(sources.indexOf(path.localAddress) + 1) % sources.length] ?? path.localAddress;
+  /**
+   * Tries another source address, because the failing address may be ours. But while another path works, this one keeps to its route. Otherwise it
+   * could come back with the source of the other, whose link it would need from then on.
+   */
+  changeSource(path: Path, parameters: ProtocolParameters): void {
+    const { routes } = this.#link;
+    const sources = suitableSources(this.#link, path.address, this.#localAddresses);
+    const keepsToRoute = routes !== undefined && !path.isLocal && this.hasSubstitute(path, parameters);
+    const next = keepsToRoute
+      ? sources.find((source) => source === routes.sourceTo(path.address))
+      : sources[(sources.indexOf(path.localAddress) + 1) % sources.length];
+    path.localAddress = next ?? path.localAddress;
+  }
+
+  /** Whether the peer knows this address of ours, and none that is better for the path. */
+  suits(path: Path, localAddress: string): boolean {
+    return suitableSources(this.#link, path.address, this.#localAddresses).includes(localAddress);
+  }
+
+  /** A path that needs the link of another is no second way to the peer, so it is not called active while it is only in reserve. */
+  statusOf(path: Path, isPrimary: boolean): PathStatus {
+    const status = path.status(isPrimary);
+    const isDetour = path.state === 'active' && path !== this.forData && this.#needsOtherLink(path);
+    return isDetour ? { ...status, state: 'unconfirmed' } : status;
+  }
+
+  /** Its packets leave over one network of this machine, and the answers return over that of another path. */
+  #needsOtherLink({ address, localAddress }: Path): boolean {
+    const { routes } = this.#link;
+    const [there, back] = [routes?.neighbourOf?.(address), routes?.neighbourOf?.(localAddress)];
+    if (there === undefined || back === undefined || there === back) return false;
+    return this.addresses.some((other) => routes?.neighbourOf?.(other) === back);
   }
 
   end(): void {

@@ -1,3 +1,4 @@
+import { defaultFailoverMarginMs } from '../port/protocol-parameters.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
 
 /** Rule G1 of section 6.3.1: the clock granularity. */
@@ -26,6 +27,14 @@ export class RetransmissionTimeout {
   /** How long an answer may take according to the measurements: the timeout without its bounds. 0 before the first measurement. */
   get expectedMs(): number {
     return (this.#smoothedMs ?? 0) + 4 * this.#variationMs;
+  }
+
+  /** The timeout where a false alarm costs little, because another path takes over. A backoff holds all the same. */
+  failoverMs(parameters: ProtocolParameters): number {
+    if (this.#timeoutMs > this.#computed(parameters)) return this.#timeoutMs;
+    // Rule C2 makes three times its value of the first round trip.
+    const expectedMs = this.expectedMs || 3 * (this.leastRoundTripTimeMs ?? Infinity);
+    return Math.min(this.#timeoutMs, expectedMs + (parameters.failoverMarginMs ?? defaultFailoverMarginMs));
   }
 
   /** Rules C1 to C7. A clock that does not advance between sending and receipt gives 0: still a measurement. */
@@ -58,7 +67,7 @@ export class RetransmissionTimeout {
     if (!peerHasDuplicates) this.#timeoutMs = Math.max(this.#computed(parameters), this.#timeoutMs / 2);
   }
 
-  /** After a change of the bounds. */
+  /** Undoes a backoff, and applies changed bounds. */
   rebound(parameters: ProtocolParameters): void {
     this.#timeoutMs = this.#computed(parameters);
   }

@@ -107,7 +107,7 @@ export class Shutdown {
     this.#path = path;
     if (block.state === 'shutdown-ack-sent') block.answer(path, chunkHeaderBytes, writeShutdownAck);
     else block.sendChunk(path, (packet) => this.#writeShutdown(packet));
-    this.#retransmission.set(path.timeout.timeoutMs);
+    this.#retransmission.set(block.paths.timeoutMs(path, block.parameters));
   }
 
   /** A SHUTDOWN chunk reports neither gaps nor the window. A peer that still has much to send needs both. */

@@ -1,6 +1,6 @@
 import { formatIpv6, isIpv4Mapped, parseIpv4, parseIpv6 } from '../parameters/address-text.ts';
 import { SctpError } from '../sctp-error.ts';
-import type { PacketLink, Routes } from './packet-link.ts';
+import type { PacketLink } from './packet-link.ts';
 
 /** IPv6 as RFC 5952 writes it; IPv4-mapped as IPv4. @throws SctpError invalid-argument for what is no IP address */
 export function canonicalAddress(text: string): string {
@@ -49,32 +49,53 @@ export function canReach(localAddress: string, remoteAddress: string): boolean {
  * @param arrivedAt the address at which its packet arrived, which it knows already
  */
 export function announcedTo(
-  { isWildcard, localAddresses, routes }: PacketLink,
+  link: PacketLink,
   peerAddresses: readonly string[],
   arrivedAt?: string,
 ): readonly string[] {
   const [first = ''] = peerAddresses;
-  const own = isWildcard === true ? sourcesTo(peerAddresses, arrivedAt, routes) : localAddresses;
+  const own = link.isWildcard === true ? sourcesTo(link, peerAddresses, arrivedAt) : link.localAddresses;
   const loopback = isLoopback(first);
   const linkLocal = isLinkLocal(first);
   return own.filter((address) => isLoopback(address) === loopback && (linkLocal || !isLinkLocal(address)));
 }
 
-/** How many addresses of a peer get a route lookup. Each costs a system call, and an INIT can name many. */
+/** How many addresses of a peer get a route lookup. Each costs a system call, and an INIT can name many. Of the others, only neighbours count. */
 const maxAskedRoutes = 4;
 
 /** Each once. */
 function sourcesTo(
+  link: PacketLink,
   peerAddresses: readonly string[],
   arrivedAt: string | undefined,
-  routes: Routes | undefined,
 ): readonly string[] {
-  const [first = '', ...others] = peerAddresses.slice(0, maxAskedRoutes);
+  const { routes } = link;
+  const [first = '', ...others] = new Set(peerAddresses);
   const sources = [
     arrivedAt ?? routes?.sourceTo(first),
-    ...others.map((address) => routes?.sourceTo(address)),
+    ...others.slice(0, maxAskedRoutes - 1).map((address) => routes?.sourceTo(address)),
+    ...others
+      .slice(maxAskedRoutes - 1)
+      .map((address) => routes?.neighbourOf?.(address))
+      .filter((own) => own !== undefined && link.localAddresses.includes(own)),
   ];
   return [...new Set(sources.filter((source) => source !== undefined))];
+}
+
+/**
+ * The addresses from which a remote one can be reached. If some are on its network, only those: answers to any other would return over a second link,
+ * and the path would need both.
+ */
+export function suitableSources(
+  { routes }: PacketLink,
+  remoteAddress: string,
+  known: readonly string[],
+): readonly string[] {
+  const reaching = known.filter((address) => canReach(address, remoteAddress));
+  const network = reaching.length > 1 ? routes?.neighbourOf?.(remoteAddress) : undefined;
+  if (network === undefined) return reaching;
+  const near = reaching.filter((address) => routes?.neighbourOf?.(address) === network);
+  return near.length > 0 ? near : reaching;
 }
 
 /**
@@ -84,14 +105,14 @@ function sourcesTo(
  * @param turn otherwise paths use the suitable addresses in turn, so that they do not all depend on one
  */
 export function sourceFor(
-  { routes }: PacketLink,
+  link: PacketLink,
   remoteAddress: string,
   known: readonly string[],
   turn: number,
 ): string | undefined {
-  const suitable = known.filter((address) => canReach(address, remoteAddress));
+  const suitable = suitableSources(link, remoteAddress, known);
   if (suitable.length < 2) return suitable[0];
-  const byRoute = isLoopback(remoteAddress) ? undefined : routes?.sourceTo(remoteAddress);
+  const byRoute = isLoopback(remoteAddress) ? undefined : link.routes?.sourceTo(remoteAddress);
   return byRoute !== undefined && suitable.includes(byRoute) ? byRoute : suitable[turn % suitable.length];
 }
 

@@ -39,9 +39,16 @@ export interface ProtocolParameters {
   readonly noDelay: boolean;
   /** Concurrent multipath transfer of what this side sends; the peer needs no support for it. Default: 'off'. */
   readonly multipath?: MultipathMode;
-  /** Data leaves a path after its first timeout, until it answers again (RFC 7829). Default: false, but always with `multipath`. */
+  /** Data leaves a path after its first timeout, until it answers again (RFC 7829). Default: true, and always with `multipath`. */
   readonly quickFailover?: boolean;
+  /**
+   * With `quickFailover`, while another path works, that timeout comes this long after the round trip should have ended, also before RTO.Min.
+   * Default: 400 ms, twice the usual SACK.Delay; Infinity if `rtoMinMs` is given.
+   */
+  readonly failoverMarginMs?: number;
 }
+
+export const defaultFailoverMarginMs = 400;
 
 export const defaultProtocolParameters: ProtocolParameters = {
   rtoInitialMs: 1_000,
@@ -67,7 +74,8 @@ export function changedParameters(
 ): ProtocolParameters {
   if (changes === undefined) return parameters;
   const { multipath = 'off' } = changes;
-  if (multipathModes.includes(multipath)) return { ...parameters, ...changes };
+  const margin = changes.rtoMinMs === undefined ? undefined : { failoverMarginMs: Infinity };
+  if (multipathModes.includes(multipath)) return { ...margin, ...parameters, ...changes };
   throw new SctpError(
     'invalid-argument',
     `multipath: expected one of ${multipathModes.join(', ')}, got ${multipath}`,

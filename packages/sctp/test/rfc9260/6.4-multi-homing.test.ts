@@ -12,13 +12,15 @@ interface TwoHomed {
   readonly endZ: TestEnd;
 }
 
-function twoHomed(options: TestEndpointOptions = {}): TwoHomed {
+function twoHomed(options: TestEndpointOptions = {}, peerOptions: TestEndpointOptions = {}): TwoHomed {
   const bench = new SctpBench();
-  const pair = bench.pair({ homes: 2, ...options }, { homes: 2 });
+  const pair = bench.pair({ homes: 2, ...options }, { homes: 2, ...peerOptions });
   bench.clock.run(1_000);
   bench.talk();
   return { bench, ...pair };
 }
+
+const withoutQuickFailover = { parameters: { quickFailover: false } };
 
 describe('data', () => {
   test('goes to the primary path', () => {
@@ -40,7 +42,7 @@ describe('data', () => {
   });
 
   test('that timed out goes to another active path', () => {
-    const { bench, endA, endZ } = twoHomed();
+    const { bench, endA, endZ } = twoHomed(withoutQuickFailover, withoutQuickFailover);
     bench.lose(/A1 > Z1 DATA/);
     endA.send('x');
     const talk = bench.after(1_100);
@@ -49,7 +51,7 @@ describe('data', () => {
   });
 
   test('that timed out twice comes back to the first path', () => {
-    const { bench, endA } = twoHomed();
+    const { bench, endA } = twoHomed(withoutQuickFailover, withoutQuickFailover);
     bench.lose(/DATA/, 2);
     endA.send('x');
     expect(bench.after(3_000)).toEqual([
@@ -73,7 +75,7 @@ describe('data', () => {
   });
 
   test('each path has its timer, windows and counters', () => {
-    const { bench, endA } = twoHomed();
+    const { bench, endA } = twoHomed(withoutQuickFailover, withoutQuickFailover);
     bench.lose(/A1 > Z1 DATA/);
     endA.send('x');
     bench.clock.run(1_005);

@@ -179,7 +179,7 @@ describe('HEARTBEATs of an unanswered path', () => {
   test('back off, make it inactive after Path.Max.Retrans, and then the counter stands and they go on', () => {
     const bench = new SctpBench();
     const { endA, z } = bench.pair(
-      { homes: 2, parameters: { pathMaxRetransmissions: 2, rtoMaxMs: 5_000 } },
+      { homes: 2, parameters: { pathMaxRetransmissions: 2, rtoMaxMs: 5_000, quickFailover: false } },
       { homes: 2 },
     );
     bench.clock.run(100);

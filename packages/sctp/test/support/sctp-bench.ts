@@ -56,6 +56,8 @@ export interface TestEndpointOptions extends HostOptions, Partial<EndpointOption
   readonly refuses?: boolean;
   /** It listens at whatever addresses it has, and packets to an address leave from what this says. */
   readonly sourceTo?: Routes['sourceTo'];
+  /** The same, with a route to each of its networks: the addresses that differ from its own only in the last digit. */
+  readonly isAttached?: boolean;
 }
 
 /** A host of the bench with its endpoint. */
@@ -159,11 +161,22 @@ export class SctpBench {
   /** A host with an endpoint at port 5000, which accepts associations. Names are letters: its addresses are "A", or "A1", "A2", ... */
   endpoint(
     name: string,
-    { homes, at, maxPacketBytes, refuses = false, sourceTo, ...options }: TestEndpointOptions = {},
+    {
+      homes,
+      at,
+      maxPacketBytes,
+      refuses = false,
+      sourceTo,
+      isAttached = false,
+      ...options
+    }: TestEndpointOptions = {},
   ): TestEndpoint {
     const { link, addresses, host } = this.#host(name, { homes, at, maxPacketBytes });
-    if (sourceTo !== undefined)
-      link.routes = { sourceTo, isOwn: (address) => link.localAddresses.includes(address) };
+    const isOwn = (address: string): boolean => link.localAddresses.includes(address);
+    const neighbourOf = (address: string): string | undefined =>
+      link.localAddresses.find((own) => own.slice(0, -1) === address.slice(0, -1));
+    if (isAttached) link.routes = { sourceTo: neighbourOf, neighbourOf, isOwn };
+    else if (sourceTo !== undefined) link.routes = { sourceTo, isOwn };
     const start = (): TestEndpoint => {
       const accepted: TestEnd[] = [];
       const accept = (association: SctpAssociation): AssociationHandler => {

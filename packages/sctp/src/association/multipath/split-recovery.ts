@@ -15,9 +15,9 @@ export function oldestInFlight(path: Path): OutboundChunk | undefined {
 }
 
 /** T3-rtx may run for a chunk that has moved to another path since. @returns how long those that are still here may take */
-export function remainingTimeoutMs(path: Path, nowMs: number): number {
+export function remainingTimeoutMs({ host, paths, parameters }: ControlBlock, path: Path): number {
   const oldest = oldestInFlight(path);
-  return oldest === undefined ? 0 : oldest.sentAtMs + path.timeout.timeoutMs - nowMs;
+  return oldest === undefined ? 0 : oldest.sentAtMs + paths.timeoutMs(path, parameters) - host.nowMs();
 }
 
 export function isInFastRecovery(path: Path): boolean {
