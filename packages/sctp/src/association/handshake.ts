@@ -5,7 +5,8 @@ import { errorSizeBytes, writeError } from '../chunks/error.ts';
 import { writeInit } from '../chunks/init.ts';
 import type { InitChunk, InitParameters } from '../chunks/init.ts';
 import type { ErrorCause } from '../causes/error-cause.ts';
-import { offeredAddresses } from '../port/further-networks.ts';
+import { announcedTo } from '../port/address-scope.ts';
+import { missingAddresses, offeredAddresses } from '../port/further-networks.ts';
 import type { PathAddress } from '../port/packet-link.ts';
 import {
   announcedParameters,
@@ -22,6 +23,7 @@ import type { ControlBlock } from './control-block.ts';
 import type { TransferStart } from './data-transfer.ts';
 import type { SctpExtension } from './extension.ts';
 import type { Path } from './path.ts';
+import type { StateCookie } from './state-cookie.ts';
 
 /** RFC 9260 section 3.3.2: the smallest window that a side may announce. */
 const minimumWindowBytes = 1_500;
@@ -34,6 +36,8 @@ export interface HandshakeOptions {
   readonly outboundStreams: number;
   readonly inboundStreams: number;
   readonly extensions: readonly SctpExtension[];
+  /** Makes the endpoint expect another verification tag. */
+  readonly newTag: () => number;
 }
 
 /**
@@ -67,9 +71,12 @@ export class Handshake {
   /** T1-init and T1-cookie. */
   readonly #alarm: Alarm;
   /** Every address with every UDP port that may be behind it. */
-  readonly #targets: Target[];
+  #targets: readonly Target[];
   readonly #extensionParameters: Partial<InitParameters>;
-  readonly #offeredAddresses: readonly string[];
+  #offeredAddresses: readonly string[];
+  /** The addresses of the first INIT, while a later one names more. */
+  #firstAddresses: readonly string[] | undefined;
+  #mayNameMore = true;
   /** Transmissions, without those that were refused. */
   #transmissions = 0;
   #endProbe: (() => void) | undefined;
@@ -141,17 +148,20 @@ export class Handshake {
     const [source, ...others] = this.#namedAddresses(from.address, parameters.addresses);
     if (source === undefined) return;
     const fault = faultOf(init) ?? refusalOf(this.#options.extensions, parameters);
-    block.remoteTag = init.initiateTag;
     if (fault !== undefined) {
+      block.remoteTag = init.initiateTag;
       block.events.abortWith(fault);
       return;
     }
+    const taken = this.#offeredAddresses.filter((address) => parameters.offeredAddresses?.includes(address));
+    const known = [...new Set([...block.localAddresses, ...taken])];
+    if (this.#namesMore({ address: source, udpPort: from.udpPort }, parameters.addresses, known)) return;
+    block.remoteTag = init.initiateTag;
     block.outboundStreams = Math.min(this.#options.outboundStreams, init.inboundStreams);
     block.inboundStreams = Math.min(this.#options.inboundStreams, init.outboundStreams);
     const localAddress = block.paths.get(source)?.localAddress ?? from.localAddress;
     const peerAddresses = [...parameters.addresses, from.address];
-    const taken = this.#offeredAddresses.filter((address) => parameters.offeredAddresses?.includes(address));
-    if (taken.length > 0) block.paths.changeLocalAddresses([...new Set([...block.localAddresses, ...taken])]);
+    if (taken.length > 0) block.paths.changeLocalAddresses(known);
     block.paths.learn(
       { address: source, udpPort: from.udpPort },
       localAddress,
@@ -172,6 +182,24 @@ export class Handshake {
     block.state = 'cookie-echoed';
     this.#restart();
     this.#sendCookie();
+  }
+
+  /**
+   * An ABORT has come. A peer that still has an association with our predecessor refuses further addresses (section 5.2.2), but it has accepted those
+   * of the first INIT. @returns whether the handshake begins again with those
+   */
+  withdrawsAddresses(): boolean {
+    const addresses = this.#firstAddresses;
+    if (addresses === undefined || this.#block.state !== 'cookie-wait') return false;
+    this.#firstAddresses = undefined;
+    this.#beginAgain(addresses);
+    return true;
+  }
+
+  /** Both sides have opened at once, and the peer has taken our INIT ACK, which may have named more addresses than our INIT. */
+  onCookie({ source, addresses, localAddress }: StateCookie): void {
+    const { link, paths } = this.#block;
+    paths.changeLocalAddresses(announcedTo(link, [source.address, ...addresses], localAddress));
   }
 
   /**
@@ -235,6 +263,33 @@ export class Handshake {
     const isPeers = (address: string): boolean => address === source || peerAddresses.includes(address);
     const named = this.#options.peerAddresses.filter(isPeers);
     return named.includes(source) ? [source, ...named.filter((address) => address !== source)] : named;
+  }
+
+  /** Begins again, once, if paths to the addresses of an INIT ACK would otherwise all need our first address. @returns whether it did */
+  #namesMore(source: PathAddress, peerAddresses: readonly string[], known: readonly string[]): boolean {
+    const block = this.#block;
+    const missing = this.#mayNameMore
+      ? missingAddresses(block.link, source.address, peerAddresses, known)
+      : [];
+    if (missing.length === 0) return false;
+    this.#mayNameMore = false;
+    this.#firstAddresses = block.localAddresses;
+    const others = this.#targets.filter(
+      ({ address, udpPort }) => address !== source.address || udpPort !== source.udpPort,
+    );
+    this.#targets = [{ ...source, isRefused: false }, ...others];
+    this.#beginAgain([...known, ...missing]);
+    return true;
+  }
+
+  /** With a new tag, because the cookie of a late answer to an earlier INIT has other addresses. */
+  #beginAgain(localAddresses: readonly string[]): void {
+    const block = this.#block;
+    block.localTag = this.#options.newTag();
+    block.paths.changeLocalAddresses(localAddresses);
+    this.#offeredAddresses = offeredAddresses(block.link, localAddresses);
+    this.#restart();
+    this.#callNext();
   }
 
   #restart(): void {

@@ -58,6 +58,13 @@ export class AssociationTable implements AssociationRegistry {
     this.#peerKeys.set(association, new Set());
   }
 
+  replaceTag(association: SctpAssociation, host: SctpHost): number {
+    const tag = this.newTag(host);
+    this.#byTag.delete(association.localTag);
+    this.#byTag.set(tag, association);
+    return tag;
+  }
+
   pathAdded(association: SctpAssociation, address: string): void {
     const key = peerKey(address, association.remotePort);
     const keys = this.#peerKeys.get(association);
