@@ -100,6 +100,8 @@ export const jobRequestSchema = z.object({
   /** Standard input. */
   stdin: inputFileSchema.optional(),
   variables: z.record(z.string(), z.string()),
+  /** Besides these, the job has only the variables that describe its machine. */
+  replacesVariables: z.boolean().optional(),
   timeMs: z.number().positive().optional(),
   memoryBytes: z.number().positive().optional(),
   /** The job has the TMPDIR of its machine, instead of one of its own. */
@@ -151,7 +153,12 @@ export const elementMessage = z.discriminatedUnion('type', [
   /** Instead of `ended`: the machine has failed, not the program. */
   z.object({ type: z.literal('broken'), reason: z.string() }),
   /** The element runs the job. It says so for the first job of a session only, since it takes the others as well. */
-  z.object({ type: z.literal('taken'), slots: count.optional() }),
+  z.object({
+    type: z.literal('taken'),
+    slots: count.optional(),
+    /** Digests of the well-known variables that its jobs inherit. */
+    settings: z.record(z.string(), z.string()).optional(),
+  }),
   /** The element will not run the job, and sends the session to another one. */
   z.object({ type: z.literal('refused'), reason: z.string() }),
   /** Hashes of the job's files whose contents must be sent, in this order. */

@@ -1,9 +1,11 @@
+import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { ErrorCode, RSerPoolError } from 'rserpool';
 import type { PoolUser, PoolUserOptions } from 'rserpool';
 import type { CommandLine } from './client/command-line.ts';
 import { defaultKeepMs } from './client/element-session.ts';
 import { readEnvironment } from './client/environment.ts';
+import { Here } from './client/here.ts';
 import { JobPlan } from './client/job-plan.ts';
 import type { PlanOptions } from './client/job-plan.ts';
 import { commandLine, JobReporter, tagOf } from './client/job-reporter.ts';
@@ -16,12 +18,20 @@ import { meaningOf } from './compatibility/meaning.ts';
 import { timingThatKeeps } from './conversation.ts';
 import { scriptingPool } from './element/serve-scripting.ts';
 import { wrongInput } from './errors.ts';
+import { settingDigests, settingsLeftBehind } from './jobs/caller-settings.ts';
 import type { HaltRule, Job } from './jobs/job-queue.ts';
 import { tableFormat } from './jobs/job-results.ts';
 import { pipeBlocks } from './jobs/line-blocks.ts';
 import { JobSigner } from './permit.ts';
-import { limitsOfRun, machinesFromSlurm, poolUserOf } from './private-pool/machines.ts';
+import {
+  hasOnlyPrivateMachines,
+  hasOnlyThisMachine,
+  limitsOfRun,
+  machinesFromSlurm,
+  poolUserOf,
+} from './private-pool/machines.ts';
 import type { MachineOptions } from './private-pool/machines.ts';
+import { isThisMachine } from './ssh/logins.ts';
 
 /** Of each output of a job, if that has to become a string of JSON or a cell of a table. */
 const defaultMaxTextBytes = 32 * 2 ** 20;
@@ -29,7 +39,9 @@ const defaultMaxTextBytes = 32 * 2 ** 20;
 export interface RunJobsOptions
   extends
     Partial<
-      Omit<RunOptions, 'signer' | 'environment' | 'pipe' | 'more' | 'names'> & ReporterOptions & PlanOptions
+      Omit<RunOptions, 'signer' | 'environment' | 'here' | 'pipe' | 'more' | 'names'> &
+        ReporterOptions &
+        PlanOptions
     >,
     MachineOptions {
   readonly client?: PoolUserOptions | undefined;
@@ -39,6 +51,12 @@ export interface RunJobsOptions
   readonly env?: string | undefined;
   /** Runs in that folder once on each machine. */
   readonly setup?: string | undefined;
+  /** Jobs run in `directory`, with the environment of this process. The login `:` implies it. */
+  readonly isHere?: boolean | undefined;
+  /** With `isHere`, each job still has an empty folder of its own. */
+  readonly hasOwnFolder?: boolean | undefined;
+  /** Makes `workdir` if this machine lacks it. */
+  readonly makesWorkdir?: boolean | undefined;
   /** Write the commands, and run nothing. */
   readonly isDryRun?: boolean | undefined;
   /** Jobs that are read from a stream before their turn. Default 1,000. */
@@ -57,7 +75,7 @@ type Settings = RunJobsOptions &
   PlanOptions &
   ReporterOptions &
   Conventions &
-  Pick<RunOptions, 'pool' | 'retries' | 'tell'>;
+  Pick<RunOptions, 'pool' | 'retries' | 'tell' | 'here'> & { readonly splitsValues?: boolean };
 
 /**
  * Runs jobs in a pool: plans them, leaves out what the log knows as done, gets machines, and stores and prints the results.
@@ -67,7 +85,7 @@ export async function runJobs(
   work: Iterable<Job> | AsyncIterable<Job> | CommandLine,
   options: RunJobsOptions = {},
 ): Promise<RunSummary> {
-  const given: Settings = {
+  const defaulted: Settings = {
     pool: scriptingPool,
     retries: 1,
     directory: resolve(),
@@ -79,6 +97,7 @@ export async function runJobs(
     write: () => Promise.resolve(),
     ...options,
   };
+  const given = { ...defaulted, ...hereOf(work, defaulted) };
   const source = await unlessAborted(sourceOf(work, given), given.signal);
   const settings: Settings = { ...given, ...source.conventions };
   if (settings.isDryRun === true) return printCommands(source, settings);
@@ -100,6 +119,23 @@ export async function runJobs(
   } finally {
     await reporter.close().finally(() => user.close());
   }
+}
+
+/** What follows from `--here`, or from the login `:`. */
+function hereOf(work: Parameters<typeof runJobs>[0], settings: Settings): Partial<Settings> {
+  const { isHere = false, ssh, client, directory, workdir, basefiles, env, setup } = settings;
+  const isLocal = hasOnlyThisMachine(settings);
+  const isForAll = isHere || isLocal;
+  if (workdir !== undefined && settings.isDryRun !== true && (isForAll || settings.makesWorkdir === true))
+    mkdirSync(workdir, { recursive: true });
+  if (!isForAll && ssh?.logins.some(isThisMachine) !== true) return {};
+  const { inputs = [], returns = [] } = 'words' in work ? work : {};
+  // Whoever names files for other machines wants them to travel: the folder may not be shared.
+  const movesFiles = !isLocal && basefiles.length + inputs.length + returns.length > 0;
+  const hasOwnFolder = settings.hasOwnFolder === true || (env ?? setup) !== undefined || movesFiles;
+  const folder = workdir ?? (hasOwnFolder ? undefined : directory);
+  const here = new Here({ isForAll, folder, isPrivate: hasOnlyPrivateMachines(settings), client });
+  return isForAll ? { here, workdir: folder, splitsValues: true, tagsAfterReturn: true } : { here };
 }
 
 /** Planning can wait for values from a pipe or the terminal, and Ctrl+C has to end that. */
@@ -192,10 +228,22 @@ async function luggageOf({
 function reporting(
   reporter: JobReporter,
   settings: Settings,
-): Pick<RunOptions, 'onStart' | 'onRepeat' | 'onEnd' | 'maxOutputBytes'> {
+): Pick<RunOptions, 'onStart' | 'onAttempt' | 'onRepeat' | 'onEnd' | 'maxOutputBytes'> {
   const { json = false, results, maxOutputBytes, maxTextBytes = defaultMaxTextBytes } = settings;
   const isText = results === undefined ? json : tableFormat(results) !== undefined;
+  const callerSettings = settingDigests(process.env);
+  let hasTold = false;
   return {
+    onAttempt: (job, attempt) => {
+      const { settings: ofMachine, request, host } = attempt;
+      const notice = hasTold
+        ? undefined
+        : ofMachine && settingsLeftBehind(callerSettings, ofMachine, request, host);
+      if (notice !== undefined) settings.tell(notice);
+      hasTold ||= notice !== undefined;
+      settings.onAttempt?.(job, attempt);
+      reporter.taken(job, attempt);
+    },
     maxOutputBytes: isText ? Math.min(maxOutputBytes ?? Infinity, maxTextBytes) : maxOutputBytes,
     onStart: (job, host) => {
       settings.onStart?.(job, host);

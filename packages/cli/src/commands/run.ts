@@ -6,6 +6,7 @@ import { RunTerminal } from '../output/run-progress.ts';
 import { type CommandMaker, defineCommand } from '../program/define-command.ts';
 import { compatibleValues } from '../run/compatibility.ts';
 import { withParallelAliases } from '../run/parallel-aliases.ts';
+import { withParallelRefusals } from '../run/parallel-refusals.ts';
 import { checkOptions, commandLineOf, runOptionsOf } from '../run/run-options.ts';
 import { runSettings } from '../run/run-settings.ts';
 
@@ -24,7 +25,7 @@ const command = defineCommand({
   runsProgram: true,
   examples: [
     [`run 'sleep {}; echo {}' ::: 3 1 2`, 'run three jobs where there is room'],
-    [`run --wd . gzip ::: *.log`, 'work on files that all machines share'],
+    [`run --here gzip ::: *.log`, 'work on files that all machines share, with your environment'],
     [
       `run --transferfile {} --return {.}.webp 'cwebp {} -o {.}.webp' ::: photos/*.png`,
       'send each job its picture, and get the results beside the originals',
@@ -42,7 +43,7 @@ const command = defineCommand({
   notes: [
     'Values follow ::: on the command line, or are lines of the files after :::: (- is standard input). Several sources are combined.',
     'Placeholders: {} value, {.} without extension, {/} file name, {//} folder, {/.} both, {#} number of the job, {%} of its slot, {1} {2} columns.',
-    "GNU parallel's other spellings work too: -P, --trc, --transfer, --workdir, --xapply, --progress, --no-run-if-empty, --will-cite.",
+    "GNU parallel's other spellings work too: -P, --trc, --transfer, --workdir, --xapply, --lb, --progress, --no-run-if-empty, --will-cite.",
     'The exit code is the number of failed jobs; 101 means more than 100.',
     '--json: every event names its job; repeated and done also say the outcome (succeeded, failed, exceeded-time, exceeded-memory, lost, returned),',
     'whose fault it was (program, machine, nobody), and the host. done has exitCode, signal, startedAtMs, runtimeMs, stdout and stderr.',
@@ -53,6 +54,9 @@ const command = defineCommand({
     const options = runOptionsOf(values);
     const terminal = new RunTerminal(values);
     const logAbove: Log = (...entry) => {
+      const [, event] = entry;
+      // The run says in plain words why it waits, except with --on-all, which does not wait.
+      if (event === 'no registrar answers' && !values.json && !values.onAll) return;
       terminal.hide();
       log(...entry);
     };
@@ -82,4 +86,5 @@ const command = defineCommand({
 });
 
 /** `rserpool run`: GNU parallel over the machines of a pool. */
-export const runCommand: CommandMaker = (finish) => withParallelAliases(command(finish));
+export const runCommand: CommandMaker = (finish) =>
+  withParallelRefusals(withParallelAliases(command(finish)));

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { sep } from 'node:path';
+import { isAbsolute, resolve, sep } from 'node:path';
 import { type CommandLine, isExported, type RunJobsOptions, splitCommandLine } from '@rserpool/run';
 import { wrongOption } from '../settings/option-file.ts';
 import { poolOptions } from './pool-settings.ts';
@@ -34,6 +34,8 @@ const conflicts: Readonly<Partial<Record<Given, readonly Given[]>>> = {
     '--slurm',
   ],
   '--wd': ['--env or --setup', '--basefile or --transferfile', '--return'],
+  '--ungroup': ['--line-buffer', '--json'],
+  '--line-buffer': ['--json'],
   '-n': ['-N'],
   '-0': ['-d'],
   '-q': ['no command'],
@@ -66,6 +68,9 @@ function givenOptions(values: RunValues, words: readonly string[]) {
     '--halt with %': values.compatibility === undefined && values.halt?.isPercent,
     '--jobs': values.jobs,
     '--keep-order': values.keepOrder,
+    '--ungroup': values.ungroup,
+    '--line-buffer': values.lineBuffer,
+    '--json': values.json,
     '--slurm': values.slurm,
     '--wd': workdirOf(values),
     '--env or --setup': values.setup ?? values.env.some(isFolder),
@@ -91,7 +96,9 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
 
 export function commandLineOf(values: RunValues, words: readonly string[]): CommandLine {
   const variables = values.env.filter((name) => !isFolder(name)).flatMap((names) => names.split(','));
-  const unknown = variables.find((name) => name === '_' || !isExported(name, process.env));
+  if (variables.includes('_'))
+    throw wrongOption('--env', "expected a name, got '_'; --here sends the whole environment");
+  const unknown = variables.find((name) => !isExported(name, process.env));
   if (unknown !== undefined)
     throw wrongOption('--env', `expected a folder, or an exported variable or function, got '${unknown}'`);
   const eachBlock = values.pipe ? { blockBytes: blockBytes(values.block) } : undefined;
@@ -124,7 +131,10 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
   return {
     ...poolOptions(values, values.pool),
     ...values.jobs,
+    isHere: values.here,
     workdir: workdirOf(values),
+    makesWorkdir: values.wd !== undefined && !isAbsolute(values.wd),
+    hasOwnFolder: values.wd === '...',
     basefiles: values.basefile.map(withSlashes),
     env: values.env.find(isFolder),
     setup: values.setup,
@@ -139,6 +149,8 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     keepOrder: values.keepOrder,
     tag: values.tag,
     verbose: values.printCommand,
+    announces: values.verbose,
+    live: values.ungroup ? 'byte' : values.lineBuffer ? 'line' : undefined,
     jobLog: ignoresLog ? undefined : logPath(values.joblog),
     skipsFailed: values.resume && !values.resumeFailed,
     results: values.results?.replaceAll(values.placeholder ?? '{}', '{}'),
@@ -167,12 +179,11 @@ function groupingOf({
 /** `...` is GNU parallel's name for a temporary folder. */
 function workdirOf({ wd }: RunValues): string | undefined {
   if (wd === undefined || wd === '...') return undefined;
-  const path = wd === '.' ? process.cwd() : wd;
-  if (path.startsWith('/') && !/\{.*\}/.test(wd)) return path;
-  throw wrongOption(
-    '--wd',
-    `expected . or an absolute path of the machines, without placeholders, got '${path}'`,
-  );
+  if (/\{.*\}/.test(wd))
+    throw wrongOption('--wd', `expected one folder for all jobs; begin the command with cd ${wd} &&`);
+  const path = wd.startsWith('/') ? wd : resolve(wd);
+  if (path.startsWith('/') && wd !== '') return path;
+  throw wrongOption('--wd', `expected a folder of the machines, got '${wd === '' ? '' : path}'`);
 }
 
 /** `+log` adds to `log`, as all logs are added to. Version 0.1 took the sign for a part of the name. */

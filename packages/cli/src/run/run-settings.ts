@@ -66,9 +66,12 @@ const valueSettings = inGroup('Values', {
 });
 
 const fileSettings = inGroup('Files and environment', {
+  here: flag(
+    'run jobs as GNU parallel does on this machine: in this folder, with your whole environment and PATH; other machines need -S or TLS',
+  ),
   wd: text(
     '<folder>',
-    'run jobs in this folder of a shared file system: . or an absolute path (default: an empty folder for each job)',
+    'run jobs in this folder of a shared file system, such as . (default: an empty folder for each job)',
   ),
   basefile: texts('<file>', 'file or folder that all jobs need'),
   transferfile: texts('<file>', 'file or folder that a job needs, with placeholders: {}'),
@@ -89,6 +92,9 @@ const outputSettings = inGroup('Output', {
   tag: flag('print the values of a job before each line of its output'),
   tagstring: text('<text>', 'print this instead, with placeholders'),
   printCommand: short('v', flag('print the command of a job before its output')),
+  verbose: short('t', flag('print the command of a job on standard error when it begins')),
+  lineBuffer: flag('print whole lines while jobs run; with -k, only those of the job whose turn it is'),
+  ungroup: short('u', flag('print everything at once while jobs run, without tags or order')),
   joblog: text(
     '<file>',
     'log of all jobs; if you start the same command line again, it runs only those that have not succeeded',

@@ -1,4 +1,4 @@
-import type { JobEnd } from '../conversation.ts';
+import type { JobEnd, JobRequest } from '../conversation.ts';
 import type { Outcome } from '../jobs/job-queue.ts';
 import type { JobOutput } from './job-output.ts';
 import type { ReceivedFile } from './scratch-folder.ts';
@@ -25,21 +25,33 @@ export interface Attempt {
   readonly keepsLimits?: boolean;
 }
 
-export function judge({
-  exitCode,
-  signal,
-  exceeded,
-  missing,
-  isSetup,
-  problem,
-}: JobEnd): Pick<Attempt, 'outcome' | 'text'> {
+/** An attempt that an element has taken. */
+export interface TakenAttempt extends Pick<Attempt, 'host' | 'stdout' | 'stderr'> {
+  readonly request: JobRequest;
+  /** The files of the job, also if they are at their places without travelling. */
+  readonly files: JobRequest['files'];
+  /** Of the machine, as in the message `taken`. Only the first job of a session has them. */
+  readonly settings?: Readonly<Record<string, string>> | undefined;
+}
+
+/** What helps if the shell has found no program. */
+function programAdvice({ workdir, replacesVariables = false }: JobRequest): string {
+  if (workdir !== undefined)
+    return replacesVariables ? ', although it had your PATH' : '; --here gives it your PATH';
+  return `; --basefile sends your own${replacesVariables ? '' : ', and --here gives it this folder and your PATH'}`;
+}
+
+export function judge(
+  { exitCode, signal, exceeded, missing, isSetup, problem }: JobEnd,
+  request: JobRequest,
+): Pick<Attempt, 'outcome' | 'text'> {
   const ending = signal === 0 ? `ended with exit code ${exitCode}` : `was killed by signal ${signal}`;
   if (isSetup === true) return { outcome: 'failed', text: `did not begin, because its set-up ${ending}` };
   if (exceeded === 'processes') return { outcome: 'failed', text: 'started too many processes' };
   if (exceeded !== undefined)
     return { outcome: `exceeded-${exceeded}`, text: `exceeded its limit of ${exceeded}` };
   if (exitCode === 127 && signal === 0)
-    return { outcome: 'failed', text: `${ending} (no such program there; --basefile sends your own)` };
+    return { outcome: 'failed', text: `${ending} (no such program there${programAdvice(request)})` };
   if (signal !== 0 || exitCode !== 0) return { outcome: 'failed', text: ending };
   if (problem !== undefined) return { outcome: 'failed', text: `has no whole result (${problem})` };
   if (missing.length > 0) return { outcome: 'failed', text: `did not leave ${missing.join(', ')}` };

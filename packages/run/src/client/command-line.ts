@@ -39,6 +39,8 @@ export interface CommandLine extends RowOptions, FillOptions {
 
 interface Context {
   readonly results?: string | undefined;
+  /** Each line of a value after `:::` is a value, as in GNU parallel. Release 0.2 kept it whole. */
+  readonly splitsValues?: boolean | undefined;
   readonly tell: (text: string) => void;
 }
 
@@ -147,7 +149,8 @@ export class CommandLineJobs implements LineJobs {
     const [path = '-'] = items;
     const file = type === 'values' ? undefined : path.replace(/^-$/, 'standard input');
     const reader = new RowReader(file, this.line, this.#context.tell);
-    const batches = file === undefined ? [items] : textLines(this.#files.open(path), this.line.delimiter);
+    const batches =
+      file === undefined ? [this.#valuesOf(items)] : textLines(this.#files.open(path), this.line.delimiter);
     const isAlone = this.#sources.length === 1;
     async function* rows(): AsyncGenerator<Row> {
       let [lines, isEmpty] = [0, true];
@@ -166,6 +169,17 @@ export class CommandLineJobs implements LineJobs {
       if (isEmpty && !isAlone) throw new Error(`${file ?? 'a :::'} has no values to combine with the others`);
     }
     return { reader, rows: rows() };
+  }
+
+  #valuesOf(items: readonly string[]): readonly string[] {
+    const { delimiter = '\n' } = this.line;
+    const { splitsValues = false, tell } = this.#context;
+    if (delimiter === '' || !items.some((item) => item.includes(delimiter))) return items;
+    if (splitsValues) return items.flatMap((item) => item.split(delimiter));
+    tell(
+      `a value after ::: contains ${JSON.stringify(delimiter)}, and stays one value; GNU parallel splits it there, and so do --here and :::: FILE. With -0, both keep it whole`,
+    );
+    return items;
   }
 
   #shareOf(row: Row): number {

@@ -28,6 +28,7 @@ export class ElementSession {
   readonly session: Session;
   readonly conversation: Conversation<ElementMessage>;
   readonly run: string;
+  readonly transport: PoolElementParameter['userTransport'];
   readonly #cpus: number;
   /** Its address, until it has told its name. */
   host: string;
@@ -49,6 +50,7 @@ export class ElementSession {
     this.session = session;
     this.conversation = new Conversation(session, elementMessage);
     this.run = run;
+    this.transport = userTransport;
     this.#cpus = cpus;
     this.host = 'addresses' in userTransport ? userTransport.addresses.join() : 'an element';
     session.on('open', (element) => {

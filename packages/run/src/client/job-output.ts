@@ -4,7 +4,17 @@ import { appendFileSync, createReadStream, rmSync } from 'node:fs';
 /** Output of one job that stays in memory; the rest waits in a file. */
 const maxHeldBytes = 65_536;
 
-/** What a job has written to one of its outputs. It is printed as a whole when the job has ended. */
+type Write = (data: Uint8Array) => Promise<void>;
+
+/** Prints output while its job runs. */
+interface Follower {
+  /** How much of what has arrived may be printed now. */
+  wholeBytes(data: Uint8Array): number;
+  /** Has to call {@link JobOutput.take} at once. The job waits for the promise. */
+  print(): Promise<void>;
+}
+
+/** What a job has written to one of its outputs, and is not printed yet. */
 export class JobOutput {
   readonly #newPath: () => string;
   readonly #maxBytes: number;
@@ -12,6 +22,9 @@ export class JobOutput {
   #held: Uint8Array[] = [];
   #heldBytes = 0;
   #file: string | undefined;
+  #follower: Follower | undefined;
+  /** It knows whether the last part has ended its line. */
+  #tagger: ((data: Buffer) => Buffer) | undefined;
   /** {@link text} had to replace bytes that are not UTF-8. */
   wasAltered = false;
 
@@ -24,13 +37,20 @@ export class JobOutput {
     return this.#heldBytes === 0 && this.#file === undefined;
   }
 
+  get isFollowed(): boolean {
+    return this.#follower !== undefined;
+  }
+
   /** For a message; empty if it is no longer in memory. */
   get lastLine(): string {
     return Buffer.concat(this.#held).subarray(-300).toString().trim().split('\n').at(-1) ?? '';
   }
 
-  /** @throws Error if it is too much. Then nothing is kept, because a part could be taken for the whole. */
-  append(data: Uint8Array): void {
+  /**
+   * @returns resolves when a follower has printed it; nothing otherwise
+   * @throws Error if it is too much. Then nothing is kept, because a part could be taken for the whole.
+   */
+  append(data: Uint8Array): Promise<void> | undefined {
     this.#sizeBytes += data.length;
     if (this.#sizeBytes > this.#maxBytes) {
       this.discard();
@@ -38,26 +58,44 @@ export class JobOutput {
         `more output than the limit of ${this.#maxBytes} bytes; see --max-output, or --return a file`,
       );
     }
-    this.#held.push(data);
-    this.#heldBytes += data.length;
-    if (this.#heldBytes <= maxHeldBytes) return;
-    this.#file ??= this.#newPath();
-    appendFileSync(this.#file, Buffer.concat(this.#held));
-    this.#held = [];
-    this.#heldBytes = 0;
+    const wholeBytes = this.#follower?.wholeBytes(data) ?? 0;
+    this.#hold(data.subarray(0, wholeBytes));
+    const printing = wholeBytes > 0 ? this.#follower?.print() : undefined;
+    this.#hold(data.subarray(wholeBytes));
+    return printing;
   }
 
-  /** @param tag what to write before each line */
-  async print(write: (data: Uint8Array) => Promise<void>, tag: string | undefined): Promise<void> {
-    const tagged = tag === undefined ? undefined : lineTagger(tag);
-    if (this.#file !== undefined)
-      for await (const part of createReadStream(this.#file)) {
-        const data = part as Buffer; // there is no encoding
-        await write(tagged?.(data) ?? data);
-      }
-    const rest = Buffer.concat(this.#held);
-    if (rest.length > 0) await write(tagged?.(rest) ?? rest);
+  /** The follower begins with what has arrived so far. */
+  follow(follower: Follower): void {
+    this.#follower = follower;
+    if (!this.isEmpty) void follower.print();
+  }
+
+  /**
+   * Removes what has arrived so far.
+   * @param tag what to write before each line
+   * @param endsAtReturn a carriage return ends a line too
+   * @returns prints it
+   */
+  take(write: Write, tag: string | undefined, endsAtReturn = false): () => Promise<void> {
+    const [file, rest] = [this.#file, Buffer.concat(this.#held)];
+    this.#file = undefined;
     this.discard();
+    const tagged = tag === undefined ? undefined : (this.#tagger ??= lineTagger(tag, endsAtReturn));
+    return async () => {
+      if (file !== undefined) {
+        for await (const part of createReadStream(file)) {
+          const data = part as Buffer; // there is no encoding
+          await write(tagged?.(data) ?? data);
+        }
+        rmSync(file, { force: true });
+      }
+      if (rest.length > 0) await write(tagged?.(rest) ?? rest);
+    };
+  }
+
+  print(write: Write, tag: string | undefined): Promise<void> {
+    return this.take(write, tag)();
   }
 
   /** Everything at once, for what needs it in one piece. */
@@ -75,16 +113,28 @@ export class JobOutput {
     this.#held = [];
     this.#heldBytes = 0;
   }
+
+  #hold(data: Uint8Array): void {
+    if (data.length === 0) return;
+    this.#held.push(data);
+    this.#heldBytes += data.length;
+    if (this.#heldBytes <= maxHeldBytes) return;
+    this.#file ??= this.#newPath();
+    appendFileSync(this.#file, Buffer.concat(this.#held));
+    this.#held = [];
+    this.#heldBytes = 0;
+  }
 }
 
 /** Output need not be text, so this treats each byte as a character. */
-function lineTagger(tag: string): (data: Buffer) => Buffer {
+function lineTagger(tag: string, endsAtReturn: boolean): (data: Buffer) => Buffer {
   const start = Buffer.from(`${tag}\t`).toString('latin1');
-  let isLineStart = true;
+  const innerEnds = endsAtReturn ? /\n(?!$)|\r(?!\n|$)/g : /\n(?!$)/g;
+  let last = '\n';
   return (data) => {
     const text = data.toString('latin1');
-    const tagged = (isLineStart ? start : '') + text.replace(/\n(?!$)/g, () => `\n${start}`);
-    isLineStart = text.endsWith('\n');
-    return Buffer.from(tagged, 'latin1');
+    const isLineStart = last === '\n' || (endsAtReturn && last === '\r' && !text.startsWith('\n'));
+    last = text.slice(-1);
+    return Buffer.from((isLineStart ? start : '') + text.replace(innerEnds, (end) => end + start), 'latin1');
   };
 }

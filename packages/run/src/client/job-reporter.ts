@@ -2,10 +2,13 @@ import { jobLogLine } from '../jobs/job-log.ts';
 import type { JobRecord } from '../jobs/job-log.ts';
 import type { Job, Outcome } from '../jobs/job-queue.ts';
 import type { ResultStyle } from '../jobs/job-results.ts';
-import type { Attempt } from './attempt.ts';
+import type { Attempt, TakenAttempt } from './attempt.ts';
 import { openJobLog } from './job-log-file.ts';
+import type { JobOutput } from './job-output.ts';
 import { markEnd } from './line-file.ts';
 import type { RecordFile } from './line-file.ts';
+import { LiveOutput } from './live-output.ts';
+import type { LiveUnit } from './live-output.ts';
 import { ResultFiles } from './result-files.ts';
 
 export interface ReporterOptions {
@@ -23,6 +26,12 @@ export interface ReporterOptions {
   readonly json?: boolean | undefined;
   /** Print the command of a job before its output. */
   readonly verbose?: boolean | undefined;
+  /** Print the command of each attempt on standard error, when it begins. */
+  readonly announces?: boolean | undefined;
+  /** Print output while jobs run, unless it goes to `results` or into JSON. Bytes have neither tags nor an order. */
+  readonly live?: LiveUnit | undefined;
+  /** A tag also follows each carriage return, as in GNU parallel. Live lines always have that. */
+  readonly tagsAfterReturn?: boolean | undefined;
   /** The descriptor of standard output, if that is a file. When the disk fills up, the part of a job's output that was written is removed. */
   readonly stdoutFile?: number | undefined;
   /** Rejects unless it has written everything. */
@@ -33,6 +42,8 @@ interface Result {
   readonly job: Job;
   readonly attempt: Attempt;
 }
+
+type Outputs = Pick<Attempt, 'host' | 'stdout' | 'stderr'>;
 
 /** Whose fault it was that an attempt gave no result. */
 const faults: Readonly<Record<Outcome, 'program' | 'machine' | 'nobody' | undefined>> = {
@@ -56,13 +67,25 @@ export class JobReporter {
   readonly #order = new Set<Job>();
   /** Jobs that are over before their turn. */
   readonly #early = new Map<Job, Result>();
+  readonly #live: LiveOutput | undefined;
+  /** The commands that have a number for `{%}`, by the standard output of their attempt. */
+  readonly #commands = new WeakMap<JobOutput, string>();
   #printing = Promise.resolve();
   readonly #counts = { total: 0, succeeded: 0, failed: 0, repeated: 0 };
   #leavers = 0;
 
   constructor(jobs: readonly Job[], options: ReporterOptions) {
-    const { jobLog, results, write } = options;
-    this.#options = options;
+    const { jobLog, results, write, json = false } = options;
+    const live = json || results !== undefined ? undefined : options.live;
+    this.#options = { ...options, live, keepOrder: options.keepOrder && live !== 'byte' };
+    if (live !== undefined)
+      this.#live = new LiveOutput(live, {
+        begin: (job, attempt) => this.#later(() => this.#printCommand(job, attempt)),
+        print: (job, attempt, kind) => {
+          this.#later(this.#take(job, attempt, kind));
+          return this.#printing;
+        },
+      });
     for (const job of jobs) this.add(job);
     const log = jobLog === undefined ? undefined : openJobLog(jobLog);
     this.#log = log?.file;
@@ -92,12 +115,23 @@ export class JobReporter {
     if (this.#options.json === true) this.#later(() => this.#event('started', { job: seq, host, command }));
   }
 
+  taken(job: Job, attempt: TakenAttempt): void {
+    const { announces = false, keepOrder, write } = this.#options;
+    const { command } = attempt.request;
+    if (job.commandAt !== undefined) this.#commands.set(attempt.stdout, command);
+    if (announces) this.#later(() => write('stderr', Buffer.from(`${command}\n`)));
+    this.#live?.add(job, attempt);
+    if (keepOrder) this.#followFirst();
+    else this.#live?.open(job.seq);
+  }
+
   repeated(job: Job, attempt: Attempt): void {
     const { json = false } = this.#options;
     const { outcome, text } = attempt;
+    this.#live?.remove(job.seq);
     if (outcome !== 'returned') this.#counts.repeated++;
     if (json) this.#later(() => this.#event('repeated', endOf({ job, attempt })));
-    else if (outcome !== 'returned') {
+    else if (outcome !== 'returned' || attempt.stdout.isFollowed) {
       const again = `runs again${outcome.startsWith('exceeded') && attempt.keepsLimits !== true ? ' with more' : ''}`;
       const where = outcome === 'failed' ? ` on ${attempt.host}` : '';
       this.#later(() => this.#tell(`job ${job.seq} ${text}${where}, and ${again}: ${job.command}`));
@@ -109,6 +143,7 @@ export class JobReporter {
     const result = { job, attempt };
     const { keepOrder, json = false, verbose = false } = this.#options;
     const hasSucceeded = attempt.outcome === 'succeeded';
+    this.#live?.remove(job.seq);
     this.#counts[hasSucceeded ? 'succeeded' : 'failed']++;
     const isPrinted =
       json || verbose || this.#results !== undefined || !attempt.stdout.isEmpty || !attempt.stderr.isEmpty;
@@ -120,6 +155,7 @@ export class JobReporter {
       if (early === undefined) break;
       this.#print(early);
     }
+    this.#followFirst();
     return this.#printing;
   }
 
@@ -148,6 +184,13 @@ export class JobReporter {
     this.#printing.catch(() => undefined); // the next job that ends gets the error
   }
 
+  /** With `keepOrder`, only the job whose turn it is prints while it runs. */
+  #followFirst(): void {
+    if (this.#live === undefined) return;
+    const [first] = this.#order;
+    if (first !== undefined) this.#live.open(first.seq);
+  }
+
   #print(result: Result): void {
     this.#order.delete(result.job);
     this.#early.delete(result.job);
@@ -171,7 +214,7 @@ export class JobReporter {
     const { unasked = [] } = attempt.end ?? {};
     if (unasked.length > 0 && ++this.#leavers <= maxNamedLeavers)
       await this.#tell(
-        `job ${job.seq} wrote files that were discarded: ${unasked.join(', ')}. Name them with --return, or use --wd . on a shared file system`,
+        `job ${job.seq} wrote files that were discarded: ${unasked.join(', ')}. Name them with --return, or use --here or --wd . on a shared file system`,
       );
     if (attempt.stdout.wasAltered || attempt.stderr.wasAltered)
       await this.#tell(
@@ -186,13 +229,28 @@ export class JobReporter {
     await this.#event('done', { ...endOf(result), ...numbers, ...outputs });
   }
 
-  async #printOutput({ job, attempt: { outcome, text, stdout, stderr, host } }: Result): Promise<void> {
+  async #printOutput({ job, attempt }: Result): Promise<void> {
+    if (!attempt.stdout.isFollowed) await this.#printCommand(job, attempt);
+    await this.#take(job, attempt, 'stdout')();
+    await this.#take(job, attempt, 'stderr')();
+    if (attempt.outcome !== 'succeeded') await this.#tell(`job ${job.seq} ${attempt.text}: ${job.command}`);
+  }
+
+  async #printCommand(job: Job, { host, stdout }: Outputs): Promise<void> {
     const { write, verbose = false } = this.#options;
-    const tag = tagOf(job, this.#options.tag, host);
-    if (verbose) await write('stdout', Buffer.from(commandLine(job.command, tag)));
-    await stdout.print((data) => write('stdout', data), tag);
-    await stderr.print((data) => write('stderr', data), tag);
-    if (outcome !== 'succeeded') await this.#tell(`job ${job.seq} ${text}: ${job.command}`);
+    const command = this.#commands.get(stdout) ?? job.command;
+    if (verbose) await write('stdout', Buffer.from(commandLine(command, this.#tagOf(job, host))));
+  }
+
+  /** @returns prints what the output holds now */
+  #take(job: Job, attempt: Outputs, kind: 'stdout' | 'stderr'): () => Promise<void> {
+    const { write, live, tagsAfterReturn = false } = this.#options;
+    const tag = this.#tagOf(job, attempt.host);
+    return attempt[kind].take((data) => write(kind, data), tag, tagsAfterReturn || live !== undefined);
+  }
+
+  #tagOf(job: Job, host: string): string | undefined {
+    return this.#options.live === 'byte' ? undefined : tagOf(job, this.#options.tag, host);
   }
 
   #tell(text: string): Promise<void> {

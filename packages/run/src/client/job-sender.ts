@@ -10,8 +10,9 @@ import { matchesAround } from '../return-patterns.ts';
 import { JobPackages } from '../rsplib/job-packages.ts';
 import { RsplibElement } from '../rsplib/rsplib-element.ts';
 import { judge } from './attempt.ts';
-import type { Attempt } from './attempt.ts';
+import type { Attempt, TakenAttempt } from './attempt.ts';
 import type { ElementSession } from './element-session.ts';
+import type { Here } from './here.ts';
 import { JobInputs } from './job-inputs.ts';
 import type { InputOptions } from './job-inputs.ts';
 import { JobOutput } from './job-output.ts';
@@ -24,6 +25,9 @@ export interface AttemptOptions extends InputOptions {
   readonly signer?: JobSigner | undefined;
   /** A job fails if it prints more to one of its outputs. Default 16 GiB. */
   readonly maxOutputBytes?: number | undefined;
+  readonly here?: Here | undefined;
+  /** An element has taken a job, and its output may follow. */
+  readonly onAttempt?: ((job: Job, attempt: TakenAttempt) => void) | undefined;
   /** Changes what an element is asked to do. */
   readonly adaptRequest?: ((request: JobRequest) => JobRequest) | undefined;
   /** Changes what an element has answered. */
@@ -39,7 +43,7 @@ interface Exchange {
   readonly job: Job & JobLimits;
   readonly session: ElementSession;
   readonly outputs: Pick<Attempt, 'stdout' | 'stderr'>;
-  readonly onTaken: (slots?: number) => void;
+  readonly onTaken: (slots?: number, settings?: TakenAttempt['settings']) => void;
   readonly tell: (text: string) => void;
 }
 
@@ -51,6 +55,8 @@ export class JobSender {
   readonly #packages: JobPackages;
   /** Older elements take a pattern for a name, which is right until a job shows that it is none. */
   #needsPatterns = false;
+  /** Sessions whose element has said `taken`, which holds for their further jobs. */
+  readonly #taken = new WeakSet<ElementSession>();
 
   constructor(options: AttemptOptions, scratch: ScratchFolder) {
     const { directory, basefiles, signer } = options;
@@ -88,14 +94,19 @@ export class JobSender {
     return this.#options.adaptAttempt?.(attempt) ?? attempt;
   }
 
-  async #exchange(exchange: Exchange, slot: number): Promise<Ending> {
-    const { job, session, tell } = exchange;
+  async #exchange(given: Exchange, slot: number): Promise<Ending> {
+    const { job, session, tell } = given;
     const { version } = session;
+    const { here } = this.#options;
+    const refusal = here?.refusalOf(session);
+    if (refusal !== undefined) return refused(refusal);
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
-    const request = this.#options.adaptRequest?.(planned) ?? planned;
+    const adapted = this.#options.adaptRequest?.(planned) ?? planned;
+    const request = here?.adapt(adapted, session) ?? adapted;
     const feature = version < 3 ? this.#featureOfVersion3(request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));
+    const exchange = this.#announced(given, { request, files: planned.files });
     const ending = await (version === 0
       ? this.#runAtRsplib(exchange, request)
       : this.#run(exchange, request));
@@ -104,6 +115,20 @@ export class JobSender {
     if (request.patterns?.some(({ name }) => missing.includes(name)) !== true) return ending;
     this.#needsPatterns = true;
     return refused(session.lacks(patternsFeature));
+  }
+
+  /** Calls `onAttempt` as soon as the job counts as taken. */
+  #announced(exchange: Exchange, sent: Pick<TakenAttempt, 'request' | 'files'>): Exchange {
+    const { job, session, outputs } = exchange;
+    const announce = (settings?: TakenAttempt['settings']): void =>
+      this.#options.onAttempt?.(job, { ...sent, ...outputs, host: session.host, settings });
+    if (this.#taken.has(session)) announce();
+    const onTaken: Exchange['onTaken'] = (slots, settings = {}) => {
+      this.#taken.add(session);
+      exchange.onTaken(slots);
+      announce(settings);
+    };
+    return { ...exchange, onTaken };
   }
 
   #featureOfVersion3({ command, variables, patterns }: JobRequest): string | undefined {
@@ -129,7 +154,7 @@ export class JobSender {
     const stdin = request.stdin && { ...request.stdin, path: job.stdin ?? '' };
     const element = new RsplibElement(session.host, session.session, session.conversation);
     const result = await element.run({ ...request, stdin }, this.#packages, outputs, this.#newPath, onTaken);
-    return 'end' in result ? { ...judge(result.end), ...result } : result;
+    return 'end' in result ? { ...judge(result.end, request), ...result } : result;
   }
 
   async #follow(exchange: Exchange, request: JobRequest): Promise<Ending> {
@@ -139,13 +164,13 @@ export class JobSender {
       if (received.kind === 'file' || received.kind === 'rsplib')
         throw new ConversationEnd(`unexpected ${received.kind}`);
       if (received.kind !== 'control') {
-        outputs[received.kind].append(received.data);
+        await outputs[received.kind].append(received.data);
         continue;
       }
       const { message } = received;
       switch (message.type) {
         case 'taken':
-          onTaken(message.slots);
+          onTaken(message.slots, message.settings);
           break;
         case 'need':
           await this.#inputs.send(message.files, job, request, session.conversation);
@@ -155,7 +180,7 @@ export class JobSender {
           break;
         case 'ended':
           return {
-            ...judge(message),
+            ...judge(message, request),
             end: message,
             files: await this.#receiveResults(session, request, message),
           };

@@ -16,6 +16,7 @@ interface Context extends Omit<Sweep, 'jobLog'> {
   readonly client?: { readonly compatibility?: '0.1' | undefined } | undefined;
   readonly jobLog?: string | undefined;
   readonly halt?: HaltRule | undefined;
+  readonly splitsValues?: boolean | undefined;
   readonly tell: (text: string) => void;
 }
 

@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
+import { tmpdir } from 'node:os';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobEnd, JobRequest } from '../conversation.ts';
+import { machineVariables } from '../jobs/job-variables.ts';
 import { withRoom } from './disk-space.ts';
 import { startKeeper } from './keeper.ts';
 import { newLauncher } from './launcher.ts';
@@ -45,7 +47,10 @@ export interface ProcessEnd extends Pick<JobEnd, 'exitCode' | 'signal' | 'runtim
   readonly unfinished?: readonly string[] | undefined;
 }
 
-type ProcessRequest = Pick<JobRequest, 'command' | 'variables' | 'timeMs' | 'memoryBytes' | 'killsAtOnce'>;
+type ProcessRequest = Pick<
+  JobRequest,
+  'command' | 'variables' | 'replacesVariables' | 'timeMs' | 'memoryBytes' | 'killsAtOnce'
+>;
 
 interface Surroundings {
   readonly folder: string;
@@ -64,6 +69,7 @@ export class JobProcesses {
   readonly #mark = `${marker}=${randomBytes(12).toString('hex')}`;
   readonly #jobs = new Map<string, RunningJob>();
   readonly #launch = newLauncher();
+  readonly #ofMachine = { TMPDIR: tmpdir(), ...machineVariables(process.env) }; // GNU parallel always sets it
   readonly #tellKeeper: (groups: readonly number[]) => void;
   /** The mark of each process that was seen. For others, how often none was found: during `exec` the environment is empty. */
   #seen = new Map<number, string | number>();
@@ -88,7 +94,13 @@ export class JobProcesses {
   ): Promise<ProcessEnd> {
     const { command, timeMs = Infinity, memoryBytes = Infinity, killsAtOnce = false } = request;
     const mark = `${this.#mark}.${++this.#count}`;
-    const variables = { ...request.variables, PWD: folder, [marker]: mark.slice(marker.length + 1) };
+    const inherits = request.replacesVariables !== true;
+    const variables = {
+      ...(!inherits && this.#ofMachine),
+      ...request.variables,
+      PWD: folder,
+      [marker]: mark.slice(marker.length + 1),
+    };
     if ([command, folder, ...Object.entries(variables).flat()].some((text) => text.includes('\0')))
       throw new Error('no command or variable can contain a NUL byte');
     const startedAtMs = performance.now();
@@ -97,7 +109,13 @@ export class JobProcesses {
     this.#jobs.set(mark, job);
     this.#timer ??= setInterval(() => this.#watch(), watchIntervalMs);
     try {
-      const { pid, stdout, stderr, exit } = await this.#launch({ command, folder, stdin, variables });
+      const { pid, stdout, stderr, exit } = await this.#launch({
+        command,
+        folder,
+        stdin,
+        variables,
+        inherits,
+      });
       job.group = pid;
       this.#seen.set(pid, mark);
       signal.addEventListener('abort', stop);

@@ -13,6 +13,7 @@ import {
 } from '../conversation.ts';
 import type { JobMessage, JobRequest, Received, UserMessage } from '../conversation.ts';
 import { messageOf } from '../errors.ts';
+import { settingDigests } from '../jobs/caller-settings.ts';
 import type { Claim, FairSlots } from '../jobs/fair-slots.ts';
 import { greet } from '../rsplib/greeting.ts';
 import { runPackage } from '../rsplib/work-package.ts';
@@ -155,7 +156,10 @@ export class JobSession {
     const obstacle = await this.#obstacleTo(request);
     if (obstacle !== undefined) return this.#refuse(obstacle);
     this.#claim.run = job.run ?? '';
-    if (!this.#hasTaken) await this.#conversation.sendControl({ type: 'taken', slots: slots.total });
+    if (!this.#hasTaken) {
+      const settings = settingDigests(process.env);
+      await this.#conversation.sendControl({ type: 'taken', slots: slots.total, settings });
+    }
     this.#hasTaken = true;
     access.logJob(admission.user, this.#session.peer, request.command);
     const startedAtMs = performance.now();
@@ -164,12 +168,12 @@ export class JobSession {
     return !this.#isLeaving && slots.renew(this.#claim, performance.now() - startedAtMs) && this.#sendReady();
   }
 
-  async #obstacleTo({ memoryBytes, workdir }: JobRequest): Promise<string | undefined> {
+  async #obstacleTo({ memoryBytes, workdir, replacesVariables }: JobRequest): Promise<string | undefined> {
     if (memoryBytes !== undefined && !hasProcessTable) return 'it can limit memory only on Linux';
     if (workdir === undefined) return undefined;
     const found = await stat(workdir.path).catch(() => undefined);
     if (found?.isDirectory() !== true)
-      return `it has no folder ${workdir.path}, and --wd needs a shared file system`;
+      return `it has no folder ${workdir.path}, and ${replacesVariables === true ? '--here' : '--wd'} needs a shared file system`;
     if (!this.#hasTaken && found.ino !== (workdir.inode ?? found.ino))
       this.#tell(
         `runs in a ${workdir.path} that may not be yours: if it is not shared, files stay on ${this.#workshop.host}`,

@@ -18,6 +18,8 @@ export interface Launch {
   /** Path of a file. */
   readonly stdin: string;
   readonly variables: Readonly<Record<string, string>>;
+  /** The job also has the variables of this process. */
+  readonly inherits: boolean;
 }
 
 interface Exit {
@@ -54,11 +56,12 @@ const perlScript = String.raw`
 binmode STDIN; $/ = "\0"; $| = 1;
 while (my $count = <STDIN>) {
   chomp(my @fields = map { scalar <STDIN> } 1 .. $count);
-  my ($folder, $stdin, $command, %variables) = @fields;
+  my ($folder, $stdin, $command, $inherits, %variables) = @fields;
   my $pid = pipe(OUT, TO_OUT) && pipe(ERR, TO_ERR) ? fork : undef;
   defined $pid or print("$!\n"), exit;
   setpgrp $pid, $pid;
   if ($pid == 0) {
+    %ENV = () unless $inherits;
     @ENV{keys %variables} = values %variables;
     open(STDOUT, '>&TO_OUT') && open(STDERR, '>&TO_ERR') && open(STDIN, '<', $stdin) && chdir($folder)
       && exec '${shell}', '-c', $command;
@@ -97,8 +100,8 @@ function perlLauncher(env: NodeJS.ProcessEnv, idle: Set<Launcher>): Launcher {
     const fd = openSync(`/proc/${perl.pid ?? 0}/fd/${descriptor}`, constants.O_RDONLY | constants.O_NONBLOCK);
     return new Socket({ fd, writable: false });
   };
-  const launcher: Launcher = async ({ folder, stdin, command, variables }) => {
-    const fields = [folder, stdin, command, ...Object.entries(variables).flat()];
+  const launcher: Launcher = async ({ folder, stdin, command, variables, inherits }) => {
+    const fields = [folder, stdin, command, Number(inherits), ...Object.entries(variables).flat()];
     perl.stdin.write(`${fields.length}\0${fields.join('\0')}\0`);
     try {
       const [pid = 0, out = 0, err = 0] = await answer();
@@ -117,15 +120,15 @@ function perlLauncher(env: NodeJS.ProcessEnv, idle: Set<Launcher>): Launcher {
 }
 
 /** Descriptor 3 gets the exit code, which is 128 + n after signal n. */
-const shellScript = `{ { "$0" -c "$1" <"$2" 3>&- 4>&-; echo $? >&3; } 2>&1 >&4 | cat >&2; } 4>&1 | cat`;
+const shellScript = `{ { "$0" -c "$1" <"$2" 3>&- 4>&-; echo $? >&3; } 2>&1 >&4 | command -p cat >&2; } 4>&1 | command -p cat`;
 
 async function launchInShell(
-  { command, folder, stdin, variables }: Launch,
+  { command, folder, stdin, variables, inherits }: Launch,
   env: NodeJS.ProcessEnv,
 ): Promise<Launched> {
   const child = spawn(shell, ['-c', shellScript, shell, command, stdin], {
     cwd: folder,
-    env: { ...env, ...variables },
+    env: { ...(inherits && env), ...variables },
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     detached: true, // a process group of its own
   });

@@ -134,7 +134,7 @@ export async function unpack(
       const { name, type, mode = 0 } = entry.header;
       if (name === 'exit-code') for await (const part of entry) exitCode += part.toString();
       else if (name === 'stdout' || name === 'stderr')
-        for await (const part of entry) outputs[name].append(part);
+        for await (const part of entry) await outputs[name].append(part);
       else if (type === 'file' || type === 'directory') {
         const path = wantedPath(name.replace(/^job\//, ''), returns);
         found.push(path);
