@@ -34,7 +34,7 @@ export const saraMutations: readonly Mutation[] = [
     name: 'hangs-up-once',
     broken: 'the callers of a dead server get one BYE, which may be lost',
     file: 'sessions/sip/outbox.ts',
-    from: 'this.sendUntilAnswered(bye,',
+    from: 'this.#request(bye,',
     to: 'this.send(bye,',
   },
   {
@@ -76,7 +76,7 @@ export const saraMutations: readonly Mutation[] = [
     name: 'asked-twice',
     broken: 'an INVITE that comes twice while a server is being looked for goes to two servers',
     file: 'sessions/sip/sip-protocol.ts',
-    from: '    if (this.#waiting.has(key)) return; // sent again\n',
-    to: '',
+    from: 'this.outbox.transactions.suspend(request)',
+    to: '(): boolean => true',
   },
 ];

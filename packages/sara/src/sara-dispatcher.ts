@@ -194,6 +194,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       lookUp: (uri, onFound) => void dns.find(uri).then(onFound),
       // Unless the data plane has these.
       sendSip: () => undefined,
+      flowTo: () => undefined,
       isConnected: () => false,
       takePorts: () => undefined,
     });

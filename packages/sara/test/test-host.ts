@@ -11,6 +11,7 @@ export function testHost(base: Host, given: Partial<DispatcherHost>): Dispatcher
     isAllowed: () => true,
     isExempt: () => false,
     sendSip: () => undefined,
+    flowTo: (peer) => peer,
     isConnected: () => false,
     takePorts: () => undefined,
     findServers: (onFound) => onFound([]),

@@ -1,12 +1,8 @@
 import type { Host } from '@rserpool/core';
 import { addressText } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
-import { retransmissionMs } from '../sessions/call-table.ts';
 import type { SipMessage } from '../sessions/sip/sip-message.ts';
 import type { RefusalReason } from './admission-control.ts';
-
-/** Refusals that are remembered. Above, the oldest are decided anew if they come again. */
-const maxRefusals = 100_000;
 
 /** The log names one message for each reason in this time, and the others at level debug. */
 const logIntervalMs = 60_000;
@@ -25,14 +21,12 @@ export type DropReason =
   | 'stray-response'
   | 'wrong-source'
   | 'no-port'
+  | 'no-flow'
   | 'connection-failed'
   | 'send-failed'
   | 'stray-media';
 
-/**
- * Calls that were refused a moment ago. A client that hears nothing sends its request up to seven times, so if each were decided anew, nearly everybody would
- * get in.
- */
+/** Counts, and logs, what has gone no further. */
 export class Refusals {
   /** Calls refused since the start. */
   readonly counts: Record<RefusalReason, number> = {
@@ -45,8 +39,6 @@ export class Refusals {
   readonly dropped: Partial<Record<DropReason, number>> = {};
   readonly #loggedAtMs = new Map<DropReason, number>();
   readonly #host: Host;
-  /** When they were refused, the oldest first. */
-  readonly #times = new Map<string, number>();
 
   constructor(host: Host) {
     this.#host = host;
@@ -65,23 +57,4 @@ export class Refusals {
         : detail && { line: detail.start.slice(0, 200), callId: detail.callId.slice(0, 200) };
     this.#host.log(isDue ? 'info' : 'debug', 'not forwarded', { reason, peer: addressText(peer), ...more });
   }
-
-  add(request: SipMessage, reason: RefusalReason): void {
-    this.counts[reason]++;
-    const nowMs = this.#host.nowMs();
-    this.#times.set(keyOf(request), nowMs);
-    for (const [key, atMs] of this.#times) {
-      if (nowMs - atMs < retransmissionMs && this.#times.size <= maxRefusals) break;
-      this.#times.delete(key);
-    }
-  }
-
-  /** Whether this request was refused. A client that tries again later sends another one. */
-  has(request: SipMessage): boolean {
-    return this.#host.nowMs() - (this.#times.get(keyOf(request)) ?? -Infinity) < retransmissionMs;
-  }
-}
-
-function keyOf(request: SipMessage): string {
-  return `${request.callId} ${request.cseq}`;
 }

@@ -30,7 +30,7 @@ export interface DataPlaneOptions extends DispatcherOptions {
 }
 
 /** What a data plane adds to the host of its protocol. */
-export type Transmitter = Pick<DispatcherHost, 'sendSip' | 'isConnected' | 'takePorts'>;
+export type Transmitter = Pick<DispatcherHost, 'sendSip' | 'flowTo' | 'isConnected' | 'takePorts'>;
 
 /** What a data plane gets from its dispatcher. */
 export interface DataPlaneContext {

@@ -17,6 +17,7 @@ const address = z.object({ host: z.string(), port: z.number() });
 const sipAddress = address.extend({
   transport: z.enum(['tcp', 'tls']).exactOptional(),
   listeningPort: maybeNumber,
+  connection: z.string().exactOptional(),
   name: z.string().exactOptional(),
 });
 const server = sipAddress.extend({ elementId: z.number() });

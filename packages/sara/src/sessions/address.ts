@@ -9,8 +9,10 @@ export interface Address {
 export interface SipAddress extends Address {
   /** Without it, UDP. */
   readonly transport?: 'tcp' | 'tls';
-  /** Where a client whose connection came from `port` accepts new ones. */
+  /** Where a client whose connection came from `port` accepts new ones. Behind NAT, it has none. */
   readonly listeningPort?: number;
+  /** The identity of one connection. A later one with the same address may be somebody else's. */
+  readonly connection?: string;
   /** The DNS name that led here, which a TLS certificate has to match. */
   readonly name?: string;
 }

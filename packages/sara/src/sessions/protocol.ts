@@ -52,9 +52,11 @@ export interface DispatcherHost extends Host {
   isAllowed(host: string): boolean;
   /** Whether the limit for each source does not hold for this IP address. */
   isExempt(host: string): boolean;
-  /** Sends from the address that a side knows. An open connection with the same address is used again. */
+  /** Sends from the address that a side knows, over UDP, or over the connection that {@link flowTo} finds. */
   sendSip(data: Uint8Array, to: SipAddress, side: Side): void;
-  /** Whether there is an open connection with a peer. */
+  /** The connection that leads to a peer, with its identity. It may be a new one. Undefined if there is none, and none can be opened. */
+  flowTo(peer: SipAddress, side: Side): SipAddress | undefined;
+  /** Whether there is a connection that leads to a peer. */
   isConnected(peer: SipAddress): boolean;
   /** Opens four adjacent UDP ports, and returns the first; undefined if none are free. */
   takePorts(): number | undefined;

@@ -1,20 +1,36 @@
+import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { SecureContext } from 'node:tls';
-import { addressText, transportName } from '../../sessions/address.ts';
 import type { SipAddress } from '../../sessions/address.ts';
 import { MessageReader } from '../../sessions/message-reader.ts';
+import { Flows, listenerOf } from '../../sessions/sip/flows.ts';
+import type { Flow } from '../../sessions/sip/flows.ts';
 import { maxConnections, peerOf } from './tcp-listener.ts';
 
 /** What waits for a peer that reads slowly, or not at all. With more, its connection is closed. */
 const maxUnsentBytes = 1_048_576;
 const connectLimitMs = 10_000;
+/** For a peer whose own connection has ended. Most such peers are gone, or have a firewall that says nothing. */
+const reconnectLimitMs = 2_000;
+/** How often a half-closed connection asks whether it is still needed. */
+const lingerMs = 100;
+const pong = Buffer.from('\r\n');
 
 interface SipConnectionOptions {
   /** For connections that it opens. The peer's certificate is always checked. */
   readonly secureContext?: () => SecureContext;
   readonly onError?: (peer: SipAddress, error: Error) => void;
+  /** A connection brings nothing more. @param wasOpen whether anything may have been delivered */
+  readonly onEnd?: (connection: string, wasOpen: boolean) => void;
+  /** Whether a connection whose peer has closed its sending half still has a response to carry. */
+  readonly isInUse?: (connection: string) => boolean;
+}
+
+interface Connection extends Flow {
+  readonly socket: Socket;
+  wasOpen: boolean;
 }
 
 /**
@@ -24,7 +40,9 @@ export class SipConnections {
   readonly #localAddress: string;
   readonly #onSip: (data: Uint8Array, from: SipAddress) => void;
   readonly #options: SipConnectionOptions;
-  /** By the address of the peer. */
+  /** Those that work in both directions. */
+  readonly #flows = new Flows<Connection>();
+  /** With the half-closed ones, by their identity. */
   readonly #sockets = new Map<string, Socket>();
 
   /** @param localAddress IP address from which it connects */
@@ -40,66 +58,97 @@ export class SipConnections {
 
   /** Uses a connection that a peer has opened. */
   readonly accept = (socket: Socket, transport: 'tcp' | 'tls' = 'tcp'): void =>
-    this.#use(socket, { ...peerOf(socket), transport });
+    void this.#use(socket, { ...peerOf(socket), transport }, false);
 
   has(peer: SipAddress): boolean {
-    return this.#sockets.has(keyOf(peer));
+    return this.#flows.find(peer) !== undefined;
+  }
+
+  /** The connection that leads to a peer, which may be a new one that is still being opened. */
+  flowTo(peer: SipAddress): SipAddress | undefined {
+    return this.#connectionTo(peer)?.peer;
   }
 
   /** Sends over the connection that there is, or a new one (RFC 3261 section 18.2.2). */
   sendSip(data: Uint8Array, to: SipAddress): void {
-    const listener = { ...to, port: to.listeningPort ?? to.port };
-    const socket =
-      this.#sockets.get(keyOf(to)) ??
-      this.#sockets.get(keyOf(listener)) ??
-      (this.#sockets.size < maxConnections ? this.#connect(listener) : undefined);
-    if (socket === undefined) return;
-    socket.write(data);
-    if (socket.writableLength > maxUnsentBytes) socket.destroy(new Error('the peer does not read'));
+    const socket = this.#connectionTo(to)?.socket;
+    const own = this.#sockets.get(to.connection ?? '');
+    if (socket !== undefined) write(socket, data);
+    // Nobody can tell whether the peer of a half-closed connection still reads, so it gets the message both ways.
+    if (own !== socket && own?.readableEnded === true) write(own, data);
   }
 
   close(): void {
     for (const socket of this.#sockets.values()) socket.destroy();
   }
 
-  #connect(to: SipAddress): Socket {
+  #connectionTo(peer: SipAddress): Connection | undefined {
+    const known = this.#flows.find(peer);
+    const listener = listenerOf(peer);
+    if (known !== undefined || listener === undefined || this.#sockets.size >= maxConnections) return known;
+    return this.#connect(listener, listener === peer ? connectLimitMs : reconnectLimitMs);
+  }
+
+  #connect(to: SipAddress, limitMs: number): Connection {
     const { host, port, name } = to;
     const plain = connect({ host, port, localAddress: this.#localAddress, noDelay: true });
     const isTls = to.transport === 'tls';
     const socket = isTls
       ? connectTls({ secureContext: this.#options.secureContext?.(), socket: plain, host, servername: name })
       : plain;
-    const limit = setTimeout(
-      () => socket.destroy(new Error('no answer to a new connection')),
-      connectLimitMs,
-    );
-    for (const event of [isTls ? 'secureConnect' : 'connect', 'close'])
-      socket.once(event, () => clearTimeout(limit));
-    this.#use(socket, to);
-    return socket;
+    const connection = this.#use(socket, to, true);
+    const limit = setTimeout(() => socket.destroy(new Error('no answer to a new connection')), limitMs);
+    socket.once('close', () => clearTimeout(limit));
+    socket.once(isTls ? 'secureConnect' : 'connect', () => {
+      clearTimeout(limit);
+      connection.wasOpen = true;
+    });
+    return connection;
   }
 
-  #use(socket: Socket, peer: SipAddress): void {
-    const key = keyOf(peer);
+  #use(socket: Socket, address: SipAddress, isOpened: boolean): Connection {
+    // Paths keep it, so no other process may ever choose it again.
+    const id = randomBytes(8).toString('hex');
+    const peer = { ...address, connection: id };
+    const connection = { peer, socket, isOpened, wasOpen: !isOpened };
     const reader = new MessageReader();
-    this.#sockets.set(key, socket);
-    socket.on('error', (error) => this.#options.onError?.(peer, error)); // 'close' follows
+    const { onError, onEnd, isInUse } = this.#options;
+    const end = (): void => {
+      this.#flows.delete(connection);
+      onEnd?.(id, connection.wasOpen);
+    };
+    const linger = (): void => {
+      if (!socket.destroyed && isInUse?.(id) === true) setTimeout(linger, lingerMs);
+      else setImmediate(() => socket.destroySoon()); // the last response may wait for the end of this turn
+    };
+    this.#flows.add(connection);
+    this.#sockets.set(id, socket);
+    socket.allowHalfOpen = true;
+    socket.on('error', (error) => onError?.(address, error)); // 'close' follows
+    socket.on('end', () => {
+      end();
+      linger();
+    });
     socket.on('close', () => {
-      if (this.#sockets.get(key) === socket) this.#sockets.delete(key);
+      this.#sockets.delete(id);
+      if (!socket.readableEnded) end();
     });
     socket.on('data', (data) => {
       reader.push(data);
       try {
         for (let part = reader.next(); part !== undefined; part = reader.next())
           if (part.kind === 'message') this.#onSip(part.data, peer);
-          else if (part.kind === 'ping') socket.write('\r\n'); // it lives (RFC 5626 section 4.4.1)
+          else if (part.kind === 'ping') write(socket, pong); // it lives (RFC 5626 section 4.4.1)
       } catch (error) {
         socket.destroy(error instanceof Error ? error : undefined); // nobody can tell where the next message begins
       }
     });
+    return connection;
   }
 }
 
-function keyOf(peer: SipAddress): string {
-  return `${transportName(peer)} ${addressText(peer)}`;
+function write(socket: Socket, data: Uint8Array): void {
+  if (!socket.writable) return;
+  socket.write(data);
+  if (socket.writableLength > maxUnsentBytes) socket.destroy(new Error('the peer does not read'));
 }

@@ -2,6 +2,7 @@ import type { Socket } from 'node:dgram';
 import { TLSSocket } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import type { Address, SipAddress } from '../../sessions/address.ts';
+import { sides } from '../../sessions/call.ts';
 import type { Side } from '../../sessions/call.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
 import { Dispatcher } from '../../sessions/sip/dispatcher.ts';
@@ -37,7 +38,8 @@ export class SipSignalling implements Signalling {
     this.#secureContext = secureContexts(sipTls ?? {});
     const host = context.hostWith({
       takePorts,
-      isConnected: (peer) => this.#faces.client.connections.has(peer),
+      flowTo: (peer, side) => this.#servingFace(side)?.connections.flowTo(peer),
+      isConnected: (peer) => sides.some((side) => this.#faces[side].connections.has(peer)),
       sendSip: (data, to, side) => {
         // The connection to the partner sends at the end of this turn of the event loop. If this process hung between
         // both, a server would have a call that the partner does not know, and gives to another one.
@@ -76,6 +78,7 @@ export class SipSignalling implements Signalling {
       );
     await onBound();
     if (isWanted()) await Promise.all(this.#listeners.map((listener) => listener.listen()));
+    if (isWanted()) this.protocol.onListening();
   }
 
   stopListening(): void {
@@ -96,6 +99,8 @@ export class SipSignalling implements Signalling {
     const connections = new SipConnections(address.host, (data, from) => this.#onSip(data, from, side), {
       secureContext: this.#secureContext,
       onError: (peer, error) => this.protocol.refusals.drop('connection-failed', peer, error),
+      onEnd: (connection, wasOpen) => this.protocol.onConnectionEnded(connection, wasOpen),
+      isInUse: (connection) => this.protocol.isInUse(connection),
     });
     this.#listeners.push(new TcpListener(this.protocol.host, address, connections.accept));
     return { address, side, connections, udp: undefined };
@@ -105,14 +110,17 @@ export class SipSignalling implements Signalling {
     if (this.protocol.host.isActive()) this.protocol.onSip(data, from, side);
   }
 
-  #send(data: Uint8Array, to: SipAddress, side: Side): void {
-    const { host, refusals } = this.protocol;
+  #servingFace(side: Side): Face | undefined {
     const face = this.#faces[side];
-    if (!host.isActive() || face.udp === undefined) return;
-    if (to.transport !== undefined) face.connections.sendSip(data, to);
+    return this.protocol.host.isActive() && face.udp !== undefined ? face : undefined;
+  }
+
+  #send(data: Uint8Array, to: SipAddress, side: Side): void {
+    const face = this.#servingFace(side);
+    if (to.transport !== undefined) face?.connections.sendSip(data, to);
     else
-      face.udp.send(data, to.port, to.host, (error) => {
-        if (error !== null) refusals.drop('send-failed', to, error);
+      face?.udp?.send(data, to.port, to.host, (error) => {
+        if (error !== null) this.protocol.refusals.drop('send-failed', to, error);
       });
   }
 }

@@ -1,5 +1,5 @@
 import type { Timer } from '@rserpool/core';
-import { callKey, callerOf } from '../call.ts';
+import { callKey } from '../call.ts';
 import type { Call } from '../call.ts';
 import type { Protocol } from '../protocol.ts';
 import { dialogsOf } from './dialog.ts';
@@ -8,8 +8,6 @@ import type { SipMessage } from './sip-message.ts';
 
 /** Servers that one request may go to. If all say 503 because their trunk is down, more would only add load. */
 const maxAttempts = 4;
-/** A callee sends its 200 again within this time: after 500 ms, and a second later (RFC 3261 section 13.3.1.4). */
-const answerAgainMs = 1_200;
 
 interface Attempt {
   readonly request: SipMessage;
@@ -42,18 +40,6 @@ export class Attempts {
       ? host.setTimer(options.retryAfterMs ?? 2_000, () => this.retry(call, () => undefined))
       : undefined;
     this.#attempts.set(key, { request, timer });
-  }
-
-  /**
-   * Whether to keep back a repeated INVITE. A server that has answered may take it for a new call, or give up the old one (RFC 6026).
-   * Its answer may wait in our queue, or have been lost in a takeover, so it first gets the time to repeat that.
-   */
-  isCopyHarmful(call: Call): boolean {
-    const { host, calls } = this.#protocol;
-    if (call.kind !== undefined || call.state === 'refused') return false;
-    if (call.state === 'open' && callerOf(call) === 'server') return false; // outside, packets really get lost
-    const heardAtMs = calls.activity(callKey(call))?.signalledAtMs ?? -Infinity;
-    return call.state === 'ended' || host.nowMs() - heardAtMs < answerAgainMs;
   }
 
   /** The server works on it, but may still say 503. */

@@ -22,6 +22,8 @@ export interface Passing {
 
 /** Of a subscription that does not say how long it lasts. */
 const defaultSubscriptionMs = 3_600_000;
+/** How long a BYE waits for a client that has no connection. */
+const owedByeMs = 3_600_000;
 const idIn = parameterReader('id');
 
 /** Number and method of the request that began a call. */
@@ -75,6 +77,13 @@ export function afterBye(call: Call, dialog: Dialog, side: Side): Call {
   if (isOver(call) || dialog.call === 'none') return call;
   const after = withDialog(call, { ...dialog, call: 'none' });
   return isOver(after) ? { ...after, endReason: `${side}-bye` } : after;
+}
+
+/** The call after a BYE that the other side has not answered. A client on a connection gets it when it registers again. */
+export function afterLostBye(call: Call, dialog: Dialog, side: Side): Call {
+  const after = afterBye(call, dialog, side);
+  const isByeOwed = isOver(after) && side === 'server' && call.client.transport !== undefined;
+  return isByeOwed ? { ...after, isByeOwed, keptMs: owedByeMs } : after;
 }
 
 /** RFC 3261 sections 12.1 and 13.2.2. */

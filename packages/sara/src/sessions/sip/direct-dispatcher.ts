@@ -25,7 +25,9 @@ export class DirectDispatcher extends SipProtocol {
       this.#note(call, message, 'client');
       deliver(call.server);
     };
-    this.outbox.onAnswer(message);
+    const { transactions } = this.outbox;
+    if (!isRequest) transactions.onResponse(message);
+    else if (transactions.absorbs(message)) return;
     if (message.cseq === lastCseq || message.toTag === ownTag) return; // about what we have sent ourselves
     const call = this.#find(message, 'client', source);
     if (call !== undefined) pass(call);

@@ -1,25 +1,28 @@
-import { isFrom, isNumeric, isSameAddress } from '../address.ts';
+import { isFrom, isNumeric } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callKey, callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side, SipServer } from '../call.ts';
-import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
 import { hostFor } from '../protocol.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
+import { inSlices } from '../slices.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import { Attempts } from './attempts.ts';
 import { relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-media.ts';
 import { afterBye, isOfFirstRequest } from './call-state.ts';
-import { dialogFor, dialogsOf, hopTo, mediaDialog } from './dialog.ts';
+import { dialogFor, hopTo } from './dialog.ts';
+import { Failures } from './failures.ts';
+import { isSameFlow, wayTo, withoutListener } from './flows.ts';
 import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
 import type { Match, Sender } from './legs.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
-import { lastCseq, ownTag } from './own-messages.ts';
-import { registrationOf, returnTopic, withReturnTopic } from './registrations.ts';
+import { lastCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
+import { registrationOf, withReturnTopic } from './registrations.ts';
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 import { SipProtocol } from './sip-protocol.ts';
 import { withSourceHeader } from './sources.ts';
+import { bindingResponse } from './stun.ts';
 import {
   attemptIn,
   branchFrom,
@@ -32,11 +35,22 @@ import {
 } from './via.ts';
 
 /**
+ * A server that has answered an INVITE may take a copy for a new call, or give up the old one (RFC 6026). Its answer may wait in our
+ * queue, or have been lost in a takeover. It sends that again after 500 ms, and a second later (RFC 3261 section 13.3.1.4).
+ */
+const answerAgainMs = 1_200;
+/** The topic of calls whose refusal only the dispatcher repeats, so that the standby goes on with that. */
+const unacknowledged = 'unacknowledged';
+
+/**
  * A SIP proxy (RFC 3261 section 16) between clients and a pool, which keeps dialogs, and has all their media come through the
  * dispatcher. Clients and servers send again what is lost, so the table of calls is all that a standby needs to go on.
  */
 export class Dispatcher extends SipProtocol {
   readonly #attempts = new Attempts(this, (call, request) => this.#forwardFirst(call, request));
+  readonly #failures = new Failures(this, this.outbox, this.#attempts, (call, response, side) =>
+    this.#respond(call, response, side, true),
+  );
   readonly #events: CallTableEvents;
 
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
@@ -55,6 +69,12 @@ export class Dispatcher extends SipProtocol {
    * @param at the side to whose address it has come, if each has its own
    */
   onSip(data: Uint8Array, from: SipAddress, at?: Side): void {
+    const pong = from.transport === undefined ? bindingResponse(data, from) : undefined;
+    if (pong !== undefined) {
+      if (this.host.isAllowed(from.host)) this.host.sendSip(pong, from, at ?? 'client');
+      else this.refusals.drop('source-not-allowed', from);
+      return;
+    }
     const message = this.read(data, from);
     if (message === undefined) return;
     if (message.status === undefined) this.#onRequest(message, from, at);
@@ -64,6 +84,33 @@ export class Dispatcher extends SipProtocol {
   override onActive(): void {
     super.onActive();
     this.#attempts.clear();
+    for (const call of this.calls.live())
+      if (call.state === 'open' && callerOf(call) === 'client')
+        this.outbox.transactions.acceptFor({ headers: call.request }, answerAgainMs);
+  }
+
+  /** It has its addresses now, and does what another dispatcher may have left undone. */
+  onListening(): void {
+    const { calls, host, outbox } = this;
+    inSlices(
+      host,
+      calls.walkOf('given-up'),
+      (call) => outbox.hangUp(call, statusLine(call)),
+      () => inSlices(host, calls.walkOf('live'), (call) => this.#failures.onTakeover(call)),
+    );
+    inSlices(host, calls.about(unacknowledged), (call) =>
+      outbox.answerFirst(call, statusLine(call), 'repeat'),
+    );
+  }
+
+  /** A connection brings nothing more. @param wasOpen whether anything may have been delivered */
+  onConnectionEnded(connection: string, wasOpen: boolean): void {
+    this.outbox.transactions.onTransportError(connection, wasOpen ? 'broken' : 'unreachable');
+  }
+
+  /** Whether a response has yet to travel on a connection. */
+  isInUse(connection: string): boolean {
+    return this.outbox.transactions.isInUse(connection);
   }
 
   protected override endOrphan(call: Call): void {
@@ -79,7 +126,7 @@ export class Dispatcher extends SipProtocol {
       ...received,
       headers: withSource(received.headers, source),
     });
-    const from = viaAddress(request);
+    const from = senderAddress(request);
     if (from?.host !== source.host || from.transport !== source.transport) {
       this.refusals.drop('bad-via', source, request); // its answers would not find back
       return;
@@ -92,21 +139,33 @@ export class Dispatcher extends SipProtocol {
       servers.find((known) => isFrom(known, from) || known.port === sentBy(topVia(request))?.port) ??
       (at === 'server' || flow !== undefined ? servers[0] : undefined);
     const sender = { from, server, mayBeServer };
-    if (method === 'ACK') this.outbox.onAnswer(request);
-    if ((method === 'ACK' && toTag === ownTag) || !this.#isValid(request, sender)) return;
-
     const legs = this.calls.legs(request.callId);
-    const first =
+    let first =
       toTag === '' || method === 'ACK'
         ? legOfTransaction(legsBegunBy(legs, request, sender), request)
         : undefined;
+    // A caller whose connection has ended asks again, or cancels, over a new one.
+    if (
+      first !== undefined &&
+      server === undefined &&
+      from.transport !== undefined &&
+      !isSameFlow(first.client, from)
+    )
+      this.calls.put((first = { ...first, client: from }));
+    if (this.outbox.transactions.absorbs(request)) return;
+    if (method === 'ACK' && first?.topics?.includes(unacknowledged) === true)
+      this.calls.put(
+        (first = { ...first, topics: first.topics.filter((topic) => topic !== unacknowledged) }),
+      );
+    if ((method === 'ACK' && toTag === ownTag) || !this.#isValid(request, sender)) return;
+
     if (first !== undefined) this.#onFirstAgain(first, request, sender);
     else if (toTag !== '') this.#onDialogRequest(legOfDialog(legs, request, sender, leg), request, sender);
     else if (server === undefined && at === 'server') this.reject(request, sender, 'source-not-allowed');
     else if (!this.mayBegin(request, sender)) return;
     else if (server !== undefined) this.#callOut(request, sender, server, flow);
     else {
-      if (method === 'REGISTER' && from.transport !== undefined) this.#onReconnected(request, from);
+      if (method === 'REGISTER' && from.transport !== undefined) this.#failures.onReconnected(request, from);
       this.admit(request, from, (call) =>
         this.#forwardFirst(withReturnTopic(call, uriOf(headerOf(request, 'Contact'))), request),
       );
@@ -129,14 +188,16 @@ export class Dispatcher extends SipProtocol {
   #onFirstAgain(call: Call, request: SipMessage, { from }: Sender): void {
     const caller = callerOf(call);
     const { method } = request;
+    const callee = call[otherSide(caller)];
     if (method === 'CANCEL') this.#attempts.end(call);
     if (method === 'CANCEL' && isOver(call)) this.outbox.answer(request, '200 OK', caller);
-    else if (method === 'CANCEL' || method === 'ACK')
-      this.#forward(call, request, caller, call[otherSide(caller)]);
+    else if (method === 'CANCEL' || method === 'ACK') this.#forward(call, request, caller, callee);
     else if (call.state === 'ended' && call.endReason === 'server-lost' && caller === 'client')
-      this.outbox.answer(request, '503 Service Unavailable', caller); // the 200 was lost, so our BYE meant nothing to it
-    else if (this.#attempts.isCopyHarmful(call) || isGivenUp(call))
-      this.refusals.drop('late-copy', from, request);
+      this.outbox.answer(request, unavailable, caller); // the 200 was lost, so our BYE meant nothing to it
+    else if (method === 'INVITE' && call.state !== 'open' && call.state !== 'refused')
+      this.refusals.drop('late-copy', from, request); // the state Accepted of RFC 6026, which the standby knows too
+    else if (isGivenUp(call) || (callee.transport !== undefined && isDone(call, method)))
+      this.outbox.answer(request, statusLine(call), caller);
     else this.#forwardFirst(call, request);
   }
 
@@ -171,7 +232,7 @@ export class Dispatcher extends SipProtocol {
       const hasMoved =
         asker === 'client' &&
         dialog !== undefined &&
-        !isSameAddress(call.client, sender.from) &&
+        !isSameFlow(call.client, sender.from) &&
         (dialog.client.hop === undefined || !isHostOf(call, asker, sender.from.host));
       this.#forward(hasMoved ? { ...call, client: sender.from } : call, request, asker, to);
     }
@@ -206,22 +267,6 @@ export class Dispatcher extends SipProtocol {
       begin(this.options.address); // it calls the pool, as any client would
     else if (isNumeric(next.host)) begin(uriAddress(next));
     else this.waitFor<SipAddress | undefined>(request, (onFound) => host.lookUp(next, onFound), begin);
-  }
-
-  /** A client whose connection has ended, maybe with another dispatcher, registers over a new one, and gets the requests of its calls there. */
-  #onReconnected(request: SipMessage, client: SipAddress): void {
-    const contact = uriOf(headerOf(request, 'Contact'));
-    const topic = returnTopic(client, contact);
-    // Its Contact may name the port of the new connection. But of two phones of one user, each keeps its calls.
-    for (const call of this.calls.about(topic)) {
-      if (call.client.port === client.port || (isOver(call) && call.isByeOwed !== true)) continue;
-      const dialog = mediaDialog(call) ?? dialogsOf(call).at(-1);
-      const isSameContact = dialog === undefined || dialog.client.uri === contact;
-      if (!isSameContact && this.host.isConnected(call.client)) continue;
-      const moved = { ...call, client };
-      this.calls.put(isOver(call) ? { ...moved, isByeOwed: false, keptMs: retransmissionMs } : moved);
-      if (isOver(call) && dialog !== undefined) this.outbox.sendBye(moved, dialog, 'client');
-    }
   }
 
   #forwardFirst(call: Call, request: SipMessage): void {
@@ -259,10 +304,21 @@ export class Dispatcher extends SipProtocol {
       ),
     );
     const message = { start: request.start, headers, body };
-    // Whoever sends over a connection relies on it, and does not repeat what UDP loses behind us.
-    if (call[asker].transport !== undefined && to.transport === undefined && method !== 'ACK')
-      this.outbox.sendUntilAnswered(message, to, side);
-    else this.outbox.send(message, to, side);
+    const { transactions } = this.outbox;
+    const from = viaAddress(request);
+    const isCall = method === 'INVITE' && request.toTag === '' && asker === 'client';
+    if (method === 'ACK' || (from?.transport ?? to.transport) === undefined) {
+      if (isCall && call.state === 'open') transactions.acceptFor(request, answerAgainMs);
+      this.outbox.send(message, to, side);
+      return;
+    }
+    // Whoever uses a connection relies on it: it repeats nothing, and expects no copies.
+    const onCallerLost = (): void => this.#failures.onCallerLost(call);
+    transactions.accept(request, isCall ? onCallerLost : undefined);
+    if (isCall && from?.connection !== undefined && !this.host.isConnected(from)) onCallerLost();
+    transactions.request(message, wayTo(to, request.uri), side, (failure) =>
+      this.#failures.onRequestFailed(call, { ...request, ...message }, side, failure),
+    );
   }
 
   #onResponse(response: SipMessage, from: SipAddress, at: Side | undefined): void {
@@ -273,7 +329,7 @@ export class Dispatcher extends SipProtocol {
     const key = callKey({ id: response.callId, leg: Number(legIn(via) ?? 0) });
     const call = named !== undefined && this.own.has(named) ? this.calls.get(key) : undefined;
     if (call === undefined || attempt === undefined) {
-      this.outbox.onAnswer(response);
+      this.outbox.transactions.onResponse(response);
       if (response.cseq !== lastCseq) this.refusals.drop('stray-response', from, response);
       return;
     }
@@ -287,19 +343,22 @@ export class Dispatcher extends SipProtocol {
       this.refusals.drop('wrong-source', from, response);
       return;
     }
-    this.outbox.onAnswer(response);
+    this.outbox.transactions.onResponse(response);
     const isFirst = isOfFirstRequest(call, response, otherSide(side));
+    const isOnce = from.transport !== undefined;
     const dismiss = (): void => {
+      // A phone that was given up for its lost connection responds over a new one.
+      const client = side === 'client' && from.transport !== undefined ? from : call.client;
       if (isFirst && response.method === 'INVITE')
-        this.outbox.dismiss({ ...call, server: former ?? call.server }, response, branch);
+        this.outbox.dismiss({ ...call, client, server: former ?? call.server }, response, branch);
     };
     if (former !== undefined || (isFirst && call.state === 'refused' && isGivenUp(call))) dismiss();
     else if (isFirst && response.status === 503)
       this.#attempts.retry(call, (hasMoved) => {
         if (hasMoved) dismiss();
-        else this.#respond(this.calls.get(key) ?? call, response, side, isFirst);
+        else this.#respond(this.calls.get(key) ?? call, response, side, isOnce);
       });
-    else this.#respond(call, response, side, isFirst);
+    else this.#respond(call, response, side, isOnce);
   }
 
   /** Another server than the one that has settled the call. During a takeover, each dispatcher may have chosen one. */
@@ -309,9 +368,14 @@ export class Dispatcher extends SipProtocol {
     return this.host.knownServers().find((server) => server.host === host);
   }
 
-  /** RFC 3261 section 16.7. @param side that it comes from */
-  #respond(call: Call, response: SipMessage, side: Side, isFirst: boolean): void {
+  /**
+   * RFC 3261 section 16.7.
+   * @param side that it comes from
+   * @param isOnce whether its sender will not send it again
+   */
+  #respond(call: Call, response: SipMessage, side: Side, isOnce: boolean): void {
     const asker = otherSide(side);
+    const isFirst = isOfFirstRequest(call, response, asker);
     const headers = withTopVia(response.headers, undefined);
     const to = viaAddress({ headers });
     if (to === undefined && response.method === 'CANCEL') return; // our own
@@ -329,16 +393,19 @@ export class Dispatcher extends SipProtocol {
     }
     if (isFirst && response.status === 100) this.#attempts.onTrying(call);
     else if (isFirst) this.#attempts.end(call);
-    const body = this.#pass(call, response, asker, asker);
-    // The connection that the request came over may have been replaced since.
-    const isReplaced =
-      asker === 'client' &&
-      to.transport !== undefined &&
-      to.host === call.client.host &&
-      !this.host.isConnected(to);
+    const isRefusal = isFirst && isLiveCall(call) && (response.status ?? 0) >= 300;
+    const awaitsAck = isRefusal && isOnce && to.transport === undefined;
+    const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
+    const body = this.#pass(known, response, asker, asker);
     if (body === undefined)
       this.refusals.drop('no-port', call[side], response); // it will be sent again
-    else this.outbox.send({ start: response.start, headers, body }, isReplaced ? call.client : to, asker);
+    else
+      this.outbox.transactions.respond(
+        { start: response.start, headers, body },
+        this.outbox.wayBack(to, call, asker),
+        asker,
+        isOnce ? 'repeat' : undefined,
+      );
   }
 
   /**
@@ -366,4 +433,19 @@ export class Dispatcher extends SipProtocol {
 /** Whether the dispatcher itself has ended a call, and told both sides. */
 function isGivenUp({ endReason, endedAtMs }: Call): boolean {
   return endReason === 'server-lost' || endReason === 'no-answer' || endedAtMs !== undefined;
+}
+
+/** Where the responses and further requests for the sender of a request go. */
+function senderAddress(request: SipMessage): SipAddress | undefined {
+  const from = viaAddress(request);
+  // It has asked to be reached only over its flow (RFC 5626 sections 4.2 and 4.3).
+  const isOutbound =
+    from?.listeningPort !== undefined && /;(?:ob|reg-id)\b/i.test(headerOf(request, 'Contact'));
+  return isOutbound && valuesOf(request, 'Via').length === 1 ? withoutListener(from) : from;
+}
+
+/** Whether a first request has had its effect, so that a receiver who has forgotten it would ring, or deliver it, again. */
+function isDone(call: Call, method: string): boolean {
+  const isChallenge = call.status === 401 || call.status === 407;
+  return (method === 'INVITE' || method === 'MESSAGE') && isOver(call) && !isChallenge;
 }

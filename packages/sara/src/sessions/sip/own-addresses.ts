@@ -5,6 +5,7 @@ import type { Call, Side } from '../call.ts';
 import { hostFor } from '../protocol.ts';
 import type { DispatcherOptions } from '../protocol.ts';
 import type { HeaderField } from '../text-message.ts';
+import { withoutListener } from './flows.ts';
 import {
   fitsRequestLine,
   parameterReader,
@@ -22,6 +23,9 @@ export const legIn = parameterReader('leg');
 /** In our Via: the request went to the client. */
 export const outwardIn = parameterReader('out');
 const looseIn = parameterReader('lr');
+/** In our Path: the identity of the phone's connection, and whether the phone also accepts new ones. */
+const connectionIn = parameterReader('flow');
+const listensIn = parameterReader('listens');
 
 /** A request without the routes that led to the dispatcher, and what they said. */
 export interface Routed {
@@ -83,13 +87,17 @@ export class OwnAddresses {
   }
 
   /**
-   * Has calls for a phone come through us (RFC 3327). Its user part says the way to the phone, so that it works at a dispatcher
-   * that has never heard of it. It needs no signature, since only servers may use it, and they may call anybody.
+   * Has calls for a phone come through us (RFC 3327). It says the way to the phone, so that it works at a dispatcher that has never
+   * heard of it. It needs no signature, since only servers may use it, and they may call anybody. Release 0.2 reads only its user part.
    */
-  path({ client, server }: Call): HeaderField {
-    const { host, port, transport = 'udp', listeningPort = port } = client;
-    const flow = [transport, host.replaceAll(':', '_'), port, listeningPort].join('-');
-    return ['Path', `<sip:${flow}@${this.#place('server', server)};lr>`];
+  path({ client, server, isFlow }: Call): HeaderField {
+    const { host, port, transport = 'udp', listeningPort, connection } = client;
+    const user = [transport, host.replaceAll(':', '_'), port, listeningPort ?? port].join('-');
+    // Only the first hop may promise to use the phone's flow (RFC 5626 section 5.1).
+    const outbound = isFlow === true ? ';ob' : '';
+    const flow = connection === undefined ? '' : `;flow${connection && `=${connection}`}`;
+    const listens = flow !== '' && listeningPort !== undefined ? ';listens' : '';
+    return ['Path', `<sip:${user}@${this.#place('server', server)};lr${outbound}${flow}${listens}>`];
   }
 
   /** RFC 3261 section 16.4. */
@@ -109,7 +117,7 @@ export class OwnAddresses {
       const route = parseUri(uriOf(routes[0]));
       if (route === undefined || !this.isNamedBy(route)) break;
       leg ??= Number(legIn(route.parameters) ?? 0);
-      flow ??= flowIn(route.user);
+      flow ??= flowIn(route);
       routes.shift();
     }
     if (leg === undefined || !fitsRequestLine(uri)) return { request, leg: 0, flow };
@@ -136,12 +144,16 @@ function legParameter({ leg = 0 }: Call): string {
   return leg === 0 ? '' : `;leg=${leg}`;
 }
 
-function flowIn(user: string): SipAddress | undefined {
+function flowIn({ user, parameters }: SipUri): SipAddress | undefined {
   const parts = /^(udp|tcp|tls)-([\da-f._]+)-(\d+)-(\d+)$/.exec(user);
   if (parts === null) return undefined;
   const transport = transportNamed(parts[1]);
   const host = parts[2]?.replaceAll('_', ':') ?? '';
   const [port, listeningPort] = [Number(parts[3]), Number(parts[4])];
   if (!isPort(port) || !isPort(listeningPort)) return undefined;
-  return transport === undefined ? { host, port } : { host, port, transport, listeningPort };
+  if (transport === undefined) return { host, port };
+  const connection = connectionIn(parameters);
+  if (connection === undefined) return { host, port, transport, listeningPort };
+  const flow = { host, port, transport, listeningPort, connection };
+  return listensIn(parameters) === undefined ? withoutListener(flow) : flow;
 }

@@ -16,6 +16,23 @@ export const lastCseq = 2_000_000_000;
 /** In responses that the dispatcher makes up. */
 export const ownTag = 'sara';
 
+/** Says that the pool has no room. Only this 503 asks its receiver to stay away for a while, with all its requests. */
+export const unavailable = '503 Service Unavailable';
+const reasonPhrases: Readonly<Record<number, string>> = {
+  408: 'Request Timeout',
+  430: 'Flow Failed',
+  480: 'Temporarily Unavailable',
+  486: 'Busy Here',
+  487: 'Request Terminated',
+  503: 'Connection Failed',
+};
+
+/** Code and phrase of a call's final response, of which only the code is kept. */
+export function statusLine({ status = 500, endReason }: Pick<Call, 'status' | 'endReason'>): string {
+  if (endReason === 'server-lost') return unavailable;
+  return `${status} ${reasonPhrases[status] ?? (status < 300 ? 'OK' : 'Refused')}`;
+}
+
 /** A response of the dispatcher itself. */
 export function answerTo(request: Pick<TextMessage, 'headers'>, status: string): TextMessage {
   const called = headerOf(request, 'To');
@@ -23,7 +40,7 @@ export function answerTo(request: Pick<TextMessage, 'headers'>, status: string):
     ...headersOf(request, ['Via', 'From', 'Call-ID', 'CSeq']),
     ['To', tagOf(called) === '' ? `${called};tag=${ownTag}` : called],
   ];
-  if (status.startsWith('503')) headers.push(['Retry-After', '5']);
+  if (status === unavailable) headers.push(['Retry-After', '5']);
   if (status.startsWith('420')) headers.push(['Unsupported', valuesOf(request, 'Proxy-Require').join(', ')]);
   return { start: `SIP/2.0 ${status}`, headers, body: '' };
 }

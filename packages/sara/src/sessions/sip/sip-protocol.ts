@@ -1,27 +1,28 @@
 import type { RefusalReason } from '../../admission/admission-control.ts';
 import type { DropReason } from '../../admission/refusals.ts';
 import type { SipAddress } from '../address.ts';
-import { callKey, callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
+import { callKey, callerOf, isLiveCall, otherSide } from '../call.ts';
 import type { Call, EndReason, Side, SipServer } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
 import { Protocol } from '../protocol.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
 import { inSlices } from '../slices.ts';
-import { afterBye, afterRequest, afterResponse, firstRequestOf } from './call-state.ts';
+import { withHeader } from '../text-message.ts';
+import { afterLostBye, afterRequest, afterResponse, firstRequestOf } from './call-state.ts';
 import { dialogsOf } from './dialog.ts';
 import { legsBegunBy, newLeg, senderSide } from './legs.ts';
 import type { Sender } from './legs.ts';
 import type { Description } from './offer-answer.ts';
 import { Outbox } from './outbox.ts';
 import { OwnAddresses } from './own-addresses.ts';
+import { unavailable } from './own-messages.ts';
 import { needsKeepAlive, noteRegistration } from './registrations.ts';
 import { affinityTopic, chooseServer } from './server-choice.ts';
 import { userOf, valuesOf } from './sip-fields.ts';
 import { parseSip } from './sip-message.ts';
 import type { SipMessage } from './sip-message.ts';
 import { isOfRegisteredPhone } from './sources.ts';
-import { branchOf } from './via.ts';
 
 /** A call that nobody answers ends after this silence (RFC 3261 section 16.6, timer C). */
 const ringingLimitMs = 180_000;
@@ -31,13 +32,10 @@ const keepAliveIntervalMs = 20_000;
 const keepAlive = Buffer.from('\r\n\r\n');
 /** A standby visits each session this much later than the active dispatcher, so a takeover leaves no keep-alive out. */
 const standbyLagMs = 3_000;
-/** How long a BYE waits for a client that has no connection. */
-const owedByeMs = 3_600_000;
 /** Legs of one Call-ID. More are a loop. */
 const maxLegs = 256;
 /** Sessions of all kinds, with those that have ended a moment ago. More are refused. */
 const maxSessions = 500_000;
-const unavailable = '503 Service Unavailable';
 /** After a 503, the caller would avoid the dispatcher's address, where the successor waits (RFC 3261 section 21.5.4). */
 const interrupted = '480 Temporarily Unavailable';
 
@@ -45,8 +43,6 @@ const interrupted = '480 Temporarily Unavailable';
 export abstract class SipProtocol extends Protocol {
   protected readonly own = new OwnAddresses(this.options);
   protected readonly outbox = new Outbox(this.host, this.own);
-  /** Requests for which a server or an address is being looked for. */
-  readonly #waiting = new Set<string>();
 
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
     super(host, options, events);
@@ -62,6 +58,7 @@ export abstract class SipProtocol extends Protocol {
 
   override onActive(): void {
     super.onActive();
+    this.outbox.transactions.forgetForwarded();
     // The other dispatcher may have had no time to tell both sides.
     inSlices(this.host, this.calls.walkOf('given-up'), (call) => {
       if (call.endReason === 'server-lost') this.outbox.hangUp(call, unavailable);
@@ -109,9 +106,11 @@ export abstract class SipProtocol extends Protocol {
       this.outbox.answer(request, rejections[reason], senderSide(sender));
   }
 
+  /** A client that hears nothing sends its request up to seven times. If each were decided anew, nearly everybody would get in. */
   protected refuse(request: SipMessage, side: Side, reason: RefusalReason): void {
-    if (request.method !== 'OPTIONS') this.refusals.add(request, reason);
-    this.outbox.answer(request, unavailable, side);
+    const isPing = request.method === 'OPTIONS';
+    if (!isPing) this.refusals.counts[reason]++;
+    this.outbox.answer(request, unavailable, side, isPing ? undefined : 'keep');
   }
 
   /** Whether a request may begin a leg. If not, it has been dealt with. */
@@ -122,9 +121,17 @@ export abstract class SipProtocol extends Protocol {
       call.kind === undefined && firstRequestOf(call).cseq > request.cseq;
     if (server === undefined && !this.host.isAllowed(from.host) && !this.own.has(from))
       this.reject(request, sender, 'source-not-allowed');
-    else if (request.method === 'ACK' || request.method === 'CANCEL') {
-      if (!this.#waiting.has(transactionKey(request))) this.reject(request, sender, 'unknown-dialog'); // or else it comes again
-    } else if (server === undefined && legsBegunBy(legs, request, sender).some(isLate))
+    else if (request.method === 'CANCEL' && this.outbox.transactions.isTrying(request)) {
+      // Its INVITE still waits for a server or an address.
+      const invite = {
+        method: 'INVITE',
+        headers: withHeader(request.headers, 'CSeq', `${request.cseq} INVITE`),
+      };
+      this.outbox.answer(request, '200 OK', senderSide(sender), 'keep');
+      this.outbox.answer(invite, '487 Request Terminated', senderSide(sender), 'keep');
+    } else if (request.method === 'ACK' || request.method === 'CANCEL')
+      this.reject(request, sender, 'unknown-dialog');
+    else if (server === undefined && legsBegunBy(legs, request, sender).some(isLate))
       this.refusals.drop('late-copy', from, request);
     else if (
       server === undefined &&
@@ -133,7 +140,6 @@ export abstract class SipProtocol extends Protocol {
     )
       this.reject(request, sender, 'source-limit');
     else if (legs.length >= maxLegs) this.reject(request, sender, 'loop');
-    else if (this.refusals.has(request)) this.outbox.answer(request, unavailable, senderSide(sender));
     else if (this.calls.size >= maxSessions) this.refuse(request, senderSide(sender), 'overload');
     else return true;
     return false;
@@ -145,12 +151,9 @@ export abstract class SipProtocol extends Protocol {
     ask: (onFound: (found: T) => void) => void,
     go: (found: T) => void,
   ): void {
-    const key = transactionKey(request);
-    if (this.#waiting.has(key)) return; // sent again
-    this.#waiting.add(key);
+    const goOn = this.outbox.transactions.suspend(request);
     ask((found) => {
-      this.#waiting.delete(key);
-      if (this.host.isActive()) go(found); // or else it comes again, and another dispatcher answers
+      if (goOn() && this.host.isActive()) go(found); // or else it comes again, and another dispatcher answers
     });
   }
 
@@ -243,11 +246,9 @@ export abstract class SipProtocol extends Protocol {
       closing !== undefined &&
       dialog !== undefined &&
       nowMs - Math.max(closing.atMs, mediaAtMs[closing.side]) > retransmissionMs
-    ) {
-      const after = afterBye(call, dialog, closing.side);
-      const isByeOwed = isOver(after) && closing.side === 'server' && call.client.transport !== undefined;
-      this.calls.put(isByeOwed ? { ...after, isByeOwed, keptMs: owedByeMs } : after);
-    } else if (call.state === 'open') {
+    )
+      this.calls.put(afterLostBye(call, dialog, closing.side));
+    else if (call.state === 'open') {
       if (silenceMs > ringingLimitMs) this.#hangUp(call, 'no-answer', '408 Request Timeout');
     } else if (silenceMs > (this.options.silentCallMs ?? 3_600_000))
       this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
@@ -263,7 +264,3 @@ const rejections = {
   loop: '483 Too Many Hops',
   'source-limit': unavailable,
 } satisfies Partial<Record<DropReason, string>>;
-
-function transactionKey(request: SipMessage): string {
-  return `${request.callId} ${request.cseq} ${branchOf(request)}`;
-}

@@ -2,14 +2,17 @@ import { isNumeric, isPort } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import type { HeaderField, TextMessage } from '../text-message.ts';
+import { anyConnection } from './flows.ts';
 import { parameterReader, splitValues, transportNamed, uriAddress } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
 const viaPattern =
   /^SIP\s*\/\s*2\.0\s*\/\s*(UDP|TCP|TLS)\s+(?:\[([^\]]+)\]|([^\s:;]+))(?:\s*:\s*(\d{1,5}))?/i;
 const branchIn = parameterReader('branch');
-const receivedIn = parameterReader('received');
+export const receivedIn = parameterReader('received');
 const rportIn = parameterReader('rport');
+/** In the Via of a request that came over a connection: its transport, whatever the Via says, and its identity. */
+const flowIn = parameterReader('sara-flow');
 
 export function topVia(message: Pick<TextMessage, 'headers'>): string {
   return splitValues(headerOf(message, 'Via'))[0] ?? '';
@@ -41,11 +44,21 @@ export function sentBy(via: string): SipAddress | undefined {
  */
 export function withSource(headers: readonly HeaderField[], from: SipAddress): readonly HeaderField[] {
   const via = topVia({ headers });
-  const host = sentBy(via)?.host ?? '';
-  const isSymmetric =
-    from.transport !== undefined || rportIn(via) !== undefined || (host !== from.host && isNumeric(host));
-  const plain = via.replaceAll(/("(?:[^"\\]|\\.)*"?)|;\s*(?:received|rport)\s*(?:=[^;]*|(?=;)|$)/gi, '$1');
-  return withTopVia(headers, `${plain};received=${from.host}${isSymmetric ? `;rport=${from.port}` : ''}`);
+  const named = sentBy(via);
+  const { host, port, transport, connection } = from;
+  const isSymmetric = transport !== undefined || rportIn(via) !== undefined || isBehindNat(named, host);
+  const plain = via.replaceAll(
+    /("(?:[^"\\]|\\.)*"?)|;\s*(?:received|rport|sara-flow)\s*(?:=[^;]*|(?=;)|$)/gi,
+    '$1',
+  );
+  const needsFlow = transport !== undefined && (connection !== undefined || transport !== named?.transport);
+  const flow = needsFlow ? `;sara-flow=${transport}${connection ?? anyConnection}` : '';
+  return withTopVia(headers, `${plain};received=${host}${isSymmetric ? `;rport=${port}` : ''}${flow}`);
+}
+
+/** A response without the note about the connection, which only the dispatcher needs. */
+export function withoutFlow({ start, headers, body }: TextMessage): TextMessage {
+  return { start, headers: withTopVia(headers, topVia({ headers }).replace(/;sara-flow=\w*/, '')), body };
 }
 
 /** Where the topmost Via wants a response to go (RFC 3261 section 18.2.2). */
@@ -53,11 +66,22 @@ export function viaAddress(message: Pick<TextMessage, 'headers'>): SipAddress | 
   const via = topVia(message);
   const named = sentBy(via);
   if (named === undefined) return undefined;
-  const { transport, port: listeningPort } = named;
+  const { port: listeningPort } = named;
   const host = receivedIn(via) ?? named.host;
   const port = Number(rportIn(via)) || listeningPort;
   if (!isPort(port) || !isPort(listeningPort) || !Number.isInteger(port)) return undefined;
-  return transport === undefined ? { host, port } : { host, port, transport, listeningPort };
+  const flow = via.includes('sara-flow') ? flowIn(via) : undefined;
+  const transport = flow === undefined ? named.transport : transportNamed(flow.slice(0, 3));
+  if (transport === undefined) return { host, port };
+  const connection = flow?.slice(3);
+  // The port in the Via is not at this host then, or not for this transport, as behind a TLS terminator.
+  if (isBehindNat(named, host) || transport !== named.transport)
+    return { host, port, transport, connection: connection ?? anyConnection };
+  return { host, port, transport, listeningPort, ...(connection !== undefined && { connection }) };
+}
+
+function isBehindNat(named: SipAddress | undefined, sourceHost: string): boolean {
+  return named !== undefined && named.host !== sourceHost && isNumeric(named.host);
 }
 
 /**

@@ -1,0 +1,158 @@
+import type { SipAddress } from '../address.ts';
+import { callKey, callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../call.ts';
+import type { Call, Side } from '../call.ts';
+import { retransmissionMs } from '../call-table.ts';
+import type { Protocol } from '../protocol.ts';
+import { headerOf, withHeader } from '../text-message.ts';
+import type { Attempts } from './attempts.ts';
+import { afterLostBye, isOfFirstRequest } from './call-state.ts';
+import { dialogFor, dialogsOf, mediaDialog } from './dialog.ts';
+import { isSameFlow, wayTo } from './flows.ts';
+import type { Outbox } from './outbox.ts';
+import { answerTo, statusLine } from './own-messages.ts';
+import { returnTopic } from './registrations.ts';
+import { uriOf } from './sip-fields.ts';
+import type { SipMessage } from './sip-message.ts';
+import type { Failure } from './transactions.ts';
+
+/** A caller whose connection has ended has this long to get a new one. Then the callee stops ringing. */
+const reconnectMs = 3_000;
+
+/** What follows when a request cannot be delivered, or a client's connection ends (RFC 3261 section 16.9, RFC 5626 section 5.3). */
+export class Failures {
+  readonly #protocol: Protocol;
+  readonly #outbox: Outbox;
+  readonly #attempts: Attempts;
+  readonly #respond: (call: Call, response: SipMessage, side: Side) => void;
+
+  /** @param respond passes a response on as if it came from that side */
+  constructor(
+    protocol: Protocol,
+    outbox: Outbox,
+    attempts: Attempts,
+    respond: (call: Call, response: SipMessage, side: Side) => void,
+  ) {
+    this.#protocol = protocol;
+    this.#outbox = outbox;
+    this.#attempts = attempts;
+    this.#respond = respond;
+  }
+
+  /** A forwarded request will get no response from a side. @param sent its call at the time */
+  onRequestFailed(sent: Call, request: SipMessage, side: Side, failure: Failure): void {
+    const call = this.#now(sent);
+    const { method } = request;
+    // The sender's own timer F has fired, too (RFC 4320 section 4.2).
+    if (call === undefined || (failure === 'timeout' && method !== 'INVITE')) return;
+    if (call.tried?.length !== sent.tried?.length) return; // another server has it by now
+    const status = statusFor(call, side, failure);
+    if (failure !== 'timeout') this.#protocol.refusals.drop('no-flow', call[side], request);
+    const isFirst = isOfFirstRequest(call, request, otherSide(side));
+    const fail = (known: Call): void => {
+      if (isFirst && method === 'INVITE') this.#giveUp(known, status, failure !== 'unreachable');
+      else this.#answer(known, request, side, status, failure);
+    };
+    // A MESSAGE that may have arrived must not be delivered again.
+    const mayRepeat = failure === 'unreachable' || method === 'INVITE' || method === 'REGISTER';
+    if (!isFirst || !mayRepeat) fail(call);
+    else
+      this.#attempts.retry(call, (hasMoved) => {
+        if (!hasMoved) fail(this.#now(call) ?? call);
+      });
+  }
+
+  /** The connection of a client that calls has ended. It may listen for a new one, or open one and register. */
+  onCallerLost(lost: Call): void {
+    const { host } = this.#protocol;
+    const call = this.#now(lost);
+    if (call?.state !== 'open') return;
+    host.flowTo(clientOf(call), 'client');
+    host.setTimer(reconnectMs, () => {
+      const later = this.#now(call);
+      if (later?.client.transport === undefined) return;
+      // No transaction knows its new connection, so this is how the end of that one is noticed.
+      if (host.isConnected(clientOf(later))) this.onCallerLost(later);
+      else this.#giveUp(later, 503, true);
+    });
+  }
+
+  /** The connection of a call's client has ended with the other dispatcher. */
+  onTakeover(call: Call): void {
+    if (call.state !== 'open' || call.client.transport === undefined) return;
+    if (callerOf(call) === 'client') this.onCallerLost(call);
+    else {
+      const invite = { headers: withHeader(call.request, 'Via', this.#outbox.firstVia(call)[1]) };
+      this.#outbox.transactions.resume(invite, clientOf(call), 'client', (failure) => {
+        const later = this.#now(call);
+        if (later !== undefined) this.#giveUp(later, statusFor(later, 'client', failure), false);
+      });
+    }
+  }
+
+  /** A client whose connection has ended, maybe with another dispatcher, registers over a new one, and gets the messages of its calls there. */
+  onReconnected(register: SipMessage, client: SipAddress): void {
+    const { calls, host } = this.#protocol;
+    const contact = uriOf(headerOf(register, 'Contact'));
+    for (const call of calls.about(returnTopic(client, contact))) {
+      const isOwed = call.isByeOwed === true || isGivenUp(call);
+      if (isSameFlow(call.client, client) || (isOver(call) && !isOwed)) continue;
+      // Its Contact may name the port of the new connection. But of two phones of one user, each keeps its calls.
+      if (contactOf(call) !== contact && host.isConnected(call.client)) continue;
+      const moved = { ...call, client };
+      const dialog = mediaDialog(call) ?? dialogsOf(call).at(-1);
+      calls.put(call.isByeOwed === true ? { ...moved, isByeOwed: false, keptMs: retransmissionMs } : moved);
+      if (call.isByeOwed === true && dialog !== undefined) this.#outbox.sendBye(moved, dialog, 'client');
+      else if (isOwed) this.#outbox.hangUp(moved, statusLine(call), ['client']);
+    }
+  }
+
+  /** The call as it is now, unless it is gone, or another dispatcher looks after it. */
+  #now(call: Call): Call | undefined {
+    const { calls, host } = this.#protocol;
+    const now = host.isActive() ? calls.get(callKey(call)) : undefined;
+    // A new try of the caller takes the place of a refused one.
+    return now !== undefined && cseqOf(now) === cseqOf(call) ? now : undefined;
+  }
+
+  /** Ends a call that rings. @param mayRing whether its callee may have got the INVITE */
+  #giveUp(call: Call, status: number, mayRing: boolean): void {
+    if (call.state !== 'open') return;
+    const refused: Call = { ...call, state: 'refused', status, endReason: 'no-answer' };
+    this.#attempts.end(call);
+    this.#protocol.calls.put(refused);
+    this.#outbox.hangUp(call, statusLine(refused), mayRing ? undefined : [callerOf(call)]);
+  }
+
+  #answer(call: Call, request: SipMessage, side: Side, status: number, failure: Failure): void {
+    const answer = answerTo(request, statusLine({ status }));
+    this.#respond(call, { ...request, ...answer, status, uri: '' }, side);
+    const asker = otherSide(side);
+    const dialog = request.method === 'BYE' && isLiveCall(call) ? dialogFor(call, request, asker) : undefined;
+    if (dialog === undefined) return;
+    // Who has said BYE does not say it again, whatever the answer is.
+    this.#protocol.calls.put(afterLostBye(call, dialog, asker));
+    if (failure === 'broken') this.#outbox.sendBye(call, dialog, side);
+  }
+}
+
+function statusFor({ isFlow }: Call, side: Side, failure: Failure): number {
+  if (failure === 'timeout') return 408;
+  return side === 'client' && isFlow === true ? 430 : 503;
+}
+
+function cseqOf({ request }: Call): string {
+  return headerOf({ headers: request }, 'CSeq');
+}
+
+/** The Contact of a call's client. */
+function contactOf(call: Call): string {
+  const dialog = mediaDialog(call) ?? dialogsOf(call).at(-1);
+  if (dialog !== undefined) return dialog.client.uri;
+  return callerOf(call) === 'client'
+    ? uriOf(headerOf({ headers: call.request }, 'Contact'))
+    : (call.uri ?? '');
+}
+
+function clientOf(call: Call): SipAddress {
+  return wayTo(call.client, contactOf(call));
+}
