@@ -1,5 +1,5 @@
 import { reportUserStatus } from '@rserpool/operations';
-import { runJobs, runPpid } from '@rserpool/run';
+import { runJobs, runPpid, splitCommandLine } from '@rserpool/run';
 import type { Log } from 'rserpool';
 import { ExitCode } from '../exit-code.ts';
 import { RunTerminal } from '../output/run-progress.ts';
@@ -8,7 +8,8 @@ import { compatibleValues } from '../run/compatibility.ts';
 import { withParallelAliases } from '../run/parallel-aliases.ts';
 import { withParallelRefusals } from '../run/parallel-refusals.ts';
 import { checkOptions, commandLineOf, runOptionsOf } from '../run/run-options.ts';
-import { runSettings } from '../run/run-settings.ts';
+import { runSettings, type RunValues } from '../run/run-settings.ts';
+import { wrongOption } from '../settings/option-file.ts';
 
 const command = defineCommand({
   name: 'run',
@@ -24,6 +25,7 @@ const command = defineCommand({
   logLevel: 'warn',
   runsProgram: true,
   examples: [
+    [`run -S node1,node2 'sleep {}; hostname' ::: 3 1 2`, 'run three jobs on two hosts, through ssh'],
     [`run 'sleep {}; echo {}' ::: 3 1 2`, 'run three jobs where there is room'],
     [`run --here gzip ::: *.log`, 'work on files that all machines share, with your environment'],
     [
@@ -51,6 +53,7 @@ const command = defineCommand({
   async run({ output, log, interruption }, given, words) {
     const values = compatibleValues(given);
     checkOptions(values, words);
+    checkStandardInput(values, words);
     const options = runOptionsOf(values);
     const terminal = new RunTerminal(values);
     const logAbove: Log = (...entry) => {
@@ -84,6 +87,15 @@ const command = defineCommand({
     }
   },
 });
+
+/** Logins would leave nothing of it for the values, and the run would succeed without a job. */
+function checkStandardInput(values: RunValues, words: readonly string[]): void {
+  const { sshlogin, sshloginfile, argFile, onAll } = values;
+  if (![...sshlogin.flatMap((list) => list.split(',')), ...sshloginfile].includes('-')) return;
+  const hasValues = onAll || splitCommandLine(words).sources.length + argFile.length > 0;
+  if (!hasValues || argFile.includes('-') || / ::::\+?( [^:]\S*)* - /.test(` ${words.join(' ')} `))
+    throw wrongOption('--sshloginfile', 'standard input cannot have both the logins and the values');
+}
 
 /** `rserpool run`: GNU parallel over the machines of a pool. */
 export const runCommand: CommandMaker = (finish) =>

@@ -36,6 +36,8 @@ const aliases: Readonly<Record<string, readonly string[]>> = {
   '--spreadstdin': ['pipe'],
   '--cleanup': [],
   '--compress': [],
+  '-M, --controlmaster': [],
+  '--filter-hosts': [],
   '--group': [],
   '--gnu': [],
   '--no-notice': [],

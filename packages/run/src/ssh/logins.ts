@@ -89,6 +89,8 @@ function parse(text: string, where: string): Login {
     : (/^(?:\[([\da-f:.]+:[\da-f:.]+)\]|(\w[\w.-]*))(?::(\w+))?$/i.exec(place) ?? []);
   if (plain === undefined || !/^\w[\w.@+-]*$/.test(user ?? 'none'))
     throw wrong(`expected a login such as host, user@host:22, 4/host, 'ssh -p 22 host' or :, ${got}`);
+  // Some lists of hosts have their slots in a second column. To ssh, a number is an address.
+  if (/^\d+$/.test(plain)) throw wrong(`the host comes last, and CPUs first, as in 4/host; ${got}`);
   return {
     ...login,
     name: command === undefined ? target : `${command} ${target}`,
