@@ -11,10 +11,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
+import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { missingSshd, Sshd } from '@rserpool/testkit/sshd';
 import { parseReport } from './surface/report.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -280,3 +283,50 @@ test('a custom policy is compared with least used, and the same file then select
   ]);
   expect(jobs.output.match(/"elementIds":\[\d+\]/g), jobs.output).toEqual(Array(3).fill('"elementIds":[3]'));
 });
+
+test.skipIf(lacks(whyNoNetworks(), missingSshd(), missingProgram('povray', 'nft')))(
+  'one command renders a film on two hosts that admit only SSH, while one of them is killed',
+  { timeout: 180_000 },
+  async () => {
+    const lan = new Lan();
+    onTestFinished(() => lan.close());
+    const film = join(project, 'film');
+    cpSync(join(root, 'examples/05-run/scene.pov'), join(film, 'scene.pov'));
+    const onlySsh = 'type filter hook input priority 0; policy drop; tcp dport 22 accept;';
+    const startHost = async (name: string, number: number, PATH: string): Promise<Sshd> => {
+      const machine = lan.machine(number);
+      machine.exec('nft', `table inet wall { chain input { ${onlySsh} }; }`);
+      const sshd = await Sshd.start({ name, machine, variables: { PATH } });
+      onTestFinished(() => sshd.stop());
+      writeFileSync(join(film, 'ssh_config'), readFileSync(sshd.configFile), { flag: 'a' });
+      return sshd;
+    };
+    // The doomed host leaves half a picture, and says so. The other waits for that, so that it cannot do all alone.
+    const usual = `${dirname(process.execPath)}:/usr/bin:/bin`;
+    const withPovray = (name: string, script: string): string => {
+      mkdirSync(join(film, name));
+      writeFileSync(join(film, name, 'povray'), `#!/bin/sh\nPATH=${usual}\n${script}\n`, { mode: 0o755 });
+      return `${join(film, name)}:${usual}`;
+    };
+    const half = `povray "$@"; truncate -s 99 frame*.png; touch ${film}/half; sleep 600`;
+    const patient = `until [ -e ${film}/half ]; do sleep 0.1; done; exec povray "$@"`;
+    const doomed = await startHost('doomed', 2, withPovray('doomed', half));
+    await startHost('sound', 3, withPovray('sound', patient));
+    const laptop = lan.machine(1);
+    const client = new CliProcess(
+      [
+        ...['run', '--ssh', 'ssh -F ssh_config', '-S', '2/doomed,2/sound', '--basefile', 'scene.pov'],
+        ...['--return', 'frame{}.png', 'povray +Iscene.pov +Oframe.png +W32 +H20 -D +KFI1 +KFF4 +SF{} +EF{}'],
+        ...[':::', '1', '2', '3', '4'],
+      ],
+      { program: join(project, 'node_modules/.bin/rserpool'), within: [...laptop.within, 'env', '-C', film] },
+    );
+    await expect.poll(() => readdirSync(film), { timeout: 120_000 }).toContain('half');
+    await doomed.crash();
+    const { code, stderr } = await client.end();
+    expect(code, stderr).toBe(0);
+    expect(stderr).toContain('lost its machine doomed');
+    for (const frame of [1, 2, 3, 4])
+      expect(readFileSync(join(film, `frame${frame}.png`), 'latin1')).toMatch(/^.PNG.*IEND.{4}$/s);
+  },
+);

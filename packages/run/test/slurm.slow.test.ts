@@ -1,6 +1,11 @@
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { connect } from 'node:tls';
+import { Subprocess } from '@rserpool/transport/subprocess';
+import { preSharedKeyTls } from 'rserpool';
 import { startInSlurm } from '../src/client/slurm.ts';
 import { runJobs } from '../src/run-jobs.ts';
 import { newPool, registrars, useJobPool } from './job-pool.ts';
@@ -8,10 +13,10 @@ import { newPool, registrars, useJobPool } from './job-pool.ts';
 const root = useJobPool();
 
 /** Programs that answer as those of Slurm 22.05 do. @returns how they were called */
-function slurm(squeue: string): (program: string) => readonly string[] {
+function slurm(squeue: string, start = 'sh >/dev/null 2>&1'): (program: string) => readonly string[] {
   const folder = mkdtempSync(join(root, 'slurm-'));
   const programs = {
-    sbatch: 'sh >/dev/null 2>&1; echo "$(grep -c . "$0.calls");north"',
+    sbatch: `${start}; echo "$(grep -c . "$0.calls");north"`,
     squeue,
     scancel: '',
   };
@@ -56,4 +61,62 @@ test('machines that never work are requested three times, and the run ends with 
   );
   await expect(running).rejects.toThrow(/no more are requested.*no node here \[\]/s);
   expect(calls('scancel')).toEqual(['--clusters=north --quiet 1 2 3']);
+});
+
+const worker = fileURLToPath(new URL('../../cli/dist/bundle/job-worker.cjs', import.meta.url));
+const ownMachines = { elements: 50, options: '', worker, listen: { host: '127.0.0.1', port: 0 } };
+const arrays = (calls: readonly string[]): unknown[] => calls.map((call) => /--array=(\S+)/.exec(call)?.[1]);
+
+test('machines need no registrar, are no more than the jobs, and admit nobody without the key', async () => {
+  const script = join(root, 'batch-script');
+  const calls = slurm('echo 1 1 PENDING PartitionTimeLimit; echo 1 2 PENDING None', `cat >${script}`);
+  const [told, printed] = [[] as string[], [] as string[]];
+  const running = runJobs(
+    { words: ['echo {} $(env | grep -c INVITATION)', ':::', 'a', 'b'] },
+    {
+      slurm: { ...ownMachines, checkIntervalMs: 50 },
+      tell: (text) => told.push(text),
+      write: (_to, data) => Promise.resolve(void printed.push(Buffer.from(data).toString())),
+    },
+  );
+  await expect
+    .poll(() => told, { timeout: 60_000 })
+    .toContainEqual(expect.stringMatching(/job 1: PartitionTimeLimit \(the time of -t/));
+  const port = Number(/"port":(\d+)/.exec(readFileSync(script, 'utf8'))?.[1]);
+  const wrongKey = preSharedKeyTls({ identity: 'worker', key: Buffer.alloc(32), keyOf: () => undefined });
+  for (const options of [wrongKey.client, { rejectUnauthorized: false }])
+    await expect(once(connect({ ...options, host: '127.0.0.1', port }), 'secureConnect')).rejects.toThrow();
+  const node = new Subprocess(['sh', script]);
+  expect(await running).toMatchObject({ succeeded: 2 });
+  expect(printed.join('')).toBe('a 0\nb 0\n');
+  expect(arrays(calls('sbatch'))).toEqual(['1-2']);
+  expect((await node.ended).code).toBe(0); // without scancel
+});
+
+test('machines are asked for as jobs come, and withdrawn if none would wait for them', async () => {
+  const calls = slurm(
+    'echo 1 1 RUNNING None; echo 2 1 PENDING Priority; echo 2 2 PENDING Priority',
+    'cat >/dev/null',
+  );
+  let jobs = { running: 0, waiting: 0 };
+  const options = { elements: 3, options: '', command: ['true'], isBusy: () => false, jobs: () => jobs };
+  onTestFinished(startInSlurm({ ...options, checkIntervalMs: 1_200 }));
+  const asked = () => expect.poll(() => arrays(calls('sbatch')), { timeout: 60_000 });
+  expect(calls('sbatch')).toEqual([]);
+  jobs = { running: 0, waiting: 1 };
+  await asked().toEqual(['1-1']);
+  jobs = { running: 1, waiting: 9 };
+  await asked().toEqual(['1-1', '1-2']);
+  jobs = { running: 9, waiting: 1 };
+  await expect
+    .poll(() => calls('scancel')[0], { timeout: 60_000 })
+    .toBe('--clusters=north --quiet --state=PENDING 2_2');
+});
+
+test.each(['-N 2', '-p short -N2', '--nodes=1-4'])('%s is refused', (options) => {
+  const calls = slurm('');
+  expect(() => startInSlurm({ elements: 1, options, command: ['true'], isBusy: () => true })).toThrow(
+    /each machine is one node/,
+  );
+  expect(calls('sbatch')).toEqual([]);
 });

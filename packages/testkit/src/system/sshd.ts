@@ -19,6 +19,8 @@ export interface SshdOptions {
   readonly name?: string;
   /** A machine of a `Lan`. Default: this one, at 127.0.0.1. */
   readonly machine?: { readonly address: string; readonly within: readonly string[] };
+  /** Without `machine`: a command that runs the server. */
+  readonly within?: readonly string[];
   /** Of each login, beside HOME, TMPDIR, and a PATH that has this Node. */
   readonly variables?: Readonly<Record<string, string>>;
   /** Further lines of sshd_config. */
@@ -38,10 +40,13 @@ export class Sshd {
   readonly #within: readonly string[];
   #server: Subprocess | undefined;
 
-  private constructor({ name = 'far', machine, variables, settings = [] }: SshdOptions, port: number) {
+  private constructor(
+    { name = 'far', machine, within = [], variables, settings = [] }: SshdOptions,
+    port: number,
+  ) {
     this.name = name;
     this.port = port;
-    this.#within = machine?.within ?? [];
+    this.#within = machine?.within ?? within;
     const address = machine?.address ?? '127.0.0.1';
     const file = (base: string): string => join(this.#folder, base);
     for (const folder of [this.home, this.temporary]) mkdirSync(folder);
@@ -91,6 +96,10 @@ export class Sshd {
     return `ssh -F ${this.configFile} ${this.name}`;
   }
 
+  get pid(): number {
+    return this.#server?.pid ?? 0;
+  }
+
   /** The processes of its logins, also those that have lost their parent. Only on Linux. */
   get processes(): readonly number[] {
     const script = 'grep -slzxF "$0" /proc/[0-9]*/environ | cut -d/ -f3';
@@ -105,17 +114,24 @@ export class Sshd {
     await this.#server.stderr.take((line) => line.startsWith('Server listening'));
   }
 
+  /** @returns how many processes there were */
+  signalLogins(signal: NodeJS.Signals): number {
+    const { processes } = this;
+    for (const pid of processes) {
+      try {
+        process.kill(pid, signal);
+      } catch {
+        // it has ended meanwhile
+      }
+    }
+    return processes.length;
+  }
+
   /** Kills the server and the processes of its logins. */
   async crash(): Promise<void> {
     const server = this.#server;
     server?.kill('SIGKILL');
-    for (const pid of this.processes) {
-      try {
-        process.kill(pid, 'SIGKILL');
-      } catch {
-        // it has ended with another one
-      }
-    }
+    this.signalLogins('SIGKILL');
     // Not `ended`, which also waits for connections that a client keeps open.
     while (server?.isRunning === true) await new Promise((resolve) => setTimeout(resolve, 10));
   }
