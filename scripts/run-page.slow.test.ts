@@ -6,6 +6,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { lacks } from '@rserpool/testkit/needs';
+import { missingSshd, Sshd } from '@rserpool/testkit/sshd';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -65,12 +66,13 @@ const results: Readonly<Record<string, (output: string) => void>> = {
   'df -h': (output) => expect(output).toMatch(new RegExp(`^${hostname()}\\t.*%`, 'm')),
 };
 
-/** The inputs of the examples, a script of the reader's own, and a Slurm with two nodes. */
-function prepareFolder(): void {
+/** The inputs of the examples, a script of the reader's own, the reader's ssh, and a Slurm with two nodes. */
+function prepareFolder(sshd: Sshd): void {
   cpSync(join(root, 'examples/05-run'), folder, { recursive: true });
   const program = (name: string, ...lines: string[]): void =>
     writeFileSync(join(folder, name), ['#!/bin/sh', ...lines, ''].join('\n'), { mode: 0o755 });
   program('convert.sh', `tr , '\\t' < $1`);
+  program('ssh', `exec /usr/bin/ssh -F ${sshd.configFile} "$@"`);
   // Slurm runs the script on several nodes, and ends it with SIGTERM.
   program(
     'sbatch',
@@ -85,20 +87,23 @@ function prepareFolder(): void {
   );
 }
 
-describe.skipIf(lacks(hasPlace ? undefined : 'needs Linux, root and iproute2'))(
+describe.skipIf(lacks(hasPlace ? undefined : 'needs Linux, root and iproute2', missingSshd()))(
   'a reader of docs/run.md',
   () => {
     let shell: ChildProcessWithoutNullStreams;
+    let sshd: Sshd;
     let output = '';
 
-    beforeAll(() => {
+    beforeAll(async () => {
       const programs = { povray: 'povray', cwebp: 'webp', ffmpeg: 'ffmpeg' };
       const missing = Object.entries(programs).filter(([name]) => spawnSync('which', [name]).status !== 0);
       if (missing.length > 0)
         throw new Error(`missing: apt-get install ${missing.map(([, name]) => name).join(' ')}`);
       ip('-n', place, 'link', 'set', 'lo', 'up');
       ip('-n', place, 'addr', 'add', '10.0.0.1/32', 'dev', 'lo');
-      prepareFolder();
+      const machine = { address: '10.0.0.1', within: ['ip', 'netns', 'exec', place] };
+      sshd = await Sshd.start({ name: 'node1 node2', machine });
+      prepareFolder(sshd);
       const env = {
         ...process.env,
         HOME: folder,
@@ -111,7 +116,8 @@ describe.skipIf(lacks(hasPlace ? undefined : 'needs Linux, root and iproute2'))(
         stream.on('data', (data) => (output += String(data)));
     });
 
-    afterAll(() => {
+    afterAll(async () => {
+      await sshd.stop();
       for (const pid of ip('netns', 'pids', place).split('\n').filter(Boolean))
         process.kill(Number(pid), 'SIGKILL');
       ip('netns', 'del', place);
