@@ -81,7 +81,7 @@ test('machines need no registrar, are no more than the jobs, and admit nobody wi
   );
   await expect
     .poll(() => told, { timeout: 60_000 })
-    .toContainEqual(expect.stringMatching(/job 1: PartitionTimeLimit \(the time of -t/));
+    .toContainEqual(expect.stringMatching(/^waiting: Slurm .* job 1: PartitionTimeLimit \(the time of -t/));
   const port = Number(/"port":(\d+)/.exec(readFileSync(script, 'utf8'))?.[1]);
   const wrongKey = preSharedKeyTls({ identity: 'worker', key: Buffer.alloc(32), keyOf: () => undefined });
   for (const options of [wrongKey.client, { rejectUnauthorized: false }])

@@ -82,7 +82,7 @@ export class SlotSearch {
       .catch((thrown: unknown) => {
         if (!(thrown instanceof RSerPoolError)) throw thrown;
         if (thrown.code !== ErrorCode.noRegistrar && thrown.code !== ErrorCode.unknownPool) throw thrown;
-        this.#whyNoMachine = thrown.message.replace(/; gave up after .*/, ''); // the run goes on trying
+        this.#whyNoMachine = thrown.message.replace(/^\[unknown-pool\] |; gave up after .*/g, ''); // the run goes on trying
         return [];
       });
     const members = view.map(({ element }) => element);
