@@ -71,3 +71,13 @@ test("servers get the client's address in a header that no client can write or r
   expect(sourcesIn(scene.ask('INFO', within, outside))).toEqual([outside.host]);
   expect(sourcesIn(scene.askBack('INFO', { headers }))).toEqual([]);
 });
+
+test('a server that calls out from a second port counts as a server at the inner address', () => {
+  const from = { ...one, port: 5080 };
+  const invite = request({ method: 'INVITE', from, uri: 'sip:123@192.0.2.1' });
+  const receivers = (sent: readonly Sent[]): readonly string[] => sent.map(({ to }) => to.host);
+  expect(receivers(new Scene().take(invite, from))).toEqual([one.host]);
+  expect(receivers(new Scene({ innerHost: '10.0.0.101' }).take(invite, from, 'server'))).toEqual([
+    '192.0.2.1',
+  ]);
+});

@@ -147,7 +147,8 @@ describe.skipIf(lacks(reason))(
       await active.event('active');
       const other = lan.startDispatcher(rtspPort, second, first);
       await other.event('started');
-      const viewers = await Promise.all([lan.watch('tcp'), lan.watch('udp')]);
+      // In turn: GStreamer's shared pipeline may freeze one of two viewers that start together.
+      const viewers = [await lan.watch('tcp'), await lan.watch('udp')] as const;
       const expectNoPause = async (): Promise<void> => {
         await sleep(settleMs);
         const silences = viewers.map(({ silenceMs }) => silenceMs);

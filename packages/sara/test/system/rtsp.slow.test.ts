@@ -92,11 +92,12 @@ test.skipIf(!canRun)('several viewers watch two real servers, one of which dies'
     await expect.poll(() => viewer.frames, { timeout: 30_000 }).toBeGreaterThan(15);
     return viewer;
   };
+  // In turn: GStreamer's shared pipeline may freeze one of two viewers that start together.
   const viewers = [await watch('udp'), await watch('udp'), await watch('tcp'), await watch('tcp')];
   servers[0]?.kill('SIGKILL');
   await expect.poll(() => viewers.filter(({ hasEnded }) => hasEnded).length, { timeout: 5_000 }).toBe(2);
   const others = viewers.filter(({ hasEnded }) => !hasEnded);
   const seen = others.map(({ frames }) => frames);
-  await Promise.all([watch('udp'), watch('tcp')]); // at the other server
+  for (const transport of ['udp', 'tcp'] as const) await watch(transport); // at the other server
   for (const [index, { frames }] of others.entries()) expect(frames).toBeGreaterThan((seen[index] ?? 0) + 15);
 });

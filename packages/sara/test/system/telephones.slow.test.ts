@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CallDetailRecord } from '@rserpool/sara';
@@ -8,6 +8,8 @@ import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
+import { Baresip, Linphone, patience } from './telephones.ts';
+import type { Telephone } from './telephones.ts';
 
 const page = readFileSync(new URL('../../../../docs/sara.md', import.meta.url), 'utf8');
 const blocks = Array.from(
@@ -17,72 +19,7 @@ const blocks = Array.from(
 const [registrarLine = '', configuration = '', nodeLine = '', dispatcherLines = '', account = ''] = blocks;
 const virtualIp = '10.9.0.100';
 const publicIp = '203.0.113.100';
-const patience = { timeout: 20_000 };
-
-/** A baresip that answers by itself, and says one long tone. */
-class Telephone {
-  log = '';
-  #seen = 0;
-  #capture = '';
-  readonly #machine: Machine;
-
-  constructor(machine: Machine, folder: string, line: string) {
-    this.#machine = machine;
-    const settings = [
-      'module_path /usr/lib/baresip/modules',
-      ...['cons', 'g711', 'ausine', 'aubridge'].map((name) => `module ${name}.so`),
-      'module_tmp account.so',
-      'module_app menu.so',
-      'cons_listen 127.0.0.1:5555',
-      'audio_source ausine,440',
-      'audio_player aubridge,nowhere',
-      'ausrc_srate 48000',
-      'ausrc_channels 2',
-      'call_max_calls 4',
-    ];
-    mkdirSync(folder);
-    writeFileSync(join(folder, 'config'), `${settings.join('\n')}\n`);
-    writeFileSync(join(folder, 'accounts'), `${line};answermode=auto\n`);
-    const start = (...words: readonly string[]) =>
-      machine.start('sh', '-c', 'exec "$@" 2>&1', 'sh', ...words).stdout;
-    start('baresip', '-4', '-s', '-f', folder)?.on('data', (text) => (this.log += String(text)));
-    // 20 ms of G.711 with the headers of RTP and UDP.
-    start('tcpdump', '-lnqtt', '--immediate-mode', '-Q', 'in', '-i', 'eth0', 'udp[4:2] = 180')?.on(
-      'data',
-      (text) => (this.#capture += String(text)),
-    );
-  }
-
-  press(command: string): void {
-    this.#machine.exec('bash', '-c', 'echo "$0" > /dev/udp/127.0.0.1/5555', command);
-  }
-
-  /** Waits until it has logged something since the last time. */
-  async shows(pattern: RegExp): Promise<void> {
-    await expect
-      .poll(() => pattern.test(this.log.slice(this.#seen)), { ...patience, message: String(pattern) })
-      .toBe(true);
-    this.#seen += this.log.slice(this.#seen).search(pattern) + 1;
-  }
-
-  /** Waits for half a second of audio. */
-  async hears(): Promise<void> {
-    const nowMs = Date.now();
-    await expect.poll(() => this.#arrivalsSince(nowMs).length, patience).toBeGreaterThan(25);
-  }
-
-  longestGapMs(sinceMs: number): number {
-    const times = this.#arrivalsSince(sinceMs);
-    return Math.max(...times.map((atMs, index) => atMs - (times[index - 1] ?? sinceMs)));
-  }
-
-  #arrivalsSince(sinceMs: number): readonly number[] {
-    return Array.from(
-      this.#capture.matchAll(/^(\d+\.\d+) IP/gm),
-      ([, seconds]) => 1_000 * Number(seconds),
-    ).filter((atMs) => atMs > sinceMs);
-  }
-}
+const registered = /to \[?LinphoneRegistrationOk/;
 
 /** The machines of the recipe. */
 class Office {
@@ -120,8 +57,7 @@ class Office {
 
   /** Kills the active dispatcher while these listen. @returns starts it again */
   async killDispatcher(...listeners: readonly Telephone[]): Promise<() => Promise<void>> {
-    const log = this.dispatchers[0]?.stdout ?? '';
-    const index = log.lastIndexOf('"active"') > log.lastIndexOf('"standby"') ? 0 : 1;
+    const index = this.#activeIndex;
     await allHear(...listeners);
     const sinceMs = Date.now() - 40;
     this.dispatchers[index]?.kill('SIGKILL');
@@ -132,17 +68,42 @@ class Office {
     return () => this.startDispatcher(index);
   }
 
+  /** Ends the active dispatcher in order, and starts it again. */
+  async restartDispatcher(): Promise<void> {
+    const index = this.#activeIndex;
+    this.dispatchers[index]?.kill('SIGTERM');
+    expect((await this.dispatchers[index]?.end())?.code).toBe(0);
+    await this.startDispatcher(index);
+  }
+
+  /** @returns the file with a new certificate of the virtual IP, and its key */
+  certify(): string {
+    const pem = join(this.folder, 'sara.pem');
+    const request = `req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=${virtualIp} -keyout -`;
+    writeFileSync(pem, execFileSync('openssl', request.split(' '), { stdio: 'pipe' }));
+    return pem;
+  }
+
+  async linphone(name: string, number: number, trusted: string): Promise<Linphone> {
+    const phone = new Linphone(this.#lan.machine(number), join(this.folder, name), name, virtualIp, trusted);
+    onTestFailed(() => console.log(name, phone.log.slice(-20_000)));
+    await phone.shows(registered);
+    return phone;
+  }
+
   /** @param domain the dispatcher, as the phone knows it */
   async phone(
     name: string,
     number: number,
     place: 'near' | 'behind NAT',
     domain = virtualIp,
-  ): Promise<Telephone> {
+  ): Promise<Baresip> {
     const machine = this.#lan.machine(number);
     if (place === 'behind NAT') {
       const router = this.#lan.machine(number + 100);
       router.ip('addr', 'add', `192.168.${number}.1/24`, 'dev', 'eth0');
+      const mediaIp = `10.9.0.${number + 200}`; // a second public address
+      router.ip('addr', 'add', `${mediaIp}/24`, 'dev', 'eth0');
       router.exec(
         'sh',
         '-c',
@@ -154,13 +115,14 @@ class Office {
         `table ip nat {
         chain guard { type filter hook prerouting priority raw; ip saddr 192.168.0.0/16 ip daddr != ${domain.split(';', 1).join()} drop; }
         chain cloud { type nat hook prerouting priority dstnat; ip daddr ${publicIp} dnat to ${virtualIp}; }
-        chain home { type nat hook postrouting priority srcnat; ip saddr 192.168.0.0/16 masquerade random; }
+        chain home { type nat hook postrouting priority srcnat;
+          ip saddr 192.168.0.0/16 udp dport >= 20000 snat to ${mediaIp} random; ip saddr 192.168.0.0/16 masquerade random; }
       }`,
       );
       machine.changeAddress(`192.168.${number}.2`);
       machine.ip('route', 'add', 'default', 'via', `192.168.${number}.1`);
     }
-    const phone = new Telephone(
+    const phone = new Baresip(
       machine,
       join(this.folder, name),
       account.replace(`ann@${virtualIp}`, `${name}@${domain}`),
@@ -173,6 +135,11 @@ class Office {
   get records(): readonly CallDetailRecord[] {
     const lines = readFileSync(join(this.folder, 'records'), 'utf8').split('\n').slice(0, -1);
     return lines.map((line) => JSON.parse(line) as CallDetailRecord);
+  }
+
+  get #activeIndex(): 0 | 1 {
+    const log = this.dispatchers[0]?.stdout ?? '';
+    return log.lastIndexOf('"active"') > log.lastIndexOf('"standby"') ? 0 : 1;
   }
 
   async #startServer(machine: Machine): Promise<void> {
@@ -246,11 +213,8 @@ test.skipIf(isSkipped)(
 
 test.skipIf(isSkipped)('behind 1:1 NAT, with an inner address, TLS, and media in the kernel', async () => {
   const office = new Office();
-  const pem = join(office.folder, 'sara.pem');
-  const request = 'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=sara -keyout -';
-  writeFileSync(pem, execFileSync('openssl', request.split(' '), { stdio: 'pipe' }));
-  const options = `--advertise ${publicIp} --inner-address 10.9.0.101 --inner-interface eth0 --data-plane kernel`;
-  await office.start(...options.split(' '), '--sip-tls-certificate', pem);
+  const options = `--advertise ${publicIp} --inner-address 10.9.0.101 --inner-interface eth0 --data-plane kernel --media-timeout 2`;
+  await office.start(...options.split(' '), '--sip-tls-certificate', office.certify());
   const [ann, ben] = await Promise.all([
     office.phone('ann', 21, 'behind NAT', publicIp),
     office.phone('ben', 22, 'behind NAT', `${publicIp};transport=tls`),
@@ -260,4 +224,41 @@ test.skipIf(isSkipped)('behind 1:1 NAT, with an inner address, TLS, and media in
   ben.press('/hangup');
   await ann.shows(/terminated/);
   await expect.poll(() => office.records.map(({ direction }) => direction), patience).toEqual(['in', 'out']);
+
+  // The dispatcher sees one packet in 5 s, which must not pass for silence.
+  ben.press('/dial ann');
+  await allHear(ann, ben);
+  const blindUntilMs = Date.now() + 8_500;
+  while (Date.now() < blindUntilMs) await allHear(ann, ben);
+  for (const { machine } of [ann, ben]) machine.plug('down');
+  await expect
+    .poll(() => office.records.slice(2).map(({ reason }) => reason), patience)
+    .toEqual(['silence', 'silence']);
 });
+
+test.skipIf(isSkipped || lacks(missingProgram('ffmpeg', 'linphonec')))(
+  'Linphone on TLS registers, is called and calls, also through a restart, until both phones vanish',
+  async () => {
+    const office = new Office();
+    const pem = office.certify();
+    await office.start('--sip-tls-certificate', pem, '--media-timeout', '5');
+    const [ann, lin] = await Promise.all([office.phone('ann', 21, 'near'), office.linphone('lin', 22, pem)]);
+    expect(lin.log).not.toContain('pub-gruu');
+    ann.press('/dial lin');
+    await allHear(ann, lin);
+    await office.restartDispatcher();
+    await lin.shows(registered);
+    await allHear(ann, lin);
+    ann.press('/hangup');
+    await lin.shows(/Call \d+ with .* ended/);
+
+    lin.type(`call sip:ann@${virtualIp}`);
+    await lin.shows(/Media streams established/);
+    await allHear(ann, lin);
+    for (const { machine } of [ann, lin]) machine.plug('down');
+    await expect
+      .poll(() => office.records.map(({ reason }) => reason).sort(), patience)
+      .toEqual(['client-bye', 'server-bye', 'silence', 'silence']);
+    for (const { endedAt } of office.records) expect(Date.parse(endedAt)).toBeLessThan(Date.now() - 5_000);
+  },
+);
