@@ -21,7 +21,7 @@ import * as z from 'zod';
  */
 export const formatVersion = 3;
 
-/** A job ends if its element cannot reach the user for this time, so that a user whose machine is gone keeps no place for ever. */
+/** A job ends if its element and its user cannot reach each other for this time, so that neither waits for ever. */
 export const maxKeepMs = 600_000;
 
 /**
@@ -148,6 +148,8 @@ export const elementMessage = z.discriminatedUnion('type', [
   }),
   /** Answers a claim that has to wait. `ready` follows when it is this user's turn. */
   z.object({ type: z.literal('queued') }),
+  /** The session has no slot any more. The user closes it, so that the element knows that the last result has arrived. */
+  z.object({ type: z.literal('released') }),
   /** For people, about the job that runs. */
   z.object({ type: z.literal('notice'), text: z.string() }),
   /** Instead of `ended`: the machine has failed, not the program. */
@@ -220,11 +222,17 @@ export class Conversation<Control> {
   readonly #schema: z.ZodType<Control>;
   /** Of everything that was sent and received. */
   readonly bytes = { sent: 0, received: 0 };
+  readonly #awaited = new Set<Promise<unknown>>();
 
   constructor(session: Carrier, schema: z.ZodType<Control>) {
     this.#session = session;
     this.#incoming = session[Symbol.asyncIterator]();
     this.#schema = schema;
+  }
+
+  /** What this side has waited for longest: a message, or room for one. */
+  get awaited(): object | undefined {
+    return this.#awaited.values().next().value;
   }
 
   async sendControl(message: object): Promise<void> {
@@ -289,17 +297,24 @@ export class Conversation<Control> {
 
   async #transmit(message: Uint8Array, payloadProtocolId: number): Promise<void> {
     this.bytes.sent += message.length;
+    await this.#await(() => this.#session.send(message, { payloadProtocolId }));
+  }
+
+  async #await<T>(begin: () => Promise<T>): Promise<T> {
+    let step: Promise<T> | undefined;
     try {
-      await this.#session.send(message, { payloadProtocolId });
+      step = begin();
+      this.#awaited.add(step);
+      return await step;
     } catch (cause) {
       throw new ConversationEnd('the session is over', { cause });
+    } finally {
+      if (step !== undefined) this.#awaited.delete(step);
     }
   }
 
   async #next(): Promise<{ readonly kind: keyof typeof kinds | 'rsplib'; readonly data: Uint8Array }> {
-    const next = await this.#incoming.next().catch((cause: unknown) => {
-      throw new ConversationEnd('the session is over', { cause });
-    });
+    const next = await this.#await(() => this.#incoming.next());
     if (next.done === true) throw new ConversationEnd('the session is over');
     const { data, payloadProtocolId } = next.value;
     this.bytes.received += data.length;

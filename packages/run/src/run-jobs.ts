@@ -3,7 +3,6 @@ import { resolve } from 'node:path';
 import { ErrorCode, RSerPoolError } from 'rserpool';
 import type { PoolUser, PoolUserOptions } from 'rserpool';
 import type { CommandLine } from './client/command-line.ts';
-import { defaultKeepMs } from './client/element-session.ts';
 import { readEnvironment } from './client/environment.ts';
 import { Here } from './client/here.ts';
 import { JobPlan } from './client/job-plan.ts';
@@ -15,7 +14,7 @@ import type { RunOptions } from './client/pool-run.ts';
 import { runOnAll } from './client/run-on-all.ts';
 import type { Conventions } from './compatibility/earlier-settings.ts';
 import { meaningOf } from './compatibility/meaning.ts';
-import { timingThatKeeps } from './conversation.ts';
+import { maxKeepMs, timingThatKeeps } from './conversation.ts';
 import { scriptingPool } from './element/serve-scripting.ts';
 import { wrongInput } from './errors.ts';
 import { settingDigests, settingsLeftBehind } from './jobs/caller-settings.ts';
@@ -101,13 +100,13 @@ export async function runJobs(
   const source = await unlessAborted(sourceOf(work, given), given.signal);
   const settings: Settings = { ...given, ...source.conventions };
   if (settings.isDryRun === true) return printCommands(source, settings);
-  const { client, keepMs = defaultKeepMs } = settings;
+  const { client } = settings;
   const luggage = await luggageOf(settings);
   const user = poolUserOf(settings, {
     items: Infinity,
     multipath: true,
     ...client,
-    timing: { ...timingThatKeeps(keepMs), ...client?.timing },
+    timing: { ...timingThatKeeps(maxKeepMs), ...client?.timing },
   });
   const reporter = new JobReporter([], settings);
   try {

@@ -146,9 +146,13 @@ const limitSettings = inGroup('Limits', {
     sizeBytes,
   ),
   keep: withDefault(
-    duration('<seconds>', 'how long a machine may be out of reach before its jobs run elsewhere, up to 10m', {
-      minMs: 1_000,
-    }),
+    duration(
+      '<seconds>',
+      'how long a machine may be out of reach, while others answer, before its jobs run elsewhere; up to 10m',
+      {
+        minMs: 1_000,
+      },
+    ),
     defaultKeepMs,
   ),
 });

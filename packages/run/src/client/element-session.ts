@@ -1,6 +1,6 @@
 import { NotReadyReason } from '@rserpool/wire';
 import type { FailoverReason, PoolElementParameter, PoolUser, Session } from 'rserpool';
-import { Conversation, ConversationEnd, elementMessage, formatVersion } from '../conversation.ts';
+import { Conversation, ConversationEnd, elementMessage, formatVersion, maxKeepMs } from '../conversation.ts';
 import type { ElementMessage } from '../conversation.ts';
 import { onlyOwner, readOwnerKey } from '../owner-key.ts';
 import { ourHost } from '../rsplib/greeting.ts';
@@ -10,10 +10,12 @@ export const defaultKeepMs = 10_000;
 const deadlineMs = 10_000;
 /** Elements give a sign of life every two seconds, so a shorter silence says nothing. */
 const leastSilenceMs = 5_000;
+/** Silence is counted in such steps and not by the clock, so that the time in which this process was stopped does not count. */
+const silenceStepMs = 250;
 
 export interface SessionOptions {
   readonly pool: string;
-  /** An element that sends nothing for this time is lost, and its job runs elsewhere. Default {@link defaultKeepMs}. */
+  /** An element that sends nothing for this time while others answer is lost, and its job runs elsewhere. Default {@link defaultKeepMs}. */
   readonly keepMs?: number | undefined;
   /** Slots that a job takes. Default 1. */
   readonly cpus?: number | undefined;
@@ -29,7 +31,11 @@ export class ElementSession {
   readonly conversation: Conversation<ElementMessage>;
   readonly run: string;
   readonly transport: PoolElementParameter['userTransport'];
+  readonly elementId: number;
   readonly #cpus: number;
+  readonly #keepMs: number;
+  /** How long it has waited for the element without any sign of life. */
+  silentMs = 0;
   /** Its address, until it has told its name. */
   host: string;
   /** Of its format of jobs; 0 for RSPLIB. */
@@ -40,18 +46,21 @@ export class ElementSession {
   /** Why the session has left the element. */
   reason: FailoverReason | undefined;
   #hasClaimed = false;
+  #awaitsTurn = false;
 
   private constructor(
     session: Session,
     { elementId, userTransport }: PoolElementParameter,
     run: string,
-    cpus: number,
+    { cpus = 1, keepMs = defaultKeepMs }: SessionOptions,
   ) {
     this.session = session;
     this.conversation = new Conversation(session, elementMessage);
     this.run = run;
     this.transport = userTransport;
+    this.elementId = elementId;
     this.#cpus = cpus;
+    this.#keepMs = Math.max(keepMs, leastSilenceMs);
     this.host = 'addresses' in userTransport ? userTransport.addresses.join() : 'an element';
     session.on('open', (element) => {
       if (element.elementId !== elementId) session.abort(); // ours is gone, and this is another one
@@ -61,6 +70,7 @@ export class ElementSession {
       session.abort();
     });
     session.awaitReply(true);
+    this.#countSilence();
   }
 
   /** @param run the same for all sessions of a run */
@@ -68,14 +78,40 @@ export class ElementSession {
     user: PoolUser,
     element: PoolElementParameter,
     run: string,
-    { pool, signal, cpus = 1, keepMs = defaultKeepMs }: SessionOptions,
+    options: SessionOptions,
   ): Promise<ElementSession> {
+    const { pool, signal } = options;
     const session = await user.newSession(
       pool,
-      { silenceTimeoutMs: Math.max(keepMs, leastSilenceMs), deadlineMs, signal },
+      { silenceTimeoutMs: maxKeepMs, deadlineMs, signal },
       { first: element },
     );
-    return new ElementSession(session, element, run, cpus);
+    return new ElementSession(session, element, run, options);
+  }
+
+  /** Whether an element says anything to a new session in time. */
+  static async greets(
+    user: PoolUser,
+    element: PoolElementParameter,
+    withinMs: number,
+    options: SessionOptions,
+  ): Promise<boolean> {
+    const probe = await ElementSession.open(user, element, '', options).catch(() => undefined); // the run is over
+    if (probe === undefined) return false;
+    const timer = setTimeout(() => probe.session.abort(), withinMs);
+    const greets = await probe.conversation.receive().then(
+      () => true,
+      () => probe.hasLeftInOrder,
+    );
+    clearTimeout(timer);
+    void probe.session.close();
+    return greets;
+  }
+
+  /** Ends the session because of its silence. */
+  giveUp(): void {
+    this.reason ??= 'silent';
+    this.session.abort();
   }
 
   /** The session has ended in a way for which neither the element nor its job is to blame. */
@@ -85,6 +121,7 @@ export class ElementSession {
 
   /** Waits until the element can take a job. @param onQueued that may take long */
   async nextTurn(onQueued: () => void = () => undefined): Promise<Turn> {
+    this.#awaitsTurn = true;
     try {
       for (;;) {
         const heard = await this.#listen();
@@ -104,12 +141,27 @@ export class ElementSession {
     } catch (thrown) {
       if (!(thrown instanceof ConversationEnd)) throw thrown;
       return this.hasLeftInOrder ? 'busy' : 'gone';
+    } finally {
+      this.#awaitsTurn = false;
     }
   }
 
   /** Why the element cannot take jobs with this option. */
   lacks(option: string): string {
     return `it runs ${this.version === 0 ? 'RSPLIB' : 'an older rserpool'}, which does not know ${option}`;
+  }
+
+  /** Without a job, nothing is lost with the session, so that it ends after `keepMs`. */
+  #countSilence(): void {
+    let [lastAwaited, lastCount]: [unknown, number] = [undefined, 0];
+    const timer = setInterval(() => {
+      const [{ awaited }, { messagesReceived }] = [this.conversation, this.session.state];
+      const isSilent = awaited !== undefined && awaited === lastAwaited && messagesReceived === lastCount;
+      [lastAwaited, lastCount] = [awaited, messagesReceived];
+      this.silentMs = isSilent ? this.silentMs + silenceStepMs : 0;
+      if (this.#awaitsTurn && this.silentMs >= this.#keepMs) this.giveUp();
+    }, silenceStepMs).unref();
+    this.session.once('close', () => clearInterval(timer));
   }
 
   async #listen(): Promise<Turn | 'claim' | 'queued' | 'more'> {
@@ -127,6 +179,7 @@ export class ElementSession {
 
   #hear(message: ElementMessage): Turn | 'queued' {
     if (message.type === 'queued') return 'queued';
+    if (message.type === 'released') return 'busy';
     if (message.type === 'refused') return { refusal: message.reason };
     if (message.type !== 'ready') return 'gone';
     this.host = message.host;

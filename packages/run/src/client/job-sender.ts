@@ -85,13 +85,20 @@ export class JobSender {
     const tell = (text: string): void => this.#options.tell(`job ${job.seq} ${text}`);
     const startedAtMs = Date.now();
     const ending = await this.#exchange({ job, session, outputs, onTaken, tell }, slot).catch(
-      (thrown: unknown) => endingBy(thrown, session),
+      (thrown: unknown) => endingBy(thrown, session, this.#options.workdir),
     );
     if (ending.end === undefined) session.session.abort();
     const sentBytes = conversation.bytes.sent - before.sent;
     const receivedBytes = conversation.bytes.received - before.received;
     const attempt = { files: [], ...ending, ...outputs, host, startedAtMs, sentBytes, receivedBytes };
     return this.#options.adaptAttempt?.(attempt) ?? attempt;
+  }
+
+  /** Stands for an attempt that is still silent, when its job goes to another machine. */
+  silentAttempt({ host }: ElementSession, startedAtMs: number): Attempt {
+    const nothing = new JobOutput(this.#newPath, 0);
+    const traffic = { files: [], stdout: nothing, stderr: nothing, sentBytes: 0, receivedBytes: 0 };
+    return { ...traffic, ...lost(host, 'silent', this.#options.workdir), host, startedAtMs };
   }
 
   async #exchange(given: Exchange, slot: number): Promise<Ending> {
@@ -192,6 +199,8 @@ export class JobSender {
           };
         case 'refused':
           return refused(message.reason);
+        case 'released':
+          return { outcome: 'returned', text: `was not taken by ${session.host}` };
         case 'ready':
         case 'queued':
           throw new ConversationEnd('unexpected greeting');
@@ -231,11 +240,22 @@ const patternsFeature = 'patterns in --return';
 
 const refused = (refusal: string): Ending => ({ outcome: 'returned', text: refusal, refusal });
 
-function endingBy(thrown: unknown, { host, reason, hasLeftInOrder }: ElementSession): Ending {
+function endingBy(
+  thrown: unknown,
+  { host, reason, hasLeftInOrder }: ElementSession,
+  workdir: string | undefined,
+): Ending {
   if (hasCode(thrown, 'ENOSPC', 'EDQUOT'))
     throw new Error(`cannot store results here: ${messageOf(thrown)}`, { cause: thrown });
   if (!(thrown instanceof ConversationEnd))
     return { outcome: 'failed', text: `failed (${messageOf(thrown)})` };
   if (hasLeftInOrder) return { outcome: 'returned', text: `did not end before ${host} left the pool` };
-  return { outcome: 'lost', text: `lost its machine ${host} (${reason ?? 'misbehaved'})` };
+  return lost(host, reason ?? 'misbehaved', workdir);
+}
+
+/** A machine that is only cut off goes on with its job. */
+function lost(host: string, reason: string, workdir: string | undefined): Ending {
+  const mayGoOn = workdir !== undefined && (reason === 'silent' || reason === 'lost');
+  const warning = mayGoOn ? `, where it may still write into ${workdir}` : '';
+  return { outcome: 'lost', text: `lost its machine ${host} (${reason})${warning}` };
 }

@@ -12,11 +12,16 @@ import type { BlockOptions } from '../jobs/line-blocks.ts';
 import { MachineHealth } from '../jobs/machine-health.ts';
 import type { Machine } from '../jobs/machine-health.ts';
 import type { Attempt } from './attempt.ts';
+import { defaultKeepMs } from './element-session.ts';
 import type { ElementSession, SessionOptions, Turn } from './element-session.ts';
 import { JobSender } from './job-sender.ts';
 import type { AttemptOptions } from './job-sender.ts';
 import { ResultNames } from './result-names.ts';
+import { RunningAttempts } from './running-attempts.ts';
+import type { Assignment, EndedAssignment } from './running-attempts.ts';
 import { ScratchFolder } from './scratch-folder.ts';
+import { SilenceWatch } from './silence-watch.ts';
+import type { Contact } from './silence-watch.ts';
 import { SlotSearch } from './slot-search.ts';
 import { Wakeup } from './wakeup.ts';
 
@@ -60,10 +65,12 @@ export class PoolRun {
   readonly #scratch: ScratchFolder;
   readonly #sender: JobSender;
   readonly #search: SlotSearch;
+  readonly #watch: SilenceWatch;
+  readonly #attempts: RunningAttempts;
   readonly #names: ResultNames;
   readonly #stop = new AbortController();
-  /** The hosts of the sessions that run jobs, by the number for `{%}`. */
-  readonly #slots = new Map<number, string>();
+  /** The sessions that run jobs, by the number for `{%}`. One that is lost leaves its number to the next. */
+  readonly #slots = new Map<number, ElementSession>();
   /** A job has begun, so that there is room for another one in the queue. */
   readonly #room = new Wakeup();
   /** Calls of `onEnd` that have not resolved. */
@@ -88,9 +95,24 @@ export class PoolRun {
     this.#sender = new JobSender(options, this.#scratch);
     this.#search = new SlotSearch(user, { ...options, signal }, this.#health, {
       wants: (machine) => this.#wants(machine),
+      isProbing: () => this.#watch.isProbing,
       use: (session, machine, onTaken) => this.#use(session, machine, onTaken),
       tell: options.tell,
       fail: (thrown) => this.#finish(thrown),
+    });
+    this.#watch = new SilenceWatch(options.keepMs ?? defaultKeepMs, {
+      members: () => {
+        this.#search.resume(); // it keeps the list fresh while anything is probed
+        return this.#search.lastMembers;
+      },
+      greets: (elementId, withinMs) => this.#search.greets(elementId, withinMs),
+      tell: options.tell,
+    });
+    this.#attempts = new RunningAttempts(this.#watch, {
+      workdir: options.workdir,
+      tell: options.tell,
+      onContact: (assignment, contact) => this.#contactChanged(assignment, contact),
+      discard: (attempt) => this.#discard(attempt),
     });
   }
 
@@ -106,9 +128,9 @@ export class PoolRun {
     return {
       ...counts,
       total,
-      waiting,
+      waiting: waiting + this.#attempts.silent, // they too could use another machine
       mayGrow: isOpen && expected === undefined,
-      machines: new Set(this.#slots.values()).size,
+      machines: new Set([...this.#slots.values()].map(({ host }) => host)).size,
     };
   }
 
@@ -145,6 +167,7 @@ export class PoolRun {
     } finally {
       signal.removeEventListener('abort', abort);
       this.#stop.abort();
+      this.#watch.stop();
       this.#room.wake();
       this.#scratch.remove();
     }
@@ -182,25 +205,37 @@ export class PoolRun {
 
   #wants(machine: Machine | undefined): boolean {
     const { maxJobs = Infinity, jobsPerMachine = () => Infinity } = this.#options;
-    if (this.#queue.waiting === 0 || this.#slots.size >= maxJobs || this.#stop.signal.aborted) return false;
-    if (machine === undefined) return true;
+    if (this.#slots.size >= maxJobs || this.#stop.signal.aborted) return false;
+    if (machine === undefined) return this.#queue.waiting > 0 || this.#attempts.hasJobFor(undefined);
     const hasRoom = machine.sessions === 0 || machine.sessions + 1 <= jobsPerMachine(machine.slots);
-    return (
-      hasRoom && !this.#health.isResting(machine, performance.now()) && this.#queue.hasJobFor(machine.id)
-    );
+    const hasJob = this.#queue.hasJobFor(machine.id) || this.#attempts.hasJobFor(machine);
+    return hasRoom && hasJob && !this.#health.isResting(machine, performance.now());
+  }
+
+  #contactChanged({ session, machine }: Assignment, contact: Contact): void {
+    const text = `${session.host} cannot be reached`;
+    machine.obstacle = contact === 'heard' ? undefined : { text, isRefusal: false };
+    if (contact !== 'lost') return;
+    this.#vacate(session);
+    this.#search.hurry();
+  }
+
+  #vacate(session: ElementSession): void {
+    for (const [slot, holder] of this.#slots) if (holder === session) this.#slots.delete(slot);
   }
 
   async #use(session: ElementSession, machine: Machine, onTaken: () => void): Promise<Turn | undefined> {
     if (!this.#wants(machine)) return undefined;
     let slot = 1;
     while (this.#slots.has(slot)) slot++;
-    this.#slots.set(slot, session.host);
+    this.#slots.set(slot, session);
     machine.sessions++;
     try {
       return await this.#runJobs(session, machine, slot, onTaken);
     } finally {
-      this.#slots.delete(slot);
+      this.#vacate(session);
       machine.sessions--;
+      this.#search.resume();
     }
   }
 
@@ -213,6 +248,9 @@ export class PoolRun {
   ): Promise<Turn | undefined> {
     for (let isFirst = true; !this.#health.isResting(machine, performance.now()); isFirst = false) {
       await this.#awaitDelay();
+      const lost = this.#attempts.overtake(machine);
+      if (lost !== undefined)
+        await this.#ended({ ...lost, attempt: this.#sender.silentAttempt(lost.session, lost.startedAtMs) });
       const job = this.#queue.next(machine.id);
       if (job === undefined) break;
       this.#room.wake();
@@ -221,14 +259,14 @@ export class PoolRun {
         if (isFirst) onFirstTaken();
         this.#options.onStart(job, session.host);
       };
-      if (!isFirst) onTaken(); // an element says it only once
-      const attempt = await this.#sender.attempt(
-        { ...job, ...this.#queue.limitsOf(job) },
-        session,
-        slot,
-        onTaken,
-      );
-      await this.#ended(job, attempt, machine, session);
+      const ended = await this.#attempts.run({ job, session, machine }, () => {
+        if (!isFirst) onTaken(); // an element says it only once
+        return this.#sender.attempt({ ...job, ...this.#queue.limitsOf(job) }, session, slot, onTaken);
+      });
+      if (ended === undefined) break;
+      await this.#ended(ended);
+      if (ended.session !== session || this.#slots.get(slot) !== session) break;
+      const { attempt } = ended;
       if (attempt.refusal !== undefined) return { refusal: attempt.refusal };
       if (attempt.end === undefined || session.version === 0) break; // RSPLIB runs one job in a session
       const turn = await session.nextTurn();
@@ -243,7 +281,7 @@ export class PoolRun {
     this.#nextStartAtMs = performance.now() + (this.#options.delayMs ?? 0);
   }
 
-  async #ended(job: Job, received: Attempt, machine: Machine, session: ElementSession): Promise<void> {
+  async #ended({ job, attempt: received, machine, session }: EndedAssignment): Promise<void> {
     if (this.#stop.signal.aborted) return;
     const scene = this.#sceneOf(received, machine);
     const problem =
@@ -255,15 +293,14 @@ export class PoolRun {
     const { timeMs } = this.#queue.limitsOf(job);
     const verdict = this.#queue.ended(job, attempt.outcome, scene);
     if (verdict === 'again') {
-      this.#scratch.discard(attempt.files);
-      attempt.stdout.discard();
-      attempt.stderr.discard();
+      this.#discard(attempt);
       const keepsLimits = attempt.outcome === 'exceeded-time' && this.#queue.limitsOf(job).timeMs === timeMs;
       this.#options.onRepeat(job, { ...attempt, keepsLimits });
       this.#search.resume();
     } else {
       if (this.#queue.isHalted) this.#haltedBy ??= attempt;
       this.#reporting++;
+      this.#attempts.forget(job);
       if (verdict === 'given-up') await this.#keepFailed(job, attempt, session);
       this.#scratch.discard(attempt.files);
       if (job.stdin !== undefined) await rm(resolve(this.#options.directory, job.stdin));
@@ -271,6 +308,12 @@ export class PoolRun {
       this.#reporting--;
     }
     this.#finishIfDone();
+  }
+
+  #discard({ files, stdout, stderr }: Attempt): void {
+    this.#scratch.discard(files);
+    stdout.discard();
+    stderr.discard();
   }
 
   async #keepFailed({ seq, returns }: Job, { files, end }: Attempt, session: ElementSession): Promise<void> {

@@ -5,9 +5,10 @@ import type { PoolElementParameter, PoolUser } from 'rserpool';
 import { JobQueue } from '../jobs/job-queue.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { JobSender } from './job-sender.ts';
-import { ElementSession } from './element-session.ts';
+import { defaultKeepMs, ElementSession } from './element-session.ts';
 import type { RunOptions } from './pool-run.ts';
 import { ScratchFolder } from './scratch-folder.ts';
+import { SilenceWatch } from './silence-watch.ts';
 
 /** Time between two questions whether a busy element has a slot. */
 const busyRetryMs = 1_000;
@@ -27,6 +28,15 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
     );
   const scratch = new ScratchFolder(options);
   const sender = new JobSender(options, scratch);
+  const byId = new Map(elements.map((element) => [element.elementId, element]));
+  const watch = new SilenceWatch(options.keepMs ?? defaultKeepMs, {
+    members: () => [...byId.keys()],
+    greets: async (elementId, withinMs) => {
+      const element = byId.get(elementId);
+      return element !== undefined && ElementSession.greets(user, element, withinMs, options);
+    },
+    tell,
+  });
 
   const runAt = async (element: PoolElementParameter, job: Job): Promise<boolean> => {
     const queue = new JobQueue([job], options);
@@ -41,7 +51,13 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
       const onTaken = (): void => options.onStart(job, session.host);
       const attempt =
         turn === 'ready'
-          ? await sender.attempt({ ...job, ...queue.limitsOf(job) }, session, 1, onTaken)
+          ? await watch.during(
+              session,
+              sender.attempt({ ...job, ...queue.limitsOf(job) }, session, 1, onTaken),
+              (contact) => {
+                if (contact === 'lost') session.giveUp(); // no other machine could do its job
+              },
+            )
           : turn;
       session.session.abort();
       if (signal.aborted) throw new RSerPoolError(ErrorCode.aborted, 'the run was aborted');
@@ -72,6 +88,7 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
     const succeeded = await Promise.all(elements.map((element) => runAt(element, newJob())));
     return succeeded.filter((hasSucceeded) => !hasSucceeded).length;
   } finally {
+    watch.stop();
     scratch.remove();
   }
 }

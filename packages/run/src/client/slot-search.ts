@@ -17,6 +17,8 @@ const patienceMs = 5_000;
 interface Seeker {
   /** Whether one more slot would be of use: anywhere, or at this machine. */
   wants(machine?: Machine): boolean;
+  /** Whether it needs the members of the pool, also if it wants no slot. */
+  isProbing(): boolean;
   /**
    * Runs jobs in a slot.
    * @param onTaken the element has taken a job
@@ -36,6 +38,10 @@ export class SlotSearch {
   readonly #run = randomUUID();
   readonly #change = new Wakeup();
   readonly #told = new Set<string>();
+  /** Every element that the pool has had. */
+  readonly #elements = new Map<number, PoolElementParameter>();
+  /** The members when there last were any: in an outage, the registrar is away too. */
+  lastMembers: readonly number[] = [];
   #isIdle = false;
   #hadSlotAtMs = performance.now();
   #whyNoMachine = '';
@@ -53,10 +59,15 @@ export class SlotSearch {
     if (this.#isIdle) this.#change.wake();
   }
 
+  /** Looks for a slot without the usual pause. */
+  hurry(): void {
+    this.#change.wake();
+  }
+
   /** Ends with the signal. @throws RSerPoolError no-element if all machines refuse the jobs */
   async run(): Promise<void> {
     while (!this.#options.signal.aborted) {
-      this.#isIdle = !this.#seeker.wants();
+      this.#isIdle = !this.#isNeeded();
       if (this.#isIdle) {
         await this.#change.wait();
         this.#hadSlotAtMs = performance.now();
@@ -70,8 +81,18 @@ export class SlotSearch {
         await answer.wait(lookIntervalMs);
       }
       this.#explainWaiting();
-      if (this.#seeker.wants()) await this.#change.wait(lookIntervalMs);
+      if (this.#isNeeded()) await this.#change.wait(lookIntervalMs);
     }
+  }
+
+  #isNeeded(): boolean {
+    return this.#seeker.wants() || this.#seeker.isProbing();
+  }
+
+  /** Whether an element says anything to a new session in time. */
+  async greets(elementId: number, withinMs: number): Promise<boolean> {
+    const element = this.#elements.get(elementId);
+    return element !== undefined && ElementSession.greets(this.#user, element, withinMs, this.#options);
   }
 
   async #members(): Promise<readonly PoolElementParameter[]> {
@@ -86,7 +107,10 @@ export class SlotSearch {
         return [];
       });
     const members = view.map(({ element }) => element);
-    this.#health.setMembers(members.map(({ elementId }) => elementId));
+    const ids = members.map(({ elementId }) => elementId);
+    this.#health.setMembers(ids);
+    for (const element of members) this.#elements.set(element.elementId, element);
+    if (ids.length > 0) this.lastMembers = ids;
     return members;
   }
 
@@ -100,7 +124,10 @@ export class SlotSearch {
     };
     machine.isAsked = true;
     const session = await ElementSession.open(this.#user, element, this.#run, this.#options);
-    const turn = await session.nextTurn(() => answer.wake());
+    const turn = await session.nextTurn(() => {
+      if (machine.obstacle?.isRefusal === false) machine.obstacle = undefined;
+      answer.wake();
+    });
     const onTaken = (): void => {
       machine.obstacle = undefined;
       this.#hadSlotAtMs = performance.now();
@@ -120,7 +147,10 @@ export class SlotSearch {
 
   #explainWaiting(): void {
     const { present } = this.#health;
-    if (present.some(({ sessions, obstacle }) => sessions > 0 && obstacle === undefined))
+    if (
+      !this.#seeker.wants() ||
+      present.some(({ sessions, obstacle }) => sessions > 0 && obstacle === undefined)
+    )
       this.#hadSlotAtMs = performance.now();
     if (performance.now() < this.#hadSlotAtMs + patienceMs) return;
     const isBusy = present.some(({ obstacle }) => obstacle === undefined);

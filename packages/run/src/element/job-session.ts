@@ -8,6 +8,7 @@ import {
   ConversationEnd,
   formatVersion,
   jobRequestSchema,
+  maxKeepMs,
   parseText,
   userMessage,
 } from '../conversation.ts';
@@ -62,6 +63,8 @@ export class JobSession {
   /** The next message, if somebody has begun to wait for it. */
   #next: Promise<Received<UserMessage>> | undefined;
   #alive: NodeJS.Timeout | undefined;
+  /** Set once the session is released, and waits for its user to close it. */
+  #closing: NodeJS.Timeout | undefined;
   #isOwner = false;
   #hasTaken = false;
   #isWorking = false;
@@ -77,7 +80,7 @@ export class JobSession {
   async run(): Promise<void> {
     this.#session.once('drain', () => {
       this.#isLeaving = true; // a job that runs may end
-      if (!this.#isWorking) this.#session.close();
+      if (!this.#isWorking) this.#release();
     });
     this.#alive = setInterval(() => {
       this.#conversation.sendAlive().catch(() => undefined); // the session is over
@@ -88,6 +91,7 @@ export class JobSession {
       if (!(thrown instanceof ConversationEnd)) throw thrown; // its user runs the job elsewhere
     } finally {
       clearInterval(this.#alive);
+      clearTimeout(this.#closing);
       this.#workshop.slots.release(this.#claim);
       this.#workshop.reportLoad();
     }
@@ -115,9 +119,10 @@ export class JobSession {
 
   async #answer(): Promise<boolean> {
     this.#workshop.reportLoad();
-    const idle = setTimeout(() => this.#session.close(), idleTimeoutMs);
+    const idle = setTimeout(() => this.#release(), idleTimeoutMs);
     const received = await this.#peek().finally(() => clearTimeout(idle));
     this.#next = undefined;
+    if (this.#closing !== undefined) return false; // the user has sent this before it knew
     if (received.kind === 'rsplib') return this.#runPackage(received.message);
     if (received.kind !== 'control') throw new ConversationEnd(`expected a job, got ${received.kind}`);
     const { message } = received;
@@ -165,7 +170,20 @@ export class JobSession {
     const startedAtMs = performance.now();
     await this.#runJob(request);
     this.#isWorking = false;
-    return !this.#isLeaving && slots.renew(this.#claim, performance.now() - startedAtMs) && this.#sendReady();
+    if (!this.#isLeaving && slots.renew(this.#claim, performance.now() - startedAtMs))
+      return this.#sendReady();
+    this.#release();
+    return true;
+  }
+
+  /** Gives the slots back. Closing would give the last result only seconds to arrive, and the user's network may be away for minutes. */
+  #release(): void {
+    if (this.#closing !== undefined) return;
+    this.#workshop.slots.release(this.#claim);
+    this.#workshop.reportLoad();
+    const waits = this.#hasTaken && this.#version >= 3;
+    this.#closing = setTimeout(() => this.#session.close(), waits ? maxKeepMs : 0);
+    if (waits) this.#conversation.sendControl({ type: 'released' }).catch(() => undefined); // the session is over
   }
 
   async #obstacleTo({ memoryBytes, workdir, replacesVariables }: JobRequest): Promise<string | undefined> {
