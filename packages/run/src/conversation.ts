@@ -32,6 +32,9 @@ export const timingThatKeeps = (keepMs: number): { readonly heartbeatTimeoutMs: 
   heartbeatTimeoutMs: 2 * keepMs,
 });
 
+/** An input of this size is worth sharing between jobs. */
+export const largeInputBytes = 4 * 2 ** 20;
+
 /** Tells a job its number among those that run on its machine, from 1. */
 export const machineSlotVariable = 'RSERPOOL_MACHINE_SLOT';
 
@@ -90,6 +93,12 @@ export const jobRequestSchema = z.object({
   environment: inputFileSchema.optional(),
   files: z.array(inputFileSchema),
   layout: layoutSchema.optional(),
+  /** Paths of `files` that may be hard links to a file that other jobs have too. */
+  shared: z.array(relativePath).optional(),
+  /** Where in its folder the job runs, and has its environment. Default: at the top. */
+  cwd: relativePath.optional(),
+  /** Places in the command, in UTF-16 code units, where the path of the job's folder is inserted. */
+  rootAt: z.array(count).optional(),
   /** A folder on a shared file system, and its inode number as the user sees it. */
   workdir: z.object({ path: z.string(), inode: z.number().optional() }).optional(),
   returns: z.array(relativePath),
@@ -115,6 +124,17 @@ export type JobRequest = z.infer<typeof jobRequestSchema>;
 const permitSchema = z.object({ text: z.string(), signature: z.string() });
 export type Permit = z.infer<typeof permitSchema>;
 
+const inputReportSchema = z.object({
+  /** Paths of those that were hard links. */
+  linked: z.array(z.string()),
+  /** Paths of those that were written to, replaced or removed. */
+  changed: z.array(z.string()),
+  /** One was written to while other jobs had it too, so that the job has no result. */
+  isSpoiled: z.boolean(),
+});
+/** What has become of the large inputs of a job. */
+export type InputReport = z.infer<typeof inputReportSchema>;
+
 const jobEndSchema = z.object({
   type: z.literal('ended'),
   exitCode: z.int(),
@@ -134,6 +154,7 @@ const jobEndSchema = z.object({
   problem: z.string().optional(),
   /** Some of the files that the job has made or changed, and nobody has asked for. */
   unasked: z.array(z.string()).optional(),
+  inputs: inputReportSchema.optional(),
 });
 export type JobEnd = z.infer<typeof jobEndSchema>;
 
@@ -152,8 +173,8 @@ export const elementMessage = z.discriminatedUnion('type', [
   z.object({ type: z.literal('released') }),
   /** For people, about the job that runs. */
   z.object({ type: z.literal('notice'), text: z.string() }),
-  /** Instead of `ended`: the machine has failed, not the program. */
-  z.object({ type: z.literal('broken'), reason: z.string() }),
+  /** Instead of `ended`: the machine has failed, not the program. `jobsThatFit`: its disk is too small for more of this run at once. */
+  z.object({ type: z.literal('broken'), reason: z.string(), jobsThatFit: count.optional() }),
   /** The element runs the job. It says so for the first job of a session only, since it takes the others as well. */
   z.object({
     type: z.literal('taken'),

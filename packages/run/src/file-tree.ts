@@ -1,7 +1,7 @@
 import { chmodSync, lstatSync, mkdirSync, realpathSync, symlinkSync, unlinkSync, utimesSync } from 'node:fs';
 import type { Stats } from 'node:fs';
 import { lstat, readdir, readlink, stat } from 'node:fs/promises';
-import { dirname, join, posix, relative, sep } from 'node:path';
+import { dirname, join, posix, relative, resolve, sep } from 'node:path';
 import type { FileEntry, Layout } from './conversation.ts';
 import { hasCode } from './errors.ts';
 import { isIn, plainPath } from './file-transfer.ts';
@@ -48,7 +48,7 @@ export async function listTree(
       tree.files.push({ path, sizeBytes: found.size, mode: modeOf(found), modifiedAtMs: found.mtimeMs });
       return;
     }
-    const folder = found?.isDirectory() === true ? realpathSync.native(join(root, path)) : undefined;
+    const folder = found?.isDirectory() === true ? realpathSync.native(resolve(root, path)) : undefined;
     if (found === undefined || folder === undefined || around.includes(folder)) {
       if (around.length === 0) throw new Error(`${path} is neither a file nor a folder`);
       if (top !== undefined) tree.skipped.push(path);
@@ -61,7 +61,7 @@ export async function listTree(
   }
 
   async function addEntry(path: string, top: string | undefined, around: readonly string[]): Promise<void> {
-    const place = join(root, path);
+    const place = resolve(root, path);
     const entry = await lstat(place).catch((thrown: unknown) => {
       throw path.includes('\uFFFD') ? new Error(`the name of ${path} is not UTF-8`) : thrown;
     });
@@ -77,7 +77,7 @@ export async function listTree(
     return add(path, found, isKept || top === undefined ? undefined : path, around);
   }
 
-  for (const path of paths.map(plainPath)) await add(path, await stat(join(root, path)), path, []);
+  for (const path of paths.map(plainPath)) await add(path, await stat(resolve(root, path)), path, []);
   return tree;
 }
 

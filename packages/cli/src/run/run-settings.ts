@@ -75,7 +75,10 @@ const fileSettings = inGroup('Files and environment', {
   ),
   basefile: texts('<file>', 'file or folder that all jobs need'),
   transferfile: texts('<file>', 'file or folder that a job needs, with placeholders: {}'),
-  return: texts('<file>', 'file or folder that a job leaves for you, with placeholders: {.}.webp'),
+  return: texts(
+    '<file>',
+    'file or folder that a job leaves for you, with placeholders and wildcards: {.}.webp, {}_*.png',
+  ),
   env: wholeTexts(
     '<folder>',
     'begin each job with a copy of this folder, without what git ignores; if it is no folder, the same as --var',

@@ -21,6 +21,8 @@ export interface Attempt {
   readonly refusal?: string;
   /** The element has said that its machine has failed. */
   readonly isBroken?: boolean;
+  /** The disk of the machine is too small for more jobs of this run at once. */
+  readonly jobsThatFit?: number;
   /** It has exceeded a limit, and the next attempt gets no more than it had. */
   readonly keepsLimits?: boolean;
 }

@@ -62,6 +62,7 @@ export class Here {
       ...adapted,
       workdir: this.#workdir,
       files: [],
+      shared: undefined,
       layout: undefined,
       returns: [],
       patterns: undefined,

@@ -5,7 +5,7 @@ import { wrongInput } from '../errors.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat } from '../jobs/job-results.ts';
 import type { ResultStyle } from '../jobs/job-results.ts';
-import { checkedPath } from '../jobs/plan-jobs.ts';
+import { checkedInput } from '../jobs/plan-jobs.ts';
 import { readJobLog } from './job-log-file.ts';
 import { ResultNames } from './result-names.ts';
 
@@ -84,7 +84,7 @@ export class JobPlan implements AsyncIterable<Job> {
 
   #checkInputs(paths: readonly string[]): void {
     try {
-      const missing = paths.find((path) => !existsSync(resolve(this.#options.directory, checkedPath(path))));
+      const missing = paths.find((path) => !existsSync(resolve(this.#options.directory, checkedInput(path))));
       if (missing !== undefined) throw new Error(`no such file: ${missing}`);
     } catch (thrown) {
       throw wrongInput(thrown);

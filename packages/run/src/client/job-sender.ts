@@ -1,4 +1,4 @@
-import { ConversationEnd, formatVersion, machineSlotVariable } from '../conversation.ts';
+import { ConversationEnd, formatVersion, isBelow, machineSlotVariable } from '../conversation.ts';
 import type { JobEnd, JobRequest } from '../conversation.ts';
 import { hasCode, messageOf } from '../errors.ts';
 import { isIn, plainPath, receiveFile, wantedPath } from '../file-transfer.ts';
@@ -16,7 +16,9 @@ import type { Here } from './here.ts';
 import { JobInputs } from './job-inputs.ts';
 import type { InputOptions } from './job-inputs.ts';
 import { JobOutput } from './job-output.ts';
+import { fromDirectory, fromRoot } from './outside-paths.ts';
 import type { ReceivedFile, ScratchFolder } from './scratch-folder.ts';
+import { SharedInputs } from './shared-inputs.ts';
 
 /** Output waits on the user's disk until its job has ended, and a program in a loop would fill that. */
 const defaultMaxOutputBytes = 16 * 2 ** 30;
@@ -53,16 +55,21 @@ export class JobSender {
   readonly #newPath: () => string;
   readonly #inputs: JobInputs;
   readonly #packages: JobPackages;
+  readonly #shared: SharedInputs;
+  readonly #scratch: ScratchFolder;
   /** Older elements take a pattern for a name, which is right until a job shows that it is none. */
   #needsPatterns = false;
   /** Sessions whose element has said `taken`, which holds for their further jobs. */
   readonly #taken = new WeakSet<ElementSession>();
+  #hasToldOfRoot = false;
 
   constructor(options: AttemptOptions, scratch: ScratchFolder) {
     const { directory, basefiles, signer } = options;
     this.#options = options;
     this.#newPath = () => scratch.newPath();
+    this.#scratch = scratch;
     this.#inputs = new JobInputs(options);
+    this.#shared = new SharedInputs(basefiles);
     this.#packages = new JobPackages(directory, basefiles, signer !== undefined);
   }
 
@@ -109,18 +116,27 @@ export class JobSender {
     if (refusal !== undefined) return refused(refusal);
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
+    const shared = this.#shared.choose(job.seq, planned);
+    if (shared.length > 0) planned.shared = [...shared];
     const adapted = this.#options.adaptRequest?.(planned) ?? planned;
     const request = here?.adapt(adapted, session) ?? adapted;
-    const feature = version < 3 ? this.#featureOfVersion3(request) : undefined;
+    const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));
     const exchange = this.#announced(given, { request, files: planned.files });
     const ending = await (version === 0
       ? this.#runAtRsplib(exchange, request)
       : this.#run(exchange, request));
-    if (version >= 3 || ending.end === undefined) return ending;
+    if (ending.end === undefined) return ending;
+    const doubt = this.#shared.judge(job.seq, request, ending.end);
+    if (doubt !== undefined) {
+      tell(doubt);
+      return { ...ending, outcome: 'returned', text: doubt };
+    }
+    if (version >= 3) return ending;
     const { missing } = ending.end;
     if (request.patterns?.some(({ name }) => missing.includes(name)) !== true) return ending;
     this.#needsPatterns = true;
+    this.#scratch.discard(ending.files ?? []);
     return refused(session.lacks(patternsFeature));
   }
 
@@ -138,7 +154,9 @@ export class JobSender {
     return { ...exchange, onTaken };
   }
 
-  #featureOfVersion3({ command, variables, patterns }: JobRequest): string | undefined {
+  #featureOfVersion3({ inputs }: Job, { command, variables, patterns }: JobRequest): string | undefined {
+    if (![...this.#options.basefiles, ...inputs].every(isBelow))
+      return 'files outside of the working directory';
     if (patterns !== undefined && this.#needsPatterns) return patternsFeature;
     // The variables have the exported functions.
     if ([command, ...Object.values(variables)].some((text) => text.includes(machineSlotVariable)))
@@ -146,13 +164,26 @@ export class JobSender {
     return undefined;
   }
 
-  async #run(exchange: Exchange, request: JobRequest): Promise<Ending> {
+  async #run(exchange: Exchange, local: JobRequest): Promise<Ending> {
+    const { directory, basefiles, tell } = this.#options;
+    const named = local.workdir === undefined ? [...basefiles, ...exchange.job.inputs] : [];
+    const request = fromRoot(local, named, directory);
+    if (!this.#hasToldOfRoot && named.some((path) => path.startsWith('/'))) {
+      this.#hasToldOfRoot = true;
+      tell(
+        'files with absolute paths travel into the folder of each job, and its command gets their paths there. A path inside a script still means the file of the machine',
+      );
+    }
     const { conversation, challenge, ownerKey, run } = exchange.session;
     const text = JSON.stringify(request);
     const proof = ownerKey && ownerProof(ownerKey, challenge, text);
     const signed = this.#options.signer?.sign(text, challenge);
     await conversation.sendControl({ type: 'job', version: formatVersion, run, text, proof, ...signed });
-    return this.#follow(exchange, request);
+    const ending = await this.#follow(exchange, local, request);
+    const { end, files = [] } = ending;
+    if (end === undefined) return ending;
+    const results = request === local ? { end, files } : fromDirectory({ end, files }, local, directory);
+    return { ...judge(results.end, local), ...results };
   }
 
   async #runAtRsplib({ job, session, outputs, onTaken }: Exchange, request: JobRequest): Promise<Ending> {
@@ -164,7 +195,8 @@ export class JobSender {
     return 'end' in result ? { ...judge(result.end, request), ...result } : result;
   }
 
-  async #follow(exchange: Exchange, request: JobRequest): Promise<Ending> {
+  /** @param request as it was sent, which may have other paths than `local` */
+  async #follow(exchange: Exchange, local: JobRequest, request: JobRequest): Promise<Ending> {
     const { job, session, outputs, onTaken, tell } = exchange;
     for (;;) {
       const received = await session.conversation.receive();
@@ -180,7 +212,7 @@ export class JobSender {
           onTaken(message.slots, message.settings);
           break;
         case 'need':
-          await this.#inputs.send(message.files, job, request, session.conversation);
+          await this.#inputs.send(message.files, job, local, session.conversation);
           break;
         case 'notice':
           tell(message.text);
@@ -192,11 +224,7 @@ export class JobSender {
             files: await this.#receiveResults(session, request, message),
           };
         case 'broken':
-          return {
-            outcome: 'lost',
-            text: `could not run on ${session.host} (${message.reason})`,
-            isBroken: true,
-          };
+          return broken(`could not run on ${session.host} (${message.reason})`, message.jobsThatFit);
         case 'refused':
           return refused(message.reason);
         case 'released':
@@ -237,6 +265,11 @@ export class JobSender {
 }
 
 const patternsFeature = 'patterns in --return';
+
+const broken = (text: string, jobsThatFit: number | undefined): Ending =>
+  jobsThatFit === undefined
+    ? { outcome: 'lost', text, isBroken: true }
+    : { outcome: 'returned', text, jobsThatFit };
 
 const refused = (refusal: string): Ending => ({ outcome: 'returned', text: refusal, refusal });
 

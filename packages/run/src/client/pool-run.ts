@@ -207,7 +207,9 @@ export class PoolRun {
     const { maxJobs = Infinity, jobsPerMachine = () => Infinity } = this.#options;
     if (this.#slots.size >= maxJobs || this.#stop.signal.aborted) return false;
     if (machine === undefined) return this.#queue.waiting > 0 || this.#attempts.hasJobFor(undefined);
-    const hasRoom = machine.sessions === 0 || machine.sessions + 1 <= jobsPerMachine(machine.slots);
+    const hasRoom =
+      machine.sessions === 0 ||
+      machine.sessions + 1 <= Math.min(jobsPerMachine(machine.slots), machine.jobsThatFit);
     const hasJob = this.#queue.hasJobFor(machine.id) || this.#attempts.hasJobFor(machine);
     return hasRoom && hasJob && !this.#health.isResting(machine, performance.now());
   }
@@ -325,11 +327,16 @@ export class PoolRun {
   }
 
   #sceneOf(
-    { outcome, end, host, text, stderr, startedAtMs, isBroken = false }: Attempt,
+    { outcome, end, host, text, stderr, startedAtMs, isBroken = false, jobsThatFit }: Attempt,
     machine: Machine,
   ): Scene {
     const { rests, id } = machine;
     if (outcome === 'succeeded') this.#health.succeeded(machine);
+    if (jobsThatFit !== undefined) {
+      this.#search.tellOnce(`${host} runs fewer jobs at once, because its disk is too small for more`);
+      if (this.#health.crowded(machine, jobsThatFit, performance.now()))
+        return { machine: id, isSuspect: false };
+    }
     // Without an end, a job has failed here: its input has vanished, for example.
     if (outcome !== 'lost' && (outcome !== 'failed' || end === undefined))
       return { machine: id, isSuspect: false, wasCutShort: Date.now() - startedAtMs > cutShortAfterMs };

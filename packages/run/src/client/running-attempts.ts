@@ -1,9 +1,9 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Job } from '../jobs/job-queue.ts';
 import type { Machine } from '../jobs/machine-health.ts';
 import type { Attempt } from './attempt.ts';
 import type { ElementSession } from './element-session.ts';
 import type { Contact, SilenceWatch } from './silence-watch.ts';
+import { Wakeup } from './wakeup.ts';
 
 /** An element that has lost its user needs this time until the processes of the job are gone. */
 const stopMs = 3_000;
@@ -90,7 +90,7 @@ export class RunningAttempts {
     if (earlier === undefined && !running.isMixed) return { ...assignment, attempt };
     this.#run.discard(attempt);
     if (earlier !== undefined) return earlier;
-    await sleep(stopMs);
+    await new Wakeup().wait(stopMs);
     return {
       ...assignment,
       attempt: { ...attempt, outcome: 'returned', text: 'ran on two machines at once' },

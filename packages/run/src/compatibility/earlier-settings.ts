@@ -60,6 +60,7 @@ export function earlierRequest(request: JobRequest): JobRequest {
     files: request.files.map(withoutTime),
     layout: undefined,
     returnsFailed: undefined,
+    shared: undefined,
     sharesTmpdir: true,
     killsAtOnce: true,
   };

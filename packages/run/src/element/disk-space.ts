@@ -12,10 +12,24 @@ const lookIntervalMs = 100;
 const watched = new Map<string, Set<{ wasFull: boolean }>>();
 let looking: NodeJS.Timeout | undefined;
 
-function isFull(folder: string): boolean {
+/** Bytes that are being written, by their folder. */
+const reserved = new Map<string, number>();
+
+/** The disk is full, or would be. */
+export class NoSpace extends Error {
+  /** Nothing was written, so that the other work on the disk is unharmed. */
+  readonly isForeseen: boolean;
+
+  constructor(folder: string, isForeseen = false) {
+    super(`no space left on the disk of ${folder}`);
+    this.isForeseen = isForeseen;
+  }
+}
+
+function isFull(folder: string, moreBytes = 0): boolean {
   const { blocks, bavail, bsize, files, ffree } = statfsSync(folder);
   // Some file systems count neither blocks nor inodes.
-  return (blocks > 0 && bavail * bsize < leastFreeBytes) || (files > 0 && ffree === 0);
+  return (blocks > 0 && bavail * bsize < leastFreeBytes + moreBytes) || (files > 0 && ffree === 0);
 }
 
 function look(): void {
@@ -27,11 +41,34 @@ function look(): void {
     }
 }
 
-const noSpace = (folder: string): Error => new Error(`no space left on the disk of ${folder}`);
-
 /** @throws if the disk is full */
 export function checkRoom(folder: string): void {
-  if (isFull(folder)) throw noSpace(folder);
+  if (isFull(folder)) throw new NoSpace(folder);
+}
+
+/**
+ * Writes, unless that would fill the disk under other work. Without any, it tries: the file system may compress.
+ * @param free removes what is only cached
+ * @throws NoSpace
+ */
+export async function withSpace<T>(
+  folder: string,
+  sizeBytes: number,
+  free: () => void,
+  write: () => Promise<T>,
+): Promise<T> {
+  const othersBytes = reserved.get(folder) ?? 0;
+  if (isFull(folder, othersBytes + sizeBytes)) {
+    free();
+    const hasOthers = othersBytes > 0 || watched.has(folder);
+    if (hasOthers && isFull(folder, othersBytes + sizeBytes)) throw new NoSpace(folder, true);
+  }
+  reserved.set(folder, othersBytes + sizeBytes);
+  try {
+    return await write();
+  } finally {
+    reserved.set(folder, (reserved.get(folder) ?? 0) - sizeBytes);
+  }
 }
 
 /** @throws if the disk is full before the work, after it, or was seen full meanwhile */
@@ -43,7 +80,7 @@ export async function withRoom<T>(folder: string, run: () => Promise<T>): Promis
   looking ??= setInterval(look, lookIntervalMs).unref();
   try {
     const result = await run();
-    if (work.wasFull || isFull(folder)) throw noSpace(folder);
+    if (work.wasFull || isFull(folder)) throw new NoSpace(folder);
     return result;
   } finally {
     works.delete(work);

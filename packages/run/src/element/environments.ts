@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { ConversationEnd, environmentSchema, parseText } from '../conversation.ts';
 import type { InputFile } from '../conversation.ts';
 import { restoreLayout, withoutLinked } from '../file-tree.ts';
-import { removeFolder } from './disk-space.ts';
+import { removeFolder, withSpace } from './disk-space.ts';
 import type { FileStore } from './file-store.ts';
 import type { JobProcesses, ProcessEnd } from './job-processes.ts';
 
@@ -38,10 +38,18 @@ export class Environments {
   readonly #folder: string;
   readonly #files: FileStore;
   readonly #processes: JobProcesses;
+  readonly #isNeeded: (sha256: string) => boolean;
   /** Least recently used first. */
   readonly #kept = new Map<string, Kept>();
 
-  constructor(folder: string, files: FileStore, processes: JobProcesses) {
+  /** @param isNeeded an environment with such a description stays, also beyond the limit */
+  constructor(
+    folder: string,
+    files: FileStore,
+    processes: JobProcesses,
+    isNeeded: (sha256: string) => boolean,
+  ) {
+    this.#isNeeded = isNeeded;
     this.#folder = folder;
     this.#files = files;
     this.#processes = processes;
@@ -71,14 +79,16 @@ export class Environments {
         const result = await kept.made;
         if (hasFailed(result.end)) return result;
         kept.sizeBytes = result.sizeBytes;
-        await run('cp', ['-RPp', `${result.folder}/.`, folder]); // shares the content where the file system can
+        // It shares the content where the file system can.
+        const copy = (): Promise<unknown> => run('cp', ['-RPp', `${result.folder}/.`, folder]);
+        await withSpace(this.#folder, result.sizeBytes, () => this.#files.clear(true), copy);
         return undefined;
       } catch (thrown) {
         if (others === undefined || !(thrown instanceof ConversationEnd)) throw thrown;
         // The user of another job was lost, so this one has to send the files.
       } finally {
         kept.users--;
-        this.#makeRoom(maxKeptBytes);
+        this.trim();
         clearTimeout(kept.timer);
         if (this.#kept.get(key) === kept)
           kept.timer = setTimeout(() => this.#remove(key, kept), keptForMs).unref();
@@ -125,17 +135,22 @@ export class Environments {
     }
   }
 
-  /** Removes those that no job is using. */
-  clear(): void {
-    this.#makeRoom(-1);
+  /** Removes what is beyond the limit. */
+  trim(): void {
+    this.#makeRoom(maxKeptBytes, true);
   }
 
-  #makeRoom(mostBytes: number): void {
+  /** Removes those that no job is using. */
+  clear(keepsNeeded: boolean): void {
+    this.#makeRoom(-1, keepsNeeded);
+  }
+
+  #makeRoom(mostBytes: number, keepsNeeded: boolean): void {
     let keptBytes = 0;
     for (const { sizeBytes } of this.#kept.values()) keptBytes += sizeBytes;
     for (const [key, kept] of this.#kept) {
       if (keptBytes <= mostBytes) return;
-      if (kept.users > 0) continue;
+      if (kept.users > 0 || (keepsNeeded && this.#isNeeded(key))) continue;
       keptBytes -= kept.sizeBytes;
       this.#remove(key, kept);
     }

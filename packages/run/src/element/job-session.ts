@@ -19,6 +19,7 @@ import type { Claim, FairSlots } from '../jobs/fair-slots.ts';
 import { greet } from '../rsplib/greeting.ts';
 import { runPackage } from '../rsplib/work-package.ts';
 import type { Access } from './access.ts';
+import { Crowded } from './job-runner.ts';
 import type { JobRunner } from './job-runner.ts';
 import type { OwnerDoor } from './owner-door.ts';
 import { hasProcessTable } from './process-table.ts';
@@ -83,6 +84,7 @@ export class JobSession {
       if (!this.#isWorking) this.#release();
     });
     this.#alive = setInterval(() => {
+      this.#workshop.runner.needed.renew(this.#claim.run);
       this.#conversation.sendAlive().catch(() => undefined); // the session is over
     }, aliveIntervalMs);
     try {
@@ -204,16 +206,18 @@ export class JobSession {
     const conversation = this.#conversation;
     try {
       await runner.run(request, {
+        run: this.#claim.run,
         conversation,
         signal: this.#session.signal,
         tell: (text) => this.#tell(text),
       });
     } catch (thrown) {
       if (thrown instanceof ConversationEnd) throw thrown;
-      scratch.clearCaches(); // they may be damaged, or fill the disk
+      const jobsThatFit = thrown instanceof Crowded ? thrown.jobsThatFit : undefined;
+      scratch.clearCaches(jobsThatFit !== undefined); // they may be damaged, or fill the disk
       if (this.#version < 2) throw thrown;
       log('warn', 'cannot run a job', { text: messageOf(thrown) });
-      await conversation.sendControl({ type: 'broken', reason: messageOf(thrown) });
+      await conversation.sendControl({ type: 'broken', reason: messageOf(thrown), jobsThatFit });
       for (;;) await conversation.receive(); // the user reads it once it has sent its files, and leaves
     }
   }

@@ -12,7 +12,7 @@ export class ScratchSpace {
   readonly key = randomBytes(ownerKeyBytes);
   readonly keyFile = join(this.folder, ownerKeyName);
   /** Has to drop what is only kept for later jobs. */
-  clearCaches: () => void = () => undefined;
+  clearCaches: (keepsNeeded?: boolean) => void = () => undefined;
   #count = 0;
 
   /** Makes what is missing. @throws if that fails */

@@ -7,6 +7,9 @@ const chance = 0.001;
 /** A suspected machine gets no job for this time. It doubles whenever the machine fails again. */
 const restMs = { min: 1_000, max: 300_000 };
 
+/** A machine whose disk was full is asked for no further slot for this time, in which other jobs there may end. */
+const crowdedMs = 2_000;
+
 /** What a run knows of an element. */
 export interface Machine {
   readonly id: number;
@@ -14,6 +17,8 @@ export interface Machine {
   sessions: number;
   /** As far as it has told. */
   slots: number;
+  /** With more jobs of this run at once, its disk was full. */
+  jobsThatFit: number;
   /** A session is on its way there, or waits for a slot. */
   isAsked: boolean;
   /** Why it takes no jobs. */
@@ -36,6 +41,7 @@ export class MachineHealth {
       id,
       sessions: 0,
       slots: Infinity,
+      jobsThatFit: Infinity,
       isAsked: false,
       askAtMs: 0,
       restsUntilMs: 0,
@@ -72,6 +78,17 @@ export class MachineHealth {
   succeeded(machine: Machine): void {
     machine.succeeded++;
     machine.streak = machine.rests = machine.restsUntilMs = 0;
+  }
+
+  /**
+   * Its disk was full, with several jobs on it.
+   * @returns false if that was for jobs of other runs, so that fewer of this one would not help
+   */
+  crowded(machine: Machine, jobsThatFit: number, nowMs: number): boolean {
+    machine.askAtMs = nowMs + crowdedMs;
+    if (jobsThatFit === 0) return false;
+    machine.jobsThatFit = Math.min(machine.jobsThatFit, jobsThatFit);
+    return true;
   }
 
   /**

@@ -1,4 +1,6 @@
+import { posix } from 'node:path';
 import { isBelow } from '../conversation.ts';
+import { plainPath } from '../file-transfer.ts';
 import { hasWildcard, withoutWildcards } from '../return-patterns.ts';
 import type { ReturnPattern } from '../return-patterns.ts';
 import { fill, fillCommand, formerlyQuoted, placeholdersIn } from './command-template.ts';
@@ -19,13 +21,16 @@ export interface JobTemplate extends FillOptions {
 /** Linux takes no longer argument, and the shell gets the command as one. */
 export const maxCommandBytes = 131_071;
 
-/** @throws Error if a file would be outside of the folder that a job has, or no shell could get the command */
+/** @throws Error if a file has no place in the folder that a job has, or no shell could get the command */
 export function planJob(template: JobTemplate, row: JobValues): Job {
   const command = fillCommand(template.command, row, template);
   if (Buffer.byteLength(command) > maxCommandBytes)
     throw new Error(
       `the command of job ${row.seq} is too long: at most ${maxCommandBytes} bytes. Send long values as files, or with --pipe`,
     );
+  const inputs = template.inputs.flatMap((text) => pathsOf(text, template, row)).map(checkedInput);
+  const returns = template.returns.flatMap((text) => pathsOf(text, template, row));
+  for (const path of returns) if (!isBesideAny(path, inputs)) checkedPath(path);
   const patterns = template.returns.flatMap((text) => patternsOf(text, template, row));
   return {
     seq: row.seq,
@@ -38,8 +43,8 @@ export function planJob(template: JobTemplate, row: JobValues): Job {
     formerCommand: command.includes(`"'`)
       ? fillCommand(template.command, row, template, formerlyQuoted)
       : undefined,
-    inputs: template.inputs.flatMap((text) => pathsOf(text, template, row)),
-    returns: template.returns.flatMap((text) => pathsOf(text, template, row)),
+    inputs,
+    returns,
     ...(patterns.length > 0 && { patterns }),
   };
 }
@@ -60,8 +65,29 @@ function pathsOf(
 ): readonly string[] {
   const isForEach = isGrouped && placeholdersIn(text, { replace }).some(({ key }) => key === '');
   const rows = isForEach ? row.values.map((value) => ({ ...row, values: [value] })) : [row];
-  return rows.map((each) => checkedPath(fill(text, each, { replace, quote })));
+  return rows.map((each) => fill(text, each, { replace, quote }));
 }
+
+/** Absolute, or with `..` at its beginning only: after a name, which can be a link, `..` could lead anywhere. */
+const isOutside = (path: string): boolean =>
+  process.platform !== 'win32' &&
+  !isBelow(path) &&
+  /[^/]/.test(path) &&
+  isBelow(path.replace(/^\/+|^(\.\.?(\/+|$))+/, ''));
+
+/** A value must not make a job return a file to just any place. So outside of the working directory, that is the folder of an input. */
+const isBesideAny = (path: string, inputs: readonly string[]): boolean =>
+  isOutside(path) &&
+  inputs.some((input) => {
+    const rest = posix.relative(`/${posix.dirname(input)}`, `/${path}`);
+    return isOutside(input) && isBelow(rest) && climbOf(input) === climbOf(path);
+  });
+
+/** How a path leaves the working directory: `/`, `../`, `../../` and so on. */
+const climbOf = (path: string): string => /^\/|^(\.\.\/)*/.exec(`${plainPath(path)}/`)?.[0] ?? '';
+
+/** @throws Error */
+export const checkedInput = (path: string): string => (isOutside(path) ? path : checkedPath(path));
 
 /** @throws Error */
 export function checkedPath(path: string): string {

@@ -1,0 +1,83 @@
+// A job with a file outside of the working directory gets a folder that stands for `/`, and runs at the place of the working directory in
+// it. So `..` leads where it leads here, and the command only needs that folder before the absolute paths.
+import { posix } from 'node:path';
+import { isBelow } from '../conversation.ts';
+import type { JobEnd, JobRequest, Layout } from '../conversation.ts';
+import { plainPath } from '../file-transfer.ts';
+import { withoutWildcards } from '../return-patterns.ts';
+
+type Move = (path: string) => string;
+
+/** What a path follows in a command: the start of a word, `--in=`, `-I`, or quotes after these. */
+const beforePath = String.raw`(?<=(?:^|[\s=:,;<>|&(@\x60])['"]*(?:[-+]\w['"]*)?)`;
+const afterPath = String.raw`(?![\p{L}\p{N}_.+-])`;
+
+/**
+ * @param named the job's inputs, as the user has written them
+ * @returns the request with all paths from `/`, or as it is if they are below the working directory
+ * @throws Error if a path climbs above `/`
+ */
+export function fromRoot(request: JobRequest, named: readonly string[], directory: string): JobRequest {
+  const { command, files, layout, returns, patterns } = request;
+  const paths = [...named, ...returns];
+  if (paths.every(isBelow)) return request;
+  const cwd = directory.slice(1) || '.';
+  const tooHigh = paths.find((path) => !path.startsWith('/') && !isBelow(posix.join(cwd, path)));
+  if (tooHigh !== undefined) throw new Error(`${tooHigh} has more .. than ${directory} has folders`);
+  const move = (path: string, from = directory): string => posix.resolve(from, path).slice(1) || '.';
+  return {
+    ...request,
+    cwd,
+    rootAt: offsetsOf(paths, command),
+    files: moved(files, move),
+    layout: movedLayout(layout, move),
+    returns: returns.map((path) => move(path)),
+    patterns: patterns?.map(({ name, glob }) => ({
+      name: move(name),
+      glob: move(glob, withoutWildcards(directory)),
+    })),
+    shared: request.shared?.map((path) => move(path)),
+  };
+}
+
+/** Gives the answer to a request of {@link fromRoot} the paths of this side. @param local the request before that */
+export function fromDirectory<File extends { readonly path: string }>(
+  { end, files }: { readonly end: JobEnd; readonly files: readonly File[] },
+  local: JobRequest,
+  directory: string,
+): { readonly end: JobEnd; readonly files: readonly File[] } {
+  const move: Move = (path) => posix.relative(directory, `/${path}`) || '.';
+  const given = [...local.files.map(({ path }) => path), ...local.returns];
+  const names = new Map(given.map((path) => [posix.resolve(directory, path), path]));
+  const name: Move = (path) => names.get(`/${path}`) ?? move(path);
+  const { inputs } = end;
+  return {
+    files: moved(files, move),
+    end: {
+      ...end,
+      files: moved(end.files, move),
+      layout: movedLayout(end.layout, move),
+      missing: end.missing.map(name),
+      unasked: end.unasked?.map(name),
+      inputs: inputs && { ...inputs, linked: inputs.linked.map(name), changed: inputs.changed.map(name) },
+    },
+  };
+}
+
+/** Where the command names these paths, or something below them, if they are absolute. */
+function offsetsOf(paths: readonly string[], command: string): number[] {
+  const offsets = new Set<number>();
+  for (const path of paths.filter((each) => each.startsWith('/')))
+    for (const text of new Set([path.replace(/\/+$/, ''), plainPath(path)])) {
+      const spelling = text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll("'", `(?:'|'"'"')`);
+      for (const { index } of command.matchAll(new RegExp(beforePath + spelling + afterPath, 'gu')))
+        offsets.add(index);
+    }
+  return [...offsets].sort((a, b) => a - b);
+}
+
+const moved = <Entry extends { readonly path: string }>(entries: readonly Entry[], move: Move): Entry[] =>
+  entries.map((entry) => ({ ...entry, path: move(entry.path) }));
+
+const movedLayout = (layout: Layout | undefined, move: Move): Layout | undefined =>
+  layout && { folders: moved(layout.folders, move), links: moved(layout.links, move) };
