@@ -10,7 +10,7 @@ type Move = (path: string) => string;
 
 /** What a path follows in a command: the start of a word, `--in=`, `-I`, or quotes after these. */
 const beforePath = String.raw`(?<=(?:^|[\s=:,;<>|&(@\x60])['"]*(?:[-+]\w['"]*)?)`;
-const afterPath = String.raw`(?![\p{L}\p{N}_.+-])`;
+const afterPath = String.raw`(?!['"]*[\p{L}\p{N}_.+-])`;
 
 /**
  * @param named the job's inputs, as the user has written them
@@ -69,12 +69,15 @@ function offsetsOf(paths: readonly string[], command: string): number[] {
   const offsets = new Set<number>();
   for (const path of paths.filter((each) => each.startsWith('/')))
     for (const text of new Set([path.replace(/\/+$/, ''), plainPath(path)])) {
-      const spelling = text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&').replaceAll("'", `(?:'|'"'"')`);
+      // Quotes can begin and end anywhere: `{.}.out` is `'/my data/a'.out`.
+      const spelling = text.replace(/./gsu, (each, at: number) => (at === 0 ? '' : `['"]*`) + literal(each));
       for (const { index } of command.matchAll(new RegExp(beforePath + spelling + afterPath, 'gu')))
         offsets.add(index);
     }
   return [...offsets].sort((a, b) => a - b);
 }
+
+const literal = (character: string): string => character.replace(/[\\^$.*+?()[\]{}|]/, '\\$&');
 
 const moved = <Entry extends { readonly path: string }>(entries: readonly Entry[], move: Move): Entry[] =>
   entries.map((entry) => ({ ...entry, path: move(entry.path) }));

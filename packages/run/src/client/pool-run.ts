@@ -333,7 +333,8 @@ export class PoolRun {
     const { rests, id } = machine;
     if (outcome === 'succeeded') this.#health.succeeded(machine);
     if (jobsThatFit !== undefined) {
-      this.#search.tellOnce(`${host} runs fewer jobs at once, because its disk is too small for more`);
+      if (machine.jobsThatFit === Infinity)
+        this.#search.tellOnce(`a job ${text}, so fewer run there at once`);
       if (this.#health.crowded(machine, jobsThatFit, performance.now()))
         return { machine: id, isSuspect: false };
     }

@@ -122,6 +122,23 @@ describe.skipIf(lacks(whyNoMounts))('in a lab', () => {
     expect(client.stderr).toContain('no space left');
   });
 
+  test('a machine whose disk is too small for a job in each slot runs fewer at once', async () => {
+    const small = mkdtempSync(join(root, 'crowded-'));
+    await serve(
+      'Crowded',
+      ['--jobs', '4'],
+      after(`mount -t tmpfs -o size=800k none ${small}; export TMPDIR=${small}`),
+    );
+    // The first four jobs keep their files until all of them have written.
+    const met = mkdtempSync(join(root, 'met-'));
+    const meet = `touch ${met}/{}; until [ $(ls ${met} | wc -l) -ge 4 ]; do sleep 0.01; done`;
+    const job = `printf %0300000d 1 >big; ${meet}; wc -c <big`;
+    const { code, stdout, stderr } = await run('Crowded', [job, ':::', '1', '2', '3', '4']).end();
+    expect([code, stdout], stderr).toEqual([0, Array(4).fill('300000').join('\n')]);
+    expect(stderr).toMatch(/no space left.*so fewer run there at once/);
+    expect(stderr).not.toContain('runs again');
+  });
+
   test('only the owner runs jobs, with either release, unless all accounts are allowed', async () => {
     await Promise.all([serve('Own', []), serve('Local', ['--allow-local'])]);
     // The capability only lets it read a clone in root's home.

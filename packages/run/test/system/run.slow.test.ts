@@ -36,7 +36,7 @@ test.skipIf(lacks(whyNoNetworks()))('a job goes on while the network is gone', a
     await element.event('ready');
     const begun = join(root, 'begun-once');
     const job = ['echo x >>{}; sleep 7; cat {}', ':::', begun];
-    const client = laptop.run('run', ...registrar, '--sign', key, '--keep', '1m', '--json', ...job);
+    const client = laptop.run('run', ...registrar, '--sign', key, '--keep', '1', '--json', ...job);
     await client.event('started');
     laptop.plug('down');
     await sleep(8_000); // the job ends meanwhile
