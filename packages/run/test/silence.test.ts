@@ -40,7 +40,10 @@ function pool(size: number, { workdir, keepMs = 10_000 }: { workdir?: string; ke
       silentSinceMs: undefined as number | undefined,
       isAborted: false,
       result: 'pending' as EndedAssignment | undefined | 'pending',
-      succeed: () => end({ outcome: 'succeeded', host, end: {} } as Attempt),
+      succeed: () => {
+        state.speak();
+        end({ outcome: 'succeeded', host } as Attempt);
+      },
       fallSilent: () => void (state.silentSinceMs = Date.now()),
       speak: () => void (state.silentSinceMs = undefined),
     };

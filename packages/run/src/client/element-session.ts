@@ -34,8 +34,6 @@ export class ElementSession {
   readonly elementId: number;
   readonly #cpus: number;
   readonly #keepMs: number;
-  /** How long it has waited for the element without any sign of life. */
-  silentMs = 0;
   /** Its address, until it has told its name. */
   host: string;
   /** Of its format of jobs; 0 for RSPLIB. */
@@ -45,6 +43,9 @@ export class ElementSession {
   ownerKey: Uint8Array | undefined;
   /** Why the session has left the element. */
   reason: FailoverReason | undefined;
+  /** Its job was given to another machine. */
+  isOvertaken = false;
+  #silence = { ms: 0, messagesReceived: 0 };
   #hasClaimed = false;
   #awaitsTurn = false;
 
@@ -108,6 +109,11 @@ export class ElementSession {
     return greets;
   }
 
+  /** How long it has waited for the element without any sign of life. */
+  get silentMs(): number {
+    return this.session.state.messagesReceived === this.#silence.messagesReceived ? this.#silence.ms : 0;
+  }
+
   /** Ends the session because of its silence. */
   giveUp(): void {
     this.reason ??= 'silent';
@@ -153,12 +159,15 @@ export class ElementSession {
 
   /** Without a job, nothing is lost with the session, so that it ends after `keepMs`. */
   #countSilence(): void {
-    let [lastAwaited, lastCount]: [unknown, number] = [undefined, 0];
+    let lastAwaited: object | undefined;
     const timer = setInterval(() => {
       const [{ awaited }, { messagesReceived }] = [this.conversation, this.session.state];
-      const isSilent = awaited !== undefined && awaited === lastAwaited && messagesReceived === lastCount;
-      [lastAwaited, lastCount] = [awaited, messagesReceived];
-      this.silentMs = isSilent ? this.silentMs + silenceStepMs : 0;
+      const isSilent =
+        awaited !== undefined &&
+        awaited === lastAwaited &&
+        messagesReceived === this.#silence.messagesReceived;
+      lastAwaited = awaited;
+      this.#silence = { ms: isSilent ? this.#silence.ms + silenceStepMs : 0, messagesReceived };
       if (this.#awaitsTurn && this.silentMs >= this.#keepMs) this.giveUp();
     }, silenceStepMs).unref();
     this.session.once('close', () => clearInterval(timer));

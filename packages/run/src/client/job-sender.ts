@@ -1,12 +1,9 @@
 import { ConversationEnd, formatVersion, isBelow, machineSlotVariable } from '../conversation.ts';
-import type { JobEnd, JobRequest } from '../conversation.ts';
+import type { JobRequest } from '../conversation.ts';
 import { hasCode, messageOf } from '../errors.ts';
-import { isIn, plainPath, receiveFile, wantedPath } from '../file-transfer.ts';
-import { staysIn } from '../file-tree.ts';
 import type { Job, JobLimits } from '../jobs/job-queue.ts';
 import { ownerProof } from '../owner-key.ts';
 import type { JobSigner } from '../permit.ts';
-import { matchesAround } from '../return-patterns.ts';
 import { JobPackages } from '../rsplib/job-packages.ts';
 import { RsplibElement } from '../rsplib/rsplib-element.ts';
 import { judge } from './attempt.ts';
@@ -17,7 +14,8 @@ import { JobInputs } from './job-inputs.ts';
 import type { InputOptions } from './job-inputs.ts';
 import { JobOutput } from './job-output.ts';
 import { fromDirectory, fromRoot } from './outside-paths.ts';
-import type { ReceivedFile, ScratchFolder } from './scratch-folder.ts';
+import { receiveResults } from './receive-results.ts';
+import type { ScratchFolder } from './scratch-folder.ts';
 import { SharedInputs } from './shared-inputs.ts';
 
 /** Output waits on the user's disk until its job has ended, and a program in a loop would fill that. */
@@ -179,11 +177,7 @@ export class JobSender {
     const proof = ownerKey && ownerProof(ownerKey, challenge, text);
     const signed = this.#options.signer?.sign(text, challenge);
     await conversation.sendControl({ type: 'job', version: formatVersion, run, text, proof, ...signed });
-    const ending = await this.#follow(exchange, local, request);
-    const { end, files = [] } = ending;
-    if (end === undefined) return ending;
-    const results = request === local ? { end, files } : fromDirectory({ end, files }, local, directory);
-    return { ...judge(results.end, local), ...results };
+    return this.#follow(exchange, local, request);
   }
 
   async #runAtRsplib({ job, session, outputs, onTaken }: Exchange, request: JobRequest): Promise<Ending> {
@@ -203,6 +197,8 @@ export class JobSender {
       if (received.kind === 'file' || received.kind === 'rsplib')
         throw new ConversationEnd(`unexpected ${received.kind}`);
       if (received.kind !== 'control') {
+        if (session.isOvertaken && outputs[received.kind].isFollowed)
+          throw new ConversationEnd('only one attempt at a job may print');
         await outputs[received.kind].append(received.data);
         continue;
       }
@@ -217,12 +213,14 @@ export class JobSender {
         case 'notice':
           tell(message.text);
           break;
-        case 'ended':
-          return {
-            ...judge(message, request),
+        case 'ended': {
+          const left = {
             end: message,
-            files: await this.#receiveResults(session, request, message),
+            files: await receiveResults(session.conversation, request, message, this.#newPath),
           };
+          const results = request === local ? left : fromDirectory(left, local, this.#options.directory);
+          return { ...judge(results.end, local), ...results };
+        }
         case 'broken':
           return broken(`could not run on ${session.host} (${message.reason})`, message.jobsThatFit);
         case 'refused':
@@ -234,33 +232,6 @@ export class JobSender {
           throw new ConversationEnd('unexpected greeting');
       }
     }
-  }
-
-  /** Takes only files that the user wants. */
-  async #receiveResults(
-    session: ElementSession,
-    request: JobRequest,
-    { files, layout }: JobEnd,
-  ): Promise<readonly ReceivedFile[]> {
-    const matches = matchesAround(request);
-    const returnsFor = (path: string): readonly string[] => [...request.returns, ...matches(path)];
-    for (const { path } of layout?.folders ?? []) wantedPath(path, returnsFor(path));
-    for (const { path, target } of layout?.links ?? []) {
-      const returns = returnsFor(path);
-      const link = wantedPath(path, returns);
-      if (
-        !returns.some((name) => link !== plainPath(name) && isIn(link, name) && staysIn(name, link, target))
-      )
-        throw new ConversationEnd(`the link ${path} leaves its folder`);
-    }
-    const results: ReceivedFile[] = [];
-    for (const file of files) {
-      const path = wantedPath(file.path, returnsFor(file.path));
-      const result = { ...file, path, receivedAt: this.#newPath() };
-      await receiveFile(session.conversation, result.receivedAt, file);
-      results.push(result);
-    }
-    return results;
   }
 }
 

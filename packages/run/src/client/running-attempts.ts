@@ -22,8 +22,6 @@ export interface EndedAssignment extends Assignment {
 interface Running extends Assignment {
   readonly startedAtMs: number;
   contact: Contact;
-  /** Its job was given to another machine. */
-  isOvertaken: boolean;
   /** An earlier attempt has written into the same folder meanwhile. */
   isMixed: boolean;
 }
@@ -56,7 +54,8 @@ export class RunningAttempts {
 
   /** Attempts that still have their jobs, although nothing is heard of them. */
   get silent(): number {
-    return [...this.#all].filter(({ contact, isOvertaken }) => contact !== 'heard' && !isOvertaken).length;
+    return [...this.#all].filter(({ contact, session }) => contact !== 'heard' && !session.isOvertaken)
+      .length;
   }
 
   /** Whether a job of a lost machine could go to this one, or to any. */
@@ -68,7 +67,7 @@ export class RunningAttempts {
   overtake(by: Machine): (Assignment & { readonly startedAtMs: number }) | undefined {
     const lost = this.#lostBeside(by);
     if (lost === undefined) return undefined;
-    lost.isOvertaken = true;
+    lost.session.isOvertaken = true;
     this.#contested.set(lost.job, this.#contested.get(lost.job));
     return lost;
   }
@@ -78,14 +77,13 @@ export class RunningAttempts {
     const { job, session } = assignment;
     const waiting = this.#takeEarlier(job);
     if (waiting !== undefined) return waiting;
-    const state = { contact: 'heard', isOvertaken: false, isMixed: false } as const;
-    const running: Running = { ...assignment, ...state, startedAtMs: Date.now() };
+    const running: Running = { ...assignment, contact: 'heard', isMixed: false, startedAtMs: Date.now() };
     this.#all.add(running);
     const attempt = await this.#watch
       .during(session, attemptAt(), (contact) => this.#changed(running, contact))
       .finally(() => this.#all.delete(running));
-    if (attempt.end !== undefined && running.contact !== 'heard') this.#changed(running, 'heard');
-    if (running.isOvertaken) return void this.#offer({ ...assignment, attempt });
+    if (running.contact !== 'heard' && session.silentMs === 0) this.#changed(running, 'heard');
+    if (session.isOvertaken) return void this.#offer({ ...assignment, attempt });
     const earlier = this.#takeEarlier(job);
     if (earlier === undefined && !running.isMixed) return { ...assignment, attempt };
     this.#run.discard(attempt);
@@ -111,7 +109,7 @@ export class RunningAttempts {
     running.contact = contact;
     this.#run.onContact(running, contact);
     const { workdir, tell } = this.#run;
-    if (contact !== 'heard' || !running.isOvertaken || workdir === undefined) return;
+    if (contact !== 'heard' || !running.session.isOvertaken || workdir === undefined) return;
     const { job, session } = running;
     const current = this.#currentOf(job);
     session.session.abort();
@@ -143,13 +141,13 @@ export class RunningAttempts {
   }
 
   #currentOf(job: Job): Running | undefined {
-    return [...this.#all].find((running) => running.job === job && !running.isOvertaken);
+    return [...this.#all].find((running) => running.job === job && !running.session.isOvertaken);
   }
 
   #lostBeside(other: Machine | undefined): Running | undefined {
     if (!this.#watch.isProbing) return undefined; // this is asked for each job
     return [...this.#all].find(
-      ({ contact, isOvertaken, machine }) => contact === 'lost' && !isOvertaken && machine !== other,
+      ({ contact, session, machine }) => contact === 'lost' && !session.isOvertaken && machine !== other,
     );
   }
 }

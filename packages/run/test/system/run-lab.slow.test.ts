@@ -129,10 +129,10 @@ describe.skipIf(lacks(whyNoMounts))('in a lab', () => {
       ['--jobs', '4'],
       after(`mount -t tmpfs -o size=800k none ${small}; export TMPDIR=${small}`),
     );
-    // The first four jobs keep their files until all of them have written.
-    const met = mkdtempSync(join(root, 'met-'));
-    const meet = `touch ${met}/{}; until [ $(ls ${met} | wc -l) -ge 4 ]; do sleep 0.01; done`;
-    const job = `printf %0300000d 1 >big; ${meet}; wc -c <big`;
+    // The first four jobs write when all have begun, and keep their files until all have written.
+    const meeting = (folder = mkdtempSync(join(root, 'met-'))): string =>
+      `touch ${folder}/{}; until [ $(ls ${folder} | wc -l) -ge 4 ]; do sleep 0.01; done`;
+    const job = `${meeting()}; printf %0300000d 1 >big; ${meeting()}; wc -c <big`;
     const { code, stdout, stderr } = await run('Crowded', [job, ':::', '1', '2', '3', '4']).end();
     expect([code, stdout], stderr).toEqual([0, Array(4).fill('300000').join('\n')]);
     expect(stderr).toMatch(/no space left.*so fewer run there at once/);
