@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CallScheduler, HeldSession } from '@rserpool/core';
+import type { CallScheduler } from '@rserpool/core';
 import { eventLoopMeter, processorMeter } from '@rserpool/transport';
 import type { Log } from '../log.ts';
 import type { PoolElement } from '../pool-element.ts';
@@ -85,7 +85,7 @@ interface Shared {
   readonly pool: string;
   /** Finds out how busy the other servers are. */
   readonly user: PoolUser;
-  readonly sessions: ReadonlySet<HeldSession>;
+  readonly sessions: CallScheduler['sessions'];
   readonly intervalMs: number;
   readonly log: Log;
 }
@@ -106,7 +106,7 @@ export async function shareSessions(shared: Shared): Promise<void> {
     const count = Math.ceil(tooMany / 2); // others hand over theirs too
     if (count === 0) continue;
     log('info', 'sessions handed over', { text: 'other servers have less to do', pool, count });
-    const leaving = [...sessions]
+    const leaving = [...sessions.values()]
       .filter(({ hasStreams }) => !hasStreams)
       .slice(0, Math.min(count, mostHandedOver));
     await spread(leaving, intervalMs / 4, (session) => session.leave());

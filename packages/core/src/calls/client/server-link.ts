@@ -10,6 +10,8 @@ import type { SelectedElement } from '../../session/element-selector.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { sessionDefaults } from '../../session/session-options.ts';
 import { bulkBytes } from '../../session/silence-watchdog.ts';
+import { BusyMap } from '../../structures/busy-map.ts';
+import type { BusyValues } from '../../structures/busy-map.ts';
 import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';
 import { callVersion } from '../call-versions.ts';
 import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
@@ -85,9 +87,9 @@ export class ServerLink implements AssociationHandler {
   #leftFor: FailoverReason | undefined;
   #recommended: readonly SelectedElement[] = [];
   /** By the number under which the server knows them. */
-  readonly #sessions = new Map<number, LinkedSession>();
+  readonly #sessions = new BusyMap<number, LinkedSession>();
   /** Calls that the server has to answer. The session of each is in `#sessions`. */
-  readonly #calls = new Map<number, LinkedCall>();
+  readonly #calls = new BusyMap<number, LinkedCall>();
   /** In the order of their turns. */
   readonly #blocked = new Set<Sender>();
   #isCongested = false;
@@ -154,7 +156,7 @@ export class ServerLink implements AssociationHandler {
     return this.#recommended;
   }
 
-  get sessions(): ReadonlyMap<number, LinkedSession> {
+  get sessions(): BusyValues<LinkedSession> {
     return this.#sessions;
   }
 

@@ -1,4 +1,6 @@
 import type { Host } from '../../port/host.ts';
+import { BusyMap } from '../../structures/busy-map.ts';
+import type { BusyValues } from '../../structures/busy-map.ts';
 import { StallWatch } from './stall-watch.ts';
 
 /** Limits of a server, over all its clients. */
@@ -48,9 +50,9 @@ export class CallScheduler {
   readonly limits: CallLimits;
   readonly stalls: StallWatch;
   readonly #host: Host;
-  readonly #sessions = new Set<HeldSession>();
+  readonly #sessions = new BusyMap<HeldSession, HeldSession>();
   #streams = 0;
-  readonly #queue = new Set<ScheduledCall>();
+  readonly #queue = new BusyMap<ScheduledCall, ScheduledCall>();
   /** Moving average, by method. */
   readonly #durationsMs = new Map<string, number>();
   #running = 0;
@@ -64,12 +66,12 @@ export class CallScheduler {
   }
 
   /** Oldest first. */
-  get sessions(): ReadonlySet<HeldSession> {
+  get sessions(): BusyValues<HeldSession> {
     return this.#sessions;
   }
 
   addSession(session: HeldSession): void {
-    this.#sessions.add(session);
+    this.#sessions.set(session, session);
   }
 
   removeSession(session: HeldSession): void {
@@ -90,7 +92,8 @@ export class CallScheduler {
   /** @returns whether there is room for one more session */
   makeRoom(): boolean {
     const { sessions, limits } = this;
-    for (const session of sessions) {
+    if (sessions.size < limits.maxSessions) return true;
+    for (const session of sessions.values()) {
       if (sessions.size < limits.maxSessions) break;
       if (session.isIdle) session.leave();
     }
@@ -103,7 +106,7 @@ export class CallScheduler {
     if (this.#running + this.#queue.size >= maxConcurrentCalls + maxQueuedCalls) call.shed();
     else if (this.#queue.size === 0 && this.#hasRoom && !this.#isStarting) this.#startNext(call);
     else {
-      this.#queue.add(call);
+      this.#queue.set(call, call);
       this.#startNext();
     }
   }
@@ -130,12 +133,17 @@ export class CallScheduler {
     if (this.#isStarting) return; // a call has ended as soon as it was started
     this.#isStarting = true;
     if (first !== undefined) this.#giveTurn(first);
-    for (const call of this.#queue) {
-      if (!this.#hasRoom) break;
+    while (this.#queue.size > 0 && this.#hasRoom) this.#startQueued();
+    this.#isStarting = false;
+  }
+
+  /** Calls that are added meanwhile may stay in the queue. */
+  #startQueued(): void {
+    for (const call of this.#queue.values()) {
+      if (!this.#hasRoom) return;
       this.#queue.delete(call);
       this.#giveTurn(call);
     }
-    this.#isStarting = false;
   }
 
   #giveTurn(call: ScheduledCall): void {

@@ -1,6 +1,7 @@
 import type { Message } from '../../port/association.ts';
 import type { Timer } from '../../port/host.ts';
 import type { ServedSession, ServedSessionHandler } from '../../session/served-session.ts';
+import { BusyMap } from '../../structures/busy-map.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { readRequest, sealMethod } from '../call-messages.ts';
@@ -25,7 +26,7 @@ export class CallServer implements ServedSessionHandler {
   /** Undefined until `hello`. */
   #link: ClientLink | undefined;
   /** Under `undefined`: the calls that name no session. That one goes only when the server leaves. */
-  readonly #sessions = new Map<number | undefined, HostedSession>();
+  readonly #sessions = new BusyMap<number | undefined, HostedSession>();
   /** What the client has echoed before `hello`. */
   #echoed: Uint8Array | undefined;
   #isLeaving = false;

@@ -1,5 +1,6 @@
 import type { Timer } from '../../port/host.ts';
 import type { ServedSession } from '../../session/served-session.ts';
+import { BusyMap } from '../../structures/busy-map.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
@@ -47,7 +48,7 @@ export class ClientLink {
   /** Set by the first call. */
   #clock: CallerClock | undefined;
   /** Those without an answer, by their number. */
-  readonly #calls = new Map<number, LinkedCall>();
+  readonly #calls = new BusyMap<number, LinkedCall>();
   /** Calls whose turn came while there was no room for an answer. */
   readonly #deferred = new Set<LinkedCall>();
   /** Numbers of calls that have asked for parts or for an `ack`. One that is over stays until the next sign of life is due. */

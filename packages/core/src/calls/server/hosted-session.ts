@@ -1,3 +1,4 @@
+import { BusyMap } from '../../structures/busy-map.ts';
 import { overloaded } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { Answer, AnswerDetails, CallHead } from '../call-messages.ts';
@@ -49,8 +50,8 @@ export class HostedSession implements HeldSession {
   readonly #state: OpenedState | undefined;
   readonly #onGone: () => void;
   #phase: 'open' | 'leaving' | 'cutting' | 'gone' = 'open';
-  /** All that are not over. `#streams` of them are streaming. */
-  readonly #calls = new Set<HostedCall>();
+  /** All that are not over, by their number. `#streams` of them are streaming. */
+  readonly #calls = new BusyMap<number, HostedCall>();
   #streams = 0;
   /** With a state: the call whose turn it is, those behind it, and streams that want to commit. */
   #current: HostedCall | undefined;
@@ -103,7 +104,7 @@ export class HostedSession implements HeldSession {
   }
 
   add(call: HostedCall): void {
-    this.#calls.add(call);
+    this.#calls.set(call.head.id, call);
     const waits = this.#current !== undefined && call.kind !== 'snapshot';
     if (waits || !this.#startsCalls) this.#waiting.push(call);
     else this.#schedule(call);
@@ -122,7 +123,7 @@ export class HostedSession implements HeldSession {
   }
 
   onEnd(call: HostedCall, type: 'result' | 'error', value: EncodedValue, details?: AnswerDetails): void {
-    this.#calls.delete(call);
+    this.#calls.delete(call.head.id);
     if (call.phase === 'streaming') this.#streams--;
     if (this.#current === call) this.#current = undefined;
     else if (this.#waiting.includes(call)) this.#waiting.splice(this.#waiting.indexOf(call), 1);
@@ -136,7 +137,7 @@ export class HostedSession implements HeldSession {
   /** Brings the streams up to what a call may have committed. Its answer has to follow. */
   onCommit(call: HostedCall): void {
     if (this.kept === undefined || !this.hasStreams) return;
-    for (const other of this.#calls) if (other !== call) other.onOthers();
+    for (const other of this.#calls.values()) if (other !== call) other.onOthers();
   }
 
   onDefaultsHeld(): void {
@@ -150,7 +151,7 @@ export class HostedSession implements HeldSession {
     while (this.#step());
     this.#isGoingOn = false;
     if (this.#startsCalls || this.#phase === 'gone') return;
-    for (const { phase } of this.#calls) if (phase === 'starting' || phase === 'running') return;
+    for (const { phase } of this.#calls.values()) if (phase === 'starting' || phase === 'running') return;
     this.#sendAway('moved');
   }
 
@@ -195,7 +196,7 @@ export class HostedSession implements HeldSession {
   shed(call: HostedCall): void {
     const link = this.#link;
     if (this.#id === undefined) {
-      this.#calls.delete(call);
+      this.#calls.delete(call.head.id);
       call.abandon();
       link.send({ type: 'away', id: call.head.id, reason: 'overloaded', begun: [] });
     } else if (link.dialect.canMove && this.#begun.length === 0) this.#sendAway('overloaded');
@@ -214,7 +215,7 @@ export class HostedSession implements HeldSession {
     if (this.#phase === 'gone') return;
     this.#phase = 'gone';
     // Those that wait go first, or they would get the room of the others.
-    for (const call of this.#calls) if (call.phase === 'waiting') call.abandon();
+    for (const call of this.#calls.values()) if (call.phase === 'waiting') call.abandon();
     for (const call of this.#begun) call.abandon();
     this.#calls.clear();
     if (this.kept?.hasLateChanges === true) {
@@ -225,7 +226,7 @@ export class HostedSession implements HeldSession {
   }
 
   get #begun(): HostedCall[] {
-    return [...this.#calls].filter(({ phase }) => phase !== 'waiting' && phase !== 'over');
+    return [...this.#calls.values()].filter(({ phase }) => phase !== 'waiting' && phase !== 'over');
   }
 
   /** Lets a stream commit, or gives a call its turn. @returns false if there is nothing to do */
@@ -253,7 +254,7 @@ export class HostedSession implements HeldSession {
     if (this.#isSaving) this.save();
     if (id !== undefined) link.send({ type: 'away', id, reason, begun });
     else
-      for (const { head, phase } of this.#calls)
+      for (const { head, phase } of this.#calls.values())
         link.send({ type: 'away', id: head.id, reason, begun: phase === 'waiting' ? [] : [head.id] });
     this.drop();
   }
