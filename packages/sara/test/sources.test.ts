@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { SourceLimit } from '../src/admission/source-limit.ts';
 import type { Address } from '../src/sessions/address.ts';
 import { headerOf } from '../src/sessions/text-message.ts';
-import { inside, one, outside, Scene } from './scene.ts';
+import { first, inside, one, outside, Scene } from './scene.ts';
 import { phone, request } from './signalling.ts';
 import type { Sent } from './signalling.ts';
 
@@ -80,4 +80,13 @@ test('a server that calls out from a second port counts as a server at the inner
   expect(receivers(new Scene({ innerHost: '10.0.0.101' }).take(invite, from, 'server'))).toEqual([
     '192.0.2.1',
   ]);
+});
+
+test.each(['\n', '\r'])('no client hides a source header behind %j, where servers end a line', (lineEnd) => {
+  const scene = new Scene({ sourceHeader: 'X-Source-IP' });
+  const text = request({ method: 'MESSAGE', from: phone, headers: 'Subject: hi|X-Source-IP: 192.0.2.1\n' });
+  scene.dispatcher.onSip(Buffer.from(text.replaceAll('\n', '\r\n').replace('|', lineEnd)), phone);
+  const { headers } = first(scene.wait(2)).message;
+  expect(headers).toContainEqual(['Subject', 'hi']);
+  expect(headers.join()).not.toContain('192.0.2.1');
 });

@@ -1,4 +1,4 @@
-import { isToken, token, trimmed, unfolded } from './text-message.ts';
+import { isToken, linesIn, token, trimmed } from './text-message.ts';
 
 /** Longest message of SIP or RTSP over TCP. A connection with a longer one is closed. */
 const maxMessageBytes = 65_536;
@@ -60,8 +60,9 @@ export class MessageReader {
       if (isToken(head.charAt(0)) && head.length <= maxMessageBytes) return undefined;
       throw new Error(problem);
     }
-    const [start = ''] = head.split('\r\n', 1);
-    const length = trimmed(/\r\n(?:content-length|l)[ \t]*:(.*)/i.exec(unfolded(head))?.[1] ?? '0');
+    const [start = '', ...lines] = linesIn(head);
+    const field = lines.find((line) => /^(?:content-length|l)[ \t]*:/i.test(line));
+    const length = field === undefined ? '0' : trimmed(field.slice(field.indexOf(':') + 1));
     const sizeBytes = headEnd + 4 + Number(length);
     if (!startLine.test(start) || !/^\d+$/.test(length) || sizeBytes > maxMessageBytes)
       throw new Error(problem);

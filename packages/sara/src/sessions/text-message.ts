@@ -64,9 +64,12 @@ export function trimmed(text: string): string {
   return text.slice(start, end);
 }
 
-/** The head of a message with each header on one line (RFC 3261 section 7.3.1). */
-export function unfolded(head: string): string {
-  return head.replaceAll(/\r\n[ \t]+/g, ' ');
+/**
+ * The first line of a message, and each header on one line (RFC 3261 section 7.3.1). Many servers end a line at a lone CR or LF too, so a
+ * client could hide a header of its own behind one.
+ */
+export function linesIn(head: string): string[] {
+  return head.replaceAll(/(?:\r\n?|\n)[ \t]+/g, ' ').split(/\r\n?|\n/);
 }
 
 /** The characters that the bytes of a message stand for, for people to read. Bytes that are no UTF-8 count as Latin-1. */
@@ -105,7 +108,7 @@ export function parseMessage(data: Uint8Array): TextMessage | undefined {
   const text = Buffer.from(data.buffer, data.byteOffset, data.length).toString('latin1');
   const headEnd = text.indexOf('\r\n\r\n');
   if (headEnd <= 0) return undefined;
-  const lines = unfolded(text.slice(0, headEnd)).split('\r\n');
+  const lines = linesIn(text.slice(0, headEnd));
   const start = lines.shift() ?? '';
   const headers: HeaderField[] = [];
   for (const line of lines) {

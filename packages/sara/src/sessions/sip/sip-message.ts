@@ -26,8 +26,7 @@ export function parseSip(data: Uint8Array): SipMessage | undefined {
   const from = headerOf(message, 'From');
   const to = headerOf(message, 'To');
   // Without these, nobody can tell whose message it is (RFC 3261 section 8.1.1).
-  if (callId === '' || callId.includes('\n') || from === '' || to === '' || headerOf(message, 'Via') === '')
-    return undefined;
+  if (callId === '' || from === '' || to === '' || headerOf(message, 'Via') === '') return undefined;
   const sequence = /^0*(\d{1,10})\s+([\w\-.!%*+`'~]+)$/.exec(headerOf(message, 'CSeq'));
   const line = /^(?:SIP\/2\.0 ([1-6]\d\d)(?: |$)|(\S+) ([^ \t\r\n]+) SIP\/2\.0$)/i.exec(start);
   const method = sequence?.[2];
