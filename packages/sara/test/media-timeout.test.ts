@@ -9,9 +9,9 @@ const byes = ['BYE to 10.0.1.7:5062', 'BYE to 10.0.0.1:5060'];
 class TimedScene extends Scene {
   readonly timeout: MediaTimeout;
 
-  constructor(blindMs = 0) {
+  constructor(blindMs = 0, limitMs = timeoutMs) {
     super();
-    this.timeout = new MediaTimeout(this.dispatcher, timeoutMs, blindMs);
+    this.timeout = new MediaTimeout(this.dispatcher, limitMs, blindMs);
     this.onCall = (call) => this.timeout.onCall(call);
   }
 
@@ -96,4 +96,12 @@ test('the legs between two phones end together', () => {
   expect(scene.byesWithin(timeoutMs)).toEqual([]);
   expect(scene.byesWithin(1_100)).toEqual([...byes, 'BYE to 10.0.1.8:5060']);
   expect(scene.records.map(({ reason }) => reason)).toEqual(['silence', 'silence']);
+});
+
+test('a call whose BYE is never answered keeps that reason', () => {
+  const scene = new TimedScene(0, 5_000);
+  scene.call();
+  scene.ask('BYE', { toTag: 'ben', number: 2 });
+  scene.wait(60_000);
+  expect(scene.records).toMatchObject([{ reason: 'client-bye' }]);
 });

@@ -20,7 +20,7 @@ const pong = Buffer.from('\r\n');
 
 interface SipConnectionOptions {
   /** For connections that it opens. The peer's certificate is always checked. */
-  readonly secureContext?: () => SecureContext;
+  readonly secureContext?: (() => SecureContext) | undefined;
   readonly onError?: (peer: SipAddress, error: Error) => void;
   /** A connection brings nothing more. @param wasOpen whether anything may have been delivered */
   readonly onEnd?: (connection: string, wasOpen: boolean) => void;

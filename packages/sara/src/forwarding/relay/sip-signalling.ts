@@ -31,11 +31,11 @@ export class SipSignalling implements Signalling {
   readonly #options: DataPlaneOptions;
   readonly #faces: Readonly<Record<Side, Face>>;
   readonly #listeners: TcpListener[] = [];
-  readonly #secureContext: () => SecureContext;
+  readonly #secureContext: (() => SecureContext) | undefined;
 
   constructor(context: DataPlaneContext, takePorts: Transmitter['takePorts'], events: CallTableEvents) {
     const { address, innerHost, sipTls, tlsPort = 5061 } = (this.#options = context.options);
-    this.#secureContext = secureContexts(sipTls ?? {});
+    this.#secureContext = sipTls && secureContexts(sipTls);
     const host = context.hostWith({
       takePorts,
       flowTo: (peer, side) => this.#servingFace(side)?.connections.flowTo(peer),
@@ -56,7 +56,7 @@ export class SipSignalling implements Signalling {
     if (sipTls === undefined) return;
     this.#listeners.push(
       new TcpListener(host, { ...address, port: tlsPort }, (plain) => {
-        const socket = new TLSSocket(plain, { isServer: true, secureContext: this.#secureContext() });
+        const socket = new TLSSocket(plain, { isServer: true, secureContext: this.#secureContext?.() });
         const limit = setTimeout(() => socket.destroy(new Error('no TLS handshake')), handshakeLimitMs);
         for (const event of ['secure', 'close']) socket.once(event, () => clearTimeout(limit));
         client.connections.accept(socket, 'tls');

@@ -1,12 +1,10 @@
 import { callerOf } from '../call.ts';
 import type { Call } from '../call.ts';
-import { parameterReader, valuesOf } from './sip-fields.ts';
-import { sentBy } from './via.ts';
-
-const receivedIn = parameterReader('received');
+import { valuesOf } from './sip-fields.ts';
+import { receivedIn, sentBy } from './via.ts';
 
 /** A phone or proxy that has sent a request on its way to the dispatcher. */
-export interface EarlierHop {
+interface EarlierHop {
   /** The host that it takes for its own. */
   readonly named: string;
   /** The host from which the next proxy got the request (RFC 3261 section 18.2.1). */

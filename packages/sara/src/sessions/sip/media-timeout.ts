@@ -74,7 +74,10 @@ export class MediaTimeout {
 
   #heardAtMs(call: Call): number {
     const key = callKey(call);
-    const { client = -Infinity, server = -Infinity } = this.#protocol.calls.activity(key)?.mediaAtMs ?? {};
+    const activity = this.#protocol.calls.activity(key);
+    // A BYE that nobody answers ends the call soon, with its own reason.
+    if (activity === undefined || activity.closing !== undefined) return this.#protocol.host.nowMs();
+    const { client, server } = activity.mediaAtMs;
     return Math.max(client, server, this.#watches.get(key)?.sinceMs ?? Infinity);
   }
 }
