@@ -159,6 +159,6 @@ test('after a takeover, a server may repeat a lost answer before it gets the INV
   expect(again()).toEqual([]);
   scene.wait(1_000);
   expect(again()).toEqual([invite]);
-  scene.reply(invite, 200);
-  expect(again()).toEqual([]);
+  const ok = scene.reply(invite, 200);
+  expect(again()).toEqual([ok]);
 });

@@ -2,6 +2,7 @@ import { isFrom, isNumeric } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callKey, callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side, SipServer } from '../call.ts';
+import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
 import { hostFor } from '../protocol.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
@@ -84,8 +85,9 @@ export class Dispatcher extends SipProtocol {
   override onActive(): void {
     super.onActive();
     this.#attempts.clear();
+    const sinceMs = this.host.dateMs() - retransmissionMs;
     for (const call of this.calls.live())
-      if (call.state === 'open' && callerOf(call) === 'client')
+      if (call.state === 'open' ? callerOf(call) === 'client' : (call.answeredAtMs ?? 0) >= sinceMs)
         this.outbox.transactions.acceptFor({ headers: call.request }, answerAgainMs);
   }
 
@@ -96,7 +98,7 @@ export class Dispatcher extends SipProtocol {
       host,
       calls.walkOf('given-up'),
       (call) => outbox.hangUp(call, statusLine(call)),
-      () => inSlices(host, calls.walkOf('live'), (call) => this.#failures.onTakeover(call)),
+      () => inSlices(host, calls.walkOf('live'), (call) => this.#failures.check(call)),
     );
     inSlices(host, calls.about(unacknowledged), (call) =>
       outbox.answerFirst(call, statusLine(call), 'repeat'),
@@ -111,6 +113,10 @@ export class Dispatcher extends SipProtocol {
   /** Whether a response has yet to travel on a connection. */
   isInUse(connection: string): boolean {
     return this.outbox.transactions.isInUse(connection);
+  }
+
+  protected override onStillRinging(call: Call): void {
+    if (call.client.connection !== undefined) this.#failures.check(call);
   }
 
   protected override endOrphan(call: Call): void {
@@ -194,8 +200,7 @@ export class Dispatcher extends SipProtocol {
     else if (method === 'CANCEL' || method === 'ACK') this.#forward(call, request, caller, callee);
     else if (call.state === 'ended' && call.endReason === 'server-lost' && caller === 'client')
       this.outbox.answer(request, unavailable, caller); // the 200 was lost, so our BYE meant nothing to it
-    else if (method === 'INVITE' && call.state !== 'open' && call.state !== 'refused')
-      this.refusals.drop('late-copy', from, request); // the state Accepted of RFC 6026, which the standby knows too
+    else if (method === 'INVITE' && call.state === 'ended') this.refusals.drop('late-copy', from, request);
     else if (isGivenUp(call) || (callee.transport !== undefined && isDone(call, method)))
       this.outbox.answer(request, statusLine(call), caller);
     else this.#forwardFirst(call, request);
@@ -309,6 +314,7 @@ export class Dispatcher extends SipProtocol {
     const isCall = method === 'INVITE' && request.toTag === '' && asker === 'client';
     if (method === 'ACK' || (from?.transport ?? to.transport) === undefined) {
       if (isCall && call.state === 'open') transactions.acceptFor(request, answerAgainMs);
+      else if (call.tried !== undefined) transactions.forget(request); // the last server may have had a connection
       this.outbox.send(message, to, side);
       return;
     }
@@ -393,8 +399,9 @@ export class Dispatcher extends SipProtocol {
     }
     if (isFirst && response.status === 100) this.#attempts.onTrying(call);
     else if (isFirst) this.#attempts.end(call);
-    const isRefusal = isFirst && isLiveCall(call) && (response.status ?? 0) >= 300;
-    const awaitsAck = isRefusal && isOnce && to.transport === undefined;
+    const { status = 0 } = response;
+    const settles = isFirst && isLiveCall(call) && status >= 200;
+    const awaitsAck = settles && status >= 300 && isOnce && to.transport === undefined;
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
     const body = this.#pass(known, response, asker, asker);
     if (body === undefined)
@@ -404,7 +411,7 @@ export class Dispatcher extends SipProtocol {
         { start: response.start, headers, body },
         this.outbox.wayBack(to, call, asker),
         asker,
-        isOnce ? 'repeat' : undefined,
+        isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined,
       );
   }
 

@@ -69,16 +69,15 @@ export class Failures {
     host.flowTo(clientOf(call), 'client');
     host.setTimer(reconnectMs, () => {
       const later = this.#now(call);
-      if (later?.client.transport === undefined) return;
-      // No transaction knows its new connection, so this is how the end of that one is noticed.
-      if (host.isConnected(clientOf(later))) this.onCallerLost(later);
-      else this.#giveUp(later, 503, true);
+      if (later?.client.transport !== undefined && !host.isConnected(clientOf(later)))
+        this.#giveUp(later, 503, true);
     });
   }
 
-  /** The connection of a call's client has ended with the other dispatcher. */
-  onTakeover(call: Call): void {
+  /** Looks after a ringing call whose connection no transaction knows: another dispatcher's, or one that has replaced the first. */
+  check(call: Call): void {
     if (call.state !== 'open' || call.client.transport === undefined) return;
+    if (this.#protocol.host.isConnected(clientOf(call))) return;
     if (callerOf(call) === 'client') this.onCallerLost(call);
     else {
       const invite = { headers: withHeader(call.request, 'Via', this.#outbox.firstVia(call)[1]) };

@@ -7,7 +7,7 @@ import type { HeaderField, TextMessage } from '../text-message.ts';
 import { firstRequestOf } from './call-state.ts';
 import { callerTag, dialogsOf, hopTo, newDialog } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
-import { wayTo } from './flows.ts';
+import { wayTo, withoutListener } from './flows.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import { answerTo, dialogRequest, transactionRequest } from './own-messages.ts';
 import type { SipMessage } from './sip-message.ts';
@@ -33,9 +33,13 @@ export class Outbox {
 
   /** Where a response goes: as its Via says, unless a new connection has replaced that one since. */
   wayBack(via: SipAddress, call: Call, asker: Side): SipAddress {
-    const isLost =
-      via.transport !== undefined && via.host === call[asker].host && !this.#host.isConnected(via);
-    return isLost && (asker === 'client' || via.listeningPort === undefined) ? call[asker] : via;
+    const known = call[asker];
+    if (via.transport === undefined || via.host !== known.host || this.#host.isConnected(via)) return via;
+    if (via.listeningPort !== undefined) return asker === 'client' ? known : via;
+    // Behind NAT, the listening port that an older release has noted may be a neighbour's.
+    return known.connection === undefined && known.listeningPort !== undefined
+      ? withoutListener(known)
+      : known;
   }
 
   /**

@@ -91,6 +91,9 @@ export abstract class SipProtocol extends Protocol {
     } else if (call.kind === 'subscription') this.calls.remove(callKey(call));
   }
 
+  /** Called now and then for each call that rings. */
+  protected onStillRinging?(call: Call): void;
+
   /** @returns undefined for a keep-alive, and for what is broken */
   protected read(data: Uint8Array, from: SipAddress): SipMessage | undefined {
     const message = parseSip(data);
@@ -250,6 +253,7 @@ export abstract class SipProtocol extends Protocol {
       this.calls.put(afterLostBye(call, dialog, closing.side));
     else if (call.state === 'open') {
       if (silenceMs > ringingLimitMs) this.#hangUp(call, 'no-answer', '408 Request Timeout');
+      else this.onStillRinging?.(call);
     } else if (silenceMs > (this.options.silentCallMs ?? 3_600_000))
       this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
   }

@@ -16,7 +16,7 @@ const timeoutMs = 64 * t1Ms;
 const timerCMs = 180_000;
 
 /** With more transactions, or more bytes in their messages, the oldest are forgotten. */
-export const maxTransactions = 100_000;
+const maxTransactions = 100_000;
 export const maxTransactionBytes = 64 * 2 ** 20;
 /** The part of both limits that is left then. To find the oldest for each new one would be slow. */
 const keptShare = 0.995;
@@ -69,10 +69,6 @@ export class Transactions {
 
   constructor(host: DispatcherHost) {
     this.#host = host;
-  }
-
-  get size(): number {
-    return this.#entries.size;
   }
 
   /**
@@ -140,11 +136,12 @@ export class Transactions {
     const key = keyOf('server', response);
     const status = Number(response.start.slice(8, 11));
     const isInvite = methodOf(response) === 'INVITE';
+    const state = isInvite && status < 300 ? 'accepted' : 'completed';
     if (status < 200) {
       if (known !== undefined) this.#enter(key, { ...known, state: 'proceeding', packet });
-    } else if (duty === undefined || to.transport !== undefined) this.#terminate(key);
+    } else if (duty === undefined || (state === 'completed' && to.transport !== undefined))
+      this.#terminate(key);
     else {
-      const state = isInvite && status < 300 ? 'accepted' : 'completed';
       const isRepeated = duty === 'repeat' && isInvite && state === 'completed';
       const timerG = isRepeated ? { longestWaitMs: t2Ms } : {};
       this.#enter(key, { role: 'server', state, lastsMs: timeoutMs, packet, ...timerG });
