@@ -10,12 +10,16 @@ import {
 import type { RandomStream, VirtualNode } from '@rserpool/world';
 import { PartnerLink } from '../src/recovery/partner-link.ts';
 import { Partnership } from '../src/recovery/partnership.ts';
-import type { Address } from '../src/sessions/address.ts';
+import type { Address, SipAddress } from '../src/sessions/address.ts';
 import { callKey } from '../src/sessions/call.ts';
 import type { SipServer } from '../src/sessions/call.ts';
 import { Dispatcher } from '../src/sessions/sip/dispatcher.ts';
+import { Flows } from '../src/sessions/sip/flows.ts';
 import { VirtualCaller } from './virtual-caller.ts';
+import { VirtualConnection } from './virtual-connection.ts';
+import type { ConnectionEnd } from './virtual-connection.ts';
 import { VirtualConversation } from './virtual-conversation.ts';
+import { OfficePhone } from './virtual-office.ts';
 import { VirtualServer, callsPerServer, shared } from './virtual-server.ts';
 import { testHost } from './test-host.ts';
 
@@ -49,10 +53,15 @@ export async function runCallWorld(seed: number, faults = 25): Promise<CallWorld
     dispatcher.messagesUntilStop = Infinity;
     world.network.resume(dispatcher.node.address);
   }
-  await world.runFor(270_000);
-  for (const { node, dispatcher, ports } of world.dispatchers)
-    if (node.alive && dispatcher.calls.size + ports.size > 0)
-      world.violations.push('something is left of the calls');
+  const isAnythingLeft = (): boolean =>
+    world.dispatchers.some(
+      ({ node, dispatcher, ports }) => node.alive && dispatcher.calls.size + ports.size > 0,
+    );
+  // By then, every phone and server has noticed what it misses. Only the dispatchers wait for longer.
+  await world.runFor(110_000);
+  for (let waitedMs = 0; waitedMs < 160_000 && isAnythingLeft(); waitedMs += 10_000)
+    await world.runFor(10_000);
+  if (isAnythingLeft()) world.violations.push('something is left of the calls');
   world.check();
   return world;
 }
@@ -70,6 +79,12 @@ export class CallWorld {
   readonly allServers = new Map<number, VirtualServer>();
   readonly callers: VirtualCaller[] = [];
   readonly conversations = new Map<string, VirtualConversation>();
+  readonly phones = new Map<string, OfficePhone>();
+  /** Methods and status codes of the answers that servers have got from those. */
+  readonly officeAnswers = new Set<string>();
+  connectionCount = 0;
+  /** The dispatcher that has the shared address. */
+  serving: VirtualDispatcher | undefined;
   /** Names of the scripts that have run to their end. */
   readonly finishedScripts = new Set<string>();
   /** Callers and conversations that no dispatcher could have saved. */
@@ -115,6 +130,12 @@ export class CallWorld {
     this.conversations.set(conversation.id, conversation);
   }
 
+  /** Phones on TCP are switched on. */
+  openOffice(): void {
+    for (const phone of OfficePhone.office(this, `198.19.0.${this.phones.size / 2}`))
+      this.phones.set(phone.id, phone);
+  }
+
   violate(id: string, text: string): void {
     if (!this.excused.has(id)) this.violations.push(`${id}: ${text} at ${Math.round(this.clock.nowMs)} ms`);
   }
@@ -158,7 +179,7 @@ export class CallWorld {
   }
 }
 
-export class VirtualDispatcher implements Receiver {
+export class VirtualDispatcher implements Receiver, ConnectionEnd {
   readonly node: VirtualNode;
   readonly dispatcher: Dispatcher;
   readonly ports = new Set<number>();
@@ -168,6 +189,8 @@ export class VirtualDispatcher implements Receiver {
   readonly #partnership: Partnership;
   /** With the partner. They end when it says nothing for half a second. */
   readonly #associations: Association[] = [];
+  readonly #flows = new Flows<VirtualConnection>();
+  readonly #connections = new Set<VirtualConnection>();
   #silentProbes = 0;
 
   constructor(world: CallWorld, index: 0 | 1) {
@@ -175,10 +198,14 @@ export class VirtualDispatcher implements Receiver {
     this.node = world.network.node(dispatcherHosts[index]);
     const host = testHost(this.node.host(), {
       isActive: () => this.#partnership.isActive(),
-      sendSip: (data: Uint8Array, to: Address) =>
+      sendSip: (data: Uint8Array, to: SipAddress) =>
         this.#send(() => {
-          if (this.#partnership.isActive()) world.send(data, shared, to);
+          if (!this.#partnership.isActive()) return;
+          if (to.transport === undefined) world.send(data, shared, to);
+          else this.#flows.find(to)?.send(data, this);
         }),
+      flowTo: (peer) => this.#flows.find(peer)?.peer, // no NAT lets a new connection in
+      isConnected: (peer) => this.#flows.find(peer) !== undefined,
       knownServers: () => world.servers.map(({ address }) => address),
       mayLackCalls: () => this.#partnership.mayLackCalls,
       isDead: (elementId) => world.allServers.get(elementId)?.seemsDead === true,
@@ -213,9 +240,13 @@ export class VirtualDispatcher implements Receiver {
     this.#partnership = new Partnership(host, { id: 1 + index }, this.dispatcher.calls, {
       onActive: () => {
         world.attach(shared.host, this);
+        world.serving = this;
         this.dispatcher.onActive();
+        this.dispatcher.onListening();
       },
-      onStandby: () => undefined,
+      onStandby: () => {
+        for (const connection of this.#connections) connection.end();
+      },
       send: (message) => this.#send(() => link.send(message), message.type !== 'alive'),
     });
     const port = world.transport.port(this.node);
@@ -267,6 +298,25 @@ export class VirtualDispatcher implements Receiver {
     if (onward !== undefined) this.#world.send(data, { ...shared, port: onward.port }, onward.to);
   }
 
+  /** @returns undefined if it refuses the connection */
+  accept(from: Address, phone: ConnectionEnd): VirtualConnection | undefined {
+    if (!this.isActive) return undefined;
+    const connection = new VirtualConnection(this.#world, from, phone, this);
+    this.#flows.add(connection);
+    this.#connections.add(connection);
+    return connection;
+  }
+
+  onData(data: Uint8Array, { peer }: VirtualConnection): void {
+    if (this.#partnership.isActive()) this.dispatcher.onSip(data, peer);
+  }
+
+  onEnd(connection: VirtualConnection): void {
+    this.#flows.delete(connection);
+    this.#connections.delete(connection);
+    this.dispatcher.onConnectionEnded(connection.peer.connection, true);
+  }
+
   #keep(association: Association): Association {
     this.#associations.push(association);
     return association;
@@ -284,7 +334,9 @@ function callAllTheTime(world: CallWorld): () => void {
   let isOver = false;
   const callLater = (): void => {
     if (isOver) return;
-    if (world.random.nextUint32() % 4 === 0) world.converse();
+    const choice = world.random.nextUint32() % 20;
+    if (choice === 0) world.openOffice();
+    if (choice % 4 === 1) world.converse();
     else world.call();
     world.clock.setTimer(world.random.nextExponential(300), callLater);
   };

@@ -91,7 +91,9 @@ export class VirtualServer implements Receiver {
     const message = port === this.port ? parseSip(data) : undefined;
     const [id = ''] = (message?.callId ?? Buffer.from(data).toString()).split(/[ /]/);
     const conversation = this.#world.conversations.get(id);
+    const phone = this.#world.phones.get(id);
     if (conversation !== undefined) conversation.receive('server', data, port, this);
+    else if (phone !== undefined && message !== undefined) phone.atServer(message, this);
     else if (port !== this.port) this.#onAudio(data, port, from);
     else if (message?.status !== undefined) this.hungUp.get(headerOf(message, 'Call-ID'))?.();
     else if (message !== undefined) this.#onRequest(message);
@@ -125,9 +127,7 @@ export class VirtualServer implements Receiver {
 
   #ring(id: string, invite: SipMessage): void {
     const { random, clock, wasCopyCut } = this.#world;
-    const busy = [...this.calls].filter(
-      ([key, { state }]) => state !== 'refused' && !this.#isPassedOver(key),
-    );
+    const busy = [...this.calls].filter(([key, { state }]) => state !== 'refused' && !this.isPassedOver(key));
     if (busy.length >= callsPerServer && !wasCopyCut) this.#world.violate(id, 'its server was full');
     const port = 30_000 + 1_000 * this.elementId + this.#callIds.size;
     const call: ServerCall = { port, state: 'rings', invite, stop: () => undefined };
@@ -143,7 +143,7 @@ export class VirtualServer implements Receiver {
   }
 
   /** All its responses were lost, so the call went to another server. No CANCEL may come before a response (RFC 3261 section 9.1). */
-  #isPassedOver(id: string): boolean {
+  isPassedOver(id: string): boolean {
     return this.#world.dispatchers.some(({ dispatcher }) =>
       dispatcher.calls.get(id)?.tried?.some(({ elementId }) => elementId === this.elementId),
     );
