@@ -118,7 +118,8 @@ function sshCommand({ command: own, words }: Login, usual: string): string {
   const command = own ?? usual;
   // A terminal would change the bytes, and the user's configuration may ask for one.
   const noTerminal = /^(\S*\/)?ssh( |$)/.test(command) ? ['-T'] : [];
-  const exec = process.platform === 'win32' ? [] : ['exec env'];
+  // Ctrl+C would end ssh before the run knows of it, and look like a lost host.
+  const exec = process.platform === 'win32' ? [] : ["trap '' INT; exec env"];
   return [...exec, command, ...noTerminal, ...words, '-- exec sh'].join(' ');
 }
 

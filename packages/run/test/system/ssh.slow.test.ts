@@ -44,7 +44,7 @@ async function host(name: string, options: SshdOptions = {}): Promise<Sshd> {
 
 const run = (...args: string[]): CliProcess =>
   new CliProcess(['run', ...args], {
-    within: ['env', '-C', folder, `PARALLEL_SSH=ssh -F ${path('config')}`],
+    within: ['setsid', 'env', '-C', folder, `PARALLEL_SSH=ssh -F ${path('config')}`],
   });
 
 /** A job that tells where it has begun, and prints its value once the test has made the file `go`. */
@@ -139,11 +139,13 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
       await until(() => remains(hanging)).toEqual([]);
     });
 
-    test.each(['SIGKILL', 'SIGINT'] as const)('after %s, no job and no file remains', async (signal) => {
+    test.each(['SIGKILL', 'Ctrl+C'])('after %s, no job and no file remains', async (end) => {
       const server = await host('a');
       const client = run('-S', 'a', `setsid sleep 600 & ${waitingJob()}`, ':::', '1');
       await until(begun).toEqual(['a-1']);
-      client.kill(signal);
+      if (end === 'SIGKILL') client.kill(end);
+      else process.kill(-client.pid, 'SIGINT'); // a terminal sends it to ssh too
+      expect((await client.end()).stderr).not.toContain('lost');
       await until(() => remains(server)).toEqual([]);
     });
 
