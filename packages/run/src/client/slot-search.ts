@@ -108,6 +108,7 @@ export class SlotSearch {
       });
     const members = view.map(({ element }) => element);
     const ids = members.map(({ elementId }) => elementId);
+    if (this.#health.present.length === 0 && ids.length > 0) this.#hadSlotAtMs = performance.now(); // the first machine needs a moment
     this.#health.setMembers(ids);
     for (const element of members) this.#elements.set(element.elementId, element);
     if (ids.length > 0) this.lastMembers = ids;
