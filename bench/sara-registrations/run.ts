@@ -1,0 +1,132 @@
+// What registrations behind NAT do to the audio of calls, at a pair of dispatchers. It prints a line for each phase: calls alone; while the phones register
+// (without audio); with registrations, of which some are refreshed; and while a new standby copies them after the active dispatcher was killed.
+// `pauseMs` is the longest round trip of a packet, `ratio` that of calls alone divided by it. For the other figures, see dispatcher.ts.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import type { SaraDispatcherOptions } from '@rserpool/sara';
+import { freePorts } from '@rserpool/testkit';
+import { PoolElement, Registrar, silent } from 'rserpool';
+import { BenchProcess } from '../bench-process.ts';
+import type { DispatcherReport } from './dispatcher.ts';
+import { SipClient, host, openSocket } from './sip-client.ts';
+import type { TalkersReport } from './talkers.ts';
+
+if (process.platform !== 'linux') throw new Error('it reads CPU times from /proc, which only Linux has');
+const { values } = parseArgs({
+  options: { short: { type: 'boolean' }, registrations: { type: 'string' }, calls: { type: 'string' } },
+});
+const isShort = values.short === true;
+const registrations = Number(values.registrations ?? (isShort ? 500 : 100_000));
+const calls = Number(values.calls ?? (isShort ? 5 : 200));
+/** Long enough for a keep-alive to each phone. */
+const steadyMs = isShort ? 300 : 21_000;
+/** As if each phone registered every ten minutes. */
+const refreshesPerSecond = registrations / 600;
+const waitLimitMs = 120_000;
+
+const [proxyPort = 0, serverPort = 0, ...partnerPorts] = await freePorts(4);
+const registrar = await Registrar.start({ asap: `${host}:0`, enrp: `${host}:0`, log: silent });
+const registrars = [registrar.asapAddress];
+const talkers = await start('talkers.ts', proxyPort, serverPort);
+await PoolElement.register({ registrars, pool: 'Sip', service: `udp:${host}:${serverPort}`, log: silent });
+const nats = await Promise.all(
+  Array.from({ length: 100 }, async () => new SipClient(await openSocket(), proxyPort)),
+);
+const pair = await Promise.all([startDispatcher(0), startDispatcher(1)]);
+let alonePauseMs: number | undefined;
+
+async function start(program: string, ...args: readonly (string | number)[]): Promise<BenchProcess> {
+  const started = new BenchProcess(new URL(program, import.meta.url), args);
+  await started.next();
+  return started;
+}
+
+function startDispatcher(index: number): Promise<BenchProcess> {
+  const at = (whose: number): string => `tcp://${host}:${partnerPorts[whose] ?? 0}`;
+  const options: SaraDispatcherOptions = {
+    ...{ address: { host, port: proxyPort }, pool: 'Sip', user: { registrars }, admission: 'calls' },
+    partner: { id: 1 + index, listen: at(index), address: at(1 - index) },
+  };
+  return start('dispatcher.ts', JSON.stringify(options));
+}
+
+async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
+  for (const endMs = performance.now() + waitLimitMs; !(await isSo()); await sleep(100))
+    if (performance.now() > endMs) throw new Error(`waited in vain until ${what}`);
+}
+
+/** Waits until one dispatcher serves, and the other is ready. @returns the index of the first */
+async function untilReady(): Promise<number> {
+  let active = -1;
+  await until('the standby is ready', async () => {
+    const reports = await Promise.all(pair.map((each) => each.ask<DispatcherReport>('look')));
+    active = reports.findIndex(
+      ({ isActive, isStandbyReady, servers }) => isActive && isStandbyReady && servers > 0,
+    );
+    return active >= 0;
+  });
+  return active;
+}
+
+async function register(phone: number): Promise<void> {
+  await nats[phone % nats.length]?.ask('REGISTER', `+4930${1_000_000 + phone}`);
+}
+
+/** Prints what the active dispatcher and the callers have seen during some work. */
+async function measure(phase: string, dispatcher: BenchProcess, work: () => Promise<unknown>): Promise<void> {
+  await Promise.all([dispatcher.ask('reset'), talkers.ask('report')]);
+  for (const nat of nats) nat.keepAlives = 0;
+  const startMs = performance.now();
+  await work();
+  const seconds = (performance.now() - startMs) / 1_000;
+  const { pauseMs, sent, heard } = await talkers.ask<TalkersReport>('report');
+  const { registrations, calls, turnCpuMs, collectorMs, load, heapMiB } =
+    await dispatcher.ask<DispatcherReport>('look');
+  alonePauseMs ??= pauseMs;
+  const audio = heard === 0 ? {} : { pauseMs, heardPart: heard / sent, ratio: alonePauseMs / pauseMs };
+  const figures = Object.entries({ seconds, turnCpuMs, collectorMs, load, heapMiB, ...audio });
+  const rounded = Object.fromEntries(figures.map(([name, value]) => [name, Number(value.toPrecision(3))]));
+  const keepAlives = nats.reduce((sum, nat) => sum + nat.keepAlives, 0);
+  console.log(
+    JSON.stringify({ bench: 'sara-registrations', phase, registrations, calls, keepAlives, ...rounded }),
+  );
+}
+
+const first = await untilReady();
+const [active, standby] = first === 0 ? pair : [pair[1], pair[0]];
+await talkers.ask({ calls });
+await talkers.ask('talk');
+await sleep(isShort ? 100 : 2_000); // compiles the code
+await measure('calls alone', active, () => sleep(isShort ? 300 : 5_000));
+
+await talkers.ask('hush');
+await sleep(100);
+let registered = 0;
+const registerAll = async (): Promise<void> => {
+  while (registered < registrations) await register(registered++);
+};
+await measure('registering', active, () => Promise.all(Array.from({ length: 8 }, registerAll)));
+
+await talkers.ask('talk');
+setInterval(() => void register(registered++ % registrations), 1_000 / refreshesPerSecond);
+await measure('registered', active, () => sleep(steadyMs));
+
+// A machine that stalls may have made them change roles.
+const killed = await untilReady();
+const successor = killed === first ? standby : active;
+pair[killed]?.kill();
+await until('the successor has all registrations and calls', async () => {
+  const report = await successor.ask<DispatcherReport>('look');
+  return report.isActive && report.registrations === registrations && report.calls === calls;
+});
+await talkers.ask('report');
+await until(
+  'all calls have audio',
+  async () => (await talkers.ask<TalkersReport>('report')).callsHeard === calls,
+);
+await measure('copying after a takeover', successor, async () => {
+  pair[killed] = await startDispatcher(killed);
+  await untilReady();
+});
+await Promise.all([talkers, ...pair].map((each) => each.stop()));
+process.exit();
