@@ -31,16 +31,16 @@ export function noteRegistration(
 ): void {
   const request = { headers: register.request };
   const addressOfRecord = uriOf(headerOf(request, 'To'));
-  const user = userTopic(addressOfRecord);
+  const user = detached(userTopic(addressOfRecord));
   const granted = valuesOf(response, 'Contact');
   for (const field of valuesOf(request, 'Contact')) {
     if (field === '*') {
       for (const { id } of calls.about(user)) if (id.startsWith(`${addressOfRecord}\n`)) calls.remove(id);
       return;
     }
-    const uri = uriOf(field);
-    const contact = contactTopic(uri);
-    const id = `${addressOfRecord}\n${contact}`;
+    const uri = detached(uriOf(field));
+    const contact = detached(contactTopic(uri));
+    const id = detached(`${addressOfRecord}\n${contact}`);
     const askedMs = expiresMs(request, field);
     const answer = granted.find((each) => contactTopic(uriOf(each)) === contact) ?? '';
     const keptMs = expiresMs(response, answer) ?? askedMs ?? defaultExpiresMs;
@@ -48,6 +48,11 @@ export function noteRegistration(
     if (askedMs === 0 || keptMs === 0) calls.remove(id);
     else calls.put({ ...session, kind: 'registration', uri, topics: [user, contact], keptMs });
   }
+}
+
+/** A copy in one piece. In V8, a part of a message keeps the whole message in memory, here for an hour. */
+function detached(text: string): string {
+  return structuredClone(text);
 }
 
 /** The registration of a Contact. Phones behind different NATs may have the same one, so the user decides then. */
