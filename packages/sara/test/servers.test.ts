@@ -119,6 +119,26 @@ test.each(['Replaces', 'Join'])('%s finds its call, even at a server that is ful
   ).toEqual(one);
 });
 
+test.each([
+  ['callee', 'sip:ben@example.org', two],
+  ['callee', 'sip:ben@10.0.0.1:5060', one],
+  ['callee', 'sip:nobody@example.org', one],
+  ['caller', 'sip:ben@example.org', one],
+] as const)(
+  'with affinity to the %s, Replaces for %s, who may have registered elsewhere, goes to %o',
+  (affinity, uri, to) => {
+    const scene = new Scene({ affinity, callsPerServer: 1 });
+    scene.servers = [one];
+    scene.call({ uri: 'sip:carl@example.org' });
+    scene.servers = [two];
+    scene.reply(scene.ask('REGISTER', { callId: 'r' }), 200);
+    scene.ask('INVITE', { callId: 'fills the server', uri: 'sip:dora@example.org' });
+    scene.servers = [one, two];
+    const headers = 'Replaces: call-1;to-tag=anna;from-tag=ben\n';
+    expect(scene.ask('INVITE', { callId: 'other', uri, headers }).to).toEqual(to);
+  },
+);
+
 test('a phone registers again at its server, whatever it changes, and elsewhere when that is gone', () => {
   const scene = new Scene();
   scene.reply(scene.ask('REGISTER'), 200);

@@ -62,7 +62,6 @@ export abstract class SipProtocol extends Protocol {
     // The other dispatcher may have had no time to tell both sides.
     inSlices(this.host, this.calls.walkOf('given-up'), (call) => {
       if (call.endReason === 'server-lost') this.outbox.hangUp(call, unavailable);
-      else if (call.status === Number.parseInt(interrupted)) this.outbox.hangUp(call, interrupted);
     });
   }
 
