@@ -23,8 +23,8 @@ await dispatcher.start();
 
 const schedstat = openSync('/proc/thread-self/schedstat', 'r');
 const text = Buffer.alloc(64);
+/** Linux brings it up to date at each tick of its scheduler, every 1 to 4 ms. */
 function threadCpuMs(): number {
-  process.cpuUsage(); // makes Linux bring the number up to date
   return Number.parseInt(text.toString('latin1', 0, readSync(schedstat, text, 0, text.length, 0))) / 1e6;
 }
 
@@ -35,7 +35,7 @@ setInterval(() => {
   const nowMs = threadCpuMs();
   turnCpuMs = Math.max(turnCpuMs, nowMs - beforeMs);
   beforeMs = nowMs;
-}, 1);
+}, 2);
 new PerformanceObserver((list) => {
   for (const { duration } of list.getEntries()) collectorMs = Math.max(collectorMs, duration);
 }).observe({ entryTypes: ['gc'] });

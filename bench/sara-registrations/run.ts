@@ -1,5 +1,5 @@
 // What registrations behind NAT do to the audio of calls, at a pair of dispatchers. It prints a line for each phase: calls alone; while the phones register
-// (without audio); with registrations, of which some are refreshed; and while a new standby copies them after the active dispatcher was killed.
+// (without audio); with registrations, of which some are refreshed; when the active dispatcher is killed; and while a new standby copies them.
 // `pauseMs` is the longest round trip of a packet, `ratio` that of calls alone divided by it. For the other figures, see dispatcher.ts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -114,19 +114,19 @@ await measure('registered', active, () => sleep(steadyMs));
 // A machine that stalls may have made them change roles.
 const killed = await untilReady();
 const successor = killed === first ? standby : active;
-pair[killed]?.kill();
-await until('the successor has all registrations and calls', async () => {
-  const report = await successor.ask<DispatcherReport>('look');
-  return report.isActive && report.registrations === registrations && report.calls === calls;
+await measure('takeover', successor, async () => {
+  pair[killed]?.kill();
+  await until('the successor has all registrations and calls', async () => {
+    const report = await successor.ask<DispatcherReport>('look');
+    return report.isActive && report.registrations === registrations && report.calls === calls;
+  });
+  await sleep(isShort ? 100 : 1_000);
 });
-await talkers.ask('report');
 await until(
   'all calls have audio',
   async () => (await talkers.ask<TalkersReport>('report')).callsHeard === calls,
 );
-await measure('copying after a takeover', successor, async () => {
-  pair[killed] = await startDispatcher(killed);
-  await untilReady();
-});
+pair[killed] = await startDispatcher(killed);
+await measure('copying', successor, untilReady);
 await Promise.all([talkers, ...pair].map((each) => each.stop()));
 process.exit();

@@ -2,13 +2,12 @@ import type { Host } from '@rserpool/core';
 import { callKey, isLiveCall } from '../sessions/call.ts';
 import type { Call } from '../sessions/call.ts';
 import type { CallTable } from '../sessions/call-table.ts';
-import { inSlices } from '../sessions/slices.ts';
+import { inSlices, sliceSize } from '../sessions/slices.ts';
 import { fitsVersion1, fromVersion1, replicationVersion } from './partner-messages.ts';
 import type { PartnerMessage } from './partner-messages.ts';
 
-/** Calls that are sent at once. A process that is busy for long would look like one that hangs. */
-const batchSize = 25;
-const batchPauseMs = 4;
+/** Between two slices of a list. Audio goes first. */
+const slicePauseMs = 8;
 /** Calls of a list that may be under way. Changes and heartbeats wait behind them, so a slow standby must not get more. */
 const maxUnconfirmed = 1_000;
 /** A standby that has not begun with a list after this time has missed it. One of version 1, which does not say, has it by then. */
@@ -80,11 +79,11 @@ export class Replication {
     if (this.version === undefined) return;
     const calls = liveFirst(this.#calls);
     let sent = 0;
-    const sendBatch = (): void => {
+    const sendSlice = (): void => {
       if (this.list !== list || !this.#isActive()) return;
       if (!this.#isConfirming) this.copied = sent;
       if (sent - this.copied < maxUnconfirmed) this.#listedAtMs = this.#host.nowMs();
-      for (let count = 0; count < batchSize && sent - this.copied < maxUnconfirmed; count++) {
+      for (let count = 0; count < sliceSize && sent - this.copied < maxUnconfirmed; count++) {
         const next = calls.next();
         if (next.done === true) {
           this.#send({ type: 'listed', list });
@@ -94,10 +93,10 @@ export class Replication {
         this.onCall(this.#withTimeLeft(next.value));
         sent++;
       }
-      this.#host.setTimer(batchPauseMs, sendBatch);
+      this.#host.setTimer(slicePauseMs, sendSlice);
     };
     this.#send({ type: 'list', list });
-    sendBatch();
+    sendSlice();
   }
 
   /** For the records of calls that end at the partner. @param isLast before a handover, after which no slice would count */
@@ -108,7 +107,7 @@ export class Replication {
     };
     const add = (call: Call): void => {
       const { client = 0, server = 0 } = this.#calls.activity(callKey(call))?.packets ?? {};
-      if (client + server > 0 && counts.push([callKey(call), client, server]) === batchSize) flush();
+      if (client + server > 0 && counts.push([callKey(call), client, server]) === sliceSize) flush();
     };
     if (isLast) {
       for (const call of this.#calls.walkOf('live')) add(call);
