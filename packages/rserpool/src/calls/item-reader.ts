@@ -47,7 +47,9 @@ export class ItemReader {
       return (this.#iterator ??= this.#iterate(result));
     };
     const answer = new Promise((resolve, reject) => {
-      this.#giveStream = () => this.isIterated || resolve({ [Symbol.asyncIterator]: iterate });
+      // V8 puts a function that is written straight into a property in the old generation, where it would keep the result alive.
+      const giveStream = (): unknown => this.isIterated || resolve({ [Symbol.asyncIterator]: iterate });
+      this.#giveStream = giveStream;
       const fail = (thrown: unknown): void => {
         void handled.then(resolve); // never takes effect, but leads V8 from this function to those that await the answer
         // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- a hook may throw anything
