@@ -1,6 +1,7 @@
 // What the signalling of a call costs. First in the engine alone, while other calls go on: `us` is its processor time, and `ratio` how much less that is with 1,000 others.
 // Then in a whole process, with sipp: `ms` is the CPU time of one more call. Calls without SDP are compared with Kamailio, and calls with SDP with Kamailio and
 // rtpengine, which together do the same job. `share` is SARA's time divided by theirs, and `ratio` the reverse. No RTP is sent.
+// With --registrations, SARA alone also has 100,000 phones behind NAT.
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,9 +12,10 @@ import { BenchProcess } from '../bench-process.ts';
 import { median } from '../measures.ts';
 import { Engine } from './engine.ts';
 import { startKamailio } from './kamailio.ts';
-import { makeCalls, startServers } from './sipp.ts';
+import { makeCalls, startPhones, startServers } from './sipp.ts';
 
 const isShort = process.argv.includes('--short');
+const registrations = process.argv.includes('--registrations') ? (isShort ? 1_000 : 100_000) : 0;
 const [proxyPort, ...serverPorts] = [25_060, 25_061, 25_071];
 
 function print(figures: Readonly<Record<string, unknown>>): void {
@@ -43,6 +45,7 @@ async function measureProxy(
   cpuMs: () => Promise<number> | number,
   hasAudio: boolean,
   directory: string,
+  phones = 0,
 ): Promise<number> {
   const seconds = isShort ? 1 : 10;
   const [few, many] = [10, 110];
@@ -52,12 +55,18 @@ async function measureProxy(
     await makeCalls(callsPerSecond, seconds, proxyPort, hasAudio, directory);
     return (await cpuMs()) - startMs;
   };
+  let stopPhones: (() => void) | undefined;
   try {
     await sleep(500);
+    if (phones > 0) {
+      stopPhones = await startPhones(phones, proxyPort, directory);
+      await sleep(3_000); // a busy dispatcher refuses calls
+    }
     for (let round = 0; round < (isShort ? 0 : 3); round++) await costMs(many); // compiles the code
     const fixedMs = await costMs(few);
     return ((await costMs(many)) - fixedMs) / ((many - few) * seconds);
   } finally {
+    stopPhones?.();
     stopServers();
   }
 }
@@ -80,7 +89,7 @@ async function measureSara(hasAudio: boolean, directory: string): Promise<number
   const dispatcher = new BenchProcess(program, [registrar.asapAddress, proxyPort]);
   try {
     await dispatcher.next();
-    return await measureProxy(() => dispatcher.ask<number>('report'), hasAudio, directory);
+    return await measureProxy(() => dispatcher.ask<number>('report'), hasAudio, directory, registrations);
   } finally {
     await dispatcher.stop();
     await Promise.all(elements.map((element) => element.deregister()));
@@ -110,7 +119,7 @@ else {
       const kamailioMs = await measureKamailio(hasAudio, directory);
       print({ proxy: hasAudio ? 'kamailio with rtpengine' : 'kamailio', ms: kamailioMs });
       const ms = await measureSara(hasAudio, directory);
-      print({ proxy: 'sara', hasAudio, ms, share: ms / kamailioMs, ratio: kamailioMs / ms });
+      print({ proxy: 'sara', hasAudio, registrations, ms, share: ms / kamailioMs, ratio: kamailioMs / ms });
     }
   } finally {
     rmSync(directory, { recursive: true });

@@ -25,15 +25,27 @@ function request(method: 'INVITE' | 'ACK' | 'BYE', hasAudio = false): string {
   return `<send${method === 'ACK' ? '' : ' retrans="500"'}>${message(lines, hasAudio)}</send>`;
 }
 
-function accept(method: 'INVITE' | 'BYE', hasAudio = false): string {
+function accept(method: 'INVITE' | 'BYE' | 'REGISTER', hasAudio = false): string {
   const lines = [
     'SIP/2.0 200 OK',
     ...['[last_Via:]', '[last_Record-Route:]', '[last_From:]'],
-    `[last_To:]${method === 'INVITE' ? ';tag=[call_number]' : ''}`,
+    `[last_To:]${method === 'BYE' ? '' : ';tag=[call_number]'}`,
     ...['[last_Call-ID:]', '[last_CSeq:]', 'Contact: <sip:[local_ip]:[local_port]>'],
   ];
   return `<send${method === 'INVITE' ? ' retrans="500"' : ''}>${message(lines, hasAudio)}</send>`;
 }
+
+/** Of a phone behind NAT, which gets keep-alives from then on. */
+const register = [
+  'REGISTER sip:[remote_ip] SIP/2.0',
+  'Via: SIP/2.0/UDP 192.168.1.2;branch=[branch]',
+  'From: <sip:[call_number]@[remote_ip]>;tag=[call_number]',
+  'To: <sip:[call_number]@[remote_ip]>',
+  'Call-ID: [call_id]',
+  'CSeq: 1 REGISTER',
+  'Contact: <sip:[call_number]@192.168.1.2>',
+  'Max-Forwards: 70',
+];
 
 /** Fails a call whose SDP still has the server's port, since nobody would relay its audio. */
 const relayCheck =
@@ -49,12 +61,20 @@ const scenarios = {
     <pause milliseconds="200"/>
     ${request('BYE')}
     <recv response="200"/>`,
+  phone: (): string => `
+    <send retrans="500">${message(register, false)}</send>
+    <recv response="200"/>`,
   server: (hasAudio: boolean): string => `
+    <recv request="REGISTER" optional="true" next="register"/>
     <recv request="INVITE"/>
     ${accept('INVITE', hasAudio)}
     <recv request="ACK"/>
     <recv request="BYE"/>
     ${accept('BYE')}
+    <nop next="end"/>
+    <label id="register"/>
+    ${accept('REGISTER')}
+    <label id="end"/>
     <timewait milliseconds="4000"/>`, // its answer may be lost, and is sent again then
 };
 
@@ -80,6 +100,16 @@ export function startServers(ports: readonly number[], hasAudio: boolean, direct
   const scenario = writeScenario('server', hasAudio, directory);
   const servers = ports.map((port) => startSipp(scenario, ['-p', port]));
   return () => servers.forEach((server) => server.kill('SIGKILL'));
+}
+
+/** Registers phones, which then go on as if each registered every ten minutes. @returns ends that */
+export async function startPhones(count: number, proxyPort: number, directory: string): Promise<() => void> {
+  const scenario = writeScenario('phone', false, directory);
+  const options = [`127.0.0.1:${proxyPort}`, '-m', count];
+  const { code } = await startSipp(scenario, [...options, '-r', 5_000, '-l', 50, '-timeout', 120]).ended;
+  if (code !== 0) throw new Error(`sipp says that registrations failed: exit code ${code}`);
+  const phones = startSipp(scenario, [...options, '-r', Math.ceil(count / 600)]);
+  return () => phones.kill('SIGKILL');
 }
 
 /** @throws Error if one of the calls fails */
