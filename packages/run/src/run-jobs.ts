@@ -5,6 +5,7 @@ import type { PoolUser, PoolUserOptions } from 'rserpool';
 import type { CommandLine } from './client/command-line.ts';
 import { readEnvironment } from './client/environment.ts';
 import { Here } from './client/here.ts';
+import { JobHistory } from './client/job-history.ts';
 import { JobPlan } from './client/job-plan.ts';
 import type { PlanOptions } from './client/job-plan.ts';
 import { commandLine, JobReporter, tagOf } from './client/job-reporter.ts';
@@ -99,9 +100,18 @@ export async function runJobs(
   const given = { ...defaulted, ...hereOf(work, defaulted) };
   const source = await unlessAborted(sourceOf(work, given), given.signal);
   const settings: Settings = { ...given, ...source.conventions };
-  if (settings.isDryRun === true) return printCommands(source, settings);
-  const { client } = settings;
-  const luggage = await luggageOf(settings);
+  try {
+    return await (settings.isDryRun === true ? printCommands : runInPool)(source, settings);
+  } finally {
+    source.plan.tellFindings();
+    source.history?.close();
+  }
+}
+
+async function runInPool(source: Source, settings: Settings): Promise<RunSummary> {
+  const { client, sign, pool } = settings;
+  const { environment, history } = source;
+  const signer = sign === undefined ? undefined : await JobSigner.create(sign, pool);
   const user = poolUserOf(settings, {
     items: Infinity,
     multipath: true,
@@ -110,10 +120,12 @@ export async function runJobs(
   });
   const reporter = new JobReporter([], settings);
   try {
+    await history?.begin();
     return await runFrom(source, user, reporter, {
       ...settings,
-      ...luggage,
-      ...reporting(reporter, settings),
+      environment,
+      signer,
+      ...reporting(reporter, history, settings),
     });
   } finally {
     await reporter.close().finally(() => user.close());
@@ -125,7 +137,7 @@ function hereOf(work: Parameters<typeof runJobs>[0], settings: Settings): Partia
   const { isHere = false, ssh, client, directory, workdir, basefiles, env, setup } = settings;
   const isLocal = hasOnlyThisMachine(settings);
   const isForAll = isHere || isLocal;
-  if (workdir !== undefined && settings.isDryRun !== true && (isForAll || settings.makesWorkdir === true))
+  if (workdir !== undefined && settings.isDryRun !== true && (isLocal || settings.makesWorkdir === true))
     mkdirSync(workdir, { recursive: true });
   if (!isForAll && ssh?.logins.some(isThisMachine) !== true) return {};
   const { inputs = [], returns = [] } = 'words' in work ? work : {};
@@ -148,8 +160,9 @@ function unlessAborted<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
 }
 
 /** Where the jobs of a run come from. */
-interface Source {
+interface Source extends Pick<RunOptions, 'environment'> {
   readonly plan: JobPlan;
+  readonly history: JobHistory | undefined;
   readonly conventions?: Conventions;
   readonly count?: number | undefined;
   /** Instead of the plan's jobs: one for each block of `pipe`, or without that for each machine. */
@@ -159,31 +172,41 @@ interface Source {
 
 async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings): Promise<Source> {
   if (!('words' in work)) {
-    const plan = new JobPlan(work, [], settings);
-    return { plan, count: Array.isArray(work) ? await plan.preview() : undefined };
+    const source = await planned(work, [], settings);
+    return { ...source, count: Array.isArray(work) ? await source.plan.preview() : undefined };
   }
-  const told = new Set<string>(); // files are read twice
+  const told = new Set<string>(); // files can be read twice
   const tell = (text: string): void => {
     if (!told.has(text)) settings.tell(text);
     told.add(text);
   };
   const { jobs, conventions } = await meaningOf(work, { ...settings, tell });
   const { each, returns = [], grouping, hasHeader } = work;
-  const plan = new JobPlan(jobs, returns, { ...settings, ...conventions });
-  if (each === undefined)
-    return { plan, conventions, count: jobs.canRepeat ? await plan.preview() : undefined };
+  const source = { ...(await planned(jobs, returns, { ...settings, ...conventions })), conventions };
+  const { plan } = source;
+  if (each === undefined) return { ...source, count: jobs.canRepeat ? await plan.preview() : undefined };
   const jobAt = (seq: number): Job => jobs.job({ seq, values: [], names: [] });
   // Only `{#}` can tell their results apart.
   for (const seq of [1, 2]) plan.checkResults({ ...jobAt(seq), command: String(seq) });
   let seq = 0;
   const newJob = (stdin?: string): Job => ({ ...jobAt(++seq), stdin });
-  if (each === 'machine') return { plan, conventions, newJob };
-  return {
-    plan,
-    conventions,
-    newJob,
-    pipe: { ...each, stream: process.stdin, lines: grouping?.rows, hasHeader },
-  };
+  if (each === 'machine') return { ...source, newJob };
+  return { ...source, newJob, pipe: { ...each, stream: process.stdin, lines: grouping?.rows, hasHeader } };
+}
+
+/** @param returns with their placeholders */
+async function planned(
+  jobs: Iterable<Job> | AsyncIterable<Job>,
+  returns: readonly string[],
+  settings: Settings,
+): Promise<Source> {
+  const { jobLog, results = '', isDryRun = false } = settings;
+  // The log is held against the environment, so a dry run that continues one needs it too.
+  const environment = isDryRun && jobLog === undefined ? undefined : await environmentOf(settings);
+  const isNumbered = [...returns, results].some((path) => path.includes('{#}'));
+  const history =
+    jobLog === undefined ? undefined : JobHistory.open({ ...settings, jobLog, environment, isNumbered });
+  return { environment, history, plan: new JobPlan(jobs, history, settings) };
 }
 
 async function printCommands(
@@ -208,24 +231,21 @@ async function printCommands(
   return { total, succeeded: 0, failed: 0, repeated: 0, exitCode: 0 };
 }
 
-/** What travels with each job. */
-async function luggageOf({
+async function environmentOf({
   env,
   setup,
-  sign,
-  pool,
   directory,
   sendsIgnoredEnv,
-}: Settings): Promise<Pick<RunOptions, 'environment' | 'signer'>> {
+}: Settings): Promise<RunOptions['environment']> {
   const folder = env === undefined ? undefined : resolve(directory, env);
   const reading =
     (env ?? setup) === undefined ? undefined : readEnvironment(folder, setup ?? '', sendsIgnoredEnv);
-  const environment = await reading?.catch((thrown: unknown) => Promise.reject(wrongInput(thrown)));
-  return { environment, signer: sign === undefined ? undefined : await JobSigner.create(sign, pool) };
+  return reading?.catch((thrown: unknown) => Promise.reject(wrongInput(thrown)));
 }
 
 function reporting(
   reporter: JobReporter,
+  history: JobHistory | undefined,
   settings: Settings,
 ): Pick<RunOptions, 'onStart' | 'onAttempt' | 'onRepeat' | 'onEnd' | 'maxOutputBytes'> {
   const { json = false, results, maxOutputBytes, maxTextBytes = defaultMaxTextBytes } = settings;
@@ -240,7 +260,9 @@ function reporting(
         : ofMachine && settingsLeftBehind(callerSettings, ofMachine, request, host);
       if (notice !== undefined) settings.tell(notice);
       hasTold ||= notice !== undefined;
+      if (hasTold) history?.recordAll(); // whoever follows the advice changes what is sent
       settings.onAttempt?.(job, attempt);
+      history?.taken(job, attempt);
       reporter.taken(job, attempt);
     },
     maxOutputBytes: isText ? Math.min(maxOutputBytes ?? Infinity, maxTextBytes) : maxOutputBytes,
@@ -254,6 +276,7 @@ function reporting(
     },
     onEnd: async (job, attempt) => {
       await settings.onEnd?.(job, attempt);
+      if (history !== undefined) await history.ended(job, attempt);
       await reporter.ended(job, attempt);
     },
   };
@@ -277,6 +300,10 @@ async function runFrom(
   async function* jobs(): AsyncGenerator<Job> {
     for await (const job of plan) yield announced(job);
   }
+  const blockJob = async (stdin: string): Promise<Job | undefined> => {
+    const job = newJob?.(stdin);
+    return job === undefined || (await plan.skips(job)) ? undefined : announced(job);
+  };
   // A percentage needs the number of all jobs.
   const ahead = halt?.isPercent === true && count === undefined ? Infinity : readAhead;
   const run = new PoolRun(user, [], {
@@ -284,7 +311,7 @@ async function runFrom(
     ...limitsOfRun(settings),
     names: plan.names,
     more: { jobs: jobs(), ahead, count },
-    pipe: pipe && newJob && { ...pipe, newJob: (stdin) => announced(newJob(stdin)) },
+    pipe: pipe && { ...pipe, newJob: blockJob },
   });
   const leaveSlurm = count === 0 ? undefined : await machinesFromSlurm(run, user, settings);
   const unwatch = settings.watch?.(() => ({ ...run.state, skipped: plan.skipped }), user);

@@ -36,6 +36,8 @@ const aliases: Readonly<Record<string, readonly string[]>> = {
   '--spreadstdin': ['pipe'],
   '--cleanup': [],
   '--compress': [],
+  // A run has one connection to each host, and goes on without those that it cannot reach.
+  '--sshdelay <seconds>': [],
   '-M, --controlmaster': [],
   '--filter-hosts': [],
   '--group': [],

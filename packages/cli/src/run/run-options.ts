@@ -19,8 +19,7 @@ const forValues = [
   '--trim',
 ] as const;
 const conflicts: Readonly<Partial<Record<Given, readonly Given[]>>> = {
-  // Nothing would tell the lines of their log apart.
-  '--pipe': [...forValues, 'no command', '--joblog', '--on-all', '-N0', '--halt with %'],
+  '--pipe': [...forValues, 'no command', '--on-all', '-N0', '--halt with %'],
   '--on-all': [
     ...forValues,
     'no command',

@@ -100,7 +100,7 @@ const outputSettings = inGroup('Output', {
   ungroup: short('u', flag('print everything at once while jobs run, without tags or order')),
   joblog: text(
     '<file>',
-    'log of all jobs; if you start the same command line again, it runs only those that have not succeeded',
+    'log of all jobs; if you start the same command line again, it skips those that have succeeded, while their results exist and what was sent is unchanged',
   ),
   resume: flag('with --joblog: do not repeat jobs that have failed either'),
   resumeFailed: flag('with --joblog: repeat them (the default)'),

@@ -6,10 +6,13 @@ import { hashFile } from '../file-transfer.ts';
 import { listTree } from '../file-tree.ts';
 import type { FileTree } from '../file-tree.ts';
 import { gitFilter, isRepository } from './git-filter.ts';
+import { isSentFile } from './sent-file.ts';
 
 /** What the folder of each job has from the beginning. */
 export interface Environment {
   readonly directory: string;
+  readonly setup: string;
+  readonly list: readonly InputFile[];
   /** By the SHA-256 of their contents. */
   readonly files: ReadonlyMap<string, InputFile>;
   /** The list of files and the set-up, for elements. */
@@ -38,6 +41,8 @@ export async function readEnvironment(
   const sha256 = createHash('sha256').update(text).digest('hex');
   return {
     directory: directory ?? '',
+    setup,
+    list: files,
     files: new Map(files.map((file) => [file.sha256, file])),
     text,
     description: { path: '.rserpool-environment', sizeBytes: text.length, mode: 0o600, sha256 },
@@ -45,7 +50,9 @@ export async function readEnvironment(
 }
 
 function listEnvironment(directory: string, sendsIgnored: boolean): Promise<FileTree> {
-  const isWanted = gitFilter();
+  const isTracked = gitFilter();
+  // What lies beside a job log changes with each run, and no .gitignore of its user knows it.
+  const isWanted = (path: string): boolean => !isSentFile(path) && isTracked(path);
   if (isRepository(directory) || isWanted(realpathSync.native(directory)))
     return listTree(directory, ['.'], { isWanted });
   if (sendsIgnored) return listTree(directory, ['.']);

@@ -1,17 +1,23 @@
 import { truncateSync } from 'node:fs';
 import { wrongInput } from '../errors.ts';
-import { doneJobs, jobLogHeader } from '../jobs/job-log.ts';
-import type { ResumeOptions } from '../jobs/job-log.ts';
-import type { Job } from '../jobs/job-queue.ts';
+import { isMangled, jobLogHeader } from '../jobs/job-log.ts';
 import { isWhole, linesOf, RecordFile } from './line-file.ts';
-import { TextTable } from './text-table.ts';
 
-/** @returns whether a job is done, as {@link doneJobs} */
-export function readJobLog(path: string | undefined, options: ResumeOptions): (job: Job) => boolean {
-  function* lines(file: string): Generator<string> {
-    for (const line of linesOf(file)) if (isWhole(line)) yield line.toString();
+/** @param tell hears of the first line that another program has changed */
+export function* readJobLog(path: string, tell: (text: string) => void): Generator<string> {
+  let [number, hasTold] = [0, false];
+  for (const data of linesOf(path)) {
+    if (!isWhole(data)) return;
+    const line = data.toString();
+    number++;
+    if (!hasTold && isMangled(line)) {
+      tell(
+        `${path}, line ${number}: expected nine columns with tabs between them, and no quotes around them; such lines make no job done`,
+      );
+      hasTold = true;
+    }
+    yield line;
   }
-  return path === undefined ? () => false : doneJobs(lines(path), options, new TextTable());
 }
 
 /**

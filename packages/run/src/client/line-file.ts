@@ -28,9 +28,9 @@ export class RecordFile {
   readonly #path: string;
   readonly #file: number;
 
-  constructor(path: string) {
+  constructor(path: string, mode?: number) {
     this.#path = path;
-    this.#file = openSync(path, 'a');
+    this.#file = openSync(path, 'a', mode);
   }
 
   /** @returns takes the record back */

@@ -28,8 +28,8 @@ import { Wakeup } from './wakeup.ts';
 /** A stream that becomes the standard input of many jobs. */
 interface PipeOptions extends BlockOptions {
   readonly stream: AsyncIterable<Uint8Array>;
-  /** @param stdin the file with the block of the job */
-  readonly newJob: (stdin: string) => Job;
+  /** @param stdin the file with the block of the job @returns undefined if the block needs no job */
+  readonly newJob: (stdin: string) => Job | Promise<Job | undefined>;
 }
 
 export interface RunOptions extends AttemptOptions, QueueOptions, SessionOptions {
@@ -182,7 +182,9 @@ export class PoolRun {
     for await (const block of pipeBlocks(pipe.stream, pipe)) {
       const path = this.#scratch.newPath();
       await writeFile(path, block);
-      yield pipe.newJob(relative(this.#options.directory, path));
+      const job = await pipe.newJob(relative(this.#options.directory, path));
+      if (job === undefined) await rm(path);
+      else yield job;
     }
   }
 

@@ -1,8 +1,9 @@
 // Chooses between the meanings that releases 0.1 and 0.2 give to a command line of `run`.
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { CommandLineJobs } from '../client/command-line.ts';
 import type { CommandLine, LineJobs } from '../client/command-line.ts';
+import { sentPathOf } from '../client/sent-file.ts';
 import { ValueFiles } from '../client/value-files.ts';
 import { wrongInput } from '../errors.ts';
 import type { HaltRule } from '../jobs/job-queue.ts';
@@ -76,7 +77,8 @@ async function isEarlier(
         earlier: `${jobLog} is continued with the meaning of release 0.1, which began it; a new log gives today's`,
         unknown: `if release 0.1 began ${jobLog}, continue it with --compatibility 0.1`,
       };
-  const notice = notices[release];
+  // If this release has written beside the log, it has begun the log, or has given this warning before.
+  const notice = release === 'unknown' && existsSync(sentPathOf(jobLog)) ? undefined : notices[release];
   if (notice !== undefined && difference !== undefined) tell(`${notice} (${difference})`);
   return isAsked || release === 'earlier';
 }

@@ -39,14 +39,28 @@ export function jobLogLine(record: JobRecord): string {
   return `${Object.values(columns).join('\t')}\n`;
 }
 
+/** What identifies a line of the log, and how its job has ended. */
+export interface LogLine extends Pick<JobRecord, 'seq' | 'startedAtMs'> {
+  readonly hasSucceeded: boolean;
+}
+
 /** @returns undefined for the header */
-export function loggedJob(
-  line: string,
-): (Pick<JobRecord, 'seq' | 'sentBytes' | 'command'> & { readonly hasSucceeded: boolean }) | undefined {
-  const [seq = '', , , , sent, , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
+export function loggedJob(line: string): (LogLine & Pick<JobRecord, 'sentBytes' | 'command'>) | undefined {
+  const [seq = '', , start, , sent, , exitCode, signal, ...rest] = line.replace(/\r?\n?$/, '').split('\t');
   if (!/^\d+$/.test(seq)) return undefined;
-  const hasSucceeded = exitCode === '0' && signal === '0';
-  return { seq: Number(seq), sentBytes: Number(sent), command: rest.join('\t'), hasSucceeded };
+  return {
+    seq: Number(seq),
+    startedAtMs: Math.round(Number(start) * 1_000),
+    sentBytes: Number(sent),
+    command: rest.join('\t'),
+    hasSucceeded: exitCode === '0' && signal === '0',
+  };
+}
+
+/** Whether a line is neither a job as runs write it, nor a header or blank. Spreadsheets put quotes around commands. */
+export function isMangled(line: string): boolean {
+  if (/^\d+(\t[^\t]*){5}(\t-?\d+){2}\t/.test(line)) return /\t"[^"]*(""[^"]*)+"\r?\n$/.test(line);
+  return !/^\s*(Seq\s|$)/.test(line);
 }
 
 interface Logged {
@@ -62,37 +76,72 @@ export interface ResumeOptions {
   readonly isNumbered?: boolean | undefined;
 }
 
-type Counts = Pick<Map<string, number>, 'get'> & { set(key: string, count: number): void };
+type Numbers = Pick<Map<string, number>, 'get'> & { set(key: string, value: number): void };
 
 /**
- * Tells which jobs a log knows as done. Their commands count, not their numbers: those change when somebody inserts a value.
- * @returns true as often for a command as the log has it
+ * The lines of a log that can make a job done. Their commands count, not their numbers: those change when somebody inserts a value.
+ * Lines are numbered from 1 and kept in columns, because there can be millions.
  */
-export function doneJobs(
-  lines: Iterable<string>,
-  { skipsFailed = false, isNumbered = false }: ResumeOptions = {},
-  counts: Counts = new Map<string, number>(),
-): (job: Logged) => boolean {
-  const add = (key: string): void => counts.set(key, (counts.get(key) ?? 0) + 1);
-  const take = (key: string): boolean => {
-    const count = counts.get(key) ?? 0;
-    if (count > 0) counts.set(key, count - 1);
-    return count > 0;
-  };
-  for (const line of lines) {
-    const job = loggedJob(line);
-    if (job === undefined || !(skipsFailed || job.hasSucceeded)) continue;
-    add(job.command);
-    add(`${job.seq}\n${job.command}`);
+export class LoggedJobs {
+  readonly #isNumbered: boolean;
+  /** For each command its newest line that no job has taken, or 0. */
+  readonly #newest: Numbers;
+  /** The line before with the same command, or 0. */
+  readonly #previous = [0];
+  readonly #seqs = [0];
+  readonly #startsMs = [0];
+  readonly #failed = new Set<number>();
+
+  /** @param groupOf tells lines with the same command apart */
+  constructor(
+    lines: Iterable<string>,
+    { skipsFailed = false, isNumbered = false }: ResumeOptions = {},
+    groupOf: (line: LogLine) => string | undefined = () => undefined,
+    newest: Numbers = new Map<string, number>(),
+  ) {
+    this.#isNumbered = isNumbered;
+    this.#newest = newest;
+    for (const text of lines) {
+      const line = loggedJob(text);
+      if (line === undefined || !(skipsFailed || line.hasSucceeded)) continue;
+      const [key, number] = [this.#keyOf(line.command, line.seq, groupOf(line)), this.#seqs.length];
+      this.#previous.push(newest.get(key) ?? 0);
+      this.#seqs.push(line.seq);
+      this.#startsMs.push(line.startedAtMs);
+      if (!line.hasSucceeded) this.#failed.add(number);
+      newest.set(key, number);
+    }
   }
-  return ({ seq, command, formerCommand = command }) => {
-    const isSameJob = (text: string): boolean => seq === undefined || take(`${seq}\n${text}`);
-    if ([command, formerCommand].map(oneLine).some((text) => (!isNumbered || isSameJob(text)) && take(text)))
-      return true;
+
+  /** Gives each line to one job. The newest comes first, because its results have replaced those of the others. */
+  take({ seq, command, formerCommand = command }: Logged, group?: string): LogLine | undefined {
+    if (this.#seqs.length === 1) return undefined;
+    const take = (text: string, wantedSeq?: number): LogLine | undefined =>
+      this.#take(this.#keyOf(oneLine(text), seq, group), wantedSeq);
     // Version 0.1 wrote a space for a line break, which could be another job.
     const former = formerCommand.replaceAll('\n', ' ');
-    return former !== formerCommand && isSameJob(former) && take(former);
-  };
+    return (
+      take(command) ??
+      (formerCommand === command ? undefined : take(formerCommand)) ??
+      (former === formerCommand ? undefined : take(former, seq))
+    );
+  }
+
+  #take(key: string, seq: number | undefined): LogLine | undefined {
+    let [later, number] = [0, this.#newest.get(key) ?? 0];
+    while (number > 0 && seq !== undefined && this.#seqs[number] !== seq)
+      [later, number] = [number, this.#previous[number] ?? 0];
+    if (number === 0) return undefined;
+    const previous = this.#previous[number] ?? 0;
+    if (later === 0) this.#newest.set(key, previous);
+    else this.#previous[later] = previous;
+    const hasSucceeded = !this.#failed.has(number);
+    return { seq: this.#seqs[number] ?? 0, startedAtMs: this.#startsMs[number] ?? 0, hasSucceeded };
+  }
+
+  #keyOf(command: string, seq: number | undefined, group = ''): string {
+    return `${this.#isNumbered ? (seq ?? '') : ''}\n${group}\n${command}`;
+  }
 }
 
 /** The jobs that the log does not know as succeeded. A line that was cut off by a crash has no end, and does not count. */
@@ -100,8 +149,8 @@ export function remainingJobs<T extends { readonly command: string }>(
   jobs: readonly T[],
   log: string,
 ): readonly T[] {
-  const isDone = doneJobs(log.split('\n').slice(0, -1));
-  return jobs.filter((job) => !isDone(job));
+  const logged = new LoggedJobs(log.split('\n').slice(0, -1));
+  return jobs.filter((job) => logged.take(job) === undefined);
 }
 
 /** As in GNU parallel. No command contains a NUL byte. */
