@@ -2,6 +2,17 @@ import { Socket } from 'node:dgram';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { UdpSocket } from '../../src/link/udp-socket.ts';
 
+test('a socket gets the largest buffer that the system does not refuse', () => {
+  const granted: number[] = [];
+  const requests = vi.spyOn(Socket.prototype, 'setRecvBufferSize').mockImplementation((sizeBytes) => {
+    if (sizeBytes > 1_800_000) throw new Error('ENOBUFS');
+    granted.push(sizeBytes);
+  });
+  onTestFinished(() => requests.mockRestore());
+  new UdpSocket('127.0.0.1', 0, { onPacket: () => undefined, onError: () => undefined }).close();
+  expect(granted).toEqual([1_048_576]);
+});
+
 test.each([
   { answers: 3, left: 0 },
   { answers: 200, left: 200 },
