@@ -55,7 +55,13 @@ export function measure(
   running.add(1, attributes);
   return (errorType) => {
     running.add(-1, attributes);
-    const error = errorType === undefined ? {} : { 'error.type': errorType };
-    durations.record((performance.now() - startedMs) / 1_000, { ...attributes, ...error });
+    durations.record((performance.now() - startedMs) / 1_000, { ...attributes, ...outcomeOf(errorType) });
   };
+}
+
+/** How a call has ended. The stable conventions have renamed the status code, and tools know one name or the other. */
+export function outcomeOf(errorType: string | undefined): Attributes {
+  const code = errorType ?? 'ok';
+  const status = { 'rpc.status_code': code, 'rpc.response.status_code': code };
+  return errorType === undefined ? status : { ...status, 'error.type': errorType };
 }

@@ -1,7 +1,7 @@
 import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import type { Attributes, Context, Span, SpanOptions } from '@opentelemetry/api';
 import type { Call, ClientCall } from 'rserpool';
-import { currentInstruments, measure } from './instruments.ts';
+import { currentInstruments, measure, outcomeOf } from './instruments.ts';
 
 /**
  * The option `around` for both `connect` and `serve`: writes traces and metrics of calls to the application's OpenTelemetry SDK. The names
@@ -120,10 +120,8 @@ function failureOf(thrown: unknown): Failure {
 }
 
 function end(span: Span, failure: Failure | undefined): void {
-  if (failure !== undefined) {
-    span.setAttribute('error.type', failure.type);
-    span.setStatus({ code: SpanStatusCode.ERROR, message: failure.message });
-  }
+  span.setAttributes(outcomeOf(failure?.type));
+  if (failure !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: failure.message });
   span.end();
 }
 

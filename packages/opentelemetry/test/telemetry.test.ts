@@ -122,6 +122,10 @@ test('errors are counted by their code, and a stream lasts until its end', async
   const order = open(registrars);
   await expect(order.add({ apples: 101 })).rejects.toMatchObject({ code: 'sold-out' });
   await order.add({ apples: 3 });
+  for (const name of ['rpc.status_code', 'rpc.response.status_code']) {
+    const sent = spans.getFinishedSpans().filter(({ kind }) => kind === SpanKind.CLIENT);
+    expect(sent.map(({ attributes }) => attributes[name])).toEqual(['sold-out', 'ok']);
+  }
   spans.reset();
   const numbers: number[] = [];
   for await (const number of order.each()) numbers.push(number);
