@@ -119,7 +119,7 @@ test('quickFailover: false tries the primary path first until it is inactive', (
 
 test.each([
   [{ rtoMinMs: 1_000 }, 1_020],
-  [{ rtoMinMs: 1_000, failoverMarginMs: 100 }, 180],
+  [{ rtoMinMs: 1_000, failoverMarginMs: 100 }, 140],
 ])('%j is kept to', (parameters, expectedMs) => {
   const network = new TwoLinks(parameters);
   network.cut(1);

@@ -32,8 +32,7 @@ export class RetransmissionTimeout {
   /** The timeout where a false alarm costs little, because another path takes over. A backoff holds all the same. */
   failoverMs(parameters: ProtocolParameters): number {
     if (this.#timeoutMs > this.#computed(parameters)) return this.#timeoutMs;
-    // Rule C2 makes three times its value of the first round trip.
-    const expectedMs = this.expectedMs || 3 * (this.leastRoundTripTimeMs ?? Infinity);
+    const expectedMs = this.expectedMs || (this.leastRoundTripTimeMs ?? Infinity);
     return Math.min(this.#timeoutMs, expectedMs + (parameters.failoverMarginMs ?? defaultFailoverMarginMs));
   }
 
