@@ -1,13 +1,12 @@
 // The floor, in a process of its own: answers each length-prefixed request with a message of a given size. What came in one
 // chunk is answered in one write; nothing is decoded, checked, acknowledged or remembered.
-//   arguments: size of an answer in bytes, microseconds of work for each request
+//   argument: size of an answer in bytes
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { bareFraming } from './framing.ts';
-import { serveParent, work } from './server-protocol.ts';
+import { serveParent } from './server-protocol.ts';
 
 const answer = bareFraming.frame(new Uint8Array(Number(process.argv[2])).fill(1));
-const workMicroseconds = Number(process.argv[3]);
 
 const server = createServer((socket) => {
   socket.setNoDelay(true);
@@ -25,7 +24,6 @@ const server = createServer((socket) => {
     }
     rest = at < bytes.length ? bytes.subarray(at) : undefined;
     if (count === 0) return;
-    work(count * workMicroseconds);
     const batch = Buffer.allocUnsafe(count * answer.length);
     for (let index = 0; index < count; index += 1) batch.set(answer, index * answer.length);
     socket.write(batch);

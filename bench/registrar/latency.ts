@@ -6,10 +6,12 @@ import { Load } from './load.ts';
 import type { Latency } from './load.ts';
 import { report } from './report.ts';
 import { ServerProcess } from './server-process.ts';
-import { bareRing, resolutionRing, updateRing } from './workload.ts';
+import { bareRing, resolutionRing } from './workload.ts';
 
 const clients = 64;
 const elementsEach = 156;
+/** Of a resolution, for the floor. */
+const [requestBytes, answerBytes] = [20, 64];
 
 /**
  * Latency under half of the top rate: that of 64 clients with one request outstanding each. The floor gets its requests at
@@ -24,40 +26,18 @@ export async function measureLatency(isShort: boolean): Promise<void> {
   const filled = await fill(registrar, members, { name: 'least-used', load: 0 });
   const ring = resolutionRing(['pool'], 1);
   const rings = Array.from({ length: clients }, () => ring);
-  await measure(
-    'latency of a handle resolution',
-    registrar,
-    rings,
-    { requestBytes: 20, answerBytes: 64 },
-    isShort,
-  );
+  await measure(registrar, rings, isShort);
   filled.close();
   await registrar.stop();
-  if (isShort) return;
-
-  const second = await ServerProcess.registrar({ registrarId: 2 });
-  const first = await ServerProcess.registrar({ registrarId: 1, peers: [second.ready.enrp] });
-  const updates = Array.from({ length: clients }, (_, client) =>
-    updateRing(
-      'pool',
-      Array.from({ length: elementsEach }, (_, index) => client * elementsEach + index + 1),
-    ),
-  );
-  const sizes = { requestBytes: 60, answerBytes: 20 };
-  await measure('latency of a load update, replicated to a second registrar', first, updates, sizes, isShort);
-  await first.stop();
-  await second.stop();
 }
 
 async function measure(
-  what: string,
   registrar: ServerProcess,
   rings: readonly RequestRing[],
-  { requestBytes, answerBytes }: { requestBytes: number; answerBytes: number },
   isShort: boolean,
 ): Promise<void> {
   const load = await Load.connect(registrar, rserpoolFraming, rings);
-  const floor = await ServerProcess.bare('tcp', answerBytes);
+  const floor = await ServerProcess.bare(answerBytes);
   const floorRing = bareRing(bareFraming, requestBytes);
   const floorLoad = await Load.connect(
     floor,
@@ -74,7 +54,12 @@ async function measure(
     floors.push(await floorLoad.pace(perSecond, isShort ? 500 : 3_000));
     ours.push(await load.pace(perSecond, isShort ? 500 : 3_000));
   }
-  report(what, { clients, perSecond, milliseconds: medianOf(ours), floorMilliseconds: medianOf(floors) });
+  report('latency of a handle resolution', {
+    clients,
+    perSecond,
+    milliseconds: medianOf(ours),
+    floorMilliseconds: medianOf(floors),
+  });
   load.close();
   floorLoad.close();
   await floor.stop();

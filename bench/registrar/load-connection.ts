@@ -11,18 +11,6 @@ export interface RequestRing {
   readonly vary?: (bytes: Buffer, at: number) => void;
 }
 
-/** One client of a load, over whatever carries its requests. */
-export interface LoadClient {
-  /** Called with how many answers have come at once. */
-  onAnswers: (count: number) => void;
-  readonly answers: number;
-  /** Sends the next requests of its ring; not more than it has. */
-  send(count: number): void;
-  /** Fails when the server hangs up. */
-  onLost(listener: (error: Error) => void): void;
-  close(): void;
-}
-
 /** A server takes a client for lost that has been silent for long. */
 const signOfLifeMs = 2_000;
 
@@ -30,7 +18,8 @@ const signOfLifeMs = 2_000;
  * A client over TCP: sends requests from a ring, counts answers, and does nothing else, so that the server's cost and not its own is
  * what limits the rate. Requests that are sent together go out in one write, as a busy client's would.
  */
-export class LoadConnection implements LoadClient {
+export class LoadConnection {
+  /** Called with how many answers have come at once. */
   onAnswers: (count: number) => void = () => undefined;
   answers = 0;
   readonly #framing: Framing;
@@ -66,6 +55,7 @@ export class LoadConnection implements LoadClient {
     this.#socket.on('end', () => listener(new Error('the server has closed the connection')));
   }
 
+  /** Sends the next requests of its ring; not more than it has. */
   send(count: number): void {
     const acknowledgement = this.#framing.acknowledgement(this.answers);
     const { bytes, frameBytes, vary } = this.#ring;

@@ -8,21 +8,17 @@ export interface RegistrarProcessOptions {
   readonly peers?: readonly string[];
   /** Default 1. */
   readonly registrarId?: number;
-  /** Default 'tcp', as what it is compared with. */
-  readonly transport?: 'tcp' | 'sctp-udp';
-  /** Default: none is due while the measurement lasts, since the elements of the load do not answer. */
-  readonly keepAliveIntervalMs?: number;
 }
 
 const options = JSON.parse(process.argv[2] ?? '{}') as RegistrarProcessOptions;
 const startedAtMs = performance.now();
 const registrar = await Registrar.start({
   registrarId: options.registrarId ?? 1,
-  transport: options.transport ?? 'tcp',
+  transport: 'tcp',
   asap: '127.0.0.1:0',
   enrp: '127.0.0.1:0',
   peers: options.peers ?? [],
-  timers: { keepAliveIntervalMs: options.keepAliveIntervalMs ?? 3_600_000 },
+  timers: { keepAliveIntervalMs: 3_600_000 }, // the elements of the load do not answer
   // 64 clients that ask as fast as they can must not meet the limits that protect a registrar from one such client.
   limits: { resolutionsPerSecond: 10_000_000, resolutionsBurst: 10_000_000, elementsPerChannel: 100_000 },
 });

@@ -1,21 +1,14 @@
 import { freeUdpPorts } from '../../packages/sctp/test/usrsctp/free-udp-ports.ts';
 import { UsrsctpPeer } from '../../packages/sctp/test/usrsctp/usrsctp-peer.ts';
 import type { LoadAddress, Usage } from './load-peer.ts';
-import { LoadProcess, longestRunMs, usageOf } from './peer-pair.ts';
-import type { Measured } from './peer-pair.ts';
+import { LoadProcess, usageOf } from './peer-pair.ts';
 import { usrsctp } from './usrsctp.ts';
 
-/** Of the messages that make associations busy. */
-export const messageBytes = 100;
 /** SCTP port of usrsctp's server. */
-export const port = 5_001;
+const port = 5_001;
 
-/** What was measured with many associations between two processes. */
-export interface AssociationsRun {
-  /** The first ones of both processes, whose code is not compiled yet, and as many again. */
-  readonly opened: readonly [Opened, Opened];
-  readonly busy: { readonly sender: Usage; readonly receiver: Usage } | undefined;
-}
+/** The first associations of two processes, whose code is not compiled yet, and as many again. */
+export type AssociationsRun = readonly [Opened, Opened];
 
 export interface Opened {
   readonly elapsedMs: number;
@@ -23,13 +16,8 @@ export interface Opened {
   readonly serverCpuMs: number;
 }
 
-/** @param kind sctp or tcp */
-export async function runNode(
-  kind: string,
-  associations: number,
-  messagesEach: number,
-): Promise<AssociationsRun> {
-  const [server, client] = [new LoadProcess(kind), new LoadProcess(kind)];
+export async function runOurs(associations: number): Promise<AssociationsRun> {
+  const [server, client] = [new LoadProcess('sctp'), new LoadProcess('sctp')];
   const to = await server.tell<LoadAddress>({ do: 'listen' });
   const open = async (): Promise<Opened> => {
     const beforeMs = await server.tell<number>({ do: 'cpu' });
@@ -38,17 +26,12 @@ export async function runNode(
     return { elapsedMs, clientCpuMs: cpuMs, serverCpuMs };
   };
   const opened = [await open(), await open()] as const;
-  const [receiver, sender] = await Promise.all([
-    server.tell<Usage>({ do: 'expect', count: 2 * associations * messagesEach }),
-    client.tell<Usage>({ do: 'send-many', count: messagesEach, messageBytes }),
-  ]);
   await client.stop();
   await server.stop();
-  return { opened, busy: { sender, receiver } };
+  return opened;
 }
 
-/** @param messagesEach 0: busy ones are left out, since it takes long: its UDP socket keeps the default buffer and loses bursts */
-export async function runUsrsctp(associations: number, messagesEach: number): Promise<AssociationsRun> {
+export async function runUsrsctp(associations: number): Promise<AssociationsRun> {
   const [server, client] = await usrsctpServerAndClient();
   const open = async (): Promise<Opened> => {
     const beforeMs = await usedByServer();
@@ -62,31 +45,12 @@ export async function runUsrsctp(associations: number, messagesEach: number): Pr
   const usedByServer = async (): Promise<number> =>
     Number((await server.peer.ask('status', 'status'))['cpuMs']);
   const opened = [await open(), await open()] as const;
-  const busy =
-    messagesEach === 0 ? undefined : await busyUsrsctp(client, server.peer, 2 * associations, messagesEach);
   client.kill();
   server.peer.kill();
-  return { opened, busy };
+  return opened;
 }
 
-async function busyUsrsctp(
-  client: UsrsctpPeer,
-  server: UsrsctpPeer,
-  associations: number,
-  messagesEach: number,
-): Promise<Measured> {
-  await server.ask(`expect ${associations * messagesEach}`, 'expecting');
-  client.tell(`send-many ${messagesEach} ${messageBytes}`);
-  const [sent, received] = [
-    await client.next('sent', () => true, longestRunMs),
-    await server.next('received', () => true, longestRunMs),
-  ];
-  return { sender: usageOf(sent), receiver: usageOf(received) };
-}
-
-export async function usrsctpServerAndClient(): Promise<
-  [{ peer: UsrsctpPeer; udpPort: number }, UsrsctpPeer]
-> {
+async function usrsctpServerAndClient(): Promise<[{ peer: UsrsctpPeer; udpPort: number }, UsrsctpPeer]> {
   if (typeof usrsctp === 'string') throw new Error(usrsctp);
   const { program } = usrsctp;
   const [udpPort = 0, clientUdpPort = 0] = await freeUdpPorts(2);

@@ -1,30 +1,23 @@
 import { median } from '../measures.ts';
-import { messageBytes, runNode, runUsrsctp } from './association-runs.ts';
+import { runOurs, runUsrsctp } from './association-runs.ts';
 import type { AssociationsRun, Opened } from './association-runs.ts';
-import type { Usage } from './load-peer.ts';
 import { report, reportFigure, round } from './report.ts';
 import { usrsctp } from './usrsctp.ts';
 
 const associations = 1_000;
 
-/** 1,000 associations set up and 1,000 more, then all of them busy, between two processes; TCP and usrsctp for comparison. */
+/** 1,000 associations set up between two processes, and 1,000 more; usrsctp for comparison. */
 export async function measureAssociations(isShort: boolean): Promise<void> {
-  const messagesEach = isShort ? 20 : 200;
   const ways: Readonly<Record<string, () => Promise<AssociationsRun>>> = {
-    sctp: () => runNode('sctp', associations, messagesEach),
-    tcp: () => runNode('tcp', associations, messagesEach),
-    ...(typeof usrsctp === 'string'
-      ? {}
-      : { usrsctp: () => runUsrsctp(associations, isShort ? 0 : messagesEach) }),
+    sctp: () => runOurs(associations),
+    ...(typeof usrsctp === 'string' ? {} : { usrsctp: () => runUsrsctp(associations) }),
   };
   const runs = new Map<string, AssociationsRun[]>(Object.keys(ways).map((transport) => [transport, []]));
   for (let left = isShort ? 1 : 5; left > 0; left -= 1) {
     for (const [transport, run] of Object.entries(ways)) runs.get(transport)?.push(await run());
   }
   const setUpMs = (transport: string, turn: 0 | 1): number =>
-    median(
-      (runs.get(transport) ?? []).map(({ opened }) => opened[turn].clientCpuMs + opened[turn].serverCpuMs),
-    );
+    median((runs.get(transport) ?? []).map((opened) => opened[turn].clientCpuMs + opened[turn].serverCpuMs));
   if (runs.has('usrsctp')) {
     reportFigure(
       'first 1,000 associations: CPU, times usrsctp',
@@ -41,27 +34,13 @@ export async function measureAssociations(isShort: boolean): Promise<void> {
     reportSetUp(
       transport,
       'new',
-      results.map(({ opened }) => opened[0]),
+      results.map((opened) => opened[0]),
     ); // code is not compiled yet
     reportSetUp(
       transport,
       'used',
-      results.map(({ opened }) => opened[1]),
+      results.map((opened) => opened[1]),
     );
-    const busy = results.flatMap((run) => run.busy ?? []);
-    if (busy.length === 0) continue;
-    const count = 2 * associations * messagesEach;
-    const microseconds = (side: readonly Usage[]): number =>
-      round((median(side.map(({ cpuMs }) => cpuMs)) * 1_000) / count, 2);
-    report('busy associations', {
-      transport,
-      associations: 2 * associations,
-      messageBytes,
-      messagesEach,
-      perSecond: Math.round(count / (median(busy.map(({ receiver }) => receiver.elapsedMs)) / 1_000)),
-      senderMicroseconds: microseconds(busy.map(({ sender }) => sender)),
-      receiverMicroseconds: microseconds(busy.map(({ receiver }) => receiver)),
-    });
   }
 }
 

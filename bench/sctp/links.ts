@@ -76,8 +76,8 @@ async function withMachines(measure: (setting: Setting) => Promise<void>): Promi
 }
 
 async function ourMbitPerSecond({ server, client }: Setting): Promise<number> {
-  const receiver = new LoadProcess('sctp-all-networks', [], within(server));
-  const sender = new LoadProcess('sctp-all-networks', [], within(client));
+  const receiver = new LoadProcess('sctp-all-networks', within(server));
+  const sender = new LoadProcess('sctp-all-networks', within(client));
   const ports = await receiver.tell<LoadAddress>({ do: 'listen' });
   await sender.tell({ do: 'connect', to: { ...ports, addresses: [server.address] } });
   const count = linkBytes / messageBytes;

@@ -30,8 +30,6 @@ export interface LoadPeer {
 export interface ManyPeer extends LoadPeer {
   /** Resolves when all are up. */
   openMany(to: LoadAddress, count: number): Promise<void>;
-  /** A message on each of them, and again, `count` times; resolves when all are handed over. */
-  sendMany(count: number, messageBytes: number): Promise<void>;
 }
 
 /** Handshakes at a time; more overflow the receive buffer of the peer's UDP socket. usrsctp-peer.c does the same. */

@@ -11,51 +11,32 @@ const delayMs = 10; // each way: 20 ms for a round trip
 /** usrsctp's buffers as large as ours are. */
 const usrsctpOptions = ['--buffer-bytes', '1048576'];
 
-interface Loss {
-  /** Each way. */
-  readonly rate: number;
-  readonly messages: number;
-}
-
-const losses: readonly Loss[] = [
-  { rate: 0, messages: 20_000 },
-  { rate: 0.001, messages: 12_000 },
-  { rate: 0.01, messages: 6_000 },
-  { rate: 0.02, messages: 3_000 },
-  { rate: 0.05, messages: 1_000 },
-];
-
-const shortRate = 0.02;
+/** Each way. */
+const lossRate = 0.02;
 
 /** Throughput through a relay that loses and delays, with the protocol parameters of RFC 9260; ours and usrsctp in turn, seed by seed. */
 export async function measureLoss(isShort: boolean): Promise<void> {
-  await measureRelay(isShort);
-  const isAll = process.argv.includes('--all-losses');
-  for (const loss of losses.filter(({ rate }) => isAll || rate === shortRate)) {
-    const messages = isShort ? loss.messages / 4 : loss.messages;
-    const ours: number[] = [];
-    const theirs: number[] = [];
-    for (let seed = 1; seed <= (isShort ? 1 : 10); seed += 1) {
-      ours.push(await measureOne(loss.rate, seed, messages, (detour) => nodePair('sctp', detour)));
-      if (typeof usrsctp === 'string') continue;
-      const { program } = usrsctp;
-      theirs.push(
-        await measureOne(loss.rate, seed, messages, (detour) => usrsctpPair(program, usrsctpOptions, detour)),
-      );
-    }
-    if (loss.rate === shortRate && theirs.length > 0)
-      reportFigure('2 % loss, RTT 20 ms: rate, times usrsctp', median(ours) / median(theirs), '>= 1');
-    report('loss', {
-      lossRate: loss.rate,
-      roundTripMs: 2 * delayMs,
-      messageBytes,
-      messages,
-      ...ratesOf(ours, ''),
-      ...(theirs.length > 0
-        ? { ...ratesOf(theirs, 'usrsctp'), ratio: round(median(ours) / median(theirs), 2) }
-        : {}),
-    });
+  const messages = isShort ? 750 : 3_000;
+  const ours: number[] = [];
+  const theirs: number[] = [];
+  for (let seed = 1; seed <= (isShort ? 1 : 10); seed += 1) {
+    ours.push(await measureOne(seed, messages, (detour) => nodePair('sctp', detour)));
+    if (typeof usrsctp === 'string') continue;
+    const { program } = usrsctp;
+    theirs.push(await measureOne(seed, messages, (detour) => usrsctpPair(program, usrsctpOptions, detour)));
   }
+  if (theirs.length > 0)
+    reportFigure('2 % loss, RTT 20 ms: rate, times usrsctp', median(ours) / median(theirs), '>= 1');
+  report('loss', {
+    lossRate,
+    roundTripMs: 2 * delayMs,
+    messageBytes,
+    messages,
+    ...ratesOf(ours, ''),
+    ...(theirs.length > 0
+      ? { ...ratesOf(theirs, 'usrsctp'), ratio: round(median(ours) / median(theirs), 2) }
+      : {}),
+  });
 }
 
 function ratesOf(rates: readonly number[], prefix: string): Record<string, number> {
@@ -70,12 +51,11 @@ function ratesOf(rates: readonly number[], prefix: string): Record<string, numbe
 
 /** Messages a second. */
 async function measureOne(
-  lossRate: number,
   seed: number,
   messages: number,
   open: (detour: Detour) => Promise<PeerPair>,
 ): Promise<number> {
-  const relay = new Relay(lossRate, delayMs, seed);
+  const relay = new Relay(seed);
   const pair = await open(relay.detour);
   const { receiver } = await pair.run(messages, messageBytes);
   await pair.stop();
@@ -83,24 +63,13 @@ async function measureOne(
   return messages / (receiver.elapsedMs / 1_000);
 }
 
-/** Bare UDP through the relay without delay, to show that the relay is not the bottleneck. */
-async function measureRelay(isShort: boolean): Promise<void> {
-  const relay = new Relay(0, 0, 1);
-  const pair = await nodePair('udp', relay.detour);
-  const messages = isShort ? 32_000 : 320_000;
-  const { receiver } = await pair.run(messages, messageBytes);
-  await pair.stop();
-  await relay.stop();
-  report('relay', { messageBytes, packetsPerSecond: Math.round(messages / (receiver.elapsedMs / 1_000)) });
-}
-
 class Relay {
   #process: BenchProcess | undefined;
   readonly #arguments: readonly number[];
 
-  constructor(lossRate: number, delay: number, seed: number) {
+  constructor(seed: number) {
     // The relay's generator ignores the lowest bit, and begins with losses if the seed is small.
-    this.#arguments = [lossRate, delay, Math.imul(seed, 0x9e37_79b1) >>> 0];
+    this.#arguments = [lossRate, delayMs, Math.imul(seed, 0x9e37_79b1) >>> 0];
   }
 
   readonly detour: Detour = async ({ port, udpPort }): Promise<LoadAddress> => {

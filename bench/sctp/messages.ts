@@ -12,10 +12,8 @@ const sizes = [
 ];
 /** Those with which usrsctp is fastest here; with its own 128 KiB it falls to half now and then. Its MTU does not count the headers of IP, UDP and SCTP. */
 const usrsctpOptions = ['--buffer-bytes', '262144', '--path-mtu', '1460'];
-/** Above it, a datagram for each message is not what any transport here sends. */
-const longestDatagramBytes = 1_400;
 
-/** Messages from one process to another on one association: ours as engine and as socket, usrsctp, and the ceilings TCP and UDP. */
+/** Messages from one process to another on one association: ours as engine and as socket, usrsctp, and TCP as the ceiling. */
 export async function measureMessages(isShort: boolean): Promise<void> {
   for (const { messageBytes, count } of sizes) {
     const messages = isShort ? count / 16 : count;
@@ -54,9 +52,8 @@ type Opener = () => Promise<PeerPair>;
 function openersFor(messageBytes: number): ReadonlyMap<string, Opener> {
   const kinds = [
     'sctp',
-    'socket',
     'tcp',
-    ...(messageBytes <= longestDatagramBytes ? ['udp'] : ['sctp-portable', 'sctp-discovered-mtu']),
+    ...(messageBytes === 60_000 ? ['socket', 'sctp-portable', 'sctp-discovered-mtu'] : []),
   ];
   const openers = new Map<string, Opener>(kinds.map((kind) => [kind, () => nodePair(kind)]));
   if (typeof usrsctp === 'string') return openers;

@@ -6,9 +6,9 @@ import type { Order } from './orders.ts';
 
 /** One end of the load. */
 export class LoadProcess extends BenchProcess {
-  /** @param kind sctp, socket, tcp or udp */
-  constructor(kind: string, options: readonly string[] = [], within: readonly string[] = []) {
-    super(new URL('./peer-process.ts', import.meta.url), [kind], options, within);
+  /** @param kind sctp, socket or tcp */
+  constructor(kind: string, within: readonly string[] = []) {
+    super(new URL('./peer-process.ts', import.meta.url), [kind], [], within);
   }
 
   tell<Answer>(order: Order): Promise<Answer> {
@@ -31,12 +31,12 @@ export interface PeerPair {
 /** Replaces the receiver's address for the sender, for example by that of a relay. */
 export type Detour = (address: LoadAddress) => Promise<LoadAddress>;
 
-/** usrsctp is slow at 5 % loss. */
-export const longestRunMs = 300_000;
+/** Only ends a run that hangs. */
+const longestRunMs = 300_000;
 
 const direct: Detour = (address) => Promise.resolve(address);
 
-/** Ours and the ceilings. @param kind sctp, socket, tcp or udp */
+/** Ours, or TCP. @param kind sctp, socket or tcp */
 export async function nodePair(kind: string, detour = direct): Promise<PeerPair> {
   const receiver = new LoadProcess(kind);
   const sender = new LoadProcess(kind);

@@ -1,10 +1,8 @@
-// Our SCTP stack over UDP on loopback compared with usrsctp, bare TCP and bare UDP, in turns in the same run. Each side has its own process.
-//   npx tsc -b packages && npx tsx bench/sctp/run.ts [--short] [--all-losses] [PART...]
+// Our SCTP stack over UDP on loopback compared with usrsctp and bare TCP, in turns in the same run. Each side has its own process.
+//   npx tsc -b packages && npx tsx bench/sctp/run.ts [--short] [PART...]
 // Without parts it runs those that have targets, but not the long `grid`. BENCH_SEEDS sets the seeds of `multipath` and `grid` (10).
 import { measureAssociations } from './associations.ts';
-import { measureFailover } from './failover.ts';
 import { measureLoss } from './loss.ts';
-import { measureMemory } from './memory.ts';
 import { measureMessages } from './messages.ts';
 import { plotMultipath } from './multipath-plot.ts';
 import { measureGrid, measureMultipath } from './multipath.ts';
@@ -14,8 +12,6 @@ const parts: Readonly<Record<string, (isShort: boolean) => Promise<void> | void>
   messages: measureMessages,
   associations: measureAssociations,
   loss: measureLoss,
-  failover: measureFailover,
-  memory: measureMemory,
   multipath: measureMultipath,
   grid: measureGrid,
   plot: plotMultipath,
@@ -26,13 +22,7 @@ const parts: Readonly<Record<string, (isShort: boolean) => Promise<void> | void>
 
 const isShort = process.argv.includes('--short');
 const chosen = process.argv.slice(2).filter((argument) => argument in parts);
-const usual = [
-  'messages',
-  'associations',
-  'loss',
-  'multipath',
-  ...(isShort ? ['failover', 'memory'] : ['links', 'file']),
-];
+const usual = ['messages', 'associations', 'loss', 'multipath', ...(isShort ? [] : ['links', 'file'])];
 reportMachine();
 for (const [name, measure] of Object.entries(parts)) {
   if ((chosen.length === 0 ? usual : chosen).includes(name)) await measure(isShort);

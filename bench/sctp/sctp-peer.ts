@@ -10,7 +10,6 @@ export class SctpPeer implements ManyPeer {
   readonly #host = new NodeHost();
   readonly #link: UdpLink;
   #association: SctpAssociation | undefined;
-  readonly #many: SctpAssociation[] = [];
   #onMessages: (count: number) => void = () => undefined;
   #onWritable: () => void = () => undefined;
 
@@ -33,15 +32,7 @@ export class SctpPeer implements ManyPeer {
   }
 
   async openMany(to: LoadAddress, count: number): Promise<void> {
-    await openAll(count, async () => void this.#many.push(await this.#open(to)));
-  }
-
-  async sendMany(count: number, messageBytes: number): Promise<void> {
-    const message = { data: new Uint8Array(messageBytes) };
-    for (let round = 0; round < count; round += 1) {
-      for (const association of this.#many) association.send(message);
-      await new Promise(setImmediate); // as an application that serves many: a little for each in every turn
-    }
+    await openAll(count, async () => void (await this.#open(to)));
   }
 
   /** From an endpoint of its own. */

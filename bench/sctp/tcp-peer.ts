@@ -1,8 +1,7 @@
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { once } from 'node:events';
-import { openAll } from './load-peer.ts';
-import type { LoadAddress, ManyPeer } from './load-peer.ts';
+import type { LoadAddress, LoadPeer } from './load-peer.ts';
 
 const lengthBytes = 4;
 const batchBytes = 64 * 1024;
@@ -10,9 +9,8 @@ const batchBytes = 64 * 1024;
 const lastFlag = 0x8000_0000;
 
 /** A ceiling: TCP through Node with a length in front of each message, written in batches of 64 KiB, parsed without copying. */
-export class TcpPeer implements ManyPeer {
+export class TcpPeer implements LoadPeer {
   #socket: Socket | undefined;
-  readonly #many: Socket[] = [];
   #onMessages: (count: number) => void = () => undefined;
 
   async listen(): Promise<LoadAddress> {
@@ -26,19 +24,6 @@ export class TcpPeer implements ManyPeer {
 
   async connect(to: LoadAddress): Promise<void> {
     this.#socket = await open(to);
-  }
-
-  async openMany(to: LoadAddress, count: number): Promise<void> {
-    await openAll(count, async () => void this.#many.push(await open(to)));
-  }
-
-  async sendMany(count: number, messageBytes: number): Promise<void> {
-    const frame = Buffer.alloc(lengthBytes + messageBytes);
-    frame.writeUInt32BE(messageBytes);
-    for (let round = 0; round < count; round += 1) {
-      for (const socket of this.#many) socket.write(frame);
-      await new Promise(setImmediate);
-    }
   }
 
   onMessages(callback: (count: number) => void): void {

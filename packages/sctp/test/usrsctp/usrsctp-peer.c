@@ -9,13 +9,11 @@
  * object a line:
  *
  *     connect ADDRESS[,ADDRESS...] PORT UDP-PORT        then {"event":"up"} or {"event":"unreachable"}
- *     pace MICROSECONDS                                 between the messages of a send; 0 at first
  *     send COUNT BYTES STREAMS PPID [unordered]         waits until the peer has acknowledged all: {"event":"sent"}
  *     expect COUNT                                      starts to count anew: {"event":"expecting"}, then {"event":"received"} when
- *                                                       so many have come; gapEndMs is when the last gap of 90 ms ended, from the first message on
+ *                                                       so many have come
  *     status                                            {"event":"status"}
  *     open-many COUNT ADDRESS PORT UDP-PORT             as many associations, each from a socket and port of its own: {"event":"opened"}
- *     send-many COUNT BYTES                             on each of those, in turn: {"event":"sent"} when all is handed over
  *     shutdown | abort                                  of the association used last
  *     quit                                              ends, as the end of input does: {"event":"end"}
  *
@@ -42,7 +40,7 @@
 #include <unistd.h>
 #include <usrsctp.h>
 
-enum { max_message_bytes = 1 << 20, max_numbers = 1 << 20, max_streams = 1024, max_addresses = 8, max_sockets = 10000, max_opening = 64, least_gap_ms = 90 };
+enum { max_message_bytes = 1 << 20, max_numbers = 1 << 20, max_streams = 1024, max_addresses = 8, max_sockets = 10000, max_opening = 64 };
 
 struct addresses {
     int count;
@@ -53,12 +51,11 @@ struct addresses {
 static struct socket *endpoint;
 static struct addresses local;
 static bool echoes, verifies;
-static unsigned pace_us;
 static volatile sctp_assoc_t last_association;
 
 /* Of the present measurement; only the receiving thread writes. */
 static struct {
-    double started_ms, cpu_started_ms, last_ms, gap_end_ms;
+    double started_ms, cpu_started_ms;
     unsigned long expected, messages, bytes, corrupt, duplicates, disordered, unordered;
     unsigned last_ppid;
     long last_of_stream[max_streams];
@@ -248,9 +245,9 @@ static void report_received(const char *event)
 {
     double elapsed_ms = received.started_ms > 0 ? now_ms() - received.started_ms : 0;
     say("{\"event\":\"%s\",\"messages\":%lu,\"bytes\":%lu,\"corrupt\":%lu,\"duplicates\":%lu,\"disordered\":%lu,\"unordered\":%lu,"
-        "\"ppid\":%u,\"gapEndMs\":%.1f,\"elapsedMs\":%.3f,\"cpuMs\":%.3f}",
+        "\"ppid\":%u,\"elapsedMs\":%.3f,\"cpuMs\":%.3f}",
         event, received.messages, received.bytes, received.corrupt, received.duplicates, received.disordered, received.unordered,
-        received.last_ppid, received.gap_end_ms, elapsed_ms, cpu_ms() - received.cpu_started_ms);
+        received.last_ppid, elapsed_ms, cpu_ms() - received.cpu_started_ms);
 }
 
 static void message_arrived(const unsigned char *data, size_t bytes, const struct sctp_rcvinfo *info)
@@ -259,9 +256,6 @@ static void message_arrived(const unsigned char *data, size_t bytes, const struc
         received.started_ms = now_ms();
         received.cpu_started_ms = cpu_ms();
     }
-    double now = now_ms();
-    if (received.messages > 0 && now - received.last_ms > least_gap_ms) received.gap_end_ms = now - received.started_ms;
-    received.last_ms = now;
     received.messages += 1;
     received.bytes += bytes;
     received.last_ppid = ntohl(info->rcv_ppid);
@@ -330,7 +324,6 @@ static void send_messages(char *arguments)
         memcpy(data, &start, sizeof start);
         info.snd_sid = (uint16_t)(number % streams);
         if (usrsctp_sendv(endpoint, data, bytes, NULL, 0, &info, sizeof info, SCTP_SENDV_SNDINFO, 0) < 0) break;
-        if (pace_us > 0) usleep(pace_us);
     }
     bool acknowledged = wait_until_acknowledged(info.snd_assoc_id);
     say("{\"event\":\"sent\",\"messages\":%lu,\"acknowledged\":%s,\"elapsedMs\":%.3f,\"cpuMs\":%.3f}", number,
@@ -360,7 +353,6 @@ static void connect_to(char *arguments)
 
 /* Those of open-many. */
 static struct {
-    struct socket *sockets[max_sockets];
     sctp_assoc_t associations[max_sockets];
     unsigned long count;
     volatile unsigned long up;
@@ -410,27 +402,7 @@ static void open_many(char *arguments)
         set_remote_udp_port(socket, udp_port);
         if (usrsctp_bindx(socket, (struct sockaddr *)own.packed, 1, SCTP_BINDX_ADD_ADDR) < 0) fail("bindx");
         if (usrsctp_connectx(socket, (struct sockaddr *)peer.packed, 1, NULL) < 0 && errno != EINPROGRESS) fail("connectx");
-        many.sockets[index] = socket;
     }
-}
-
-static void send_many(char *arguments)
-{
-    static char data[max_message_bytes];
-    unsigned long count = 0, bytes = 0;
-    struct sctp_sndinfo info = { .snd_ppid = 0 };
-    if (sscanf(arguments, "%lu %lu", &count, &bytes) < 2 || bytes == 0 || bytes > sizeof data) {
-        say("{\"event\":\"failed\",\"what\":\"send-many: COUNT BYTES\"}");
-        return;
-    }
-    double started_ms = now_ms(), cpu_started_ms = cpu_ms();
-    for (unsigned long number = 0; number < count; number += 1)
-        for (unsigned long index = 0; index < many.count; index += 1) {
-            info.snd_assoc_id = many.associations[index];
-            if (usrsctp_sendv(many.sockets[index], data, bytes, NULL, 0, &info, sizeof info, SCTP_SENDV_SNDINFO, 0) < 0) fail("sendv");
-        }
-    say("{\"event\":\"sent\",\"messages\":%lu,\"elapsedMs\":%.3f,\"cpuMs\":%.3f}", count * many.count, now_ms() - started_ms,
-        cpu_ms() - cpu_started_ms);
 }
 
 static void end_association(int flag)
@@ -463,8 +435,6 @@ static void obey(char *command)
     if (strcmp(command, "connect") == 0) connect_to(arguments);
     else if (strcmp(command, "send") == 0) send_messages(arguments);
     else if (strcmp(command, "open-many") == 0) open_many(arguments);
-    else if (strcmp(command, "send-many") == 0) send_many(arguments);
-    else if (strcmp(command, "pace") == 0) pace_us = (unsigned)strtoul(arguments, NULL, 10);
     else if (strcmp(command, "expect") == 0) {
         expect(strtoul(arguments, NULL, 10));
         say("{\"event\":\"expecting\"}");
