@@ -144,6 +144,7 @@ describe.skipIf(lacks(whyNoNetworks()))('paths between machines', { timeout: 180
     const report = JSON.parse(printed) as { shares: number[] };
     const whole = { messages: 200, corrupt: 0, duplicates: 0, disordered: 0 };
     expect(report).toMatchObject({ ours: whole, usrsctp: whole, shares: { length: 4 } });
+    expect(report).toMatchObject({ sources: [ours.address, secondAddressOf(ours)] });
     expect(Math.min(...report.shares)).toBeGreaterThan(0.4);
   });
 });

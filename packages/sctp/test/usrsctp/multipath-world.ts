@@ -1,5 +1,5 @@
 /*
- * Concurrent multipath transfer to usrsctp on another machine, and back. Prints what both sides have received, as JSON.
+ * Concurrent multipath transfer to usrsctp on another machine, and back. We know only its first address. Prints what both sides have received, as JSON.
  *
  *     multipath-world.ts <its addresses, with commas> <the command that starts the compiled usrsctp-peer.c there>
  */
@@ -17,10 +17,7 @@ const peer = await UsrsctpPeer.start(program, [
     ' ',
   ),
 ]);
-const association = await SctpSocket.connect(
-  { addresses: [first, second], port: 7 },
-  { parameters: { multipath: 'lia' } },
-);
+const association = await SctpSocket.connect({ host: first, port: 7 }, { parameters: { multipath: 'lia' } });
 await peer.next('path', ({ state }) => state === 'confirmed');
 await peer.ask(`expect ${count}`, 'expecting');
 for (let number = 0; number < count; number += 1)
@@ -36,5 +33,6 @@ const shares = association
   .status()
   .paths.flatMap((path) => [path.sentBytes, path.receivedBytes])
   .map((bytes) => bytes / (count * messageBytes));
-console.log(JSON.stringify({ ours, usrsctp: await peer.quit(), shares }));
+const sources = association.status().paths.map(({ localAddress }) => localAddress);
+console.log(JSON.stringify({ sources, ours, usrsctp: await peer.quit(), shares }));
 process.exit(0);
