@@ -99,3 +99,13 @@ test('two of our stacks need one INIT', () => {
   expect(bench.after(1_000).filter((line) => /^A.* INIT/.test(line))).toHaveLength(1);
   expect(pathsOf(end)).toEqual(['10.0.0.1 > 10.0.0.2 active', '10.1.0.1 > 10.1.0.2 active']);
 });
+
+test('a late INIT ACK from an address that the peer then leaves out does not end the association', () => {
+  const bench = new SctpBench();
+  const a = bench.endpoint('A');
+  const z = bench.endpoint('Z', { homes: 2, isAttached: true });
+  bench.hold(/Z1 > A INIT ACK/, 1_500);
+  const end = bench.connect(a, z);
+  bench.clock.run(3_000);
+  expect([end.events, z.accepted[0]?.events]).toEqual([['up'], []]);
+});

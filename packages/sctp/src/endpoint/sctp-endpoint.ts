@@ -188,6 +188,8 @@ export class SctpEndpoint {
     reader.rewind();
     reader.next();
     const { type, flags, verificationTag, sourcePort } = reader;
+    // A second address that we called has answered too (section 5.2.3). An ABORT would end the association, whose tag it reflects.
+    if (type === ChunkType.initAck && this.#table.byTag(verificationTag) !== undefined) return;
     const there = this.#table.at(from.address, sourcePort);
     const mayReflect = (type === ChunkType.abort || type === ChunkType.shutdownComplete) && (flags & 1) !== 0;
     const reflected = mayReflect ? there.find(({ remoteTag }) => remoteTag === verificationTag) : undefined;
