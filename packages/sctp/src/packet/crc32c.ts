@@ -37,31 +37,22 @@ export function firstPacketBytes(view: DataView): number {
  */
 function slicingBy16(): (start: number, view: DataView, from: number, end: number) => number {
   const table = sliceTable();
+  const ofWord = (word: number, slices: number): number => {
+    const first =
+      (table[slices | 0x300 | (word & 0xff)] ?? 0) ^ (table[slices | 0x200 | ((word >>> 8) & 0xff)] ?? 0);
+    const last = (table[slices | 0x100 | ((word >>> 16) & 0xff)] ?? 0) ^ (table[slices | (word >>> 24)] ?? 0);
+    return first ^ last;
+  };
   return (start, view, from, end) => {
     let crc = start;
     let at = from;
     for (const stop = end - 15; at < stop; at += 16) {
-      const a = crc ^ view.getInt32(at, true);
-      const b = view.getInt32(at + 4, true);
-      const c = view.getInt32(at + 8, true);
-      const d = view.getInt32(at + 12, true);
+      // The word that depends on the last result comes last, so that the processor can work on the others meanwhile.
       crc =
-        (table[0xf00 | (a & 0xff)] ?? 0) ^
-        (table[0xe00 | ((a >>> 8) & 0xff)] ?? 0) ^
-        (table[0xd00 | ((a >>> 16) & 0xff)] ?? 0) ^
-        (table[0xc00 | (a >>> 24)] ?? 0) ^
-        (table[0xb00 | (b & 0xff)] ?? 0) ^
-        (table[0xa00 | ((b >>> 8) & 0xff)] ?? 0) ^
-        (table[0x900 | ((b >>> 16) & 0xff)] ?? 0) ^
-        (table[0x800 | (b >>> 24)] ?? 0) ^
-        (table[0x700 | (c & 0xff)] ?? 0) ^
-        (table[0x600 | ((c >>> 8) & 0xff)] ?? 0) ^
-        (table[0x500 | ((c >>> 16) & 0xff)] ?? 0) ^
-        (table[0x400 | (c >>> 24)] ?? 0) ^
-        (table[0x300 | (d & 0xff)] ?? 0) ^
-        (table[0x200 | ((d >>> 8) & 0xff)] ?? 0) ^
-        (table[0x100 | ((d >>> 16) & 0xff)] ?? 0) ^
-        (table[d >>> 24] ?? 0);
+        ofWord(view.getInt32(at + 12, true), 0x000) ^
+        ofWord(view.getInt32(at + 8, true), 0x400) ^
+        ofWord(view.getInt32(at + 4, true), 0x800) ^
+        ofWord(crc ^ view.getInt32(at, true), 0xc00);
     }
     for (; at < end; at++) crc = (table[(crc ^ view.getUint8(at)) & 0xff] ?? 0) ^ (crc >>> 8);
     return crc;
