@@ -43,7 +43,7 @@ export class Acknowledgement {
     this.#received = received;
     this.#windowBytes = windowBytes;
     this.#advertisedBytes = windowBytes();
-    this.#alarm = new Alarm(block.host, () => this.sendNow());
+    this.#alarm = new Alarm(block.host, () => this.#onAlarm());
   }
 
   /** Something has been received that is not acknowledged. */
@@ -84,6 +84,12 @@ export class Acknowledgement {
       this.#isBatching = true;
     } else if (isDue || this.#received.hasGaps || this.hasDuplicates) this.sendNow();
     else if (!this.#alarm.isSet) this.#alarm.set(Math.min(this.#block.parameters.sackDelayMs, maxDelayMs));
+  }
+
+  /** An application that answers from a promise has done so since the batch ended, and its DATA can take the SACK chunk along. */
+  #onAlarm(): void {
+    if (this.#isBatching && this.#path === this.#block.paths.forData) this.#block.events.flushIfDue();
+    if (this.isPending) this.sendNow();
   }
 
   get #mayBatch(): boolean {

@@ -265,3 +265,17 @@ test('as many gaps are reported as fit a packet, the lowest ones (section 6.7)',
   expect(bytes.length).toBe(100);
   expect(bench.talk().at(-1)).toMatch(/^A > P SACK 0 \+2 \+4 .*\+36 window/);
 });
+
+test('the SACK chunk for a batch leaves with an answer that comes later in the same turn', () => {
+  const bench = new SctpBench();
+  const { a, endA, endZ } = bench.pair({ readsBatches: true }, { readsBatches: true });
+  endZ.send(1_000_000); // batches begin after some hundred packets
+  bench.clock.run(1_000);
+  bench.talk();
+  // In the place of a promise, this runs behind the packet and before the timers that the packet sets.
+  endA.reaction = () => void a.host.setTimer(0, () => endA.send('next'));
+  endZ.send(2_000);
+  bench.clock.run(1_000);
+  const answers = bench.talk().filter((line) => line.startsWith('A > Z') && /SACK|DATA/.test(line));
+  expect(answers).toEqual([expect.stringMatching(/SACK.*DATA/)]);
+});

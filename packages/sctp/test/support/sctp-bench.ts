@@ -54,6 +54,7 @@ export interface PeerOptions extends HostOptions {
 export interface TestEndpointOptions extends HostOptions, Partial<EndpointOptions> {
   /** It accepts no associations. */
   readonly refuses?: boolean;
+  readonly readsBatches?: boolean;
   /** It listens at whatever addresses it has, and packets to an address leave from what this says. */
   readonly sourceTo?: Routes['sourceTo'];
   /** The same, with a route to each of its networks: the addresses that differ from its own only in the last digit. */
@@ -89,6 +90,7 @@ class MortalLink implements PacketLink {
     readonly onRefused: (roundTripMs?: number) => void;
   }>();
   questions = 0;
+  readsBatches = false;
   isDead = false;
 
   constructor(link: MemoryLink) {
@@ -166,6 +168,7 @@ export class SctpBench {
       at,
       maxPacketBytes,
       refuses = false,
+      readsBatches,
       sourceTo,
       isAttached = false,
       ...options
@@ -185,6 +188,7 @@ export class SctpBench {
         return end;
       };
       const own = new MortalLink(link);
+      own.readsBatches = readsBatches === true;
       const endpoint = new SctpEndpoint(host, own, {
         port: sctpPort,
         ...(refuses ? {} : { accept }),
