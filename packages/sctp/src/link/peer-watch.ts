@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
+import { releasePacket } from '../packet/packet-writer.ts';
 import type { PathAddress, ProcessWatch } from '../port/packet-link.ts';
 import { isBareNote, noteOf, packetOfNote } from './link-note.ts';
 import { RefusedPorts } from './refused-ports.ts';
@@ -212,7 +213,9 @@ class WatchedPeer {
     }
     this.unanswered += 1;
     this.sentAtMs = performance.now();
-    socket.send(this.needsBareNotes ? probe : packetOfNote(probe), (error) => {
+    const packet = this.needsBareNotes ? probe : packetOfNote(probe);
+    socket.send(packet, (error) => {
+      releasePacket(packet);
       if (error !== null) this.#failed(error);
     });
   }

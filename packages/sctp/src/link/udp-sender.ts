@@ -1,4 +1,5 @@
 import type { Socket } from 'node:dgram';
+import { releasePacket } from '../packet/packet-writer.ts';
 import type { Fragmentation, PathAddress } from '../port/packet-link.ts';
 import { leastMtuBytes } from './packet-size.ts';
 import { processWide } from './process-wide.ts';
@@ -38,10 +39,23 @@ export function flushIfLong(packets: number): void {
   if (packetsOfTurn >= mostPacketsOfTurn) flushAll();
 }
 
+let isFlushComing = false;
+
+/** Runs work that comes at the end of a turn itself. Its packets leave right after it, which saves a round of the event loop. */
+export function flushAfter(work: () => void): void {
+  isFlushComing = true;
+  try {
+    work();
+  } finally {
+    isFlushComing = false;
+    flushAll();
+  }
+}
+
 function flushAll(): void {
+  if (due.length === 0) return;
   const senders = due;
   due = [];
-  atExit.delete(flushAll);
   packetsOfTurn = 0;
   for (const sender of senders) sender.flush();
 }
@@ -67,15 +81,14 @@ export class UdpSender {
     this.#socket = socket;
     this.#offload = offload;
     this.#onError = onError;
+    atExit.add(flushAll);
   }
 
   send(packet: Uint8Array, { address, udpPort }: PathAddress, fragmentation?: Fragmentation): void {
     if (this.#waitsForSocket && this.#departures.length >= maxWaitingPackets) return;
     packetsOfTurn += 1;
     const isFirst = this.#departures.push({ packet, address, udpPort, fragmentation }) === 1;
-    if (!isFirst || due.push(this) > 1) return;
-    atExit.add(flushAll);
-    setImmediate(flushAll);
+    if (isFirst && due.push(this) === 1 && !isFlushComing) setImmediate(flushAll);
   }
 
   flush(): void {
@@ -93,13 +106,7 @@ export class UdpSender {
         break;
       }
       if (count === 1) this.#sendOne(first);
-      else
-        this.#socket.send(
-          joined(leaving.slice(at, at + count)),
-          first.udpPort,
-          first.address,
-          this.#onBatchSent,
-        );
+      else this.#sendBatch(first, joined(leaving.slice(at, at + count)));
       at += count;
     }
     this.#offload.count(at);
@@ -124,9 +131,20 @@ export class UdpSender {
     return true;
   }
 
+  #sendBatch({ address, udpPort }: Departure, pieces: Uint8Array[]): void {
+    this.#socket.send(pieces, udpPort, address, (error) => {
+      for (const piece of pieces) releasePacket(piece);
+      this.#onSent(error, true);
+    });
+  }
+
   #sendOne({ packet, address, udpPort, fragmentation }: Departure): void {
     if (fragmentation !== undefined) this.#setFragmentation(address, fragmentation);
-    this.#socket.send(packet, udpPort, address, this.#segmentBytes > 0 ? this.#onBatchSent : this.#onSent);
+    const isOffloaded = this.#segmentBytes > 0;
+    this.#socket.send(packet, udpPort, address, (error) => {
+      releasePacket(packet);
+      this.#onSent(error, isOffloaded);
+    });
     if (fragmentation !== undefined) this.#setFragmentation(address, 'usual');
   }
 
@@ -136,16 +154,13 @@ export class UdpSender {
     if (isIpv6) setSocketOption(this.#socket, 'IPV6_MTU', mode === 'allow' ? leastMtuBytes : 0); // its routers do not fragment
   }
 
-  readonly #onSent = (error: Error | null): void => {
+  #onSent(error: Error | null, isOffloaded: boolean): void {
+    if (isOffloaded && error !== null && 'code' in error && refusalsOfBatch.includes(error.code))
+      this.#offload.giveUp();
     if (error !== null) this.#onError(error);
     if (this.#waitsForSocket && this.#departures.length > 0 && this.#socket.getSendQueueCount() === 0)
       this.flush();
-  };
-
-  readonly #onBatchSent = (error: Error | null): void => {
-    if (error !== null && 'code' in error && refusalsOfBatch.includes(error.code)) this.#offload.giveUp();
-    this.#onSent(error);
-  };
+  }
 }
 
 /** The packets of a batch have one destination and one size; the last may be shorter. */

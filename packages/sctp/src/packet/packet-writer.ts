@@ -3,11 +3,28 @@ import { chunkHeaderBytes, commonHeaderBytes, paddedBytes } from './packet-layou
 import type { PacketHeader } from './packet-reader.ts';
 
 // Packets share a large buffer and its views, because a separate view for each packet would cost more than writing the packet.
-const bufferBytes = 262_144;
-let buffer = new Uint8Array(bufferBytes);
-let bufferView = new DataView(buffer.buffer);
+const bufferBytes = 1_048_576;
+let memory = new ArrayBuffer(bufferBytes);
+let buffer = new Uint8Array(memory);
+let bufferView = new DataView(memory);
 /** Start of the free part of the buffer. */
 let freeStart = 0;
+/** Bytes before it that nobody needs any more. */
+let releasedBytes = 0;
+/** To clear less would not pay for the call. */
+const leastClearedBytes = 16_384;
+
+/**
+ * Nobody reads this packet any more. Once that holds for all packets of the buffer, it is used again: V8 answers much new memory with full
+ * collections. A buffer with a packet that is never released is replaced when it is full.
+ */
+export function releasePacket(packet: Uint8Array): void {
+  if (packet.buffer !== memory) return;
+  releasedBytes += packet.length;
+  if (releasedBytes !== freeStart || freeStart < leastClearedBytes) return;
+  buffer.fill(0, 0, freeStart);
+  freeStart = releasedBytes = 0;
+}
 
 /** Writes a packet chunk by chunk. */
 export class PacketWriter {
@@ -22,9 +39,10 @@ export class PacketWriter {
   /** @param maxBytes of the whole packet, common header included; at least 12 */
   constructor(header: PacketHeader, maxBytes: number) {
     if (maxBytes > buffer.length - freeStart) {
-      buffer = new Uint8Array(Math.max(bufferBytes, maxBytes));
-      bufferView = new DataView(buffer.buffer);
-      freeStart = 0;
+      memory = new ArrayBuffer(Math.max(bufferBytes, maxBytes));
+      buffer = new Uint8Array(memory);
+      bufferView = new DataView(memory);
+      freeStart = releasedBytes = 0;
     }
     const start = freeStart;
     freeStart += maxBytes;
@@ -83,6 +101,7 @@ export class PacketWriter {
   finish(): Uint8Array {
     // The unused rest is free again, unless another packet has been started since.
     if (this.bytes === buffer && freeStart === this.#limit) freeStart = this.#end;
+    else if (this.bytes === buffer) releasedBytes += this.#limit - this.#end;
     this.#limit = this.#end;
     this.view.setUint32(this.#start + 8, packetChecksum(this.view, this.#start, this.#end), true);
     return new Uint8Array(this.bytes.buffer, this.#start, this.#end - this.#start);

@@ -1,5 +1,6 @@
 import { Socket } from 'node:dgram';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { NodeHost } from '../../src/link/node-host.ts';
 import { UdpSocket } from '../../src/link/udp-socket.ts';
 
 test('a socket gets the largest buffer that the system does not refuse', () => {
@@ -35,4 +36,16 @@ test.each([
   sink.send(Uint8Array.of(1), socket);
   sink.send(Uint8Array.of(2), socket);
   await vi.waitFor(() => expect(leftBefore).toEqual([0, left]));
+});
+
+test('what timers without delay send leaves in their own round of the event loop', async () => {
+  const sends = vi.spyOn(Socket.prototype, 'send');
+  const socket = new UdpSocket('127.0.0.1', 0, { onPacket: () => undefined, onError: () => undefined });
+  onTestFinished(() => {
+    socket.close();
+    sends.mockRestore();
+  });
+  const host = new NodeHost();
+  for (const byte of [1, 2]) host.setTimer(0, () => socket.send(Uint8Array.of(byte), socket));
+  expect(await new Promise((resolve) => setImmediate(() => resolve(sends.mock.calls.length)))).toBe(2);
 });
