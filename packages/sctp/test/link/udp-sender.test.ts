@@ -47,5 +47,6 @@ test('what timers without delay send leaves in their own round of the event loop
   });
   const host = new NodeHost();
   for (const byte of [1, 2]) host.setTimer(0, () => socket.send(Uint8Array.of(byte), socket));
-  expect(await new Promise((resolve) => setImmediate(() => resolve(sends.mock.calls.length)))).toBe(2);
+  const left = (): number => sends.mock.calls.filter(([, udpPort]) => udpPort === socket.udpPort).length;
+  expect(await new Promise((resolve) => setImmediate(() => resolve(left())))).toBe(2);
 });

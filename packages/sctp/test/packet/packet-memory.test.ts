@@ -1,8 +1,11 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
-import { UdpSocket } from '../../src/link/udp-socket.ts';
-import { PacketWriter, releasePacket } from '../../src/packet/packet-writer.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { header } from '../support/packets.ts';
+
+vi.resetModules(); // other tests have left packets in the buffer
+const { UdpSocket } = await import('../../src/link/udp-socket.ts');
+const { PacketWriter, releasePacket } = await import('../../src/packet/packet-writer.ts');
+vi.resetModules(); // and later ones must not write into this one
 
 function filled(sizeBytes: number, writer = new PacketWriter(header, 30_000)): Uint8Array {
   const at = writer.startChunk(10, 0, 4 + sizeBytes);
