@@ -14,7 +14,7 @@ const socketTests = 'packages/{rserpool,services,opentelemetry}/test/**/*';
 /** They choose their transports themselves, or expect the default's addresses. */
 const testsOfOneTransport = [
   'packages/rserpool/test/{address,advertise,announce,bad-input,http-server,mistakes,probes}.test.ts',
-  'packages/rserpool/test/{send-queue-limit,server-metrics,several-transports,transport-choice}.test.ts',
+  'packages/rserpool/test/{idle-connections,send-queue-limit,server-metrics,several-transports,transport-choice}.test.ts',
   'packages/rserpool/test/{call-source,calls-types}.slow.test.ts', // they use none
   'packages/rserpool/test/probes.slow.test.ts',
   'packages/rserpool/test/system/**',

@@ -92,6 +92,11 @@ export interface Association {
   /** The peer has missed a heartbeat, but is not yet lost. Not every transport can tell. */
   readonly isPeerOverdue?: boolean;
   /**
+   * Our own SCTP probes its peers to notice a killed process. With many peers, it does so less often while `isIdle` says that nobody
+   * waits for this one. It asks again after each message.
+   */
+  setIdleCheck?(isIdle: () => boolean): void;
+  /**
    * Stops `onMessage` until `resume`, so that a slow application slows its peer (backpressure inward). It stops nothing else:
    *
    * - Acknowledgements pass, so `onWritable` comes. An application may pause until it has room. If both sides do, each must

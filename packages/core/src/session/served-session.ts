@@ -179,6 +179,11 @@ export class ServedSession implements AssociationHandler {
     this.#backlog ??= new SendBacklog(this.#association);
   }
 
+  /** As {@link Association.setIdleCheck}. */
+  setIdleCheck(isIdle: () => boolean): void {
+    this.#association.setIdleCheck?.(isIdle);
+  }
+
   get backlogBytes(): number {
     return this.#backlog?.sizeBytes ?? 0;
   }

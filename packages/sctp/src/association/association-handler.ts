@@ -24,6 +24,8 @@ export interface AssociationHandler {
   onWritable?(): void;
   /** A packet has brought data that cannot be delivered yet ('in'), or has acknowledged data ('out'). */
   onProgress?(direction: 'in' | 'out'): void;
+  /** Whether the application waits for nothing from the peer. A process with many peers then finds out later that this one was killed. */
+  isIdle?(): boolean;
   /** The association is over, and `onDown` waits until the application has resumed and read the remaining messages. */
   onOver?(): void;
   /** A path of the peer has become active or inactive, or was confirmed; or, with an extension for that, its addresses have changed. */

@@ -45,7 +45,12 @@ export class PathWatch {
     this.#ask = ask;
     this.#localAddress = path.localAddress;
     this.#udpPort = path.udpPort;
-    this.#process = watch(path.localAddress, path, (roundTripMs) => this.#refused(roundTripMs));
+    this.#process = watch(
+      path.localAddress,
+      path,
+      (roundTripMs) => this.#refused(roundTripMs),
+      () => block.events.isIdle(),
+    );
   }
 
   get isCurrent(): boolean {
@@ -55,6 +60,10 @@ export class PathWatch {
   /** Data is on its way to the peer, and perhaps somebody waits for an answer. */
   onDataSent(): void {
     this.#process.ask();
+  }
+
+  onDataReceived(): void {
+    this.#process.heard?.();
   }
 
   end(): void {

@@ -9,8 +9,12 @@ import { RefusedPorts } from './refused-ports.ts';
 const shortestIntervalMs = 250;
 const longestIntervalMs = 32_000;
 const peersAtFullPace = 125;
-/** While data is sent to a peer, it gets a probe this much more often. That costs little, since both processes are awake. */
+/** The same for a peer that nobody waits for, but the peers of all links count. Probes are nearly all that such a peer costs. */
+const idlePeersAtFullPace = 8;
+/** While data is sent to a peer that sends none, it gets a probe this much more often. */
 const paceWithData = 8;
+/** Data of the peer shows for this long that it is alive, and a probe waits as long for the answer that would make it needless. */
+const answerMs = 5;
 const firstProbeAfterMs = 10;
 /**
  * The most sockets that watch peers, because the process also needs file descriptors for other things. For one more, the least recently used one
@@ -45,18 +49,28 @@ export class PeerWatch {
    * Watches the process at an address and UDP port.
    * @param localAddress source address of the probes: that of the association's packets, so that firewalls treat them alike
    * @param onRefused this is only a hint, because ICMP can be forged
+   * @param isIdle whether nobody waits for the peer at present
    */
-  watch(localAddress: string, remote: PathAddress, onRefused: (roundTripMs?: number) => void): ProcessWatch {
+  watch(
+    localAddress: string,
+    remote: PathAddress,
+    onRefused: Watcher['onRefused'],
+    isIdle = () => false,
+  ): ProcessWatch {
     const peer = this.#peerAt(localAddress, remote);
     // The first probe is sent soon, but if thousands of peers connect at once, their probes are spread.
     if (peer.isAlone)
       this.#probeIn(peer, firstProbeAfterMs + Math.random() * (this.#intervalMs - shortestIntervalMs));
+    else this.#use(peer);
     return {
-      ask: () => {
-        const silentMs = performance.now() - Math.max(peer.sentAtMs, peer.askedAtMs);
-        if (silentMs > this.#intervalOf(peer) / paceWithData && peer.isAnswering) this.#probe(peer);
+      ask: () => this.#ask(peer),
+      heard: () => {
+        this.#use(peer);
+        peer.heardAtMs = performance.now();
+        clearTimeout(peer.doubt);
+        peer.doubt = undefined;
       },
-      end: this.#listen(peer, peer.watchers, (roundTripMs) => onRefused(roundTripMs)),
+      end: this.#listen(peer, peer.watchers, { onRefused, isIdle }),
     };
   }
 
@@ -94,7 +108,7 @@ export class PeerWatch {
       peer.intervalMs = readUint16(probe, 2);
       peer.askedAtMs = performance.now();
       // It asks, so it is alive. The time varies, because otherwise both sides would always ask at the same moment.
-      if (peer.isAnswering) this.#probeIn(peer, this.#intervalOf(peer) * (1.1 + 0.3 * Math.random()));
+      if (peer.isAnswering) this.#probeLater(peer, this.#intervalOf(peer) * (1.1 + 0.3 * Math.random()));
       if (peer.needsBareNotes !== isBareNote(packet)) this.#probeIn(peer, 0);
       peer.needsBareNotes = isBareNote(packet);
     }
@@ -105,6 +119,22 @@ export class PeerWatch {
   close(): void {
     for (const peer of this.#peers.values()) peer.end();
     this.#peers.clear();
+  }
+
+  #ask(peer: WatchedPeer): void {
+    this.#use(peer);
+    const nowMs = performance.now();
+    if (nowMs - peer.heardAtMs < answerMs || peer.doubt !== undefined || !peer.isAnswering) return;
+    if (nowMs - Math.max(peer.sentAtMs, peer.askedAtMs) > this.#intervalOf(peer) / paceWithData)
+      peer.doubt = setTimeout(() => this.#probe(peer), answerMs).unref();
+  }
+
+  /** Data passes, so somebody may wait for the peer again. Most calls are over before that costs a probe. */
+  #use(peer: WatchedPeer): void {
+    if (!peer.isResting) return;
+    const intervalMs = this.#intervalOf(peer);
+    const look = (): void => (peer.isIdle ? this.#probeLater(peer, intervalMs) : this.#probe(peer));
+    this.#probeIn(peer, intervalMs, look);
   }
 
   #peerAt(localAddress: string, remote: PathAddress): WatchedPeer {
@@ -137,25 +167,44 @@ export class PeerWatch {
 
   /** How often this link can exchange probes with each of its peers. */
   get #intervalMs(): number {
-    const doublings = Math.max(0, Math.ceil(Math.log2(this.#peers.size / peersAtFullPace)));
-    return Math.min(shortestIntervalMs * 2 ** doublings, longestIntervalMs);
+    return intervalMsAt(this.#peers.size / peersAtFullPace);
   }
 
   #intervalOf(peer: WatchedPeer): number {
     return Math.max(this.#intervalMs, peer.intervalMs);
   }
 
-  #probeIn(peer: WatchedPeer, delayMs: number): void {
+  /** Like `#probeIn`, but an idle peer waits longer. That is not announced, since data may come at any time. */
+  #probeLater(peer: WatchedPeer, delayMs: number): void {
+    const mayRest = peer.isAnswering && peer.isIdle;
+    const restMs = mayRest ? intervalMsAt(allPeers.size / idlePeersAtFullPace) - this.#intervalOf(peer) : 0;
+    this.#probeIn(peer, delayMs + Math.max(0, restMs));
+    peer.isResting = restMs > 0;
+  }
+
+  #probeIn(peer: WatchedPeer, delayMs: number, probe = () => this.#probe(peer)): void {
     clearTimeout(peer.timer);
-    peer.timer = setTimeout(() => this.#probe(peer), delayMs).unref();
+    peer.isResting = false;
+    peer.timer = setTimeout(probe, delayMs).unref();
   }
 
   #probe(peer: WatchedPeer): void {
+    clearTimeout(peer.doubt);
+    peer.doubt = undefined;
     peer.send(uint16s(this.#udpPort, this.#intervalMs));
     // Other SCTP stacks never answer, and some firewalls block the answers.
     const patience = peer.isAnswering ? 1 : 2 ** peer.unanswered;
-    this.#probeIn(peer, Math.min(this.#intervalOf(peer) * patience, longestIntervalMs));
+    this.#probeLater(peer, Math.min(this.#intervalOf(peer) * patience, longestIntervalMs));
   }
+}
+
+/** Of all links, since each client of a pool has a link of its own. */
+const allPeers = new Set<WatchedPeer>();
+
+/** @param load the number of peers, as a multiple of those that get the full pace */
+function intervalMsAt(load: number): number {
+  const doublings = Math.max(0, Math.ceil(Math.log2(load)));
+  return Math.min(shortestIntervalMs * 2 ** doublings, longestIntervalMs);
 }
 
 /** Peers of all links that have an open socket, the most recently used one last. */
@@ -164,14 +213,21 @@ const peersWithSocket = new Set<WatchedPeer>();
 /** Of all links. */
 const refusedPorts = new RefusedPorts();
 
+interface Watcher {
+  readonly onRefused: (roundTripMs?: number) => void;
+  readonly isIdle: () => boolean;
+}
+
 /** A peer's process, with any number of associations. */
 class WatchedPeer {
   readonly key: string;
   /** Called once when the peer has gone, for those with an association. */
-  readonly watchers = new Set<(roundTripMs?: number) => void>();
+  readonly watchers = new Set<Watcher>();
   /** Called for every refusal, for those that open an association. */
   readonly callers = new Set<() => void>();
   timer: NodeJS.Timeout | undefined;
+  /** Sends a probe, unless the peer answers data with data before. */
+  doubt: NodeJS.Timeout | undefined;
   /** The interval that the peer announces. */
   intervalMs = 0;
   /** A probe was answered, and none refused since. */
@@ -182,6 +238,10 @@ class WatchedPeer {
   /** When it got the last probe, and when its own last one came. */
   sentAtMs = -Infinity;
   askedAtMs = -Infinity;
+  /** When its last data came. */
+  heardAtMs = -Infinity;
+  /** Its timer waits longer, because it was idle. */
+  isResting = false;
   /** Of its next socket. */
   localAddress: string;
   readonly #remote: PathAddress;
@@ -195,11 +255,17 @@ class WatchedPeer {
     this.key = keyOf(remote);
     this.localAddress = localAddress;
     this.#remote = remote;
+    allPeers.add(this);
   }
 
   /** Whether it has no listeners. */
   get isAlone(): boolean {
     return this.watchers.size + this.callers.size === 0;
+  }
+
+  get isIdle(): boolean {
+    for (const { isIdle } of this.watchers) if (!isIdle()) return false;
+    return this.callers.size === 0;
   }
 
   send(probe: Uint8Array): void {
@@ -222,6 +288,8 @@ class WatchedPeer {
 
   end(): void {
     clearTimeout(this.timer);
+    clearTimeout(this.doubt);
+    allPeers.delete(this);
     this.#close();
   }
 
@@ -272,7 +340,7 @@ class WatchedPeer {
     const isNews = !this.#isRefused;
     this.#isRefused = true;
     for (const onRefused of [...this.callers]) onRefused();
-    if (isNews) for (const onRefused of [...this.watchers]) onRefused(this.#roundTripMs);
+    if (isNews) for (const { onRefused } of [...this.watchers]) onRefused(this.#roundTripMs);
   }
 }
 

@@ -136,8 +136,13 @@ export class UdpLink extends SharedLink {
     this.#sockets.get(localAddress)?.send(packet, remote, fragmentation);
   }
 
-  watch(localAddress: string, remote: PathAddress, onRefused: (roundTripMs?: number) => void): ProcessWatch {
-    return this.#watch.watch(localAddress, remote, onRefused);
+  watch(
+    localAddress: string,
+    remote: PathAddress,
+    onRefused: (roundTripMs?: number) => void,
+    isIdle?: () => boolean,
+  ): ProcessWatch {
+    return this.#watch.watch(localAddress, remote, onRefused, isIdle);
   }
 
   probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {

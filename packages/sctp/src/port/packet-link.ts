@@ -20,6 +20,8 @@ export interface Routes {
 export interface ProcessWatch {
   /** Asks whether the process is still there, unless that is known from a moment ago. */
   readonly ask: () => void;
+  /** Data has come from the process. */
+  readonly heard?: () => void;
   readonly end: () => void;
 }
 
@@ -53,8 +55,14 @@ export interface PacketLink {
    * it can be forged. Absent: the link cannot detect this.
    * @param localAddress where the packets come from
    * @param onRefused gets the round-trip time that the link has measured; undefined if the peer has never answered there
+   * @param isIdle whether nobody waits for the peer at present, so that the link may look less often until data passes
    */
-  watch?(localAddress: string, remote: PathAddress, onRefused: (roundTripMs?: number) => void): ProcessWatch;
+  watch?(
+    localAddress: string,
+    remote: PathAddress,
+    onRefused: (roundTripMs?: number) => void,
+    isIdle?: () => boolean,
+  ): ProcessWatch;
   /**
    * Asks once whether any process has an address and UDP port, while an INIT is on its way there. Absent: the link cannot detect this.
    * @param onRefused called when the machine there refuses packets: a hint, which a firewall may give too

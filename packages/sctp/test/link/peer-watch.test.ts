@@ -97,3 +97,61 @@ test('a peer of 0.1.0, whose probes are bare, gets bare answers and probes', asy
   const [answer, probe] = [Buffer.of(0, 250), Buffer.of(link.udpPort >> 8, link.udpPort & 0xff, 0, 250)];
   await vi.waitFor(() => expect(probes).toEqual(expect.arrayContaining([answer, probe])), soon);
 });
+
+/** Links with one peer each, which answers, on a clock of the test. `probesIn` lets time pass, and counts the probes. */
+async function watching(
+  links: number,
+  isIdle: () => boolean,
+): Promise<{ watches: ProcessWatch[]; probesIn: (durationMs: number) => number }> {
+  vi.resetModules(); // the peers of other tests would count
+  const { PeerWatch } = await import('../../src/link/peer-watch.ts');
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  const sockets: Socket[] = [];
+  const send = vi.spyOn(Socket.prototype, 'send').mockImplementation(function (this: Socket) {
+    sockets.push(this);
+  });
+  const watches = Array.from({ length: links }, () =>
+    new PeerWatch(1).watch(address, { address, udpPort: 9 }, () => undefined, isIdle),
+  );
+  onTestFinished(() => {
+    for (const { end } of watches) end();
+    send.mockRestore();
+    vi.useRealTimers();
+  });
+  const probesIn = (durationMs: number): number => {
+    let probes = 0;
+    for (let passedMs = 0; passedMs < durationMs; passedMs += 1) {
+      vi.advanceTimersByTime(1);
+      probes += sockets.length;
+      for (const socket of sockets.splice(0)) socket.emit('message', Uint8Array.of(0, 250));
+    }
+    return probes;
+  };
+  return { watches, probesIn };
+}
+
+test.each([8, 32])(
+  '%i idle peers of a process get 32 probes a second in all, and awaited ones 4 each',
+  async (peers) => {
+    let isIdle = true;
+    const { watches, probesIn } = await watching(peers, () => isIdle);
+    probesIn(1_000);
+    expect(probesIn(1_000)).toBe(32);
+    isIdle = false;
+    for (const watch of watches) watch.heard?.();
+    expect(probesIn(1_000)).toBe(4 * peers);
+  },
+);
+
+test('data gets no probe if data of the peer has just come, or answers it', async () => {
+  const { watches, probesIn } = await watching(1, () => false);
+  const [{ ask, heard } = expect.unreachable()] = watches;
+  probesIn(50);
+  ask();
+  probesIn(1);
+  heard?.();
+  ask();
+  expect(probesIn(50)).toBe(0);
+  ask();
+  expect(probesIn(10)).toBe(1);
+});

@@ -55,6 +55,7 @@ export class SctpUdpAssociation implements Association {
   /** Messages that were sent after the association ended, but before the application knew. They are handed back. */
   readonly #late: Message[] = [];
   #timer: Timer | undefined;
+  #isIdle: (() => boolean) | undefined;
   readonly #onGone: (() => void) | undefined;
 
   /** @param open returns the SCTP association for the handler */
@@ -75,6 +76,7 @@ export class SctpUdpAssociation implements Association {
         this.#handler?.onWritable();
       },
       onProgress: (direction) => this.#handler?.onProgress?.(direction),
+      isIdle: () => this.#isIdle?.() === true,
       onOver: () => this.#readOnIfNoRoomComes(),
       onPathChange: () => this.#markBackups(),
       onPeerShutdown: () => this.#limitTime(options.timing.closeTimeoutMs),
@@ -156,6 +158,10 @@ export class SctpUdpAssociation implements Association {
       sentBytes: path.sentBytes,
       receivedBytes: path.receivedBytes,
     }));
+  }
+
+  setIdleCheck(isIdle: () => boolean): void {
+    this.#isIdle = isIdle;
   }
 
   pause(): void {

@@ -114,6 +114,7 @@ export class ServerLink implements AssociationHandler {
     this.element = element;
     this.#sole = sole;
     this.#association = options.connectElement(element.transport, this);
+    this.#association.setIdleCheck?.(() => this.#phase === 'ready' && this.#calls.size === 0);
     const handler = {
       onControlMessage: (message: AsapMessage) => this.#onControlMessage(message),
       onUndecodable: () => this.abort('misbehaved'), // it may have been a cookie

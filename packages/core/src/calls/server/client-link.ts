@@ -67,6 +67,7 @@ export class ClientLink {
     this.hello = hello;
     this.dialect = dialect;
     connection.keepBacklog(); // calls that run cannot be stopped from answering
+    connection.setIdleCheck(() => this.#calls.size === 0);
   }
 
   get isCongested(): boolean {
