@@ -1,0 +1,34 @@
+// What all processes of the benchmark know.
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { preSharedKeyTls } from 'rserpool';
+import { cpuMs } from '../measures.ts';
+
+const key = Buffer.alloc(32, 1);
+export const networks = {
+  default: {},
+  tls: { tls: preSharedKeyTls({ identity: 'bench', key, keyOf: () => key }) },
+};
+export type NetworkName = keyof typeof networks;
+
+setFlagsFromString('--expose-gc');
+const collectGarbage = runInNewContext('gc') as () => void;
+
+export const usage = {
+  cpuMs,
+  /** What V8 knows of, which leaves out the kernel's and OpenSSL's memory. */
+  liveBytes(): number {
+    collectGarbage();
+    collectGarbage(); // the first one frees buffers only in the background
+    const { heapUsed, external } = process.memoryUsage();
+    return heapUsed + external;
+  },
+};
+export type Usage = keyof typeof usage;
+
+export type Request =
+  | { readonly measure: Usage }
+  /** Each client calls until this many servers have answered it. */
+  | { readonly meetServers: number }
+  /** Each client calls at a steady pace. The answer is the time of the slowest call. */
+  | { readonly callForMs: number };
