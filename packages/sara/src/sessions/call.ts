@@ -119,8 +119,8 @@ export function isLiveCall(call: Call): boolean {
 }
 
 /** Whether the dispatcher itself has ended a call, and told both sides. */
-export function isGivenUp({ endReason }: Call): boolean {
-  return endReason === 'server-lost' || endReason === 'no-answer';
+export function isGivenUp({ endReason, endedAtMs }: Call): boolean {
+  return endReason === 'server-lost' || endReason === 'no-answer' || endedAtMs !== undefined;
 }
 
 export function callerOf({ caller = 'client' }: Call): Side {

@@ -1,6 +1,6 @@
 import { isFrom, isNumeric } from '../address.ts';
 import type { SipAddress } from '../address.ts';
-import { callKey, callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
+import { callKey, callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side, SipServer } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
@@ -146,23 +146,8 @@ export class Dispatcher extends SipProtocol {
       (at === 'server' || flow !== undefined ? servers[0] : undefined);
     const sender = { from, server, mayBeServer };
     const legs = this.calls.legs(request.callId);
-    let first =
-      toTag === '' || method === 'ACK'
-        ? legOfTransaction(legsBegunBy(legs, request, sender), request)
-        : undefined;
-    // A caller whose connection has ended asks again, or cancels, over a new one.
-    if (
-      first !== undefined &&
-      server === undefined &&
-      from.transport !== undefined &&
-      !isSameFlow(first.client, from)
-    )
-      this.calls.put((first = { ...first, client: from }));
+    const first = toTag === '' || method === 'ACK' ? this.#legBegunBefore(legs, request, sender) : undefined;
     if (this.outbox.transactions.absorbs(request)) return;
-    if (method === 'ACK' && first?.topics?.includes(unacknowledged) === true)
-      this.calls.put(
-        (first = { ...first, topics: first.topics.filter((topic) => topic !== unacknowledged) }),
-      );
     if ((method === 'ACK' && toTag === ownTag) || !this.#isValid(request, sender)) return;
 
     if (first !== undefined) this.#onFirstAgain(first, request, sender);
@@ -176,6 +161,21 @@ export class Dispatcher extends SipProtocol {
         this.#forwardFirst(withReturnTopic(call, uriOf(headerOf(request, 'Contact'))), request),
       );
     }
+  }
+
+  /** The leg whose first request this one repeats, cancels or acknowledges, with what that changes. */
+  #legBegunBefore(legs: readonly Call[], request: SipMessage, sender: Sender): Call | undefined {
+    const { from, server } = sender;
+    const known = legOfTransaction(legsBegunBy(legs, request, sender), request);
+    if (known === undefined) return undefined;
+    let call = known;
+    // A caller whose connection has ended asks again, or cancels, over a new one.
+    if (server === undefined && from.transport !== undefined && !isSameFlow(call.client, from))
+      call = { ...call, client: from };
+    if (request.method === 'ACK' && call.topics?.includes(unacknowledged) === true)
+      call = { ...call, topics: call.topics.filter((topic) => topic !== unacknowledged) };
+    if (call !== known) this.calls.put(call);
+    return this.calls.get(callKey(call));
   }
 
   /** RFC 3261 section 16.3. */
@@ -435,11 +435,6 @@ export class Dispatcher extends SipProtocol {
       ? message.body
       : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
   }
-}
-
-/** Whether the dispatcher itself has ended a call, and told both sides. */
-function isGivenUp({ endReason, endedAtMs }: Call): boolean {
-  return endReason === 'server-lost' || endReason === 'no-answer' || endedAtMs !== undefined;
 }
 
 /** Where the responses and further requests for the sender of a request go. */
