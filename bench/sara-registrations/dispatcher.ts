@@ -41,6 +41,8 @@ new PerformanceObserver((list) => {
 }).observe({ entryTypes: ['gc'] });
 
 process.on('message', (order) => {
+  // Makes V8 begin a full collection in its usual way, in steps. gc() would do it all at once.
+  if (order === 'collect') Buffer.allocUnsafeSlow(2 ** 29);
   const { role, isStandbyReady = false, servers, registrations = 0, load } = dispatcher.status;
   const counts = { servers: servers.length, registrations, calls: dispatcher.calls.length };
   const costs = { load, heapMiB: process.memoryUsage().heapUsed / 2 ** 20, turnCpuMs, collectorMs };

@@ -110,6 +110,7 @@ await measure('registering', active, () => Promise.all(Array.from({ length: 8 },
 await talkers.ask('talk');
 setInterval(() => void register(registered++ % registrations), 1_000 / refreshesPerSecond);
 await measure('registered', active, () => sleep(steadyMs));
+await measure('full collection', active, () => active.ask('collect').then(() => sleep(steadyMs / 4)));
 
 // A machine that stalls may have made them change roles.
 const killed = await untilReady();
