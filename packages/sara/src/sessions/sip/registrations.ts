@@ -57,9 +57,19 @@ function detached(text: string): string {
 
 /** The registration of a Contact. Phones behind different NATs may have the same one, so the user decides then. */
 export function registrationOf(calls: CallTable, contact: string, request: SipMessage): Call | undefined {
-  const found = calls.about(contactTopic(contact)).filter(({ kind }) => kind === 'registration');
+  const found = calls.about(contactTopic(contact));
   const user = userTopic(uriOf(headerOf(request, 'To')));
-  return found.findLast(({ topics }) => topics?.includes(user)) ?? found.at(-1);
+  return (
+    latestRegistration(found.filter(({ topics }) => topics?.includes(user))) ?? latestRegistration(found)
+  );
+}
+
+/** The one that was made or refreshed last. Their order does not tell, since a standby gets them in any. */
+export function latestRegistration(sessions: readonly Call[]): Call | undefined {
+  let latest: Call | undefined;
+  for (const each of sessions)
+    if (each.kind === 'registration' && (each.startedAtMs ?? 0) >= (latest?.startedAtMs ?? 0)) latest = each;
+  return latest;
 }
 
 /** Whether the way to a registered phone closes unless something is sent now and then. */

@@ -8,7 +8,7 @@ import type { CallTable } from '../call-table.ts';
 import type { Protocol } from '../protocol.ts';
 import { headerOf, trimmed } from '../text-message.ts';
 import { firstRequestOf } from './call-state.ts';
-import { registrationOf, userTopic } from './registrations.ts';
+import { latestRegistration, registrationOf, userTopic } from './registrations.ts';
 import { parseUri, uriOf, userOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
@@ -54,7 +54,7 @@ export function chooseServer(
   const topic = affinityTopic(request, options.affinity);
   const related =
     topic === undefined ? [] : calls.about(topic).filter((call) => !isOver(call) && isUsable(call.server));
-  const registration = related.findLast(({ kind }) => kind === 'registration');
+  const registration = latestRegistration(related);
 
   const named = namedCall(calls, request);
   if (named !== undefined) {
