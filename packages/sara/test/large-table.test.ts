@@ -33,12 +33,19 @@ class Visits {
   }
 
   fill(calls: CallTable, make: (number: number) => Call, count = many): void {
-    const get = (call: Call, name: keyof Call): unknown => {
-      this.all.add(call.id);
-      this.most = Math.max(this.most, this.#ofTurn.add(call.id).size);
-      return call[name];
-    };
-    for (let number = 0; number < count; number++) calls.copy(new Proxy(make(number), { get }));
+    for (let number = 0; number < count; number++) {
+      const { id } = make(number);
+      calls.copy(make(number));
+      const entry = calls.activity(id);
+      const call = calls.get(id);
+      const get = (): unknown => {
+        this.all.add(id);
+        this.most = Math.max(this.most, this.#ofTurn.add(id).size);
+        return call;
+      };
+      // The table's own entry: every way to the session leads through it.
+      Object.defineProperty(entry, 'call', { get });
+    }
     this.#ofTurn.clear();
     this.all.clear();
     this.most = 0;
@@ -100,6 +107,13 @@ test('a phone moves from a draining server when it registers again, and until th
   expect([scene.ask('INVITE').to, counts()]).toEqual([one, { '10.0.0.1:5060': 1 }]);
   scene.reply(scene.ask('REGISTER', { callId: 'r', number: 2 }), 200);
   expect([scene.ask('INVITE', { callId: 'next' }).to, counts()]).toEqual([two, { '10.0.0.2:5060': 1 }]);
+});
+
+test('a call goes to the latest registration of its callee, in whatever order a standby got them', () => {
+  const scene = new Scene({ affinity: 'callee' });
+  scene.dispatcher.calls.copy({ ...registration(0, two), topics: ['user ben'], startedAtMs: 2 });
+  scene.dispatcher.calls.copy({ ...registration(1, one), topics: ['user ben'], startedAtMs: 1 });
+  expect(scene.ask('INVITE').to).toEqual(two);
 });
 
 /** One side of a copy, whose messages wait until they are passed on. */

@@ -14,6 +14,9 @@ export const retransmissionMs = 32_000;
 /** More packets in a row from an address that a side has left are not late ones: it still is there. */
 const latePackets = 50;
 
+const none = [] as const;
+const noMedia = { packets: { client: 0, server: 0 }, mediaAtMs: { client: -Infinity, server: -Infinity } };
+
 /** What to do with a packet of a stream. */
 export interface Onward {
   /** The dispatcher's port from which it goes on. */
@@ -151,7 +154,8 @@ export class CallTable {
   }
 
   /** Takes a call as the other dispatcher has it. */
-  copy(call: Call): void {
+  copy(given: Call): void {
+    const call = given.kind === 'registration' ? this.#slim(given) : given;
     const key = callKey(call);
     const known = this.#entries.get(key);
     const hasEnded = known !== undefined && isLiveCall(known.call) && isOver(call);
@@ -251,6 +255,14 @@ export class CallTable {
     return to && { port: side === 'client' ? port + 2 : port - 2, to, alsoTo: secondAddress(other, kind) };
   }
 
+  /** Registrations share what they can, since the garbage collector's work grows with the number of objects. */
+  #slim(registration: Call): Call {
+    const known = this.counts.of(registration.server.elementId)?.server;
+    const server =
+      known !== undefined && isSameAddress(known, registration.server) ? known : registration.server;
+    return { ...registration, server, streams: none, request: none };
+  }
+
   #add(key: string, call: Call): Entry {
     const entry = {
       call,
@@ -258,8 +270,8 @@ export class CallTable {
       visitAtMs: Infinity,
       slot: -1,
       listed: 0,
-      packets: { client: 0, server: 0 },
-      mediaAtMs: { client: -Infinity, server: -Infinity },
+      packets: call.kind === 'registration' ? noMedia.packets : { client: 0, server: 0 },
+      mediaAtMs: call.kind === 'registration' ? noMedia.mediaAtMs : { client: -Infinity, server: -Infinity },
       signalledAtMs: this.#host.nowMs(),
       closing: undefined,
     };

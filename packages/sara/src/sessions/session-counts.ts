@@ -1,3 +1,4 @@
+import { isSameAddress } from './address.ts';
 import { isOver } from './call.ts';
 import type { Call, SipServer } from './call.ts';
 
@@ -37,7 +38,7 @@ export class SessionCounts {
     counts[kind ?? (state === 'established' ? 'talking' : 'ringing')] += change;
     counts.streams += change * streams.length;
     counts.all += change;
-    if (change > 0) counts.server = server;
+    if (change > 0 && !isSameAddress(counts.server, server)) counts.server = server;
     if (counts.all === 0) this.#servers.delete(server.elementId);
     else this.#servers.set(server.elementId, counts);
   }
