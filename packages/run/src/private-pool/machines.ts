@@ -49,7 +49,14 @@ export function hasOnlyThisMachine({ ssh }: MachineOptions): boolean {
 
 /** The user of the pool whose machines run the jobs. @param client how to reach registrars */
 export function poolUserOf(settings: Settings, client: PoolUserOptions): PoolUser {
-  const { ssh, slurm, maxJobs, jobsPerMachine = (cpus) => cpus, cpus: slotsOfJob = 1, tell } = settings;
+  const {
+    ssh,
+    slurm,
+    maxJobs,
+    jobsPerMachine = (cpus: number) => cpus,
+    cpus: slotsOfJob = 1,
+    tell,
+  } = settings;
   if (ssh === undefined && (slurm === undefined || 'command' in slurm)) return new PoolUser(client);
   const pool = new PrivatePool(hasOnlyPrivateMachines(settings) ? undefined : client);
   const slotsOf = (cpus: number): number =>
@@ -72,8 +79,8 @@ export async function machinesFromSlurm(
   { slurm, tell, maxJobs = Infinity }: Settings,
 ): Promise<(() => void) | undefined> {
   if (slurm === undefined) return undefined;
-  let whyNone = 'Slurm has not started a machine';
-  const start = 'command' in slurm ? slurm : await invite(slurm, user, () => whyNone);
+  const waiting = { reason: 'Slurm has not started a machine' };
+  const start = 'command' in slurm ? slurm : await invite(slurm, user, waiting);
   return startInSlurm({
     ...slurm,
     ...start,
@@ -84,7 +91,7 @@ export async function machinesFromSlurm(
       const { total, succeeded, failed, running } = run.state;
       return { running, waiting: Math.min(total - succeeded - failed, maxJobs) - running };
     },
-    onWaiting: (reason) => (whyNone = reason),
+    onWaiting: (reason) => (waiting.reason = reason),
     onError: (error) => run.fail(error),
     onGiveUp: (reason) => {
       if (run.state.running > 0)
@@ -98,17 +105,20 @@ export async function machinesFromSlurm(
 async function invite(
   { worker, listen }: SlurmWorkers,
   pool: PoolUser,
-  whyNone: () => string,
+  waiting: { reason: string },
 ): Promise<Pick<SlurmOptions, 'command' | 'variables'>> {
   if (!(pool instanceof PrivatePool)) throw new TypeError('workers need a private pool');
+  const left = (): void => {
+    waiting.reason = 'the machines of Slurm have left, and others are asked for';
+  };
   const reception = await receiveWorkers(listen, { leaveLimitMs, idleLimitMs: slurmIdleLimitMs }, (socket) =>
-    pool.admit(new Link(socket, socket), (name, slots) => ({ name, slots })),
+    pool.admit(new Link(socket, socket).on('end', left), (name, slots) => ({ name, slots })),
   );
   pool.source = {
     start: () => undefined,
     isStarting: false,
     expected: [],
-    whyNone,
+    whyNone: () => waiting.reason,
     close: () => Promise.resolve(reception.close()),
   };
   return { command: [process.execPath, worker], variables: reception.variables };

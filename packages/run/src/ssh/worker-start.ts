@@ -105,7 +105,7 @@ export class WorkerStart {
     // All failures of ssh itself have this exit code.
     const refusal = lines.findLast((line) => /Permission denied \(|Too many authentication/.test(line));
     if (refusal !== undefined) return { text: `refuses the login: ${said(refusal)}`, isLasting: true };
-    if (/Host key verification failed/.test(said()))
+    if (said().includes('Host key verification failed'))
       return { text: 'has a host key that ssh does not know; log in once with ssh', isLasting: true };
     return { text: `cannot be reached: ${said()}`, isLasting: false };
   }
