@@ -102,7 +102,7 @@ export class Linphone extends Telephone {
     writeFileSync(join(folder, 'linphonerc'), `${settings.join('\n')}\n`);
     const tone = join(folder, 'tone.wav');
     execFileSync('ffmpeg', ['-f', 'lavfi', '-i', 'sine=r=8000:d=120', tone], { stdio: 'pipe' });
-    const [program = '', ...words] = [
+    const [program, ...words] = [
       ...machine.within,
       'stdbuf',
       '-oL',
