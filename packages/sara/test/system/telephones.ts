@@ -98,6 +98,8 @@ export class Linphone extends Telephone {
       'reg_expires=3600',
       'reg_sendregister=1',
     ];
+    // Without a default route, Linphone finds after 5 s that it has no network, and closes its connection.
+    machine.ip('route', 'add', 'default', 'dev', 'eth0');
     mkdirSync(join(folder, '.local/share/linphone'), { recursive: true });
     writeFileSync(join(folder, 'linphonerc'), `${settings.join('\n')}\n`);
     const tone = join(folder, 'tone.wav');
