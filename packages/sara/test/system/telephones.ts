@@ -119,6 +119,11 @@ export class Linphone extends Telephone {
     onTestFinished(() => void this.#process.kill('SIGKILL'));
     for (const output of [this.#process.stdout, this.#process.stderr])
       output.on('data', (text) => (this.log += String(text)));
+    // A machine that stalls causes a takeover, during which connections are refused. Linphone would then wait for a minute.
+    const retries = setInterval(() => {
+      if (this.log.match(/(?<=to \[LinphoneRegistration)\w+/g)?.at(-1) === 'Failed') this.type('register');
+    }, 500);
+    onTestFinished(() => clearInterval(retries));
     this.type('soundcard use files');
     this.type(`play ${tone}`);
   }
