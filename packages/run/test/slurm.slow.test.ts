@@ -1,7 +1,9 @@
+import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from 'node:tls';
 import { Subprocess } from '@rserpool/transport/subprocess';
@@ -113,10 +115,31 @@ test('machines are asked for as jobs come, and withdrawn if none would wait for 
     .toBe('--clusters=north --quiet --state=PENDING 2_2');
 });
 
-test.each(['-N 2', '-p short -N2', '--nodes=1-4'])('%s is refused', (options) => {
-  const calls = slurm('');
-  expect(() => startInSlurm({ elements: 1, options, command: ['true'], isBusy: () => true })).toThrow(
-    /each machine is one node/,
+test.each(['-N 2', '-N2', "--nodes='1-4'"])('%s becomes one node, and the run says so', (nodes) => {
+  const [calls, told] = [slurm(''), [] as string[]];
+  const options = `-p short ${nodes} -c 8`;
+  startInSlurm({
+    elements: 1,
+    options,
+    command: ['true'],
+    isBusy: () => true,
+    tell: (text) => told.push(text),
+  })();
+  expect(calls('sbatch')).toEqual([expect.stringMatching(/^--parsable --nodes=1 .*TERM@120 -p short -c 8$/)]);
+  expect(told).toEqual([`${nodes} is left out, since each machine is one node; raise --slurm instead`]);
+});
+
+test('a node that cannot reach the run joins the pool of the registrars, if the run has one', async () => {
+  const script = join(root, 'script-with-fallback');
+  slurm('echo 1 1 RUNNING None', `cat >${script}`);
+  const fallback = ['sh', '-c', 'echo "joins [$RSERPOOL_INVITATION]"'];
+  const running = runJobs(
+    { words: ['true', ':::', 'a'] },
+    { pool: newPool(), client: { registrars: registrars() }, slurm: { ...ownMachines, fallback } },
   );
-  expect(calls('sbatch')).toEqual([]);
+  await expect.poll(() => readFileSync(script, 'utf8'), { timeout: 60_000 }).toContain('\nexec ');
+  const printed = async () => (await promisify(execFile)('sh', [script])).stdout;
+  expect(await printed()).toBe('');
+  expect(await running).toMatchObject({ succeeded: 1 });
+  expect(await printed()).toBe('joins []\n'); // its port is closed now
 });

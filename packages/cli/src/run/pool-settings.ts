@@ -1,9 +1,12 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpool/run';
 import { parseHostAndPort } from 'rserpool/internal';
 import { wrongOption } from '../settings/option-file.ts';
+import { optionTexts } from '../settings/read-settings.ts';
 import { inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';
-import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
+import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
 
 /** Written by bundle.js. The path is the same from the source, from the bundle, and in the installed package. */
 const workerPath = (): string => fileURLToPath(new URL('../../dist/bundle/job-worker.cjs', import.meta.url));
@@ -34,7 +37,10 @@ export const poolSettings = {
       'where the machines connect to this run, with TLS (default: a free port at all addresses)',
       (given) => parseHostAndPort(given, { host: '', port: 0 }),
     ),
-    slurmCredential: text('<folder>', 'has no effect: the machines get a key from the run'),
+    slurmCredential: text(
+      '<folder>',
+      'with --sign and --credential: one with the role serve, for machines that cannot reach this run',
+    ),
   }),
   ...clientSettings,
 };
@@ -51,7 +57,7 @@ export function poolOptions(
   values: PoolValues,
   pool: string,
 ): Pick<RunJobsOptions, 'pool' | 'client' | 'sign' | 'slurm' | 'ssh'> {
-  const machines = { ssh: sshOf(values), slurm: slurmOf(values) };
+  const machines = { ssh: sshOf(values), slurm: slurmOf(values, pool) };
   if (hasOnlyPrivateMachines(machines)) return { pool, ...machines };
   return { pool, client: clientOptions(values, 'connects'), sign: values.sign, ...machines };
 }
@@ -63,15 +69,29 @@ function sshOf({ sshlogin, sshloginfile, ssh, sshNode, slurm }: PoolValues): Run
   return { logins: readLogins(sshlogin, sshloginfile), worker: workerPath(), command, node: sshNode };
 }
 
-function slurmOf(values: PoolValues): RunJobsOptions['slurm'] {
-  const { slurm, slurmOptions = '', slurmListen, sign, registrar, announce } = values;
+function slurmOf(values: PoolValues, pool: string): RunJobsOptions['slurm'] {
+  const { slurm, slurmOptions = '', slurmListen } = values;
   if (slurm === undefined) return undefined;
   return {
     elements: slurm,
     options: slurmOptions,
     worker: workerPath(),
     listen: slurmListen,
-    // Releases 0.1 and 0.2 needed these options, and gave jobs to the other machines of the pool too.
-    usesSharedPool: sign !== undefined && (registrar.length > 0 || announce),
+    fallback: elementCommand(values, pool),
   };
+}
+
+/** Makes a machine join the registrars' pool, as all did in releases 0.1 and 0.2. Undefined without the options that those needed. */
+function elementCommand(values: PoolValues, pool: string): readonly string[] | undefined {
+  const { sign, registrar, announce, credential, slurmCredential, requireLabel: label } = values;
+  const allow = resolve(`${sign?.replace(/\.pub$/, '') ?? ''}.pub`);
+  if (sign === undefined || !existsSync(allow) || (registrar.length === 0 && !announce)) return undefined;
+  if (credential !== undefined && slurmCredential === undefined) return undefined;
+  const shared = Object.fromEntries(
+    Object.entries(values).filter(
+      ([name]) => Object.hasOwn(clientSettings, name) && Object.hasOwn(elementSettings, name),
+    ),
+  );
+  const options = optionTexts({ ...shared, pool, allow, credential: slurmCredential, label });
+  return [process.execPath, resolve(process.argv[1] ?? ''), 'serve', 'scripting', ...options];
 }

@@ -96,6 +96,19 @@ export function doubtfulTimes(given: GivenSettings, table: SettingTable): readon
   });
 }
 
+/** Options of the command line for these values, so that another process gets the same. */
+export function optionTexts(values: Readonly<Record<string, unknown>>): readonly string[] {
+  return Object.entries(values).flatMap(([name, value]) => {
+    const option = `--${writtenName(name)}`;
+    if (value === undefined || value === false) return [];
+    if (value === true) return [option];
+    const entries =
+      typeof value === 'object' && !Array.isArray(value) ? Object.entries(value ?? {}) : undefined;
+    const texts = entries?.map(([key, number]) => `${key}=${String(number)}`) ?? [value].flat().map(String);
+    return texts.map((text) => `${option}=${text}`);
+  });
+}
+
 /** `maxSessions` is written `max-sessions`. */
 export function writtenName(name: string): string {
   return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);

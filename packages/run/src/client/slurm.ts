@@ -38,6 +38,8 @@ export interface SlurmOptions {
   readonly command: readonly string[];
   /** For the run's own worker, which gets these instead of the options of `serve scripting`. */
   readonly variables?: Readonly<Record<string, string>> | undefined;
+  /** Starts an element of the registrars' pool instead, on a node that cannot reach the run. */
+  readonly fallback?: readonly string[] | undefined;
   /** No more machines are asked for than there are jobs. Without it, there are jobs for all. */
   readonly jobs?: (() => { readonly running: number; readonly waiting: number }) | undefined;
   /** What Slurm says about machines that are not there. */
@@ -62,8 +64,7 @@ export interface SlurmOptions {
  */
 export function startInSlurm(options: SlurmOptions): () => void {
   if (process.platform === 'win32') throw wrongInput('--slurm works only on a login node of the cluster');
-  refuseSeveralNodes(options.options);
-  const allocations = new Allocations(options);
+  const allocations = new Allocations({ ...options, options: withOneNode(options) });
   const { checkIntervalMs = 30_000 } = options;
   const checkAfter = (delayMs: number): NodeJS.Timeout =>
     setTimeout(() => {
@@ -94,12 +95,15 @@ export function startInSlurm(options: SlurmOptions): () => void {
 }
 
 /** A machine is one process, so further nodes of its allocation would be charged and not used. */
-function refuseSeveralNodes(options: string): void {
-  const [given, nodes = '1'] = /(?<=^|\s)(?:-N\s*|--nodes[=\s]+)['"]?(\d[\w,-]*)['"]?/.exec(options) ?? [];
-  if (!/^1(-1)?$/.test(nodes))
-    throw wrongInput(
-      `--slurm-options: each machine is one node, so leave out ${given ?? ''}, and raise --slurm`,
-    );
+function withOneNode({ options, tell }: SlurmOptions): string {
+  return options.replaceAll(
+    /(?<=^|\s)(?:-N\s*|--nodes[=\s]+)(['"]?)(\d[\w,-]*)\1/g,
+    (given, _, nodes: string) => {
+      if (!/^1(-1)?$/.test(nodes))
+        tell?.(`${given} is left out, since each machine is one node; raise --slurm instead`);
+      return '';
+    },
+  );
 }
 
 /** The array jobs of a run. They are known by their identifiers, because the user's options can change their name. */
@@ -129,17 +133,20 @@ class Allocations {
 
   /** Asks for the machines that are missing. */
   submit(): void {
-    const { command, options, variables } = this.#options;
+    const { command, options, variables, fallback } = this.#options;
     const count = this.#missing();
     const own = `--log-level warn --leave-limit ${leaveLimitMs / 1_000} --leave-when-idle 5m --jobs "\${SLURM_CPUS_ON_NODE:-1}"`;
     // Not with --output: Slurm fails a job whose node cannot write the file.
     const log = shellQuoted(this.#logFile);
     const keepErrors = `[ /dev/stderr -ef /dev/null ] && [ -w ${log} ] && exec 2>>${log}`;
+    const line = (words: readonly string[]): string => words.map(shellQuoted).join(' ');
+    const unset = `unset ${Object.keys(variables ?? {}).join(' ')}`;
     const input = [
       '#!/bin/sh',
       keepErrors,
       ...Object.entries(variables ?? {}).map(([name, value]) => `export ${name}=${shellQuoted(value)}`),
-      `exec ${command.map(shellQuoted).join(' ')} ${variables === undefined ? own : ''}\n`,
+      ...(fallback ? [`${line(command)} --probe || { ${unset}; exec ${line(fallback)} ${own}; }`] : []),
+      `exec ${line(command)} ${variables === undefined ? own : ''}\n`,
     ].join('\n');
     this.#fruitless.machines += count;
     // Also if sbatch fails, so that it is not called again before the next look.

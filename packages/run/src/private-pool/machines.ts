@@ -21,8 +21,8 @@ export interface SlurmWorkers {
   readonly worker: string;
   /** Where the run waits for them. Default: a free port at all addresses. */
   readonly listen?: Parameters<typeof receiveWorkers>[0];
-  /** Use the machines at the registrars too. */
-  readonly usesSharedPool?: boolean | undefined;
+  /** With it, the run uses the machines at the registrars too. A node that cannot reach the run becomes one of those by this command. */
+  readonly fallback?: readonly string[] | undefined;
 }
 
 /** Where a run gets machines of its own. Without these options, it uses those that the registrars know. */
@@ -39,7 +39,7 @@ type Settings = MachineOptions & Pick<RunOptions, 'maxJobs' | 'jobsPerMachine' |
 
 /** Whether every job travels through ssh, a pipe or the run's own TLS, to a worker that the run has started. */
 export function hasOnlyPrivateMachines({ ssh, slurm }: MachineOptions): boolean {
-  return ssh !== undefined || (slurm !== undefined && 'worker' in slurm && slurm.usesSharedPool !== true);
+  return ssh !== undefined || (slurm !== undefined && 'worker' in slurm && slurm.fallback === undefined);
 }
 
 /** Whether every login is `:`. */
@@ -108,11 +108,16 @@ async function invite(
   waiting: { reason: string },
 ): Promise<Pick<SlurmOptions, 'command' | 'variables'>> {
   if (!(pool instanceof PrivatePool)) throw new TypeError('workers need a private pool');
-  const left = (): void => {
-    waiting.reason = 'the machines of Slurm have left, and others are asked for';
-  };
-  const reception = await receiveWorkers(listen, { leaveLimitMs, idleLimitMs: slurmIdleLimitMs }, (socket) =>
-    pool.admit(new Link(socket, socket).on('end', left), (name, slots) => ({ name, slots })),
+  const reception = await receiveWorkers(
+    listen,
+    { leaveLimitMs, idleLimitMs: slurmIdleLimitMs },
+    (socket) => {
+      const link = new Link(socket, socket);
+      pool.admit(link, (name, slots) => {
+        link.on('end', () => (waiting.reason = 'the machines of Slurm have left, and others are asked for'));
+        return { name, slots };
+      });
+    },
   );
   pool.source = {
     start: () => undefined,

@@ -79,7 +79,9 @@ if (invitation === undefined)
   });
 else
   callBack(invitation).then(
-    (socket) =>
-      work(new Link(socket, socket), { ...invitation, cpus: Number(process.env['SLURM_CPUS_ON_NODE']) || 1 }),
+    (socket) => {
+      if (process.argv.includes('--probe')) leave(); // the batch script only asks whether the run can be reached
+      work(new Link(socket, socket), { ...invitation, cpus: Number(process.env['SLURM_CPUS_ON_NODE']) || 1 });
+    },
     (thrown: unknown) => leave(messageOf(thrown)),
   );
