@@ -86,8 +86,17 @@ const isBesideAny = (path: string, inputs: readonly string[]): boolean =>
 /** How a path leaves the working directory: `/`, `../`, `../../` and so on. */
 const climbOf = (path: string): string => /^\/|^(\.\.\/)*/.exec(`${plainPath(path)}/`)?.[0] ?? '';
 
+/** Programs read `/etc` without being told to, and files of the kernel claim to be empty. So a job would use something else in silence. */
+const systemFolders = /^\/(etc|dev|proc|sys)(\/|$)(?!shm\/)/;
+
 /** @throws Error */
-export const checkedInput = (path: string): string => (isOutside(path) ? path : checkedPath(path));
+export function checkedInput(path: string): string {
+  if (systemFolders.test(plainPath(path)))
+    throw new Error(
+      `${path} belongs to this machine's system; to send it, copy it below the working directory`,
+    );
+  return isOutside(path) ? path : checkedPath(path);
+}
 
 /** @throws Error */
 export function checkedPath(path: string): string {

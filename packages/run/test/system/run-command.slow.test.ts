@@ -169,6 +169,7 @@ test('run says what is wrong before it runs anything', async () => {
     stdout: "gzip -9 -- -a\ngzip -9 -- 'b c'",
   });
   for (const [expected, ...args] of [
+    ['below the working directory', '--transferfile', '{}', 'cat', ':::', '/etc/passwd'],
     ['below the working directory', '--transferfile', '{}', 'cat', ':::', 'a/../../b'],
     ['below the working directory', '--return', '{}.gz', 'gzip', ':::', '../a'],
     ['expected a size', '--memory', 'much', 'true', ':::', '1'],
