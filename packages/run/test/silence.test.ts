@@ -21,6 +21,7 @@ function pool(size: number, { workdir, keepMs = 10_000 }: { workdir?: string; ke
   const tell = (text: string): void => void told.push(text);
   const watch = new SilenceWatch(keepMs, {
     members: () => members,
+    known: () => [...members],
     greets: (id, withinMs) =>
       new Promise((resolve) => setTimeout(resolve, answering.has(id) ? 20 : withinMs, answering.has(id))),
     tell,
@@ -94,11 +95,11 @@ test.each([
   answering.clear();
   await stays(seconds);
   expect(told).toEqual([expect.stringMatching(/^waiting: no machine answers/)]);
-  // Its machine is the last to answer, and then TCP takes its longest pause.
+  // TCP takes its longest pause, and through ssh not even a probe gets by before that.
   for (const id of members.slice(1)) answering.add(id);
-  await stays(2);
+  await stays(Math.min(seconds, 120) - 1);
   answering.add(1);
-  await stays(Math.min(seconds, 120));
+  await stays(1);
   running.speak();
   running.succeed();
   await pass(0);
@@ -118,6 +119,17 @@ test.each([5, 10, 60])(
     expect(told).toEqual([]);
   },
 );
+
+test('the job of the only machine goes to one that joins, without the patience for an outage', async () => {
+  const { members, answering, start, isOffered } = pool(1);
+  start(1).fallSilent();
+  answering.clear();
+  await pass(100);
+  members.push(2);
+  answering.add(2);
+  await pass(8);
+  expect(isOffered()).toBe(true);
+});
 
 test('a machine that is back before another one has room keeps its job', async () => {
   const { answering, start, isOffered } = pool(2);

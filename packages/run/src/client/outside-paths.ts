@@ -29,7 +29,7 @@ export function fromRoot(request: JobRequest, named: readonly string[], director
     ...request,
     cwd,
     rootAt: offsetsOf(paths, command),
-    files: moved(files, move),
+    files: [...new Map(moved(files, move).map((file) => [file.path, file])).values()], // `a` may also be named `$PWD/a`
     layout: movedLayout(layout, move),
     returns: returns.map((path) => move(path)),
     patterns: patterns?.map(({ name, glob }) => ({

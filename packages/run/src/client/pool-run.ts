@@ -105,6 +105,7 @@ export class PoolRun {
         this.#search.resume(); // it keeps the list fresh while anything is probed
         return this.#search.lastMembers;
       },
+      known: () => this.#search.known,
       greets: (elementId, withinMs) => this.#search.greets(elementId, withinMs),
       tell: options.tell,
     });

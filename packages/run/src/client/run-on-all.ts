@@ -31,6 +31,7 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
   const byId = new Map(elements.map((element) => [element.elementId, element]));
   const watch = new SilenceWatch(options.keepMs ?? defaultKeepMs, {
     members: () => [...byId.keys()],
+    known: () => [...byId.keys()],
     greets: async (elementId, withinMs) => {
       const element = byId.get(elementId);
       return element !== undefined && ElementSession.greets(user, element, withinMs, options);

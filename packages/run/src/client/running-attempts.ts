@@ -146,6 +146,7 @@ export class RunningAttempts {
 
   #lostBeside(other: Machine | undefined): Running | undefined {
     if (!this.#watch.isProbing) return undefined; // this is asked for each job
+    if (other?.obstacle?.isRefusal === true) return undefined;
     return [...this.#all].find(
       ({ contact, session, machine }) => contact === 'lost' && !session.isOvertaken && machine !== other,
     );

@@ -32,6 +32,8 @@ export interface Watched {
 interface Surroundings {
   /** The elements of the pool, as far as they are known. */
   readonly members: () => readonly number[];
+  /** All that it has ever had. */
+  readonly known: () => readonly number[];
   /** Whether an element greets a new session in time. */
   readonly greets: (elementId: number, withinMs: number) => Promise<boolean>;
   readonly tell: (text: string) => void;
@@ -51,6 +53,8 @@ interface Examination {
   isReachable: boolean;
   /** Probes in a row that it has missed while the network worked. */
   misses: number;
+  /** It is not lost before this silence, because there was an outage. */
+  patienceMs: number;
 }
 
 /** Tells a machine that is gone from an outage of the user's own network, which is no reason to run anything again. */
@@ -63,7 +67,7 @@ export class SilenceWatch {
   readonly #sessions = new Map<Watched, Entry>();
   readonly #examinations = new Map<number, Examination>();
   readonly #timer = setInterval(() => this.#look(), lookIntervalMs).unref();
-  #witness: Promise<boolean> | undefined;
+  #witness: Promise<number | undefined> | undefined;
   #asked = 0;
   #hasTold = false;
 
@@ -104,9 +108,9 @@ export class SilenceWatch {
       entry.outageMs = found?.isReachable === true ? (entry.outageMs ?? silentMs) : undefined;
       const { outageMs = Infinity } = entry;
       const isOverdue = found !== undefined && silentMs >= this.#keepMs;
-      if (isOverdue && silentMs > outageMs + Math.min(outageMs, maxRetransmissionPauseMs) + recoveryMs)
-        session.giveUp();
-      const contact = !isOverdue ? 'heard' : found.misses >= leastMisses ? 'lost' : 'silent';
+      if (isOverdue && silentMs > resumedBy(outageMs) + recoveryMs) session.giveUp();
+      const isLost = isOverdue && found.misses >= leastMisses && silentMs > found.patienceMs;
+      const contact = isLost ? 'lost' : isOverdue ? 'silent' : 'heard';
       isWaiting ||= found?.isCutOff === true && silentMs >= tellAfterMs;
       if (contact !== entry.contact) entry.onChange((entry.contact = contact));
     }
@@ -118,31 +122,39 @@ export class SilenceWatch {
   }
 
   async #examine(elementId: number): Promise<void> {
-    const found: Examination = { isCutOff: false, isReachable: false, misses: 0 };
-    const silences = (): readonly boolean[] =>
+    const found: Examination = { isCutOff: false, isReachable: false, misses: 0, patienceMs: 0 };
+    const silences = (isOwn = true): readonly number[] =>
       [...this.#sessions.keys()]
-        .filter((session) => session.elementId === elementId)
-        .map(({ silentMs }) => silentMs >= this.#suspectMs);
+        .filter((session) => (session.elementId === elementId) === isOwn)
+        .map(({ silentMs }) => silentMs);
+    const others = silences(false);
+    /** The machines that were known when all seemed to be silent. */
+    let cutOff = others.length > 0 && Math.min(...others) >= leastSilenceMs ? this.#around.known() : [];
     this.#examinations.set(elementId, found);
-    while (silences().includes(true)) {
+    while (Math.max(...silences()) >= this.#suspectMs) {
       const pause = new Wakeup().wait(this.#probeMs);
-      const works = await this.#networkWorks();
-      const greets = works && (await this.#around.greets(elementId, this.#probeMs));
-      found.isReachable = greets || silences().includes(false);
-      found.isCutOff = !works && !found.isReachable;
-      found.misses = works && !found.isReachable ? found.misses + 1 : 0;
+      const known = this.#around.known();
+      const witness = await this.#findWitness();
+      // It was an outage if one of those is back. Through ssh a probe uses the old connection, which may not have resumed yet.
+      if (witness !== undefined && cutOff.includes(witness))
+        found.patienceMs = resumedBy(Math.max(0, ...silences()));
+      cutOff = witness === undefined ? known : [];
+      const greets = witness !== undefined && (await this.#around.greets(elementId, this.#probeMs));
+      found.isReachable = greets || Math.min(...silences()) < this.#suspectMs;
+      found.isCutOff = witness === undefined && !found.isReachable;
+      found.misses = witness !== undefined && !found.isReachable ? found.misses + 1 : 0;
       await pause;
     }
     this.#examinations.delete(elementId);
   }
 
-  /** Only a machine can show that: a registrar may be on this side of the outage. */
-  #networkWorks(): Promise<boolean> {
-    this.#witness ??= new Promise<boolean>((resolve) => {
+  /** @returns a machine that answers. Only that shows that the network works: a registrar may be on this side of the outage. */
+  #findWitness(): Promise<number | undefined> {
+    this.#witness ??= new Promise<number | undefined>((resolve) => {
       const answers = this.#witnesses().map(async (elementId) => {
-        if (await this.#around.greets(elementId, this.#probeMs)) resolve(true);
+        if (await this.#around.greets(elementId, this.#probeMs)) resolve(elementId);
       });
-      void Promise.all(answers).then(() => resolve(false));
+      void Promise.all(answers).then(() => resolve(undefined));
     }).finally(() => (this.#witness = undefined));
     return this.#witness;
   }
@@ -158,3 +170,6 @@ export class SilenceWatch {
     return [...new Set([...heard, ...all.slice(first), ...all.slice(0, first)])].slice(0, maxWitnesses);
   }
 }
+
+/** The longest silence of a TCP connection after an outage of this length. */
+const resumedBy = (outageMs: number): number => outageMs + Math.min(outageMs, maxRetransmissionPauseMs);

@@ -89,6 +89,10 @@ export class SlotSearch {
     return this.#seeker.wants() || this.#seeker.isProbing();
   }
 
+  get known(): readonly number[] {
+    return [...this.#elements.keys()];
+  }
+
   /** Whether an element says anything to a new session in time. */
   async greets(elementId: number, withinMs: number): Promise<boolean> {
     const element = this.#elements.get(elementId);
