@@ -30,6 +30,7 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
     // Without these, the judge has seen nothing.
     for (const name of ['operations', 'orders', 'gatewayOrders', 'proxied', 'failovers'])
       expect(counts[name], name).toBeGreaterThan(0);
+    if (transport === 'tls') expect(counts['jobs']).toBeGreaterThan(0);
   }
 
   const title = 'nothing is wrong, lost or stuck on %s';

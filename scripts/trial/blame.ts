@@ -96,7 +96,7 @@ function complaint(around: Circumstances, client: Party, report: TimedReport): s
     const isExcused =
       // Its few calls can all wait at one busy server.
       report.pool === gatewayPool ||
-      around.faults.some(({ on }) => on !== 'registrar' && on !== 'all registrars') ||
+      around.faults.some(({ on }) => on === 'server' || on === 'client' || on === 'line') ||
       around.hasStarved(({ name }) => !name.startsWith('registrar'));
     return isExcused
       ? undefined

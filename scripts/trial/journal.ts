@@ -8,6 +8,8 @@ import { faultText } from './schedule.ts';
 export class Journal {
   readonly history: History = { faults: [], reports: [], elements: new Map() };
   readonly file: string;
+  /** Of `rserpool run`. */
+  succeededJobs = 0;
   readonly #progress: (line: string) => void;
   readonly #problems: Problem[] = [];
   readonly #startMs = nowMs();

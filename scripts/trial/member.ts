@@ -7,7 +7,7 @@ import type { Journal } from './journal.ts';
 import { patienceMs } from './traffic/examiner.ts';
 
 export interface MemberOptions extends Party {
-  readonly role: 'registrar' | 'server' | 'front' | 'client' | 'ping';
+  readonly role: 'registrar' | 'server' | 'machine' | 'front' | 'client' | 'ping';
   readonly journal: Journal;
   /** Those that it serves. */
   readonly pools: readonly string[];
@@ -76,7 +76,9 @@ export class Member implements Party {
     });
     const sign = { registrar: 'ready', front: 'ready', client: 'resting', ping: 'open' };
     await this.#until('become ready', () =>
-      this.role === 'server' ? this.elementIds.length === this.pools.length : this.#last.has(sign[this.role]),
+      this.role === 'server' || this.role === 'machine'
+        ? this.elementIds.length === this.pools.length
+        : this.#last.has(sign[this.role]),
     );
   }
 

@@ -7,6 +7,7 @@ import type { History } from './blame.ts';
 import { nowMs } from './events.ts';
 import type { Memory, TimedReport } from './events.ts';
 import { runRound, slowLine } from './faults.ts';
+import { JobTraffic } from './job-traffic.ts';
 import { Journal } from './journal.ts';
 import { growthProblems, ledgerProblems, userProblems, viewProblem } from './judge.ts';
 import { until } from './member.ts';
@@ -53,13 +54,17 @@ export async function runTrial(options: TrialOptions): Promise<TrialResult> {
   const interrupted = new Promise<never>((_, reject) =>
     signal.addEventListener('abort', () => reject(new Error('interrupted'))),
   );
-  await Promise.race([conduct(site, journal, memory, { ...options, signal }), interrupted]).catch(
+  await Promise.race([conduct(site, journal, memory, { ...options, signal, folder }), interrupted]).catch(
     (thrown: unknown) => journal.problem(thrown instanceof Error ? thrown.message : String(thrown)),
   );
   over.abort();
   await site.close();
   const problems = journal.verdict();
-  const result = { failure: undefined, counts: countsOf(journal.history), memory };
+  const result = {
+    failure: undefined,
+    counts: { ...countsOf(journal.history), jobs: journal.succeededJobs },
+    memory,
+  };
   for (const problem of problems) journal.write('VERDICT', problem);
   if (problems.length === 0) {
     if (options.keepsLog === true) progress(`the output of every process: ${journal.file}`);
@@ -79,9 +84,16 @@ async function conduct(
   site: Site,
   journal: Journal,
   memory: Record<string, Memory[]>,
-  { transport, seed, minutes, signal }: TrialOptions & { readonly signal: AbortSignal },
+  {
+    transport,
+    seed,
+    minutes,
+    signal,
+    folder,
+  }: TrialOptions & { readonly signal: AbortSignal; readonly folder: string },
 ): Promise<void> {
   const clients = site.of('client');
+  const monitored = site.members.filter(({ role }) => role !== 'machine');
   const complain = (thrown: unknown): void => journal.problem((thrown as Error).message);
   site.machine(slowHost).limitRate(...slowLine.usual);
   await site.start();
@@ -90,14 +102,18 @@ async function conduct(
   for (const client of clients) client.go();
   await Promise.all([sleep(warmUpMs), transport === 'tls' && checkRoles(site, journal)]);
   await Promise.all(clients.map((client) => client.rest()));
-  await Promise.all(site.members.map(async (member) => (memory[member.name] = [await member.memory()])));
+  await Promise.all(monitored.map(async (member) => (memory[member.name] = [await member.memory()])));
 
   for (const client of clients) client.go();
+  const machines = site.of('machine');
+  const jobs = machines.length === 0 ? undefined : new JobTraffic(site, journal, join(folder, 'jobs'), seed);
+  signal.addEventListener('abort', () => jobs?.rest());
   for (const [round, tracks] of schedule(transport, seed, minutes).entries()) {
     if (round > 0) await sleep(calmMs, undefined, { signal });
     await runRound(site, tracks, journal, signal);
   }
   journal.note('all faults are over');
+  jobs?.rest();
   const calmSinceMs = nowMs();
   await until(() => disagreement(site), 2_000, 30_000).catch(complain);
   await until(() => idleServer(site, journal.history, calmSinceMs), 500, workLimitMs).catch(complain);
@@ -105,7 +121,7 @@ async function conduct(
   journal.note('the traffic is over');
 
   // Servers hold idle sessions and closed connections for some seconds.
-  const shrunk = site.members.map((member) =>
+  const shrunk = monitored.map((member) =>
     until(
       async () => {
         const [before] = memory[member.name] ?? [];
@@ -121,6 +137,9 @@ async function conduct(
   );
   await Promise.all(shrunk);
   await until(() => descriptorsOfRegistrars(site, memory), 2_000, 30_000).catch(complain);
+  for (const problem of (await jobs?.problems()) ?? []) journal.problem(problem);
+  journal.succeededJobs = jobs?.succeeded ?? 0;
+  await Promise.all(machines.map((machine) => machine.kill()));
   for (const roles of [['front', 'client', 'ping'], ['server'], ['registrar']] as const)
     await Promise.all(roles.flatMap((role) => site.of(role)).map((member) => member.end()));
   const receipts = reportsOf(journal.history, 'receipt').map(({ key, cents }) => [key, cents] as const);
@@ -158,7 +177,7 @@ async function checkRoles(site: Site, journal: Journal): Promise<void> {
 async function disagreement(site: Site): Promise<string | undefined> {
   const registrars = site.of('registrar');
   const views = await Promise.all(registrars.map((registrar) => site.viewOf(registrar)));
-  const elements = site.of('server').flatMap(({ elementIds }) => elementIds);
+  const elements = site.members.flatMap(({ elementIds }) => elementIds);
   return viewProblem(views, { registrars: registrars.map(registrarId), elements });
 }
 

@@ -14,6 +14,7 @@ test.each(transports)(
       registrar: ['kill', 'replace', 'stop', 'slow', 'restart'],
       server: ['kill', 'stop', 'slow', 'restart', 'drain'],
       client: ['kill', 'stop'],
+      machine: transport === 'tls' ? ['kill', 'stop'] : [],
       line: lineFaults(transport),
     }).flatMap(([on, names]) => names.map((kind) => `${on} ${kind}`));
     for (let seed = 1; seed <= 20; seed++) {

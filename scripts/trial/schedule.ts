@@ -14,12 +14,16 @@ const lastingHost = 1;
 /** Has the proxy and the gateway, which its client uses. */
 export const frontHost = lastingHost;
 
+/** On TLS, `rserpool run` is on the lasting host, and these take its jobs. So a fault of its own line cuts it off from both. */
+export const machineHosts = (transport: Transport): readonly number[] => (transport === 'tls' ? [2, 3] : []);
+export const runHost = lastingHost;
+
 export type ProcessFaultKind = 'kill' | 'replace' | 'stop' | 'slow' | 'restart' | 'drain';
 export type LineFaultKind = 'throttle' | 'cut' | 'cut-inward' | 'cut-outward' | 'loss' | 'corrupt' | 'reset';
 
 export type Fault = { readonly atMs: number; readonly durationMs: number } & (
   | {
-      readonly on: 'server' | 'registrar' | 'client';
+      readonly on: 'server' | 'registrar' | 'client' | 'machine';
       readonly kind: ProcessFaultKind;
       readonly member: string;
     }
@@ -90,6 +94,7 @@ function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boo
     ['kill', 'replace', 'stop', 'slow', 'restart'],
     hasOutage ? afterOutageMs : leadMs,
   ).map((slot): Fault => ({ ...slot, on: 'registrar', member: `registrar-${hostFor(slot.kind)}` }));
+  const machines = machineHosts(transport);
   return [
     hasOutage ? [outage, ...registrars] : registrars,
     servers(['files']),
@@ -103,6 +108,11 @@ function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boo
       ...slot,
       on: 'client',
       member: `client-${hostFor(slot.kind, clientHosts)}`,
+    })),
+    slots<ProcessFaultKind>(machines.length === 0 ? [] : ['kill', 'stop']).map((slot) => ({
+      ...slot,
+      on: 'machine',
+      member: `machine-${draw.oneOf(machines)}`,
     })),
   ];
 }

@@ -9,7 +9,7 @@ import type { Journal } from './journal.ts';
 import { viewSchema } from './judge.ts';
 import type { RegistrarView } from './judge.ts';
 import { Member } from './member.ts';
-import { clientHosts, frontHost, hosts, services, slowHost } from './schedule.ts';
+import { clientHosts, frontHost, hosts, machineHosts, runHost, services, slowHost } from './schedule.ts';
 import type { Transport } from './schedule.ts';
 import { ports } from './traffic/web-service.ts';
 
@@ -20,6 +20,8 @@ payments serve payments
 files serve files folders Web
 ping-pong serve PingPongPool
 web use carts files folders PingPongPool Web
+machine serve ScriptingPool
+run use ScriptingPool
 operator operate
 `;
 const poolsOf = {
@@ -86,6 +88,17 @@ export class Site {
         String(ports[kind]),
         '--json',
       ]);
+    // The role of `run` is all that it needs.
+    for (const host of machineHosts(options.transport))
+      this.#add('machine', 'machine', host, () => [
+        command,
+        'serve',
+        'scripting',
+        '--json',
+        '--jobs',
+        '2',
+        '--allow-unsigned',
+      ]);
     let lives = 0;
     for (const host of clientHosts)
       this.#add('client', 'client', host, () => [
@@ -133,7 +146,7 @@ export class Site {
       const { code, stderr } = await this.run(1, undefined, 'keys', join(folder, 'keys'));
       if (code !== 0) throw new Error(`rserpool keys: ${stderr}`);
     }
-    for (const roles of [['registrar'], ['server'], ['front', 'client', 'ping']] as const)
+    for (const roles of [['registrar'], ['server', 'machine'], ['front', 'client', 'ping']] as const)
       await Promise.all(roles.flatMap((role) => this.of(role)).map((member) => member.start()));
   }
 
@@ -146,6 +159,16 @@ export class Site {
     return this.machine(host)
       .runNode(args, environment, { program: join(project, command), onLine })
       .end();
+  }
+
+  /** Starts `rserpool run` in a folder. */
+  runJobs(folder: string, args: readonly string[], onLine: (line: string) => void): CliProcess {
+    const program = join(this.#options.project, command);
+    return this.machine(runHost).runNode(['run', ...args], this.#environment('run'), {
+      program,
+      onLine,
+      cwd: folder,
+    });
   }
 
   async viewOf({ host }: Member): Promise<RegistrarView> {
@@ -180,9 +203,10 @@ export class Site {
   ): void {
     const { journal, folder, project } = this.#options;
     const name = `${kind}-${host}`;
-    const pools = role === 'server' ? poolsOf[kind as keyof typeof poolsOf] : [];
+    const pools =
+      role === 'server' ? poolsOf[kind as keyof typeof poolsOf] : role === 'machine' ? ['ScriptingPool'] : [];
     const environment = {
-      ...this.#environment(role === 'server' || role === 'registrar' ? kind : 'web'),
+      ...this.#environment(['server', 'registrar', 'machine'].includes(role) ? kind : 'web'),
       ...(role === 'server' && {
         TRIAL_POOLS: pools.join(),
         TRIAL_ADDRESS: this.machine(host).address,
@@ -190,7 +214,8 @@ export class Site {
         RSERPOOL_LABEL: `name=${name}`,
       }),
     };
-    const nodeOptions = ['--expose-gc', '--import', join(project, 'monitor.js')];
+    // That a machine has starved must not excuse anything in the other pools.
+    const nodeOptions = role === 'machine' ? [] : ['--expose-gc', '--import', join(project, 'monitor.js')];
     const spawn = (member: Member, onLine: (line: string) => void): CliProcess => {
       const [program = '', ...args] = commandLine(member);
       return this.machine(host).runNode(args, environment, {

@@ -163,10 +163,10 @@ export class Machine {
   runNode(
     args: readonly string[],
     environment: Readonly<Record<string, string>> = {},
-    options: Omit<CliProcessOptions, 'within'> = {},
+    { cwd, ...options }: Omit<CliProcessOptions, 'within'> & { readonly cwd?: string } = {},
   ): CliProcess {
     const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
-    const within = [...this.within, 'env', ...variables];
+    const within = [...this.within, 'env', ...(cwd === undefined ? [] : ['-C', cwd]), ...variables];
     const started = new CliProcess(args, { ...options, within });
     this.#processes.push(started);
     return started;
