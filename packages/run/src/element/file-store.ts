@@ -34,7 +34,11 @@ export class FileStore {
   readonly #inUse = new Set<ReadonlySet<string>>();
 
   /** @param isNeeded such a file stays, also beyond `maxBytes` */
-  constructor(folder: string, isNeeded: (sha256: string) => boolean, maxBytes = maxStoredBytes) {
+  constructor(
+    folder: string,
+    isNeeded: (sha256: string) => boolean = () => false,
+    maxBytes = maxStoredBytes,
+  ) {
     this.#folder = folder;
     this.#isNeeded = isNeeded;
     this.#maxBytes = maxBytes;

@@ -35,26 +35,26 @@ export async function stampFiles(folder: string, returns: readonly string[]): Pr
   return stamps;
 }
 
-/** How a job has ended, as far as its files are concerned. */
-interface Ending {
-  readonly hasSucceeded: boolean;
-  /** Files whose writers were stopped. */
-  readonly unfinished: readonly string[];
+interface ResultOptions extends Pick<JobRequest, 'patterns' | 'returnsFailed'> {
+  readonly hasSucceeded?: boolean;
 }
 
-/** The files that a job should have left. If it has failed, or one is missing or not whole, they travel only with `returnsFailed`. */
+/**
+ * The files that a job should have left. If it has failed, or one is missing or not whole, they travel only with `returnsFailed`.
+ * @param unfinished files whose writers were stopped
+ */
 export async function findResults(
   folder: string,
-  request: JobRequest,
+  returns: readonly string[],
   before: Stamps,
-  { hasSucceeded, unfinished }: Ending,
+  unfinished: readonly string[],
   tell: (text: string) => void,
+  { patterns, returnsFailed = false, hasSucceeded = true }: ResultOptions = {},
 ): Promise<Results> {
-  const { returns, returnsFailed = false } = request;
   if (!hasSucceeded && (!returnsFailed || returns.length === 0)) return noResults;
   const after = await stampFiles(folder, returns);
   const changed = [...after.keys()].filter((path) => after.get(path) !== before.get(path));
-  const found = returns.map(matcherOf(folder, request, before, changed));
+  const found = returns.map(matcherOf(folder, patterns, before, changed));
   const names = new Set(found.flat().map(plainPath));
   const isReturned = (path: string): boolean => isInAny(path, names) || (names.has('.') && isBelow(path));
   const missing = returns.filter((_, index) => found[index]?.length === 0);
@@ -78,13 +78,14 @@ export async function findResults(
 /** A pattern does not match what the job was given and has left as it was: that is no result. */
 function matcherOf(
   folder: string,
-  request: JobRequest,
+  patterns: JobRequest['patterns'],
   before: Stamps,
   changed: readonly string[],
 ): (name: string) => readonly string[] {
-  const given = withFolders(request.patterns === undefined ? [] : before.keys());
+  const given = withFolders(patterns === undefined ? [] : before.keys());
   for (const path of withFolders(changed)) given.delete(path);
-  return (name) => returnedPaths(folder, request, name).filter((path) => path === name || !given.has(path));
+  return (name) =>
+    returnedPaths(folder, { patterns }, name).filter((path) => path === name || !given.has(path));
 }
 
 function withFolders(paths: Iterable<string>): Set<string> {

@@ -175,7 +175,7 @@ export class JobRunner {
     const results =
       report?.isSpoiled === true
         ? noResults
-        : await findResults(folder, request, before, { hasSucceeded, unfinished }, tell);
+        : await findResults(folder, returns, before, unfinished, tell, { ...request, hasSucceeded });
     await conversation.sendControl({ type: 'ended', ...end, ...results, inputs: report });
     for (const { path, sizeBytes } of results.files)
       await sendFile(conversation, join(folder, path), sizeBytes);
