@@ -90,6 +90,8 @@ export class Linphone extends Telephone {
       `root_ca=${trusted}`,
       'verify_server_certs=1',
       'use_ipv6=0',
+      // A machine that stalls causes a takeover, during which connections are refused. By default, it would then wait a minute.
+      'refresher_retry_after=1000',
       'default_proxy=0',
       '[proxy_0]',
       `reg_proxy=<sip:${host};transport=tls>`,
@@ -119,11 +121,6 @@ export class Linphone extends Telephone {
     onTestFinished(() => void this.#process.kill('SIGKILL'));
     for (const output of [this.#process.stdout, this.#process.stderr])
       output.on('data', (text) => (this.log += String(text)));
-    // A machine that stalls causes a takeover, during which connections are refused. Linphone would then wait for a minute.
-    const retries = setInterval(() => {
-      if (this.log.match(/(?<=to \[LinphoneRegistration)\w+/g)?.at(-1) === 'Failed') this.type('register');
-    }, 500);
-    onTestFinished(() => clearInterval(retries));
     this.type('soundcard use files');
     this.type(`play ${tone}`);
   }
