@@ -19,6 +19,8 @@ const blocks = Array.from(
 const [registrarLine = '', configuration = '', nodeLine = '', dispatcherLines = '', account = ''] = blocks;
 const virtualIp = '10.9.0.100';
 const publicIp = '203.0.113.100';
+/** A machine that stalls causes takeovers, and silence counts anew from each. */
+const timeoutPatience = { timeout: 50_000 };
 const registered = /to \[?LinphoneRegistrationOk/;
 
 /** The machines of the recipe. */
@@ -232,7 +234,7 @@ test.skipIf(isSkipped)('behind 1:1 NAT, with an inner address, TLS, and media in
   while (Date.now() < blindUntilMs) await allHear(ann, ben);
   for (const { machine } of [ann, ben]) machine.plug('down');
   await expect
-    .poll(() => office.records.slice(2).map(({ reason }) => reason), patience)
+    .poll(() => office.records.slice(2).map(({ reason }) => reason), timeoutPatience)
     .toEqual(['silence', 'silence']);
 });
 
@@ -241,7 +243,7 @@ test.skipIf(isSkipped || lacks(missingProgram('ffmpeg', 'linphonec')))(
   async () => {
     const office = new Office();
     const pem = office.certify();
-    await office.start('--sip-tls-certificate', pem, '--media-timeout', '5');
+    await office.start('--sip-tls-certificate', pem, '--media-timeout', '3');
     const [ann, lin] = await Promise.all([office.phone('ann', 21, 'near'), office.linphone('lin', 22, pem)]);
     expect(lin.log).not.toContain('pub-gruu');
     ann.press('/dial lin');
@@ -257,8 +259,8 @@ test.skipIf(isSkipped || lacks(missingProgram('ffmpeg', 'linphonec')))(
     await allHear(ann, lin);
     for (const { machine } of [ann, lin]) machine.plug('down');
     await expect
-      .poll(() => office.records.map(({ reason }) => reason).sort(), patience)
+      .poll(() => office.records.map(({ reason }) => reason).sort(), timeoutPatience)
       .toEqual(['client-bye', 'server-bye', 'silence', 'silence']);
-    for (const { endedAt } of office.records) expect(Date.parse(endedAt)).toBeLessThan(Date.now() - 5_000);
+    for (const { endedAt } of office.records) expect(Date.parse(endedAt)).toBeLessThan(Date.now() - 3_000);
   },
 );
