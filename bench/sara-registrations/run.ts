@@ -1,5 +1,5 @@
 // What registrations behind NAT do to the audio of calls, at a pair of dispatchers. It prints a line for each phase: calls alone; while the phones register
-// (without audio); with registrations, of which some are refreshed; when the active dispatcher is killed; and while a new standby copies them.
+// (without audio); with registrations, of which some are refreshed; during a full garbage collection; when the active dispatcher is killed; and while a new standby copies them.
 // `pauseMs` is the longest round trip of a packet, `ratio` that of calls alone divided by it. For the other figures, see dispatcher.ts.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -51,8 +51,11 @@ function startDispatcher(index: number): Promise<BenchProcess> {
 }
 
 async function until(what: string, isSo: () => Promise<boolean>): Promise<void> {
-  for (const endMs = performance.now() + waitLimitMs; !(await isSo()); await sleep(100))
+  const endMs = performance.now() + waitLimitMs;
+  while (!(await isSo())) {
     if (performance.now() > endMs) throw new Error(`waited in vain until ${what}`);
+    await sleep(100);
+  }
 }
 
 /** Waits until one dispatcher serves, and the other is ready. @returns the index of the first */

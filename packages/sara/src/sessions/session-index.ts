@@ -27,7 +27,7 @@ export class ShardedMap<Value> {
   }
 
   #shardOf(key: string): Map<string, Value> {
-    return (this.#shards[hashOf(key) % shardCount] ??= new Map());
+    return (this.#shards[hashOf(key) % shardCount] ??= new Map<string, Value>());
   }
 }
 
