@@ -8,7 +8,7 @@ import { Here } from './client/here.ts';
 import { JobHistory } from './client/job-history.ts';
 import { JobPlan } from './client/job-plan.ts';
 import type { PlanOptions } from './client/job-plan.ts';
-import { commandLine, JobReporter, tagOf } from './client/job-reporter.ts';
+import { commandLine, inSlot, JobReporter, tagOf } from './client/job-reporter.ts';
 import type { ReporterOptions } from './client/job-reporter.ts';
 import { PoolRun } from './client/pool-run.ts';
 import type { RunOptions } from './client/pool-run.ts';
@@ -215,12 +215,10 @@ async function printCommands(
 ): Promise<RunSummary> {
   let total = 0;
   const print = (job: Job): Promise<void> => {
-    const slot = (total++ % maxJobs) + 1;
+    const shown = inSlot(job, (total++ % maxJobs) + 1);
     return write(
       'stdout',
-      Buffer.from(
-        commandLine(job.commandAt?.(slot) ?? job.command, tagOf(job, tag && !printsBareCommands, '')),
-      ),
+      Buffer.from(commandLine(shown.command, tagOf(shown, tag && !printsBareCommands, ''))),
     );
   };
   if (newJob === undefined) for await (const job of plan) await print(job);

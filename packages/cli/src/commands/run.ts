@@ -56,6 +56,8 @@ const command = defineCommand({
     checkStandardInput(values, words);
     const options = runOptionsOf(values);
     const terminal = new RunTerminal(values);
+    if (/(^|\s)-(?!-will-cite|-no-notice|-gnu)/.test(process.env['PARALLEL'] ?? ''))
+      terminal.tell('the options in $PARALLEL are not read; put them on the command line, or into --config');
     const logAbove: Log = (...entry) => {
       const [, event] = entry;
       // The run says in plain words why it waits, except with --on-all, which does not wait.

@@ -8,7 +8,6 @@ const refusals: Readonly<Record<string, string>> = {
   'only {} can be renamed, with -I':
     '--extensionreplace --er --basenamereplace --bnr --dirnamereplace --dnr --basenameextensionreplace --bner --seqreplace --slotreplace',
   'change values in the shell of the job: v={}; echo "${v%%.*}"': '--plus --rpl --parens',
-  'pipe the values through shuf': '--shuf',
   'choose the values before, with grep, sed or head': '-E -e --eof --filter',
   'put values that look like ::: into a file, and use -a': '--arg-sep --argsep --arg-file-sep --argfilesep',
   'use -n to put fewer values into a command': '-s --max-chars --maxchars -x --exit --show-limits',
@@ -16,8 +15,8 @@ const refusals: Readonly<Record<string, string>> = {
     '--retry-failed --retryfailed',
   'use --pipe, and give the file as standard input': '--pipepart --pipe-part',
   'use --pipe, and let the command read /dev/stdin': '--cat --fifo',
-  '--pipe gives each job one block of whole lines; cut other input into files first, with split or csplit':
-    '--recstart --recend --regexp --regex --remove-rec-sep --rrs --round-robin --roundrobin --round --tee --shard --bin --group-by --groupby --block-timeout --bt',
+  '--pipe gives each job one block of lines or records; cut other input into files first, with split or csplit':
+    '--regexp --regex --remove-rec-sep --rrs --round-robin --roundrobin --round --tee --shard --bin --group-by --groupby --block-timeout --bt',
   'use --results FOLDER, or redirect the output in the command': '--files --output-as-files',
   'use --line-buffer --tag':
     '--color --colour --ctag --ctagstring --ctag-string --color-failed --latest-line --ll --tmux --tmuxpane --tmux-pane',

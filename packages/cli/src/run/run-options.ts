@@ -17,6 +17,7 @@ const forValues = [
   '-X, -m or --xargs',
   '--skip-first-line',
   '--trim',
+  '--shuf',
 ] as const;
 const conflicts: Readonly<Partial<Record<Given, readonly Given[]>>> = {
   '--pipe': [...forValues, 'no command', '--on-all', '-N0', '--halt with %'],
@@ -53,6 +54,7 @@ function givenOptions(values: RunValues, words: readonly string[]) {
     '--csv': values.csv,
     '--header': values.header,
     '--trim': values.trim,
+    '--shuf': values.shuf,
     '--skip-first-line': values.skipFirstLine,
     '-0': values.null,
     '-d': values.delimiter,
@@ -89,6 +91,8 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
   }
   if ((values.resume || values.resumeFailed) && values.joblog === undefined)
     throw wrongOption('--resume', 'expected also --joblog');
+  if ((values.recstart ?? values.recend) !== undefined && !values.pipe)
+    throw wrongOption(values.recstart === undefined ? '--recend' : '--recstart', 'expected also --pipe');
   if (values.joblog === '-') throw wrongOption('--joblog', 'expected a file; --json prints the same facts');
   if (values.env.filter(isFolder).length > 1) throw wrongOption('--env', 'expected one folder');
 }
@@ -100,7 +104,7 @@ export function commandLineOf(values: RunValues, words: readonly string[]): Comm
   const unknown = variables.find((name) => !isExported(name, process.env));
   if (unknown !== undefined)
     throw wrongOption('--env', `expected a folder, or an exported variable or function, got '${unknown}'`);
-  const eachBlock = values.pipe ? { blockBytes: blockBytes(values.block) } : undefined;
+  const eachBlock = values.pipe ? { blockBytes: blockBytes(values.block), recordStart: unescaped(values.recstart), recordEnd: unescaped(values.recend) } : undefined;
   return {
     words,
     argFiles: values.argFile,
@@ -112,6 +116,7 @@ export function commandLineOf(values: RunValues, words: readonly string[]): Comm
     skipsEmpty: values.skipEmpty,
     skipsFirstLine: values.skipFirstLine,
     isLinked: values.link,
+    isShuffled: values.shuf,
     grouping: groupingOf(values),
     repeatsWords: values.spreadWords || values.maxReplaceArgs !== undefined,
     replace: values.placeholder,

@@ -44,6 +44,7 @@ const valueSettings = inGroup('Values', {
     'rl',
   ]),
   link: flag('take all sources side by side; shorter ones begin again'),
+  shuf: flag('read all values, and take them in a random order'),
   maxArgs: short('n', integer('<n>', 'lines for each job', { min: 0 })),
   maxReplaceArgs: short(
     'N',
@@ -62,6 +63,8 @@ const valueSettings = inGroup('Values', {
     }),
     '1M',
   ),
+  recstart: text('<text>', "for --pipe: cut before this text instead of at line ends, such as '>'"),
+  recend: text('<text>', 'for --pipe: cut after this text; with both, where one follows the other'),
   onAll: flag('run the command once on every machine of the pool; --tag names the machine'),
 });
 

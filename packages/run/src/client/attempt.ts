@@ -30,6 +30,8 @@ export interface Attempt {
 /** An attempt that an element has taken. */
 export interface TakenAttempt extends Pick<Attempt, 'host' | 'stdout' | 'stderr'> {
   readonly request: JobRequest;
+  /** The number for `{%}`. */
+  readonly slot: number;
   /** The files of the job, also if they are at their places without travelling. */
   readonly files: JobRequest['files'];
   /** Of the machine, as in the message `taken`. Only the first job of a session has them. */

@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { wrongInput } from '../errors.ts';
 import { fill, fillCommand, takesCommands } from '../jobs/command-template.ts';
 import type { FillOptions, JobValues } from '../jobs/command-template.ts';
@@ -5,6 +6,7 @@ import type { Job } from '../jobs/job-queue.ts';
 import { combinations, grouped, sideBySide, splitCommandLine } from '../jobs/job-values.ts';
 import type { Grouping, Row, Table, ValueSource } from '../jobs/job-values.ts';
 import { variablesFor } from '../jobs/job-variables.ts';
+import type { BlockOptions } from '../jobs/line-blocks.ts';
 import { maxCommandBytes, planJob } from '../jobs/plan-jobs.ts';
 import type { JobTemplate } from '../jobs/plan-jobs.ts';
 import { RowReader } from '../jobs/row-reader.ts';
@@ -24,6 +26,8 @@ export interface CommandLine extends RowOptions, FillOptions {
   readonly skipsFirstLine?: boolean | undefined;
   /** Takes all sources side by side. */
   readonly isLinked?: boolean | undefined;
+  /** Reads all values, and takes them in a random order. */
+  readonly isShuffled?: boolean | undefined;
   readonly grouping?: Grouping | undefined;
   /** The shell takes each word as it is. */
   readonly isQuoted?: boolean | undefined;
@@ -34,7 +38,7 @@ export interface CommandLine extends RowOptions, FillOptions {
   /** To send besides those that the command names: `NAME` or `NAME=value`. */
   readonly variables?: readonly string[] | undefined;
   /** Instead of values: a job for each block of standard input, or for each machine. */
-  readonly each?: { readonly blockBytes: number } | 'machine' | undefined;
+  readonly each?: Omit<BlockOptions, 'lines' | 'hasHeader'> | 'machine' | undefined;
 }
 
 interface Context {
@@ -83,7 +87,8 @@ export class CommandLineJobs implements LineJobs {
       isGrouped: line.grouping !== undefined,
     };
     try {
-      this.#check = templateChecks(this.#template, [line.tag ?? '', context.results ?? ''], context.tell);
+      const tag = line.tag?.replaceAll('{%}', '') ?? '';
+      this.#check = templateChecks(this.#template, [tag, context.results ?? ''], context.tell);
       this.#variables = variablesFor(command, variables, this.#exported);
     } catch (thrown) {
       throw wrongInput(thrown);
@@ -105,6 +110,9 @@ export class CommandLineJobs implements LineJobs {
       const job = planJob(template, row);
       return Object.assign(job, {
         tag: tag === undefined ? undefined : fill(tag, row, template),
+        ...(tag?.includes('{%}') === true && {
+          tagAt: (slot: number) => fill(tag, { ...row, slot }, template),
+        }),
         variables: takesCommands(template.command, row, template)
           ? variablesFor(job.command, variables, this.#exported)
           : this.#variables,
@@ -130,6 +138,7 @@ export class CommandLineJobs implements LineJobs {
         others.push(table);
       }
       let rows = others.length === 0 ? first.rows : (isLinked ? sideBySide : product)(first.rows, others);
+      if (this.line.isShuffled === true) rows = shuffled(rows);
       if (grouping !== undefined) rows = grouped(rows, grouping, (row) => this.#shareOf(row));
       let seq = 0;
       let names: Row | undefined;
@@ -190,6 +199,16 @@ export class CommandLineJobs implements LineJobs {
     const once = bytesWith(row);
     return (bytesWith([...row, ...row]) - once) / Math.max(1, maxCommandBytes - once);
   }
+}
+
+async function* shuffled(source: AsyncIterable<Row>): AsyncGenerator<Row> {
+  const rows: Row[] = [];
+  for await (const row of source) {
+    const at = randomInt(rows.length + 1);
+    rows.push(rows[at] ?? row);
+    rows[at] = row;
+  }
+  yield* rows;
 }
 
 async function* product(first: AsyncIterable<Row>, others: readonly Table[]): AsyncGenerator<Row> {

@@ -68,8 +68,8 @@ export class JobReporter {
   /** Jobs that are over before their turn. */
   readonly #early = new Map<Job, Result>();
   readonly #live: LiveOutput | undefined;
-  /** The commands that have a number for `{%}`, by the standard output of their attempt. */
-  readonly #commands = new WeakMap<JobOutput, string>();
+  /** For `{%}`, by the standard output of the attempt. */
+  readonly #slots = new WeakMap<JobOutput, number>();
   #printing = Promise.resolve();
   readonly #counts = { total: 0, succeeded: 0, failed: 0, repeated: 0 };
   #leavers = 0;
@@ -118,7 +118,7 @@ export class JobReporter {
   taken(job: Job, attempt: TakenAttempt): void {
     const { announces = false, keepOrder, write } = this.#options;
     const { command } = attempt.request;
-    if (job.commandAt !== undefined) this.#commands.set(attempt.stdout, command);
+    if ((job.commandAt ?? job.tagAt) !== undefined) this.#slots.set(attempt.stdout, attempt.slot);
     if (announces) this.#later(() => write('stderr', Buffer.from(`${command}\n`)));
     this.#live?.add(job, attempt);
     if (keepOrder) this.#followFirst();
@@ -236,21 +236,23 @@ export class JobReporter {
     if (attempt.outcome !== 'succeeded') await this.#tell(`job ${job.seq} ${attempt.text}: ${job.command}`);
   }
 
-  async #printCommand(job: Job, { host, stdout }: Outputs): Promise<void> {
+  async #printCommand(job: Job, attempt: Outputs): Promise<void> {
     const { write, verbose = false } = this.#options;
-    const command = this.#commands.get(stdout) ?? job.command;
-    if (verbose) await write('stdout', Buffer.from(commandLine(command, this.#tagOf(job, host))));
+    if (!verbose) return;
+    const { command } = inSlot(job, this.#slots.get(attempt.stdout));
+    await write('stdout', Buffer.from(commandLine(command, this.#tagOf(job, attempt))));
   }
 
   /** @returns prints what the output holds now */
   #take(job: Job, attempt: Outputs, kind: 'stdout' | 'stderr'): () => Promise<void> {
     const { write, live, tagsAfterReturn = false } = this.#options;
-    const tag = this.#tagOf(job, attempt.host);
+    const tag = this.#tagOf(job, attempt);
     return attempt[kind].take((data) => write(kind, data), tag, tagsAfterReturn || live !== undefined);
   }
 
-  #tagOf(job: Job, host: string): string | undefined {
-    return this.#options.live === 'byte' ? undefined : tagOf(job, this.#options.tag, host);
+  #tagOf(job: Job, { host, stdout }: Outputs): string | undefined {
+    const { live, tag } = this.#options;
+    return live === 'byte' ? undefined : tagOf(inSlot(job, this.#slots.get(stdout)), tag, host);
   }
 
   #tell(text: string): Promise<void> {
@@ -261,6 +263,12 @@ export class JobReporter {
     const { json = false, write } = this.#options;
     if (json) await write('stdout', Buffer.from(`${JSON.stringify({ event, ...fields })}\n`));
   }
+}
+
+/** The job with a number for `{%}`, if it has got a slot. */
+export function inSlot(job: Job, slot: number | undefined): Job {
+  if (slot === undefined || (job.commandAt ?? job.tagAt) === undefined) return job;
+  return { ...job, command: job.commandAt?.(slot) ?? job.command, tag: job.tagAt?.(slot) ?? job.tag };
 }
 
 export function tagOf({ tag, values }: Job, isTagged: boolean, host: string): string | undefined {

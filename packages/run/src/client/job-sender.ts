@@ -120,7 +120,7 @@ export class JobSender {
     const request = here?.adapt(adapted, session) ?? adapted;
     const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));
-    const exchange = this.#announced(given, { request, files: planned.files });
+    const exchange = this.#announced(given, { request, slot, files: planned.files });
     const ending = await (version === 0
       ? this.#runAtRsplib(exchange, request)
       : this.#run(exchange, request));
@@ -139,7 +139,7 @@ export class JobSender {
   }
 
   /** Calls `onAttempt` as soon as the job counts as taken. */
-  #announced(exchange: Exchange, sent: Pick<TakenAttempt, 'request' | 'files'>): Exchange {
+  #announced(exchange: Exchange, sent: Pick<TakenAttempt, 'request' | 'slot' | 'files'>): Exchange {
     const { job, session, outputs } = exchange;
     const announce = (settings?: TakenAttempt['settings']): void =>
       this.#options.onAttempt?.(job, { ...sent, ...outputs, host: session.host, settings });

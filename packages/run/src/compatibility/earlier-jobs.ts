@@ -16,7 +16,7 @@ import { quoteCheck, templateChecks } from '../jobs/template-checks.ts';
 export function hasEarlierMeaning(line: CommandLine): boolean {
   const { csv, delimiter, trim, skipsEmpty, skipsFirstLine, isLinked, grouping, replace, isQuoted } = line;
   const later = [csv, delimiter, trim, skipsEmpty, skipsFirstLine, isLinked, grouping, replace, isQuoted];
-  return later.every((option) => option === undefined || option === false);
+  return [...later, line.isShuffled].every((option) => option === undefined || option === false);
 }
 
 /** 0.1 had no `{%}`, took `{0}` for `{1}` and `{#.}` for `{#}`, and gave a missing column an empty value. */

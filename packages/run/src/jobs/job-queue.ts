@@ -13,6 +13,8 @@ export interface Job extends JobValues {
   readonly variables?: Readonly<Record<string, string>> | undefined;
   /** What to print before each line of its output, instead of its values. */
   readonly tag?: string | undefined;
+  /** The tag with a number for `{%}`, if it has that. */
+  readonly tagAt?: ((slot: number) => string) | undefined;
   /** Files or folders to send, relative to the working directory. */
   readonly inputs: readonly string[];
   /** Files that the job leaves and the user gets. */

@@ -23,7 +23,8 @@ export function templateChecks(
     throw new Error(
       'Perl expressions in {= =} are not supported; change the value in the shell: v={}; echo "${v/R1/R2}"',
     );
-  if (paths.some((text) => text.includes('{%}'))) throw new Error('{%} is known only in the command');
+  if (paths.some((text) => text.includes('{%}')))
+    throw new Error('{%} is known only in the command and in --tagstring');
   const found = [
     ...commandPlaceholders(template),
     ...paths.flatMap((text) => placeholdersIn(text, template)).map((each) => ({ ...each, around: '' })),

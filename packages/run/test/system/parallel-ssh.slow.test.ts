@@ -1,0 +1,65 @@
+// `rserpool run --here -S HOST` against OpenSSH's server, beside GNU parallel on this machine.
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { missingSshd, Sshd } from '@rserpool/testkit/sshd';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { linesIn, Workplace } from './beside-parallel.ts';
+
+const lines = linesIn('scripts.txt');
+const differing = lines.filter((line) => line.startsWith('! ')).map((line) => line.slice(2));
+const settings = 'threads=${OMP_NUM_THREADS:-all} reference=${REFERENCE:-default}';
+const read = (name: string): string => `@${name}\nACGT\n+\nIIII\n`;
+const inputs = {
+  'step.sh': `#!/bin/sh\necho "$# $* ${settings}"\n`,
+  'venv/bin/tool': `#!/bin/sh\necho "tool $* ${settings}"\n`,
+  'venv/bin/sort': '#!/bin/sh\necho "not the sort of the system"\n',
+  'venv/bin/activate': 'export VIRTUAL_ENV=$PWD/venv PATH=$PWD/venv/bin:$PATH\n',
+  'lib/Words.pm': 'sub Words::twice { "@_ @_\\n" } 1;\n',
+  'settings.env': 'OMP_NUM_THREADS=2\nREFERENCE="hg 38"\n',
+  'docs/a.txt': 'one\ntwo words\n',
+  'docs/b c.txt': 'one more\n',
+  ...Object.fromEntries(['a_1', 'a_2', 'b_1', 'b_2'].map((name) => [`reads/${name}.fq`, read(name)])),
+  samples: 'a\nb\n',
+  commands: './step.sh first | tr a-z A-Z\necho "$((6 * 7))" >answer\n',
+  'table.tsv': 'sample\tdepth\na\t10\nb\t30\n',
+};
+const root = mkdtempSync(join(tmpdir(), 'rserpool-scripts-'));
+afterAll(() => rmSync(root, { recursive: true }));
+const [gnu, here] = [new Workplace(join(root, 'theirs'), inputs), new Workplace(join(root, 'ours'), inputs)];
+
+describe.skipIf(lacks(missingProgram('parallel'), missingSshd()))(
+  'scripts for GNU parallel, through ssh',
+  () => {
+    let login: string;
+    beforeAll(async () => {
+      const sshd = await Sshd.start({ variables: { ONLY_THERE: 'leaks', REFERENCE: 'of the host' } });
+      // One login for all lines, which halves their time.
+      const shared = ['-F', sshd.configFile, '-o', `ControlPath=${join(root, 'ssh')}`];
+      spawnSync('ssh', [...shared, '-MNf', sshd.name], { stdio: 'ignore' });
+      login = ['ssh', ...shared, sshd.name].join(' ');
+      return async () => {
+        spawnSync('ssh', [...shared, '-O', 'exit', sshd.name], { stdio: 'ignore' });
+        await sshd.stop();
+      };
+    });
+    const both = (line: string) => Promise.all([gnu.theirs(line), here.ours(line, ['--here', '-S', login])]);
+
+    test('at least 97 % of the lines are the same', () => {
+      expect(differing.length / lines.length).toBeLessThanOrEqual(0.03);
+    });
+
+    test.each(lines.filter((line) => !line.startsWith('! ')))('the same: %s', async (line) => {
+      const [expected, { stderr, ...got }] = await both(line);
+      expect(got, stderr).toEqual(expected);
+    });
+
+    test.each(differing)('differs, and says so: %s', async (line) => {
+      const [expected, { stderr, ...got }] = await both(line);
+      expect(got).not.toEqual(expected);
+      expect(stderr).toMatch(/^rserpool: .*(not supported|is skipped)/);
+    });
+  },
+);
