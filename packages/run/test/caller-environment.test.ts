@@ -30,7 +30,12 @@ test('with -S :,host only this machine gets the environment, and there all of it
 
 test('a run names the well-known settings that neither the machine has nor the job is sent', () => {
   const left = (caller: NodeJS.ProcessEnv, machine: NodeJS.ProcessEnv): string | undefined =>
-    settingsLeftBehind(settingDigests(caller), settingDigests(machine), { variables: { TZ: 'UTC' } }, 'node1');
+    settingsLeftBehind(
+      settingDigests(caller),
+      settingDigests(machine),
+      { variables: { TZ: 'UTC' } },
+      'node1',
+    );
   const caller = { PATH: '/venv/bin:/usr/bin', OMP_NUM_THREADS: '1', LC_ALL: 'C', TZ: 'UTC', TOKEN: 'x' };
   expect(left(caller, { PATH: '/usr/bin', LC_ALL: 'C', OMP_NUM_THREADS: '8' })).toMatch(
     /^jobs on node1 do not get your OMP_NUM_THREADS, PATH; --here /,

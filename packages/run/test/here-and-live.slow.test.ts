@@ -37,7 +37,12 @@ describe.skipIf(isSkipped)('--here', () => {
     for (const [name, value] of Object.entries(ofMachine)) vi.stubEnv(name, value);
     await element(pool);
     vi.unstubAllEnvs();
-    const ofCaller = { REFERENCE: 'new', PATH: '/mine:/usr/bin:/bin', SLURM_JOB_ID: 'here', RSERPOOL_TOKEN: 'x' };
+    const ofCaller = {
+      REFERENCE: 'new',
+      PATH: '/mine:/usr/bin:/bin',
+      SLURM_JOB_ID: 'here',
+      RSERPOOL_TOKEN: 'x',
+    };
     for (const [name, value] of Object.entries(ofCaller)) vi.stubEnv(name, value);
     const names = 'REFERENCE PATH ONLY_THERE CUDA_VISIBLE_DEVICES SLURM_JOB_ID RSERPOOL_TOKEN';
     const { ended, directory } = start(pool, [`pwd; printenv ${names}; :`, ':::', 'a'], { isHere: true });
@@ -58,7 +63,8 @@ describe.skipIf(isSkipped)('--here', () => {
 });
 
 describe.skipIf(isSkipped)('output of a job that still runs', () => {
-  const waiting = 'printf "{} begins\\nhalf"; echo warns >&2; until test -e {}; do sleep 0.02; done; echo " line"';
+  const waiting =
+    'printf "{} begins\\nhalf"; echo warns >&2; until test -e {}; do sleep 0.02; done; echo " line"';
   const startWaiting = async (options: RunJobsOptions): Promise<ReturnType<typeof start>> => {
     const pool = newPool();
     await element(pool);
@@ -96,8 +102,13 @@ describe.skipIf(isSkipped)('output of a job that still runs', () => {
   test('a repeated job prints again from its start, and lines of any length stay whole', async () => {
     const pool = newPool();
     await element(pool);
-    const long = 'head -c 200000 /dev/zero | tr "\\0" {}; echo; test -e {} || { touch {}; printf cut; false; }';
-    const { stdout, stderr } = await start(pool, [long, ':::', 'a', 'b'], { isHere: true, live: 'line', retries: 2 }).ended;
+    const long =
+      'head -c 200000 /dev/zero | tr "\\0" {}; echo; test -e {} || { touch {}; printf cut; false; }';
+    const { stdout, stderr } = await start(pool, [long, ':::', 'a', 'b'], {
+      isHere: true,
+      live: 'line',
+      retries: 2,
+    }).ended;
     expect(sorted(stdout)).toEqual(['', 'a', 'a', 'b', 'b'].map((letter) => letter.repeat(200_000)));
     expect(stderr.match(/runs again/g)).toHaveLength(2);
   });

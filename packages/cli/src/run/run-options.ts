@@ -104,7 +104,13 @@ export function commandLineOf(values: RunValues, words: readonly string[]): Comm
   const unknown = variables.find((name) => !isExported(name, process.env));
   if (unknown !== undefined)
     throw wrongOption('--env', `expected a folder, or an exported variable or function, got '${unknown}'`);
-  const eachBlock = values.pipe ? { blockBytes: blockBytes(values.block), recordStart: unescaped(values.recstart), recordEnd: unescaped(values.recend) } : undefined;
+  const eachBlock = values.pipe
+    ? {
+        blockBytes: blockBytes(values.block),
+        recordStart: unescaped(values.recstart),
+        recordEnd: unescaped(values.recend),
+      }
+    : undefined;
   return {
     words,
     argFiles: values.argFile,

@@ -4,7 +4,10 @@ interface Boundary {
   readonly endBytes: number;
 }
 
-const boundaryOf = ({ recordStart = '', recordEnd = recordStart === '' ? '\n' : '' }: Partial<BlockOptions>): Boundary => ({
+const boundaryOf = ({
+  recordStart = '',
+  recordEnd = recordStart === '' ? '\n' : '',
+}: Partial<BlockOptions>): Boundary => ({
   text: Buffer.from(recordEnd + recordStart),
   endBytes: Buffer.byteLength(recordEnd),
 });
@@ -33,7 +36,11 @@ export async function* lineBlocks(
 }
 
 /** @returns what is left */
-function* fullBlocks(data: Buffer, blockBytes: number, { text, endBytes }: Boundary): Generator<Uint8Array, Buffer> {
+function* fullBlocks(
+  data: Buffer,
+  blockBytes: number,
+  { text, endBytes }: Boundary,
+): Generator<Uint8Array, Buffer> {
   let rest = data;
   const last = Math.max(0, blockBytes - endBytes);
   const endAt = (at: number): number => (at < 0 ? 0 : at + endBytes);
@@ -67,7 +74,9 @@ export async function* pipeBlocks(
   const boundary = boundaryOf(options);
   const header: Uint8Array[] = [];
   const body = hasHeader ? afterFirstLine(stream, header) : stream;
-  for await (const block of lines === undefined ? lineBlocks(body, blockBytes, boundary) : countedLines(body, lines, boundary))
+  for await (const block of lines === undefined
+    ? lineBlocks(body, blockBytes, boundary)
+    : countedLines(body, lines, boundary))
     yield [...header, block];
 }
 
