@@ -57,7 +57,7 @@ describe.skipIf(lacks(missingProgram('parallel'), missingSshd()))(
     });
 
     test('without --here, a run says once which settings stay behind', async () => {
-      const line = '. venv/bin/activate; export OMP_NUM_THREADS=1; P -j2 printenv OMP_NUM_THREADS ::: a b c';
+      const line = '. venv/bin/activate; export OMP_NUM_THREADS=1; P -j2 true ::: a b c';
       const { stderr } = await here.ours(line, ['-S', login]);
       expect(stderr.match(/do not get your .*OMP_NUM_THREADS, PATH, .*VIRTUAL_ENV; --here/g)).toHaveLength(1);
     });
