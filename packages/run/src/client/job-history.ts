@@ -88,7 +88,7 @@ export class JobHistory {
     ]);
     this.#logBornAtMs = log?.birthtimeMs ?? 0;
     this.#missingOutput = missingOutputs(results, options.resultStyle);
-    const groupOf = (line: LogLine): string | undefined => this.#file.sentWith(line)?.group;
+    const groupOf = (line: LogLine): string | undefined => this.#file.groupOf(line);
     this.#logged = new LoggedJobs(readJobLog(jobLog, tell), options, groupOf, new TextTable());
   }
 

@@ -63,6 +63,7 @@ export class SentFile {
   readonly #offsets = [0];
   #isStale: boolean;
   #isBroken = false;
+  #hasGroups = false;
   #reading: number | undefined;
   #writing: RecordFile | undefined;
 
@@ -87,6 +88,11 @@ export class SentFile {
     this.#reading ??= openSync(this.#path, 'r');
     return sentSchema.safeParse(jsonOf(data.subarray(0, readSync(this.#reading, data, { position: start }))))
       .data;
+  }
+
+  /** Is asked for each line of the log, so it reads nothing unless some job has a group. */
+  groupOf(line: Line): string | undefined {
+    return this.#hasGroups ? this.sentWith(line)?.group : undefined;
   }
 
   isRevoked(line: Line): boolean {
@@ -143,6 +149,7 @@ export class SentFile {
     const id = /^\{"line":"([\d ]+)"/.exec(line.toString('latin1', 0, 48))?.[1];
     const entry = id === undefined ? entrySchema.safeParse(jsonOf(line)).data : { line: id };
     if (entry === undefined) return;
+    this.#hasGroups ||= line.includes('"group"');
     if ('line' in entry) this.#numbers.set(entry.line, number);
     else if ('revoked' in entry) this.#revoked.set(entry.revoked, 0);
     else if ('marks' in entry) this.marks.set(entry.of, entry.marks);

@@ -117,6 +117,6 @@ describe.skipIf(isSkipped)('a sweep that was interrupted', () => {
   test("under today's release ends with today's meaning", async () => {
     const { stdout, stderr } = await shell(sweep('n,v\n1, a\n2,b\n3, c\n', ''), 'today');
     expect(stdout).toContain('c,[c][/of/the/client]');
-    expect(stderr).toBe('');
+    expect(stderr).toBe('rserpool: 1 job is skipped, because log has it as done\n');
   });
 });
