@@ -30,5 +30,5 @@ export type Request =
   | { readonly measure: Usage }
   /** Each client calls until this many servers have answered it. */
   | { readonly meetServers: number }
-  /** Each client calls at a steady pace. The answer is the time of the slowest call. */
+  /** Each client calls five times a second. The answer is the time of the slowest call. */
   | { readonly callForMs: number };

@@ -6,6 +6,7 @@ import type { Pool } from 'rserpool';
 import { networks, usage } from './common.ts';
 import type { NetworkName, Request } from './common.ts';
 
+/** On average. */
 const callIntervalMs = 200;
 
 interface Named {
@@ -19,12 +20,11 @@ const clients: Pool<Named>[] = [];
 async function slowestCallMs(client: Pool<Named>, durationMs: number): Promise<number> {
   const endMs = performance.now() + durationMs;
   let slowestMs = 0;
-  await sleep(Math.random() * callIntervalMs);
   do {
+    await sleep(Math.random() * 2 * callIntervalMs);
     const startMs = performance.now();
     await client.name();
     slowestMs = Math.max(slowestMs, performance.now() - startMs);
-    await sleep(callIntervalMs);
   } while (performance.now() < endMs);
   return slowestMs;
 }

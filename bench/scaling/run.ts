@@ -19,8 +19,8 @@ const { values, positionals } = parseArgs({
 });
 const [clientsOfProcess, serversOfProcess] = [40, 10];
 const timing = values.short
-  ? { settleMs: 0, idleMs: 100, beforeKillMs: 0, callingMs: 100 }
-  : { settleMs: 6_000, idleMs: 8_000, beforeKillMs: 2_000, callingMs: 5_000 };
+  ? { settleMs: 0, idleMs: 100, callingMs: 100 }
+  : { settleMs: 6_000, idleMs: 8_000, callingMs: 3_000 };
 
 function loopbackPackets(): number {
   return Number(/\blo:\s*\d+\s+(\d+)/.exec(readFileSync('/proc/net/dev', 'utf8'))?.[1]);
@@ -61,10 +61,14 @@ async function measure(network: NetworkName, clients: number, servers: number): 
   const packets = loopbackPackets() - before.packets;
   const cpuMs = (await total(all, 'cpuMs')) - before.cpuMs;
 
-  const calling = askAll<number>(callers, { callForMs: timing.callingMs });
-  await sleep(timing.beforeKillMs);
+  const slowestCallMs = async (): Promise<number> =>
+    Math.round(Math.max(...(await askAll<number>(callers, { callForMs: timing.callingMs }))));
+  await slowestCallMs(); // warms up
+  const beforeKill = await slowestCallMs();
+  const calling = slowestCallMs();
+  await sleep(timing.callingMs / 5);
   for (const victim of victims) victim.kill();
-  const slowestMs = Math.max(...(await calling));
+  const afterKill = await calling;
 
   await Promise.all(survivors.map((each) => each.stop()));
   await registrar.stop();
@@ -72,7 +76,7 @@ async function measure(network: NetworkName, clients: number, servers: number): 
     idleMicrosecondsPerConnectionAndSecond: Math.round((1_000 * cpuMs) / connectionSeconds),
     idlePacketsPerConnectionAndSecond: Number((packets / connectionSeconds).toFixed(2)),
     kilobytesPerConnection: Math.round(usedBytes / connections / 1_000),
-    slowestCallMs: Math.round(slowestMs),
+    slowestCallMs: { beforeKill, afterKill },
   };
 }
 
