@@ -37,7 +37,7 @@ const systems = {
     },
     connect(address: string): Read {
       const pool = connect<typeof files>('files', { registrars: [address], tls });
-      return async (download) => pool.read(download);
+      return (download) => Promise.resolve(pool.read(download));
     },
   },
   https: {

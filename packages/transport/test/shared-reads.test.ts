@@ -21,8 +21,9 @@ it.each(['tcp', 'tls'])(
     const memories = new Set<ArrayBufferLike>();
     socket.on('data', (first) => {
       copies.push(first);
-      shareReads(socket, (chunk) => {
-        copies.push(chunk.slice());
+      let last: Uint8Array = first;
+      shareReads(socket, { keep: () => copies.push(last.slice()) }, (chunk) => {
+        last = chunk;
         memories.add(chunk.buffer);
         socket.pause();
         setImmediate(() => socket.resume());

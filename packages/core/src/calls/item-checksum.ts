@@ -33,7 +33,7 @@ export class ItemChecksum {
   #mixBytes(bytes: Uint8Array): void {
     let high = this.#high | 0;
     let low = this.#low | 0;
-    for (let at = 0; at < bytes.length; at++) {
+    for (let at = 0, end = bytes.length; at < end; at++) {
       const unit = bytes[at] ?? 0;
       high = Math.imul(high ^ unit, 0x9e3779b1);
       low = Math.imul(low ^ unit, 0x85ebca6b);

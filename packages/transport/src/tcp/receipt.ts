@@ -15,7 +15,7 @@ export class Receipt {
   readonly #delayMs: number;
   readonly #onDue: () => void;
 
-  /** @param onDue called when an acknowledgement must be sent now, possibly during `received` and `request` */
+  /** @param onDue called when an acknowledgement must be sent now */
   constructor(delayMs: number, onDue: () => void) {
     this.#delayMs = delayMs;
     this.#onDue = onDue;
@@ -56,7 +56,7 @@ export class Receipt {
   request(): void {
     if (!this.isPending || this.#immediate) return;
     this.#immediate = true;
-    this.#onDue();
+    queueMicrotask(this.#onDue); // behind the promises that the message settles, so that the ACK shares a write with what they send
   }
 
   /** Returns the count for a frame that is sent now. The timer keeps running, because restarting it would cost more than a message. */

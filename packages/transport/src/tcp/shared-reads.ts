@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { FrameDecoder } from '@rserpool/wire';
 
 /** As much as Node reads at once. */
 const buffer = new Uint8Array(64 * 1024);
@@ -14,9 +15,13 @@ interface Internals {
 /**
  * Lets a socket read into one buffer of the process instead of emitting 'data', for which Node allocates 64 KiB each time. This is the option
  * `onread` of `net.connect`, which Node does not offer for accepted sockets. Where its fields are not found, 'data' goes on.
- * @param onChunk must copy what it still needs when it returns
+ * @param decoder is told to keep its bytes after each chunk, since the next read of any socket overwrites them
  */
-export function shareReads(socket: Socket, onChunk: (chunk: Uint8Array) => void): void {
+export function shareReads(
+  socket: Socket,
+  decoder: Pick<FrameDecoder, 'keep'>,
+  onChunk: (chunk: Uint8Array) => void,
+): void {
   const keys = Object.getOwnPropertySymbols(socket);
   const bufferKey = keys.find(({ description }) => description === 'kBuffer');
   const callbackKey = keys.find(({ description }) => description === 'kBufferCb');
@@ -26,7 +31,11 @@ export function shareReads(socket: Socket, onChunk: (chunk: Uint8Array) => void)
   if (socket.readableLength > 0) return; // later bytes would overtake those that wait in the stream
   Reflect.set(socket, bufferKey, buffer);
   Reflect.set(socket, callbackKey, (sizeBytes: number): boolean => {
-    onChunk(new Uint8Array(memory, 0, sizeBytes));
+    try {
+      onChunk(new Uint8Array(memory, 0, sizeBytes));
+    } finally {
+      decoder.keep();
+    }
     return !socket.isPaused();
   });
   handle.useUserBuffer(buffer);

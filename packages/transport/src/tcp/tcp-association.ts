@@ -80,10 +80,7 @@ export class TcpAssociation implements Association {
       maxMessageBytes: limits.maxMessageBytes,
       acceptBareAsap: options.acceptBareAsap,
     });
-    // Behind the promises that the message settles, so that the ACK shares a write with what they send.
-    this.#receipt = new Receipt(timing.acknowledgeDelayMs, () =>
-      queueMicrotask(() => this.#sender.schedule()),
-    );
+    this.#receipt = new Receipt(timing.acknowledgeDelayMs, () => this.#sender.schedule());
     const [address = ''] = this.#remoteTransport.addresses;
     this.#inbox = new Inbox({ limits, receipt: this.#receipt, budgets: options.budgets, address });
     this.#sender = new Sender({
@@ -232,14 +229,6 @@ export class TcpAssociation implements Association {
    * or if the association has ended
    */
   #deliver(): boolean {
-    try {
-      return this.#handleFrames();
-    } finally {
-      this.#decoder.keep(); // the next read of any socket overwrites the chunk
-    }
-  }
-
-  #handleFrames(): boolean {
     while (this.#phase === 'opening' || (this.#phase === 'up' && !this.#waitsForTurn)) {
       if (this.#phase === 'up' && mustWait()) {
         this.#waitsForTurn = true;
@@ -264,6 +253,7 @@ export class TcpAssociation implements Association {
       }
       const frame = this.#decoder.next();
       if (frame === undefined) {
+        this.#decoder.keep(); // so that it takes no more memory than is counted
         const refusal = this.#inbox.holdPart(this.#decoder.bufferedBytes);
         if (refusal !== undefined) this.fail('aborted', refusal);
         return true;
@@ -335,7 +325,7 @@ export class TcpAssociation implements Association {
     this.#sender.open(this.#bare ? 'bare' : 'framed', hello?.maxMessageBytes ?? limits.maxMessageBytes);
     if (!this.#acceptsMessages) this.#startClosing();
     // Without framing, the stream must hold back the end of the connection until its last messages are read.
-    if (!this.#bare) shareReads(this.#socket, (chunk) => this.#receive(chunk));
+    if (!this.#bare) shareReads(this.#socket, this.#decoder, (chunk) => this.#receive(chunk));
     this.#startHeartbeat(hello);
     this.handshakes?.open(hello?.repeatsHandshake === true);
   }
