@@ -89,7 +89,7 @@ test('a film is finished, although its elements die all the time and its client 
   expect(await client.end()).toMatchObject({ code: 0 });
   expect(killedClients).toBe(2);
 
-  expect(readdirSync(pooled).sort()).toEqual([...readdirSync(alone), 'log'].sort());
+  expect(readdirSync(pooled).sort()).toEqual([...readdirSync(alone), 'log', '.log.sent'].sort());
   for (const name of readdirSync(alone))
     expect(readFileSync(join(pooled, name)).equals(readFileSync(join(alone, name)))).toBe(true);
   // An element has one job. What was accepted may miss in the log if the client was killed in between.
