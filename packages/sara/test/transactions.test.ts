@@ -1,5 +1,6 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
+import { Replication } from '../src/recovery/replication.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import { maxTransactionBytes, Transactions } from '../src/sessions/sip/transactions.ts';
 import { ConnectedScene } from './connected-scene.ts';
@@ -48,6 +49,21 @@ test('after a takeover, a refusal is repeated, and neither a call nor a MESSAGE 
     '486 to 10.0.1.7:5062',
     '202 to 10.0.1.7:5062',
   ]);
+});
+
+test('the BYE for a dead server is repeated by a dispatcher that learns of the call only after its takeover', () => {
+  const former = new Scene();
+  former.call();
+  former.dispatcher.onServerLost(one.elementId);
+  const scene = new Scene();
+  const replication = new Replication(
+    scene.dispatcher.host,
+    scene.dispatcher.calls,
+    () => undefined,
+    () => true,
+  );
+  for (const call of former.replicated.values()) replication.onMessage({ type: 'missed', call });
+  expect(linesOf(scene.wait(600))).toEqual(['BYE to 10.0.1.7:5062', 'BYE to 10.0.0.1:5060']);
 });
 
 test.each([

@@ -188,9 +188,10 @@ export class Replication {
     const key = callKey(call);
     const own = this.#calls.get(key);
     if (own !== undefined && !isLater(call, own)) return;
-    if (!this.#calls.arePortsTaken(call) && (own !== undefined || !this.#forgotten.has(key)))
+    if (!this.#calls.arePortsTaken(call) && (own !== undefined || !this.#forgotten.has(key))) {
       this.#calls.copy(call);
-    else {
+      this.#calls.onAdopted?.(call);
+    } else {
       this.#send({ type: 'gone', id: key });
       if (own !== undefined) this.onCall(own);
     }

@@ -75,6 +75,8 @@ export interface CallTableEvents {
 export class CallTable {
   readonly counts = new SessionCounts();
   visitor: Visitor | undefined;
+  /** Learns of a call that the other dispatcher has brought while this one serves. */
+  onAdopted: ((call: Call) => void) | undefined;
   readonly #host: Host;
   readonly #events: CallTableEvents;
   readonly #entries = new ShardedMap<Entry>();

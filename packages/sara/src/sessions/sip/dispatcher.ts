@@ -63,6 +63,7 @@ export class Dispatcher extends SipProtocol {
       },
     });
     this.#events = events;
+    this.calls.onAdopted = (call) => this.#resume(call);
   }
 
   /**
@@ -93,16 +94,9 @@ export class Dispatcher extends SipProtocol {
 
   /** It has its addresses now, and does what another dispatcher may have left undone. */
   onListening(): void {
-    const { calls, host, outbox } = this;
-    inSlices(
-      host,
-      calls.walkOf('given-up'),
-      (call) => outbox.hangUp(call, statusLine(call)),
-      () => inSlices(host, calls.walkOf('live'), (call) => this.#failures.check(call)),
-    );
-    inSlices(host, calls.about(unacknowledged), (call) =>
-      outbox.answerFirst(call, statusLine(call), 'repeat'),
-    );
+    const { calls, host } = this;
+    for (const some of [calls.walkOf('given-up'), calls.walkOf('live'), calls.about(unacknowledged)])
+      inSlices(host, some, (call) => this.#resume(call));
   }
 
   /** A connection brings nothing more. @param wasOpen whether anything may have been delivered */
@@ -125,6 +119,14 @@ export class Dispatcher extends SipProtocol {
       this.#attempts.end(call);
       super.endOrphan(this.calls.get(callKey(call)) ?? call);
     });
+  }
+
+  /** Does for a call what only the other dispatcher's transactions would have done. */
+  #resume(call: Call): void {
+    if (isGivenUp(call)) this.outbox.hangUp(call, statusLine(call));
+    else if (call.topics?.includes(unacknowledged) === true)
+      this.outbox.answerFirst(call, statusLine(call), 'repeat');
+    else if (isLiveCall(call)) this.#failures.check(call);
   }
 
   #onRequest(received: SipMessage, source: SipAddress, at: Side | undefined): void {
