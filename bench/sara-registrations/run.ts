@@ -4,8 +4,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import type { SaraDispatcherOptions } from '@rserpool/sara';
-import { freePorts } from '@rserpool/testkit';
 import { PoolElement, Registrar, silent } from 'rserpool';
+import { freePorts } from '../../packages/testkit/src/free-ports.ts';
 import { BenchProcess } from '../bench-process.ts';
 import type { DispatcherReport } from './dispatcher.ts';
 import { SipClient, host, openSocket } from './sip-client.ts';
@@ -27,12 +27,15 @@ const waitLimitMs = 120_000;
 const [proxyPort = 0, serverPort = 0, ...partnerPorts] = await freePorts(4);
 const registrar = await Registrar.start({ asap: `${host}:0`, enrp: `${host}:0`, log: silent });
 const registrars = [registrar.asapAddress];
-const talkers = await start('talkers.ts', proxyPort, serverPort);
+const [talkers, ...pair] = await Promise.all([
+  start('talkers.ts', proxyPort, serverPort),
+  startDispatcher(0),
+  startDispatcher(1),
+]);
 await PoolElement.register({ registrars, pool: 'Sip', service: `udp:${host}:${serverPort}`, log: silent });
 const nats = await Promise.all(
   Array.from({ length: 100 }, async () => new SipClient(await openSocket(), proxyPort)),
 );
-const pair = await Promise.all([startDispatcher(0), startDispatcher(1)]);
 let alonePauseMs: number | undefined;
 
 async function start(program: string, ...args: readonly (string | number)[]): Promise<BenchProcess> {
