@@ -4,7 +4,7 @@
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Registrar } from 'rserpool';
+import { Registrar, silent } from 'rserpool';
 import { BenchProcess } from '../bench-process.ts';
 import { networks, usage } from './common.ts';
 import type { NetworkName, Request, Usage } from './common.ts';
@@ -37,7 +37,12 @@ async function total(processes: readonly BenchProcess[], measure: Usage): Promis
 }
 
 async function measure(network: NetworkName, clients: number, servers: number): Promise<object> {
-  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...networks[network] });
+  const registrar = await Registrar.start({
+    asap: '127.0.0.1:0',
+    enrp: '127.0.0.1:0',
+    log: silent,
+    ...networks[network],
+  });
   const start = (role: string, count: number, ofProcess: number): BenchProcess[] =>
     Array.from({ length: Math.ceil(count / ofProcess) }, (_, index) => {
       const args = [network, registrar.asapAddress, role, Math.min(ofProcess, count - index * ofProcess)];
