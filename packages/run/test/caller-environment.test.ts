@@ -5,7 +5,7 @@ import { settingDigests, settingsLeftBehind } from '../src/jobs/caller-settings.
 
 const machineAt = (protocol: 'sctp' | 'tcp', addresses: readonly string[], version = 3) => ({
   version,
-  transport: { protocol, addresses, port: 1, use: 'data-only' } satisfies Transport,
+  transport: { protocol, addresses, port: 1, use: 'data-control' } satisfies Transport,
   lacks: (option: string) => `lacks ${option}`,
 });
 const far = '198.51.100.7';

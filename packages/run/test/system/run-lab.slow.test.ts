@@ -183,6 +183,8 @@ describe.skipIf(lacks(whyNoMounts))('in a lab', () => {
       after(twice),
     ).end();
     expect(stdout.replaceAll('0'.repeat(39_999), '')).toBe('1234');
-    expect(stderr).toMatch(/^rserpool: cannot write to stdout: ENOSPC[^\n]*\nrserpool: 2 jobs are skipped[^\n]*$/);
+    expect(stderr).toMatch(
+      /^rserpool: cannot write to stdout: ENOSPC[^\n]*\nrserpool: 2 jobs are skipped[^\n]*$/,
+    );
   });
 });
