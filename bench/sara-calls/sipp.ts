@@ -106,7 +106,7 @@ export function startServers(ports: readonly number[], hasAudio: boolean, direct
 export async function startPhones(count: number, proxyPort: number, directory: string): Promise<() => void> {
   const scenario = writeScenario('phone', false, directory);
   const options = [`127.0.0.1:${proxyPort}`, '-m', count];
-  const { code } = await startSipp(scenario, [...options, '-r', 5_000, '-l', 50, '-timeout', 120]).ended;
+  const { code } = await startSipp(scenario, [...options, '-r', 5_000, '-l', 200, '-timeout', 600]).ended;
   if (code !== 0) throw new Error(`sipp says that registrations failed: exit code ${code}`);
   const phones = startSipp(scenario, [...options, '-r', Math.ceil(count / 600)]);
   return () => phones.kill('SIGKILL');
