@@ -22,6 +22,12 @@ export const withoutWildcards = (text: string): string => text.replace(/[\\*?[\]
 export const hasWildcard = (glob: string): boolean =>
   [...glob.matchAll(tokens)].some(([, , wildcard]) => wildcard !== undefined);
 
+/** What all matches begin with. */
+export function beforeWildcard(glob: string): string {
+  const first = [...glob.matchAll(tokens)].find(([, , wildcard]) => wildcard !== undefined);
+  return unescaped(glob.slice(0, first?.index));
+}
+
 /** The files and folders that there are for one of a job's `returns`. */
 export function returnedPaths(directory: string, { patterns }: Returning, name: string): readonly string[] {
   if (existsSync(resolve(directory, name))) return [name];
@@ -32,7 +38,7 @@ export function returnedPaths(directory: string, { patterns }: Returning, name: 
     const matcher = hasWildcard(segment) ? matcherOf(segment) : undefined;
     paths = paths.flatMap((folder) =>
       (matcher === undefined
-        ? [segment.replace(/\\(.)/gs, '$1')]
+        ? [unescaped(segment)]
         : namesIn(resolve(directory, folder)).filter((entry) => matcher.test(entry))
       ).map((entry) => posix.join(folder, entry)),
     );
@@ -50,6 +56,8 @@ export function matchesAround({ patterns = [] }: Returning): (path: string) => r
       .map(({ length }) => names.slice(0, length).join('/'));
   };
 }
+
+const unescaped = (glob: string): string => glob.replace(/\\(.)/gs, '$1');
 
 const segmentsOf = (path: string): readonly string[] =>
   path.split('/').filter((name) => name !== '' && name !== '.');

@@ -22,7 +22,8 @@ test('a file beyond the limit of the cache stays as long as its run is there', a
     needed.set('run', [sha256]);
     return store.place([file], mkdtempSync(join(root, 'job-')), () => {
       transfers++;
-      return Promise.resolve(writeFileSync(store.pathOf(file), content));
+      writeFileSync(store.pathOf(file), content);
+      return Promise.resolve();
     });
   };
   await job();

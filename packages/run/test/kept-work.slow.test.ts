@@ -101,15 +101,15 @@ describe('files outside of the working directory', () => {
     );
     const data = pathIn(top);
     // The last write would reach the user's own file if the job did not have a copy.
-    const command = `cat ${data}/ref {} > {.}.out; echo {#} > near{#}; echo spoiled > {}`;
+    const command = `cat ${data}/ref {} > {.}.out; echo {#} > near{#}; echo {#} > {.}_1; echo spoiled > {}`;
     const { state } = await run(await poolOf(2), command, [`${data}/a.in`, `${data}/it's b.in`], {
       ...{ directory: join(top, 'here'), basefiles: [`${data}/ref`] },
-      ...{ inputs: ['{}'], returns: ['{.}.out', 'near{#}*'] },
+      ...{ inputs: ['{}'], returns: ['{.}.out', '{.}_*', 'near{#}*'] },
     });
     expect(state).toMatchObject({ succeeded: 2 });
     expect(filesIn(top)).toEqual({
       ...{ 'data/a.in': 'a', "data/it's b.in": 'b', 'data/ref': 'r', 'here/near1': '1', 'here/near2': '2' },
-      ...{ 'data/a.out': 'r\na', "data/it's b.out": 'r\nb' },
+      ...{ 'data/a.out': 'r\na', "data/it's b.out": 'r\nb', 'data/a_1': '1', "data/it's b_1": '2' },
     });
   });
 

@@ -52,12 +52,14 @@ function pool(size: number, { workdir, keepMs = 10_000 }: { workdir?: string; ke
       state.isAborted = true;
       end({ outcome: 'lost', host } as Attempt);
     };
-    const session = {
+    // All that attempts use of a session.
+    const likeSession: object = {
       ...{ elementId, host, giveUp: abort, session: { abort } },
       get silentMs() {
         return Date.now() - (state.silentSinceMs ?? Date.now());
       },
-    } as ElementSession;
+    };
+    const session = likeSession as ElementSession;
     void attempts
       .run({ job, session, machine: health.get(elementId) }, () => new Promise((resolve) => (end = resolve)))
       .then((result) => (state.result = result));

@@ -4,7 +4,8 @@ import { posix } from 'node:path';
 import { isBelow } from '../conversation.ts';
 import type { JobEnd, JobRequest, Layout } from '../conversation.ts';
 import { plainPath } from '../file-transfer.ts';
-import { withoutWildcards } from '../return-patterns.ts';
+import { beforeWildcard, withoutWildcards } from '../return-patterns.ts';
+import type { ReturnPattern } from '../return-patterns.ts';
 
 type Move = (path: string) => string;
 
@@ -28,7 +29,7 @@ export function fromRoot(request: JobRequest, named: readonly string[], director
   return {
     ...request,
     cwd,
-    rootAt: offsetsOf(paths, command),
+    rootAt: offsetsOf(paths, patterns ?? [], command),
     files: [...new Map(moved(files, move).map((file) => [file.path, file])).values()], // `a` may also be named `$PWD/a`
     layout: movedLayout(layout, move),
     returns: returns.map((path) => move(path)),
@@ -64,17 +65,21 @@ export function fromDirectory<File extends { readonly path: string }>(
   };
 }
 
-/** Where the command names these paths, or something below them, if they are absolute. */
-function offsetsOf(paths: readonly string[], command: string): number[] {
-  const offsets = new Set<number>();
-  for (const path of paths.filter((each) => each.startsWith('/')))
-    for (const text of new Set([path.replace(/\/+$/, ''), plainPath(path)])) {
-      // Quotes can begin and end anywhere: `{.}.out` is `'/my data/a'.out`.
-      const spelling = text.replace(/./gsu, (each, at: number) => (at === 0 ? '' : `['"]*`) + literal(each));
-      for (const { index } of command.matchAll(new RegExp(beforePath + spelling + afterPath, 'gu')))
-        offsets.add(index);
-    }
-  return [...offsets].sort((a, b) => a - b);
+/** Where the command names an absolute one of these paths, something below it, or what a pattern begins with. */
+function offsetsOf(paths: readonly string[], patterns: readonly ReturnPattern[], command: string): number[] {
+  const find = (text: string, after: string): readonly number[] => {
+    if (!text.startsWith('/')) return [];
+    // Quotes can begin and end anywhere: `{.}.out` is `'/my data/a'.out`.
+    const spelling = text.replace(/./gsu, (each, at: number) => (at === 0 ? '' : `['"]*`) + literal(each));
+    return [...command.matchAll(new RegExp(beforePath + spelling + after, 'gu'))].map(({ index }) => index);
+  };
+  const offsets = [
+    ...paths
+      .flatMap((path) => [path.replace(/\/+$/, ''), plainPath(path)])
+      .flatMap((text) => find(text, afterPath)),
+    ...patterns.flatMap(({ glob }) => find(beforeWildcard(glob).replace(/^\/$/, ''), '')),
+  ];
+  return [...new Set(offsets)].sort((a, b) => a - b);
 }
 
 const literal = (character: string): string => character.replace(/[\\^$.*+?()[\]{}|]/, '\\$&');

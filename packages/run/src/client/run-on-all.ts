@@ -28,16 +28,7 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
     );
   const scratch = new ScratchFolder(options);
   const sender = new JobSender(options, scratch);
-  const byId = new Map(elements.map((element) => [element.elementId, element]));
-  const watch = new SilenceWatch(options.keepMs ?? defaultKeepMs, {
-    members: () => [...byId.keys()],
-    known: () => [...byId.keys()],
-    greets: async (elementId, withinMs) => {
-      const element = byId.get(elementId);
-      return element !== undefined && ElementSession.greets(user, element, withinMs, options);
-    },
-    tell,
-  });
+  const watch = watchOf(user, elements, options);
 
   const runAt = async (element: PoolElementParameter, job: Job): Promise<boolean> => {
     const queue = new JobQueue([job], options);
@@ -92,6 +83,23 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
     watch.stop();
     scratch.remove();
   }
+}
+
+function watchOf(
+  user: PoolUser,
+  elements: readonly PoolElementParameter[],
+  options: RunOptions,
+): SilenceWatch {
+  const byId = new Map(elements.map((element) => [element.elementId, element]));
+  return new SilenceWatch(options.keepMs ?? defaultKeepMs, {
+    members: () => [...byId.keys()],
+    known: () => [...byId.keys()],
+    greets: async (elementId, withinMs) => {
+      const element = byId.get(elementId);
+      return element !== undefined && ElementSession.greets(user, element, withinMs, options);
+    },
+    tell: options.tell,
+  });
 }
 
 async function membersOf(

@@ -83,7 +83,10 @@ export class RunningAttempts {
       .during(session, attemptAt(), (contact) => this.#changed(running, contact))
       .finally(() => this.#all.delete(running));
     if (running.contact !== 'heard' && session.silentMs === 0) this.#changed(running, 'heard');
-    if (session.isOvertaken) return void this.#offer({ ...assignment, attempt });
+    if (session.isOvertaken) {
+      this.#offer({ ...assignment, attempt });
+      return undefined;
+    }
     const earlier = this.#takeEarlier(job);
     if (earlier === undefined && !running.isMixed) return { ...assignment, attempt };
     this.#run.discard(attempt);

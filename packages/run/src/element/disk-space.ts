@@ -12,8 +12,12 @@ const lookIntervalMs = 100;
 const watched = new Map<string, Set<{ wasFull: boolean }>>();
 let looking: NodeJS.Timeout | undefined;
 
-/** Bytes that are being written, by their folder. */
-const reserved = new Map<string, number>();
+/** What is being written. */
+const writes = new Set<{
+  readonly folder: string;
+  readonly sizeBytes: number;
+  readonly over: Promise<void>;
+}>();
 
 /** The disk is full, or would be. */
 export class NoSpace extends Error {
@@ -57,18 +61,23 @@ export async function withSpace<T>(
   free: () => void,
   write: () => Promise<T>,
 ): Promise<T> {
-  const othersBytes = reserved.get(folder) ?? 0;
-  if (isFull(folder, othersBytes + sizeBytes)) {
-    free();
-    const hasOthers = othersBytes > 0 || watched.has(folder);
-    if (hasOthers && isFull(folder, othersBytes + sizeBytes)) throw new NoSpace(folder, true);
+  for (let hasOthers = watched.has(folder); ; hasOthers = true) {
+    const others = [...writes].filter((other) => other.folder === folder);
+    const neededBytes = others.reduce((sum, other) => sum + other.sizeBytes, sizeBytes);
+    if (!isFull(folder, neededBytes)) break;
+    // What they have written so far counts twice, so only their end tells.
+    if (others.length > 0) await Promise.race(others.map(({ over }) => over));
+    else {
+      free();
+      if (hasOthers && isFull(folder, sizeBytes)) throw new NoSpace(folder, true);
+      break;
+    }
   }
-  reserved.set(folder, othersBytes + sizeBytes);
-  try {
-    return await write();
-  } finally {
-    reserved.set(folder, (reserved.get(folder) ?? 0) - sizeBytes);
-  }
+  const writing = write();
+  const end = (): void => void writes.delete(own);
+  const own = { folder, sizeBytes, over: writing.then(end, end) };
+  writes.add(own);
+  return writing;
 }
 
 /** @throws if the disk is full before the work, after it, or was seen full meanwhile */
