@@ -24,6 +24,20 @@ export const sctpAssociationMutations: readonly Mutation[] = [
     to: '    return ((this.#block.paths.safePacketBytes - commonHeaderBytes - dataHeaderBytes) & ~3) + 4;',
   },
   {
+    name: 'chunks-grow-with-the-path',
+    broken: 'DATA chunks are cut for a size that the path may stop carrying',
+    file: 'association/path.ts',
+    from: 'return this.isLocal ? this.maxPacketBytes : this.basePacketBytes;',
+    to: 'return this.maxPacketBytes;',
+  },
+  {
+    name: 'further-addresses-not-named',
+    broken: 'a stack that takes no offers learns only our first address',
+    file: 'association/handshake.ts',
+    from: '  #mayNameMore = true;',
+    to: '  #mayNameMore = false;',
+  },
+  {
     name: 'verification-tag-unchecked',
     broken: 'a packet with any tag is taken, if it comes from the peer',
     file: 'endpoint/sctp-endpoint.ts',

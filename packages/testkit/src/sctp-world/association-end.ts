@@ -54,7 +54,7 @@ export class AssociationEnd implements AssociationHandler {
   application: EndApplication = {};
   /** In force now. */
   parameters: ProtocolParameters;
-  /** The least RTO.Min that it ever had. */
+  /** The least RTO.Min or margin of quick failover that it ever had. */
   leastRtoMs: number;
   /** It may close by itself: autoclose is or was on. */
   autocloses: boolean;
@@ -77,7 +77,7 @@ export class AssociationEnd implements AssociationHandler {
   ) {
     this.process = process;
     this.parameters = { ...defaultProtocolParameters, ...process.options.endpoint.parameters, ...parameters };
-    this.leastRtoMs = this.parameters.rtoMinMs;
+    this.leastRtoMs = Math.min(this.parameters.rtoMinMs, this.parameters.failoverMarginMs ?? Infinity);
     this.autocloses = this.parameters.autocloseMs > 0;
     this.name = name;
     this.isOpener = isOpener;

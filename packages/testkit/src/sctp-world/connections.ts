@@ -86,7 +86,12 @@ export class Connections {
   #addressesFor(opener: SctpMachine, acceptor: SctpMachine): string[] {
     const families = new Set(opener.addresses.map((address) => address.includes(':')));
     const reachable = acceptor.addresses.filter((address) => families.has(address.includes(':')));
-    return this.#draw.some(reachable, this.#draw.integer(1, reachable.length));
+    const some = this.#draw.some(reachable, this.#draw.integer(1, reachable.length));
+    // A wildcard tells only some of its addresses, so it is one endpoint to its peer only if all calls between them begin on one network.
+    const hasWildcard = this.#plan.machines.some(
+      ({ name, isWildcard }) => isWildcard === true && (name === opener.name || name === acceptor.name),
+    );
+    return hasWildcard ? [...new Set([...reachable.slice(0, 1), ...some])] : some;
   }
 
   #machine(name: string): SctpMachine {

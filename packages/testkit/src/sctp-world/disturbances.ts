@@ -1,4 +1,5 @@
 import type { Passage } from './packet-network.ts';
+import type { LossCause } from './packet-path.ts';
 import type { SctpMachine } from './sctp-machine.ts';
 import type { SctpProcess } from './sctp-process.ts';
 import type { SctpWorld, SctpWorldObserver } from './sctp-world.ts';
@@ -24,7 +25,8 @@ export class Disturbances implements SctpWorldObserver {
     );
   }
 
-  onPacketLost({ from, to }: Passage): void {
+  onPacketLost({ from, to }: Passage, cause: LossCause): void {
+    if (cause === 'size') return; // without path MTU discovery, it would not have been sent
     const sender = this.#world.machineAt(from.address);
     const receiver = this.#world.machineAt(to.address);
     if (sender !== undefined && receiver !== undefined)

@@ -35,6 +35,8 @@ export class PacketNetwork {
   readonly #paths = new Map<string, PacketPath>();
   #quality: PacketQuality;
   #inFlight = 0;
+  /** Larger packets are dropped in silence. */
+  mtuBytes = Infinity;
 
   constructor(clock: VirtualClock, quality: PacketQuality, observer: PacketObserver) {
     this.#clock = clock;
@@ -77,6 +79,10 @@ export class PacketNetwork {
     this.#observer.onPacketSent(passage);
     if (!this.#stations.has(from.address) || !this.#stations.has(to.address)) {
       this.#observer.onPacketLost(passage, 'nobody');
+      return;
+    }
+    if (bytes.length > this.mtuBytes) {
+      this.#observer.onPacketLost(passage, 'size');
       return;
     }
     const path = this.path(from.address, to.address);

@@ -14,6 +14,8 @@ export type LossCause =
   | 'cut'
   | 'loss'
   | 'queue'
+  /** It is larger than the paths carry now. */
+  | 'size'
   /** It arrives, with other bytes. */
   | 'corruption'
   /** Nobody has one of its addresses, its process is dead, or its translation has another UDP port by now. */

@@ -142,11 +142,13 @@ class SctpRun {
   #start(machine: SctpMachine): void {
     const plan = this.#plan.machines.find(({ name }) => name === machine.name);
     if (plan === undefined) return;
-    const { limits, parameters, streams, refuses, isCloseToWrap } = plan;
+    const { limits, parameters, streams, refuses, isCloseToWrap, isWildcard = false } = plan;
     this.#world.start(machine, {
       endpoint: { limits, parameters, streams, extensions: this.#extensions },
       maxPacketBytes: this.#plan.maxPacketBytes,
+      largerPacketsBytes: this.#plan.largerPacketsBytes,
       isCloseToWrap,
+      isWildcard,
       ...(refuses ? {} : { onAccepted: (end) => this.#traffic.equip(end) }),
     });
   }

@@ -11,6 +11,9 @@ type Direction = readonly [from: string, to: string];
 /** Of an IPv4 network with 24 bits. */
 const maxHostNumber = 254;
 
+/** A packet with a cookie cannot be made smaller. */
+const largestCookieBytes = 700;
+
 /** Random faults in an SCTP world, until it is healed. */
 export class SctpFaults {
   readonly #world: SctpWorld;
@@ -76,7 +79,7 @@ export class SctpFaults {
 
   #strike(): void {
     this.#count += 1;
-    const kind = this.#draw.integer(1, 22);
+    const kind = this.#draw.integer(1, this.#plan.largerPacketsBytes.length > 0 ? 28 : 22);
     if (kind <= 3) this.#kill();
     else if (kind <= 6) this.#cutAddress();
     else if (kind <= 9) this.#cutPath();
@@ -84,7 +87,8 @@ export class SctpFaults {
     else if (kind <= 13) this.#worsen();
     else if (kind <= 15) this.#changeUdpPort();
     else if (kind <= 17) this.#renumber();
-    else this.#configure();
+    else if (kind <= 22) this.#configure();
+    else this.#changeMtu();
   }
 
   #kill(): void {
@@ -144,6 +148,15 @@ export class SctpFaults {
       this.#world.tellFault('all paths are as before');
       this.#world.network.quality = this.#plan.quality;
     });
+  }
+
+  /** Healing does not undo it: a smaller MTU is no fault. */
+  #changeMtu(): void {
+    const { maxPacketBytes, largerPacketsBytes } = this.#plan;
+    const leastBytes = Math.max(maxPacketBytes, largestCookieBytes);
+    const mtuBytes = Math.max(leastBytes, this.#draw.oneOf(0, 0, ...largerPacketsBytes));
+    this.#world.tellFault(`all paths carry ${mtuBytes} bytes`);
+    this.#world.network.mtuBytes = mtuBytes;
   }
 
   #changeUdpPort(): void {

@@ -17,6 +17,8 @@ export interface MachinePlan {
   readonly isBehindTranslation: boolean;
   /** Initial TSNs and other random numbers are close to 2^32. */
   readonly isCloseToWrap: boolean;
+  /** It listens at whatever addresses it has, and finds further networks. The others name all addresses and take no offers, as other stacks do. */
+  readonly isWildcard?: boolean;
 }
 
 /** Which process repeatedly opens associations to which other one. */
@@ -34,7 +36,10 @@ export interface SctpPlan {
   readonly quality: PacketQuality;
   /** The longest round-trip time of a packet. */
   readonly roundTripMs: number;
+  /** What every path carries at all times. */
   readonly maxPacketBytes: number;
+  /** What path MTU discovery tries. Paths stop carrying these now and then. */
+  readonly largerPacketsBytes: readonly number[];
   readonly machines: readonly MachinePlan[];
   readonly connections: readonly ConnectionPlan[];
   /** User bytes that all applications together may send. */
@@ -92,12 +97,27 @@ export function drawSctpPlan(draw: Draw): SctpPlan {
   // Drawn last, so that worlds without them do not change.
   const sharedAddress = mayShare && draw.chance(0.3) ? '172.17.0.1' : undefined;
   const hasExtensions = draw.chance(0.4);
+  const withPaths = machines.map((machine) => withPathUse(draw, machine));
+  const factors = draw.chance(0.4) ? [1.25, 2, 2.5] : [];
   return {
     ...plan,
-    machines: machines.map((machine) => withPathUse(draw, machine)),
+    machines: withPaths.map((machine) => withLaterChoices(draw, machine)),
+    largerPacketsBytes: factors
+      .map((factor) => (factor * maxPacketBytes) & ~3)
+      .filter((sizeBytes) => sizeBytes <= largestPacketBytes),
     sharedAddress,
     hasExtensions,
   };
+}
+
+const largestPacketBytes = 4_000;
+
+/** Some leave quick failover to the default, and some let its timeout come before RTO.Min. */
+function withLaterChoices(draw: Draw, machine: MachinePlan): MachinePlan {
+  const { quickFailover, ...others } = machine.parameters;
+  const parameters = draw.chance(0.3) ? others : { ...others, quickFailover: quickFailover === true };
+  const margin = draw.chance(0.4) ? { failoverMarginMs: draw.between(20, 400) } : {};
+  return { ...machine, parameters: { ...parameters, ...margin }, isWildcard: draw.chance(0.4) };
 }
 
 function withPathUse(draw: Draw, machine: MachinePlan): MachinePlan {
@@ -214,8 +234,8 @@ function longestWayMs({ delay, reorderingDelay, bytesPerSecond, queueBytes }: Pa
     if ('maxMs' in distribution) return distribution.maxMs;
     return distribution.kind === 'constant' ? distribution.delayMs : Infinity;
   };
-  const packetBytes = 4_000;
-  const queueMs = bytesPerSecond === Infinity ? 0 : ((queueBytes + packetBytes) / bytesPerSecond) * 1_000;
+  const queueMs =
+    bytesPerSecond === Infinity ? 0 : ((queueBytes + largestPacketBytes) / bytesPerSecond) * 1_000;
   return most(delay) + most(reorderingDelay) + queueMs;
 }
 

@@ -20,7 +20,9 @@ import type { SeenPacket } from './wire/seen-packet.ts';
 export interface ProcessOptions {
   readonly endpoint: Omit<EndpointOptions, 'port' | 'accept'>;
   readonly maxPacketBytes: number;
+  readonly largerPacketsBytes: readonly number[];
   readonly isCloseToWrap: boolean;
+  readonly isWildcard: boolean;
   /** What applications do with associations that are accepted; absent: they are refused. */
   readonly onAccepted?: (end: AssociationEnd) => void;
 }
@@ -96,13 +98,19 @@ export class SctpProcess implements EventOwner, PacketLink {
   /** To a network that the machine is in from its address there, else from its first. */
   get routes(): Routes | undefined {
     const { addresses, allAddresses, sharedAddress } = this.machine;
-    if (sharedAddress === undefined) return undefined;
+    if (sharedAddress === undefined && !this.isWildcard) return undefined;
+    const neighbourOf = (remote: string): string | undefined =>
+      addresses.find((own) => networkOf(own) === networkOf(remote));
     return {
       isOwn: (address) => allAddresses.includes(address),
       sourceTo: (remote) =>
-        addresses.find((own) => networkOf(own) === networkOf(remote)) ??
-        addresses.find((own) => own.includes(':') === remote.includes(':')),
+        neighbourOf(remote) ?? addresses.find((own) => own.includes(':') === remote.includes(':')),
+      ...(this.isWildcard && { neighbourOf }),
     };
+  }
+
+  get isWildcard(): boolean {
+    return this.options.isWildcard;
   }
 
   /** Whether it accepts associations. */
@@ -190,6 +198,10 @@ export class SctpProcess implements EventOwner, PacketLink {
 
   maxPacketBytes(): number {
     return this.options.maxPacketBytes;
+  }
+
+  nextPacketBytes(_address: string, sizeBytes: number): number | undefined {
+    return this.options.largerPacketsBytes.find((next) => next > sizeBytes);
   }
 
   #accept(association: SctpAssociation, onAccepted: (end: AssociationEnd) => void): AssociationEnd {

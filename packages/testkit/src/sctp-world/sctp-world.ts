@@ -62,6 +62,9 @@ export class SctpWorld {
     };
     this.network = new PacketNetwork(this.clock, quality, {
       onPacketSent: (passage) => {
+        // A handshake that begins again has a new tag.
+        if (passage.packet.verificationTag === 0)
+          for (const end of this.sender?.liveEnds ?? []) this.#note(end);
         for (const observer of this.observers) observer.onPacketSent?.(this.sender, passage);
       },
       onPacketLost: (passage, cause) => this.tellLoss(passage, cause),
@@ -190,6 +193,6 @@ export class SctpWorld {
     const { localTag } = end.association;
     const ends = this.#endsByTag.get(localTag);
     if (ends === undefined) this.#endsByTag.set(localTag, [end]);
-    else ends.push(end);
+    else if (!ends.includes(end)) ends.push(end);
   }
 }

@@ -2,6 +2,7 @@ import { Dispatcher } from '../../invariants/dispatcher.ts';
 import type { AssociationEnd, EndEvent } from '../association-end.ts';
 import { Disturbances } from '../disturbances.ts';
 import type { Passage } from '../packet-network.ts';
+import type { LossCause } from '../packet-path.ts';
 import { boundsOf } from '../sctp-plan.ts';
 import type { SctpPlan } from '../sctp-plan.ts';
 import type { SctpProcess } from '../sctp-process.ts';
@@ -106,8 +107,8 @@ export class AllSctpInvariants extends Dispatcher<SctpInvariant> implements Sctp
     });
   }
 
-  onPacketLost(passage: Passage): void {
-    this.#disturbances.onPacketLost(passage);
+  onPacketLost(passage: Passage, cause: LossCause): void {
+    this.#disturbances.onPacketLost(passage, cause);
   }
 
   onPacketArrived(at: SctpProcess, passage: Passage, packet: SeenPacket): void {

@@ -120,12 +120,26 @@ export class PathFailureNoticed extends SctpInvariant {
         const path = end.association
           .status()
           .paths.find(
-            ({ address, state }) => state !== 'active' && this.#isOwned(address) && hasWayTo(end, address),
+            ({ address, state }) =>
+              state !== 'active' &&
+              this.#isOwned(address) &&
+              hasWayTo(end, address) &&
+              !(state === 'unconfirmed' && this.#mayLackOwnAddress(end, address)),
           );
         if (path !== undefined) return `the path of ${end.name} to ${path.address} is ${path.state}`;
       }
     }
     return undefined;
+  }
+
+  /**
+   * The peer does not know our address on the network of its own, so the path there needs two links. That is right only if the address is new, or if
+   * the peer still had an earlier association, to which a restart must not add addresses.
+   */
+  #mayLackOwnAddress({ association, process }: AssociationEnd, address: string): boolean {
+    const own = process.routes?.neighbourOf?.(address);
+    if (own === undefined || association.localAddresses.includes(own)) return false;
+    return process.machine.renumberedAtMs > -Infinity || process.incarnation > 1 || process.ends.length > 1;
   }
 
   /** Whether only one machine has the address. */

@@ -35,7 +35,10 @@ export class PacketsWellFormed extends SctpInvariant {
       wrong(`from ${from.address} to ${to.address}`);
     if (bytes.length % 4 !== 0) wrong(`of ${bytes.length} bytes`);
     // What cannot be split, such as a cookie with many addresses, IP may split.
-    if (bytes.length > by.options.maxPacketBytes && (chunks.length > 1 || packet.data.length > 0))
+    const { maxPacketBytes, largerPacketsBytes } = by.options;
+    const mayBeLarger = packet.data.length > 0 || packet.has(chunkTypes.pad);
+    const mostBytes = Math.max(maxPacketBytes, ...(mayBeLarger ? largerPacketsBytes : []));
+    if (bytes.length > mostBytes && (chunks.length > 1 || packet.data.length > 0))
       wrong(`of ${bytes.length} bytes with ${chunks.length} chunks`);
     if (chunks.length === 0) wrong('without chunks');
     if (packet.verificationTag === 0 && !packet.has(chunkTypes.init)) wrong('with verification tag 0');

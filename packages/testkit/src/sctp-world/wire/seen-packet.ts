@@ -14,6 +14,7 @@ export const chunkNames: ReadonlyMap<number, string> = new Map([
   [11, 'COOKIE-ACK'],
   [14, 'SHUTDOWN-COMPLETE'],
   [130, 'RE-CONFIG'],
+  [132, 'PAD'],
   [192, 'FORWARD-TSN'],
 ]);
 
@@ -28,6 +29,7 @@ export const chunkTypes = {
   shutdown: 7,
   shutdownAck: 8,
   error: 9,
+  pad: 132,
   cookieEcho: 10,
   cookieAck: 11,
   shutdownComplete: 14,
