@@ -43,7 +43,7 @@ export const sctpNotes: Readonly<Record<string, string>> = {
   '9260 7.2.5.2':
     'Routes are looked up when a path is made, not watched. A change of the source address comes after timeouts, when the window is one packet: it stays that small',
   '9260 7.3':
-    'Probes as in RFC 8899, in UDP: on loopback, and on Linux with koffi. Elsewhere 1,280 bytes or `mtuBytes`. DATA chunks fit the smallest of all paths. No ICMP',
+    'Probes as in RFC 8899, in UDP: on loopback, and on Linux with koffi. Elsewhere 1,280 bytes or `mtuBytes`. DATA chunks fit the smallest of all paths, and between machines its size before any probe. No ICMP',
   '9260 8.3':
     'An unanswered HEARTBEAT is repeated after the RTO, or 1 s where that is more, without HB.interval, until the path is inactive, or the peer is lost where data would go there: failure is found sooner. A late answer counts. The two sides take turns, where the RFC has both ask: a HEARTBEAT of the peer puts our own off once. An endpoint with so many associations that `heartbeatsPerSecond` does not allow more asks each peer less often, and says so in a parameter of its own (0xbf48) behind the Heartbeat Info, so that the peer does not have to ask; other stacks skip it. A peer is asked after 20 round-trip times at the earliest. The interval is of the association, not of a path. `heartbeatIntervalMs: 0` turns them off on active paths',
   '9260 8.4': 'At most `maxStatelessAnswersPerSecond` answers',
