@@ -36,7 +36,7 @@ export interface ManyPeer extends LoadPeer {
 export const maxOpening = 64;
 
 /** Opens `count` associations, {@link maxOpening} at a time. */
-export async function openAll(count: number, open: () => Promise<void>): Promise<void> {
+export async function openAll(count: number, open: () => Promise<unknown>): Promise<void> {
   let left = count;
   const openNext = async (): Promise<void> => {
     while (left > 0) {

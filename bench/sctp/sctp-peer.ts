@@ -32,7 +32,7 @@ export class SctpPeer implements ManyPeer {
   }
 
   async openMany(to: LoadAddress, count: number): Promise<void> {
-    await openAll(count, async () => void (await this.#open(to)));
+    await openAll(count, () => this.#open(to));
   }
 
   /** From an endpoint of its own. */
