@@ -140,13 +140,20 @@ export class EndsForAReason extends SctpInvariant {
           this.#isRefused(end) ||
           // What the process before it has sent may still be on its way, and make an association that shuts this one out.
           this.#wasDisturbedSince(end, end.openedAtMs - this.view.plan.roundTripMs) ||
-          (causes.some(({ code }) => code === 'restart-with-new-addresses') && this.#hasMoved(end))
+          (causes.some(({ code }) => code === 'restart-with-new-addresses') &&
+            (this.#hasMoved(end) || this.#callsBothFamilies(end)))
         );
     }
   }
 
   #hasMoved({ process: { machine } }: AssociationEnd): boolean {
     return machine.renumberedAtMs > -Infinity;
+  }
+
+  /** A wildcard names an address of each family that it calls. The process before it may have called only one (RFC 9260 section 5.2.2). */
+  #callsBothFamilies({ process, association }: AssociationEnd): boolean {
+    const families = new Set(association.localAddresses.map((address) => address.includes(':')));
+    return process.isWildcard && process.incarnation > 1 && families.size > 1;
   }
 
   #mayClose(end: AssociationEnd): boolean {
