@@ -4,7 +4,7 @@ import { Replication } from '../src/recovery/replication.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import { maxTransactionBytes, Transactions } from '../src/sessions/sip/transactions.ts';
 import { ConnectedScene } from './connected-scene.ts';
-import { linesOf, one, Scene } from './scene.ts';
+import { linesOf, one, Scene, two } from './scene.ts';
 import { phone, request } from './signalling.ts';
 import { testHost } from './test-host.ts';
 
@@ -64,6 +64,22 @@ test('the BYE for a dead server is repeated by a dispatcher that learns of the c
   );
   for (const call of former.replicated.values()) replication.onMessage({ type: 'missed', call });
   expect(linesOf(scene.wait(600))).toEqual(['BYE to 10.0.1.7:5062', 'BYE to 10.0.0.1:5060']);
+});
+
+test('an INVITE that the other dispatcher had no time to forward does not go to a server that is full by now', () => {
+  const former = new Scene();
+  former.ask('INVITE');
+  const scene = new Scene({ callsPerServer: 1 });
+  scene.call({ callId: 'newer' });
+  const { host, calls } = scene.dispatcher;
+  const replication = new Replication(
+    host,
+    calls,
+    () => undefined,
+    () => true,
+  );
+  for (const call of former.replicated.values()) replication.onMessage({ type: 'missed', call });
+  expect(scene.ask('INVITE').to).toEqual(two);
 });
 
 test.each([

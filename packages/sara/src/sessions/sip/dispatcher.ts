@@ -63,7 +63,7 @@ export class Dispatcher extends SipProtocol {
       },
     });
     this.#events = events;
-    this.calls.onAdopted = (call) => this.#resume(call);
+    this.calls.onAdopted = (call) => this.#onAdopted(call);
   }
 
   /**
@@ -119,6 +119,16 @@ export class Dispatcher extends SipProtocol {
       this.#attempts.end(call);
       super.endOrphan(this.calls.get(callKey(call)) ?? call);
     });
+  }
+
+  #onAdopted(call: Call): void {
+    const { calls, host, admission } = this;
+    // The standby hears of a call before its server does, so this INVITE has gone nowhere yet. Its next copy is decided anew.
+    const isUnsent =
+      isLiveCall(call) && callerOf(call) === 'client' && call.revision === 1 && !host.mayLackCalls();
+    if (isUnsent && admission.choose([call.server], (id) => calls.countOf(id) - 1) === 'servers-full')
+      calls.remove(callKey(call));
+    else this.#resume(call);
   }
 
   /** Does for a call what only the other dispatcher's transactions would have done. */
