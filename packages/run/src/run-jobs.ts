@@ -18,7 +18,7 @@ import { meaningOf } from './compatibility/meaning.ts';
 import { maxKeepMs, timingThatKeeps } from './conversation.ts';
 import { scriptingPool } from './element/serve-scripting.ts';
 import { wrongInput } from './errors.ts';
-import { settingDigests, settingsLeftBehind } from './jobs/caller-settings.ts';
+import { settingDigests, settingsLeftBehind } from './caller-settings.ts';
 import type { HaltRule, Job } from './jobs/job-queue.ts';
 import { tableFormat } from './jobs/job-results.ts';
 import { pipeBlocks } from './jobs/line-blocks.ts';

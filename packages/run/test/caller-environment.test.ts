@@ -1,7 +1,7 @@
 import type { Transport } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { Here } from '../src/client/here.ts';
-import { settingDigests, settingsLeftBehind } from '../src/jobs/caller-settings.ts';
+import { settingDigests, settingsLeftBehind } from '../src/caller-settings.ts';
 
 const machineAt = (protocol: 'sctp' | 'tcp', addresses: readonly string[], version = 3) => ({
   version,

@@ -5,7 +5,7 @@ import { wrongInput } from '../errors.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { resultPaths, tableFormat } from '../jobs/job-results.ts';
 import type { ResultStyle } from '../jobs/job-results.ts';
-import { checkedInput } from '../jobs/plan-jobs.ts';
+import { checkedInput } from '../job-paths.ts';
 import { returnedPaths } from '../return-patterns.ts';
 import { isSkipped } from './job-history.ts';
 import type { JobHistory } from './job-history.ts';

@@ -9,7 +9,7 @@ import type { Job } from '../jobs/job-queue.ts';
 import { combinations, splitCommandLine } from '../jobs/job-values.ts';
 import type { Table, ValueSource } from '../jobs/job-values.ts';
 import { variablesFor } from '../jobs/job-variables.ts';
-import { checkedPath } from '../jobs/plan-jobs.ts';
+import { checkedPath } from '../job-paths.ts';
 import { quoteCheck, templateChecks } from '../jobs/template-checks.ts';
 
 /** Whether 0.1 had all the options with which a command line reads its values and fills them in. */

@@ -14,7 +14,7 @@ import {
 } from '../conversation.ts';
 import type { JobMessage, JobRequest, Received, UserMessage } from '../conversation.ts';
 import { messageOf } from '../errors.ts';
-import { settingDigests } from '../jobs/caller-settings.ts';
+import { settingDigests } from '../caller-settings.ts';
 import type { Claim, FairSlots } from '../jobs/fair-slots.ts';
 import { greet } from '../rsplib/greeting.ts';
 import { runPackage } from '../rsplib/work-package.ts';
