@@ -58,6 +58,11 @@ export class Paths {
     return (this.#addresses ??= [...this.#byAddress.keys()]);
   }
 
+  /** Size of a packet that fits every path at present. For extensions: chunks that are sent again need {@link safePacketBytes}. */
+  get maxPacketBytes(): number {
+    return Math.min(...this.all.map(({ maxPacketBytes }) => maxPacketBytes));
+  }
+
   /** Size of a packet that fits every path, also after its MTU has fallen. */
   get safePacketBytes(): number {
     return (this.#safePacketBytes ??= Math.min(...this.all.map(({ safePacketBytes }) => safePacketBytes)));
