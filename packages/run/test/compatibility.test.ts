@@ -68,19 +68,24 @@ describe('with the switch', () => {
 });
 
 describe('without the switch, a log', () => {
+  const onlySkips = {
+    commands: 'm b\n',
+    told: expect.stringMatching(/^1 job is skipped, because \S+ has it as done$/) as unknown,
+  };
+
   test('with a command of 0.1 is continued as 0.1 would', async () => {
     expect((await left(' a,1\n b,2\n', { done: ["m ' a'"] })).commands).toBe("m ' b'\n");
   });
 
   test("with a command of today is continued as today's", async () => {
-    expect(await left(' a,1\n b,2\n', { done: ['m a'] })).toEqual({ commands: 'm b\n', told: '' });
+    expect(await left(' a,1\n b,2\n', { done: ['m a'] })).toEqual(onlySkips);
   });
 
   test('that either could have written names the job that differs', async () => {
     const { commands, told } = await left('a,1\n b,2\n', { done: ['m a'] });
     expect(commands).toBe('m b\n');
     expect(told).toContain(`--compatibility 0.1 (job 2 is "m ' b'" in 0.1, and "m b" since 0.2)`);
-    expect(await left('a,1\nb,2\n', { done: ['m a'] })).toEqual({ commands: 'm b\n', told: '' });
+    expect(await left('a,1\nb,2\n', { done: ['m a'] })).toEqual(onlySkips);
   });
 
   test('of a table that only 0.1 accepts is continued, unless the wrong row came later', async () => {

@@ -22,7 +22,10 @@ export interface CompletionOption {
 export function commandTree(program: Command): readonly CompletionCommand[] {
   return program.commands.map((command) => {
     // The command may consist of others, whose options it then offers together.
-    const options = [command, ...command.commands].flatMap((part) => part.options.map(optionOf));
+    const options = [command, ...command.commands]
+      .flatMap((part) => part.options)
+      .filter(({ hidden }) => !hidden)
+      .map(optionOf);
     const byName = new Map(options.map((option) => [option.name, option]));
     return {
       name: command.name(),

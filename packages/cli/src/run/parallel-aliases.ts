@@ -37,7 +37,7 @@ const aliases: Readonly<Record<string, readonly string[]>> = {
   '--cleanup': [],
   '--compress': [],
   // A run has one connection to each host, and goes on without those that it cannot reach.
-  '--sshdelay <seconds>': [],
+  '--sshdelay <ignored>': [],
   '-M, --controlmaster': [],
   '--filter-hosts': [],
   '--group': [],
