@@ -192,6 +192,21 @@ describe.skipIf(lacks(missingLinux('GNU stat')))('a large input', () => {
     expect(stdout).toBe('index.gz\nindex.gz\n');
   });
 
+  // Job 1 only reads, so that the run has no reason to suspect job 2. No job fails.
+  const pack = '[ $1 = 1 ] || gzip -1 index';
+  test.each([
+    ['the command', `set {}; ${pack} 2>&-`, ':'],
+    ['a script that is sent', 'sh pack {} 2>&-', pack],
+    ['a program of the machine', 'sh TOOL {}', ':'],
+  ])('is packed by %s, which takes no notice of a refusal', async (_, call, script) => {
+    const [{ directory }, installed] = [large(), join(folderWith(), 'tool')];
+    writeFileSync(join(directory, 'pack'), script);
+    writeFileSync(installed, pack);
+    const command = `${call.replace('TOOL', installed)}; echo index*`;
+    const options = { directory, basefiles: ['index', 'pack'] };
+    expect((await run(await poolOf(1), command, ['1', '2'], options)).stdout).toBe('index\nindex.gz\n');
+  });
+
   test('makes only the first job that fails run twice', async () => {
     const starts = join(folderWith(), 'starts');
     const { state } = await run(await poolOf(1), `echo {} >> ${starts}; false`, ['1', '2', '3'], large());

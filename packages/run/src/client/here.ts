@@ -62,7 +62,6 @@ export class Here {
       ...adapted,
       workdir: this.#workdir,
       files: [],
-      shared: undefined,
       layout: undefined,
       returns: [],
       patterns: undefined,

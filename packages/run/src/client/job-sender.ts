@@ -13,6 +13,7 @@ import type { Here } from './here.ts';
 import { JobInputs } from './job-inputs.ts';
 import type { InputOptions } from './job-inputs.ts';
 import { JobOutput } from './job-output.ts';
+import { tellsOfRefusal } from './link-refusals.ts';
 import { fromDirectory, fromRoot } from './outside-paths.ts';
 import { receiveResults } from './receive-results.ts';
 import type { ScratchFolder } from './scratch-folder.ts';
@@ -36,7 +37,8 @@ export interface AttemptOptions extends InputOptions {
   readonly tell: (text: string) => void;
 }
 
-type Ending = Pick<Attempt, 'outcome' | 'text'> & Partial<Attempt>;
+/** `hasComplained`: its output says that a program has refused a hard link. */
+type Ending = Pick<Attempt, 'outcome' | 'text'> & Partial<Attempt> & { readonly hasComplained?: boolean };
 
 /** An attempt on its way. */
 interface Exchange {
@@ -67,7 +69,7 @@ export class JobSender {
     this.#newPath = () => scratch.newPath();
     this.#scratch = scratch;
     this.#inputs = new JobInputs(options);
-    this.#shared = new SharedInputs(basefiles);
+    this.#shared = new SharedInputs(options);
     this.#packages = new JobPackages(directory, basefiles, signer !== undefined);
   }
 
@@ -114,10 +116,10 @@ export class JobSender {
     if (refusal !== undefined) return refused(refusal);
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
-    const shared = this.#shared.choose(job.seq, planned);
-    if (shared.length > 0) planned.shared = [...shared];
     const adapted = this.#options.adaptRequest?.(planned) ?? planned;
     const request = here?.adapt(adapted, session) ?? adapted;
+    const shared = await this.#shared.choose(job.seq, request);
+    if (shared.length > 0) request.shared = [...shared];
     const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));
     const exchange = this.#announced(given, { request, slot, files: planned.files });
@@ -125,7 +127,7 @@ export class JobSender {
       ? this.#runAtRsplib(exchange, request)
       : this.#run(exchange, request));
     if (ending.end === undefined) return ending;
-    const doubt = this.#shared.judge(job.seq, request, ending.end);
+    const doubt = this.#shared.judge(job.seq, request, ending.end, ending.hasComplained === true);
     if (doubt !== undefined) {
       tell(doubt);
       return { ...ending, outcome: 'returned', text: doubt };
@@ -192,13 +194,14 @@ export class JobSender {
   /** @param request as it was sent, which may have other paths than `local` */
   async #follow(exchange: Exchange, local: JobRequest, request: JobRequest): Promise<Ending> {
     const { job, session, outputs, onTaken, tell } = exchange;
-    for (;;) {
+    for (let hasComplained = false; ;) {
       const received = await session.conversation.receive();
       if (received.kind === 'file' || received.kind === 'rsplib')
         throw new ConversationEnd(`unexpected ${received.kind}`);
       if (received.kind !== 'control') {
         if (session.isOvertaken && outputs[received.kind].isFollowed)
           throw new ConversationEnd('only one attempt at a job may print');
+        hasComplained ||= request.shared !== undefined && tellsOfRefusal(received.kind, received.data);
         await outputs[received.kind].append(received.data);
         continue;
       }
@@ -219,7 +222,7 @@ export class JobSender {
             files: await receiveResults(session.conversation, request, message, this.#newPath),
           };
           const results = request === local ? left : fromDirectory(left, local, this.#options.directory);
-          return { ...judge(results.end, local), ...results };
+          return { ...judge(results.end, local), ...results, hasComplained };
         }
         case 'broken':
           return broken(`could not run on ${session.host} (${message.reason})`, message.jobsThatFit);
