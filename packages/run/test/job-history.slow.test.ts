@@ -29,7 +29,7 @@ async function sweep(command: string, common: Options = {}) {
     const [ran, told]: [string[], string[]] = [[], []];
     const options = { ...common, ...more };
     await runJobs(
-      { ...options, words: values === '' ? [command] : [command, ':::', ...values.split(' ')] },
+      { words: values === '' ? [command] : [command, ':::', ...values.split(' ')], ...options },
       {
         ...{ pool, directory, client: { registrars: registrars() }, jobLog: join(directory, 'log') },
         onAttempt: (job) => ran.push(job.values[0] ?? String(job.seq)),
@@ -88,6 +88,24 @@ describe.skipIf(lacks(missingLinux('/proc'), missingProgram('perl', 'git')))('a 
     await ran('a b');
     sh(damage);
     expect([await ran('a b'), await ran('a b')]).toEqual(['b', '']);
+  });
+
+  test.each([
+    ['echo 1 {} >out{}', { returns: ['out{}'] }],
+    ['mkdir out{}; echo 1 >out{}/x', { returns: ['out{}'] }],
+    ['echo 1', { results: 'tree' }],
+  ])('if another command of the log has replaced the result of %s', async (command, options) => {
+    const { ran } = await sweep(command, options);
+    await ran('a b');
+    await ran('', { words: [command.replace('1', '2'), ':::', 'b'] });
+    expect([await ran('a b'), await ran('a b')]).toEqual(['b', '']);
+  });
+
+  test('if its result was emptied, but not if that was edited or has always been empty', async () => {
+    const { ran, sh } = await sweep('seq {} >out{}', { returns: ['out{}'] });
+    await ran('0 1 2');
+    sh('until [ out1 -nt log ]; do : >out1; touch out1; done; echo edited >out2');
+    expect([await ran('0 1 2'), await ran('0 1 2')]).toEqual(['1', '']);
   });
 
   test('if a variable or function has changed, also back again; their values are not stored', async () => {

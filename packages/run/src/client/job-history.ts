@@ -16,7 +16,7 @@ import type { Here } from './here.ts';
 import { readJobLog } from './job-log-file.ts';
 import type { JobOutput } from './job-output.ts';
 import { SentFile, sentPathOf } from './sent-file.ts';
-import type { Sent } from './sent-file.ts';
+import type { Sent, Written } from './sent-file.ts';
 import { SentInputs, shortDigest } from './sent-inputs.ts';
 import type { InputState } from './sent-inputs.ts';
 import { SentVariables } from './sent-variables.ts';
@@ -39,7 +39,7 @@ export type Finding =
   /** `unchecked`: done, but the log does not know what was sent with it. `failed`: only with `skipsFailed`. */
   | { readonly kind: 'done' | 'unchecked' | 'failed'; readonly results?: readonly string[] | undefined }
   /** The job has to run again. */
-  | { readonly kind: 'missing' | 'changed' | 'revoked'; readonly what?: string };
+  | { readonly kind: 'missing' | 'overwritten' | 'changed' | 'revoked'; readonly what?: string };
 
 /** Holds the lines of a job log against the files and variables of today, and records those of the jobs that run. */
 export class JobHistory {
@@ -51,6 +51,8 @@ export class JobHistory {
   readonly #missingOutput: ReturnType<typeof missingOutputs>;
   /** When the log came to this disk. For earlier lines it is a copy, whose inputs have new times too. */
   readonly #logBornAtMs: number;
+  /** When the last run has written its last line. Undefined if this run begins the log. */
+  readonly #logEndedAtMs: number | undefined;
   readonly #isBasefile: (path: string) => boolean;
   readonly #isShared: (path: string) => boolean;
   /** Files that this run writes, besides the results of its jobs. */
@@ -87,6 +89,7 @@ export class JobHistory {
       ...(environment?.directory ? [environment.directory] : []),
     ]);
     this.#logBornAtMs = log?.birthtimeMs ?? 0;
+    this.#logEndedAtMs = log?.size ? log.mtimeMs : undefined;
     this.#missingOutput = missingOutputs(results, options.resultStyle);
     const groupOf = (line: LogLine): string | undefined => this.#file.groupOf(line);
     this.#logged = new LoggedJobs(readJobLog(jobLog, tell), options, groupOf, new TextTable());
@@ -152,6 +155,14 @@ export class JobHistory {
     const names = new Set(job.returns.map((path) => this.#inputs.nameOf(path)));
     // A job that has replaced its own input must not be applied to its result.
     const isReplaced = job.inputs.length > 0 && (isInPlace || results.some(this.#inputs.within(job.inputs)));
+    // A job that works on the result of another one leaves that job done, and so does one that adds to its folder.
+    if (this.#logEndedAtMs !== undefined) {
+      const isInput = this.#inputs.within(job.inputs);
+      const isOwn = (path: string): boolean => !isInput(path) && this.#statOf(path)?.isFile() === true;
+      const replaced = isInPlace ? returned : results;
+      for (const path of [...replaced.filter(isOwn), ...this.#storedOutputs(job).slice(0, 1)])
+        this.#file.addWriter(this.#writtenBy(job, path), attempt.startedAtMs);
+    }
     const record: Sent = {
       group,
       variables: this.#variables.record(job),
@@ -177,6 +188,15 @@ export class JobHistory {
     return [stdout, stderr, seq].map((path) => this.#inputs.nameOf(resolve(path)));
   }
 
+  /** With the values, because all jobs of a run may add to one file. */
+  #writtenBy({ values, command }: Job, path: string): Written {
+    return { result: shortDigest([values, this.#inputs.nameOf(path)]), command: shortDigest(command) };
+  }
+
+  #statOf(path: string): Stats | undefined {
+    return statSync(resolve(this.#options.directory, path), { throwIfNoEntry: false });
+  }
+
   #groupOf({ seq, inputs }: Job): string | undefined {
     return this.#blocks.get(seq) ?? (inputs.length > 0 ? shortDigest(inputs) : undefined);
   }
@@ -186,6 +206,8 @@ export class JobHistory {
     const sent = this.#file.sentWith(line);
     const missing = line.hasSucceeded ? this.#missingResult(job, line, sent) : undefined;
     if (missing !== undefined) return { kind: 'missing', what: missing };
+    const overwritten = line.hasSucceeded ? this.#overwrittenResult(job, line, sent) : undefined;
+    if (overwritten !== undefined) return { kind: 'overwritten', what: overwritten };
     const changed = await (sent === undefined
       ? this.#newerInput(job, line)
       : this.#changeSince(job, line, sent));
@@ -214,6 +236,24 @@ export class JobHistory {
     );
   }
 
+  /** By another command of the log, or with nothing. A result that somebody has edited stays. */
+  #overwrittenResult(job: Job, line: LogLine, sent: Sent | undefined): string | undefined {
+    const isEmptied = (path: string): boolean => {
+      const found = this.#isCopied(line) ? undefined : this.#statOf(path);
+      const { size = 1, mtimeMs = 0, ctimeMs = 0 } = found?.isFile() === true ? found : {};
+      return size === 0 && Math.min(mtimeMs, ctimeMs) > (this.#logEndedAtMs ?? Infinity);
+    };
+    const returned = job.returns.length > 0 ? (sent?.results ?? job.returns) : [];
+    return [...returned, ...this.#storedOutputs(job).slice(0, 1)].find(
+      (path) =>
+        isEmptied(path) || (this.#file.isUsed && this.#file.isReplaced(this.#writtenBy(job, path), line)),
+    );
+  }
+
+  #isCopied({ startedAtMs }: LogLine): boolean {
+    return startedAtMs + 1_000 < this.#logBornAtMs;
+  }
+
   /** An input that is gone has not changed: people remove what is processed, and the job could not run without it. */
   async #changeSince(job: Job, { startedAtMs }: LogLine, sent: Sent): Promise<string | undefined> {
     if (sent.variables !== this.#variables.digestOf(job))
@@ -230,8 +270,9 @@ export class JobHistory {
   }
 
   /** Without a record, only times can tell. */
-  async #newerInput(job: Job, { startedAtMs }: LogLine): Promise<string | undefined> {
-    if (startedAtMs + 1_000 < this.#logBornAtMs) return undefined;
+  async #newerInput(job: Job, line: LogLine): Promise<string | undefined> {
+    if (this.#isCopied(line)) return undefined;
+    const { startedAtMs } = line;
     const isNewer = (state: InputState | undefined): boolean => (state?.modifiedAtMs ?? 0) > startedAtMs + 1;
     const isResult = this.#inputs.within(job.returns);
     if (isNewer((await this.#shared()).named) && !this.#options.basefiles.some(isResult))
@@ -244,9 +285,8 @@ export class JobHistory {
 
   /** `named` are the base files that are no folders, into which a run of an earlier release may have put its results. */
   #shared(): Promise<Readonly<Record<'all' | 'named', InputState | undefined>>> {
-    const { basefiles, directory } = this.#options;
-    const isFile = (path: string): boolean =>
-      statSync(resolve(directory, path), { throwIfNoEntry: false })?.isFile() === true;
+    const { basefiles } = this.#options;
+    const isFile = (path: string): boolean => this.#statOf(path)?.isFile() === true;
     return (this.#sharedState ??= this.#redirected().then(async () => ({
       all: await this.#inputs.stateOf(basefiles, this.#environmentDigest()),
       named: await this.#inputs.stateOf(basefiles.filter(isFile)),

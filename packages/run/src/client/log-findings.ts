@@ -36,6 +36,7 @@ export class LogFindings {
           unchecked: `${skipped} done; it does not say which files and variables ${they} had, so delete lines to repeat their jobs`,
           failed: `${skipped} failed; without --resume, failed jobs run again`,
           missing: `${again} a result is missing: ${example}`,
+          overwritten: `${again} a result has been emptied, or replaced by another command: ${example}`,
           changed: `${again} something that is sent has changed: ${example}`,
           revoked: `${again} a later attempt has not succeeded`,
         }[kind],

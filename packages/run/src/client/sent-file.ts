@@ -28,12 +28,18 @@ const sentSchema = z.object({
 /** What a job had. A missing member means that it had nothing of that kind. */
 export type Sent = z.infer<typeof sentSchema>;
 
+const writerSchema = z.object({ writerOf: z.string(), command: z.string(), startedAtMs: z.number() });
+/** Digests of the name of a result, and of the command that writes it. */
+export type Written = Readonly<Record<'result' | 'command', string>>;
+
 const entrySchema = z.union([
   sentSchema.extend({ line: z.string() }),
   /** The job of this line has begun again, so its results may be half overwritten. */
   z.object({ revoked: z.string() }),
   /** For a digest of variables, a byte for each: too little to guess a value, and enough to name one that has changed. */
   z.object({ marks: z.record(z.string(), z.string()), of: z.string() }),
+  /** A job has written a result that an earlier line may claim. */
+  writerSchema,
   /** The run itself has written this file among the inputs. */
   z.object({ written: z.string() }),
 ]);
@@ -59,6 +65,8 @@ export class SentFile {
   /** The number of each line of the file that describes a job, by the job's id. */
   readonly #numbers = new TextTable();
   readonly #revoked = new TextTable();
+  /** By the digest of a result: the number of the line of the file that says who has written it last. */
+  readonly #writers = new TextTable();
   /** Where each line of the file begins, and the last whole one ends. */
   readonly #offsets = [0];
   #isStale: boolean;
@@ -82,12 +90,18 @@ export class SentFile {
   /** @returns undefined if another program has written the line, or its job had nothing */
   sentWith(line: Line): Sent | undefined {
     const number = this.isUsed ? this.#numbers.get(idOf(line)) : undefined;
-    if (number === undefined) return undefined;
-    const [start = 0, end = 0] = [this.#offsets[number], this.#offsets[number + 1]];
-    const data = Buffer.allocUnsafe(end - start);
-    this.#reading ??= openSync(this.#path, 'r');
-    return sentSchema.safeParse(jsonOf(data.subarray(0, readSync(this.#reading, data, { position: start }))))
-      .data;
+    return number === undefined ? undefined : sentSchema.safeParse(this.#entryAt(number)).data;
+  }
+
+  /** Whether another command has written a job's result since its line. */
+  isReplaced({ result, command }: Written, { startedAtMs }: Line): boolean {
+    const number = this.#writers.get(result);
+    const last = number === undefined ? undefined : writerSchema.safeParse(this.#entryAt(number)).data;
+    return last !== undefined && last.command !== command && last.startedAtMs > startedAtMs;
+  }
+
+  addWriter({ result, command }: Written, startedAtMs: number): void {
+    this.#append({ writerOf: result, command, startedAtMs });
   }
 
   /** Is asked for each line of the log, so it reads nothing unless some job has a group. */
@@ -129,6 +143,13 @@ export class SentFile {
     [this.#reading, this.#writing, this.#isBroken] = [undefined, undefined, true];
   }
 
+  #entryAt(number: number): unknown {
+    const [start = 0, end = 0] = [this.#offsets[number], this.#offsets[number + 1]];
+    const data = Buffer.allocUnsafe(end - start);
+    this.#reading ??= openSync(this.#path, 'r');
+    return jsonOf(data.subarray(0, readSync(this.#reading, data, { position: start })));
+  }
+
   #read(): void {
     let end = 0;
     for (const line of linesOf(this.#path)) {
@@ -152,6 +173,7 @@ export class SentFile {
     this.#hasGroups ||= line.includes('"group"');
     if ('line' in entry) this.#numbers.set(entry.line, number);
     else if ('revoked' in entry) this.#revoked.set(entry.revoked, 0);
+    else if ('writerOf' in entry) this.#writers.set(entry.writerOf, number);
     else if ('marks' in entry) this.marks.set(entry.of, entry.marks);
     else this.written.add(entry.written);
   }
