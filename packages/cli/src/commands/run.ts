@@ -46,9 +46,9 @@ const command = defineCommand({
     'Values follow ::: on the command line, or are lines of the files after :::: (- is standard input). Several sources are combined.',
     'Placeholders: {} value, {.} without extension, {/} file name, {//} folder, {/.} both, {#} number of the job, {%} of its slot, {1} {2} columns.',
     "GNU parallel's other spellings work too: -P, --trc, --transfer, --workdir, --xapply, --lb, --progress, --no-run-if-empty, --will-cite.",
-    'The exit code is the number of failed jobs; 101 means more than 100.',
-    '--json: every event names its job; repeated and done also say the outcome (succeeded, failed, exceeded-time, exceeded-memory, lost, returned),',
-    'whose fault it was (program, machine, nobody), and the host. done has exitCode, signal, startedAtMs, runtimeMs, stdout and stderr.',
+    'The exit code is the number of failed jobs; 101 means more than 100. 2 also means wrong input, and 5 that no machine takes the jobs.',
+    '--json: started names job, host and command; repeated and done also say the outcome (succeeded, failed, exceeded-time, exceeded-memory, lost, returned)',
+    'and whose fault it was (program, machine, nobody). done has exitCode, signal, startedAtMs, runtimeMs, stdout and stderr.',
   ],
   async run({ output, log, interruption }, given, words) {
     const values = compatibleValues(given);

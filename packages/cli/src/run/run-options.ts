@@ -87,7 +87,8 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
   );
   for (const [option, others] of Object.entries(conflicts)) {
     const wrong = given.has(option) ? others.find((other) => given.has(other)) : undefined;
-    if (wrong !== undefined) throw wrongOption(option, `cannot be used with ${wrong}`);
+    const advice = option === '--wd' ? '; without --wd, files travel to a new folder for each job' : '';
+    if (wrong !== undefined) throw wrongOption(option, `cannot be used with ${wrong}${advice}`);
   }
   if ((values.resume || values.resumeFailed) && values.joblog === undefined)
     throw wrongOption('--resume', 'expected also --joblog');
