@@ -1,6 +1,8 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
+import { untilHandedOver } from '../src/recovery/handover.ts';
 import type { PartnerMessage } from '../src/recovery/partner-messages.ts';
+import { Partnership } from '../src/recovery/partnership.ts';
 import { Replication } from '../src/recovery/replication.ts';
 import { plainSession } from '../src/sessions/call.ts';
 import type { Call, SipServer } from '../src/sessions/call.ts';
@@ -133,7 +135,7 @@ function side(clock: VirtualClock, role: 'active' | 'standby') {
     for (const message of sent.splice(0)) other.onMessage(message);
     other.onAlive({ type: 'alive', id: 1, role, epoch: 1, version: 2, list, copied });
   };
-  return { visits, calls, sent, replication, tell };
+  return { host, visits, calls, sent, replication, tell };
 }
 
 test('a standby that joins gets the table in slices, offers its own in slices, and expires with the original', () => {
@@ -169,4 +171,64 @@ test('a slow standby gets more of the list only when it has confirmed the rest',
   clock.runFor(100);
   active.tell(standby.replication);
   expect(standby.calls.size).toBe(1_200);
+});
+
+/** A pair whose copy has just begun. */
+function copying(count: number) {
+  const clock = new VirtualClock(1);
+  const [active, standby] = [side(clock, 'active'), side(clock, 'standby')];
+  for (let number = 0; number < count; number++) active.calls.copy(registration(number));
+  standby.tell(active.replication);
+  const runFor = (ms: number): void => {
+    for (let passedMs = 0; passedMs < ms; passedMs += 50) {
+      clock.runFor(50);
+      active.tell(standby.replication);
+      standby.tell(active.replication);
+    }
+  };
+  return { clock, active, standby, runFor };
+}
+
+test('changes that a standby has confirmed do not let the list get further ahead', () => {
+  const { clock, active, standby } = copying(2_000);
+  for (let number = 0; number < 500; number++) active.replication.onCall(registration(0));
+  active.tell(standby.replication);
+  standby.tell(active.replication);
+  clock.runFor(900);
+  expect(active.sent).toHaveLength(1_000);
+});
+
+test('a busy dispatcher, whose timers come late, copies as fast as another', () => {
+  const { active, runFor } = copying(2_000);
+  const setTimer = active.host.setTimer.bind(active.host);
+  active.host.setTimer = (delayMs, onExpiry) => setTimer(delayMs + 100, onExpiry);
+  runFor(600);
+  expect(active.replication.isInStep).toBe(true);
+});
+
+test('a standby gets ready although a list on one connection has overtaken that on the other', () => {
+  const { active, standby, runFor } = copying(many);
+  const overtaken = active.sent.splice(0);
+  active.replication.sendList();
+  active.sent.push(...overtaken);
+  runFor(2_000);
+  expect([active.replication.isInStep, standby.calls.size]).toEqual([true, many]);
+});
+
+test('a handover serves on while a copy grows that has begun again', async () => {
+  const { dispatcher, clock } = new Scene();
+  dispatcher.calls.copy(registration(0));
+  const ignore = (): void => undefined;
+  const events = { onActive: ignore, onStandby: ignore, send: ignore };
+  const partnership = new Partnership(dispatcher.host, { id: 1 }, dispatcher.calls, events);
+  clock.runFor(1_100);
+  const counts = [900, 0, 100, 200, 300, 400];
+  // Each look at the standby takes a second.
+  const get = (): boolean => {
+    clock.runFor(1_000);
+    partnership.replication.copied = counts.shift() ?? 400;
+    return false;
+  };
+  Object.defineProperty(partnership, 'isStandbyReady', { get });
+  expect([await untilHandedOver(partnership, dispatcher, 2_500), counts]).toEqual([false, []]);
 });

@@ -23,18 +23,18 @@ export async function untilHandedOver(
   const ringingEndMs = host.nowMs() + limitMs;
   const tell = onceEach((text) => host.log('info', text));
   let endMs = ringingEndMs;
-  let mostCopied = 0;
+  let lastCopied = 0;
   let hasTried = false;
   do {
     await nextTurn(); // what waits to be sent has left
     if (isReplaced(partnership) && partnership.isStandbyReady) return true;
     const isReady = partnership.isActive() && partnership.isStandbyReady;
     const { copied, version } = partnership.replication;
-    if (partnership.isActive() && !hasTried && (isReady || copied > mostCopied)) {
+    if (partnership.isActive() && !hasTried && (isReady || copied > lastCopied)) {
       if (host.nowMs() > ringingEndMs && !isReady) tell('serves on, since the standby is still copying');
-      mostCopied = Math.max(mostCopied, copied);
       endMs = host.nowMs() + limitMs;
     }
+    lastCopied = copied; // after a stall, the copy begins again
     if (isReady && host.nowMs() < ringingEndMs && protocol.ringingOnConnections().length > 0)
       tell('serves on while calls ring on TCP or TLS connections');
     else if (isReady) {

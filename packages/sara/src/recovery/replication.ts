@@ -30,6 +30,8 @@ export class Replication {
   readonly #send: (message: PartnerMessage) => void;
   readonly #isActive: () => boolean;
   #listedAtMs = -Infinity;
+  /** Calls sent since the latest list began, with those that have changed, since the standby counts both. */
+  #sent = 0;
   /** The list that is coming. */
   #coming: number | undefined;
   /** Counts those that have begun to come. */
@@ -58,6 +60,7 @@ export class Replication {
 
   onCall(call: Call): void {
     if (!this.#isActive()) return;
+    this.#sent++;
     if (fitsVersion1(call)) this.#send({ type: 'call', call });
     else this.sendExtended({ type: 'call', call });
   }
@@ -75,15 +78,18 @@ export class Replication {
     this.isInStep = false;
     this.#coming = undefined;
     const list = (this.list = 1 + this.#host.randomUint32());
-    this.copied = 0;
+    this.copied = this.#sent = 0;
     if (this.version === undefined) return;
     const calls = liveFirst(this.#calls);
-    let sent = 0;
+    const hasRoom = (): boolean => this.#sent - this.copied < maxUnconfirmed;
+    let pausedAtMs = this.#host.nowMs();
     const sendSlice = (): void => {
       if (this.list !== list || !this.#isActive()) return;
-      if (!this.#isConfirming) this.copied = sent;
-      if (sent - this.copied < maxUnconfirmed) this.#listedAtMs = this.#host.nowMs();
-      for (let count = 0; count < sliceSize && sent - this.copied < maxUnconfirmed; count++) {
+      if (!this.#isConfirming) this.copied = this.#sent;
+      if (hasRoom()) this.#listedAtMs = this.#host.nowMs();
+      // A busy process has few turns. With one slice in each, its list would take many minutes.
+      const slices = Math.max(1, Math.floor((this.#host.nowMs() - pausedAtMs) / slicePauseMs));
+      for (let count = 0; count < slices * sliceSize && hasRoom(); count++) {
         const next = calls.next();
         if (next.done === true) {
           this.#send({ type: 'listed', list });
@@ -91,8 +97,8 @@ export class Replication {
         }
         if (next.value === undefined) continue;
         this.onCall(this.#withTimeLeft(next.value));
-        sent++;
       }
+      pausedAtMs = this.#host.nowMs();
       this.#host.setTimer(slicePauseMs, sendSlice);
     };
     this.#send({ type: 'list', list });
@@ -167,7 +173,11 @@ export class Replication {
 
   /** A call that the list lacks has ended meanwhile, or else the partner took over before it had heard of it. */
   #onListed(list: number): void {
-    if (this.#coming !== list) return;
+    if (this.#coming !== list) {
+      // Lists on two connections have crossed, so the one that seems to be coming may never end. The partner then sends another.
+      if (this.list === 0) this.list = -1;
+      return;
+    }
     const lists = this.#lists;
     const isLatest = (): boolean => this.#coming === list && this.#lists === lists;
     const offer = (call: Call): void => {
