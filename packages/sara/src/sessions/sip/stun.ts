@@ -1,4 +1,5 @@
 import { parseIpv4, parseIpv6 } from '@rserpool/wire';
+import { isPort } from '../address.ts';
 import type { Address } from '../address.ts';
 
 const headerBytes = 20;
@@ -9,10 +10,10 @@ const xorMappedAddress = 0x0020;
 /**
  * Answers a keep-alive over UDP (RFC 5626 section 8) with the address that it came from (RFC 5389 section 15.2). When that
  * changes, a phone knows that its NAT has forgotten it, and registers again.
- * @returns undefined for anything but a STUN Binding request
+ * @returns undefined for anything but a STUN Binding request, and for one from port 0, to which nothing can be sent
  */
 export function bindingResponse(data: Uint8Array, { host, port }: Address): Uint8Array | undefined {
-  if (data[0] !== 0 || data.length < headerBytes) return undefined;
+  if (data[0] !== 0 || data.length < headerBytes || !isPort(port)) return undefined;
   const request = Buffer.from(data.buffer, data.byteOffset, data.length);
   if (
     request.readUInt16BE(0) !== bindingRequest ||
