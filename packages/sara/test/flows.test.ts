@@ -136,6 +136,27 @@ test('a trunk that cannot be reached gives a 503 that does not send the server a
 });
 
 test.each([
+  ['a trunk whose Contact', 'Contact: <sip:trunk@198.51.100.7:5060>', 'BYE to 198.51.100.7:5060'],
+  ['a proxy whose Record-Route', 'Record-Route: <sip:198.51.100.7;lr>', 'BYE to 198.51.100.7:5060'],
+  ['a phone whose source port', 'Contact: <sip:anna@198.51.100.7:61000>', '430 to 10.0.0.1:5060'],
+  ['a phone with ob whose Contact', 'Contact: <sip:anna@198.51.100.7:5060;ob>', '430 to 10.0.0.1:5060'],
+  ['a registered phone whose Contact', 'Contact: <sip:anna@198.51.100.7:5060>', '430 to 10.0.0.1:5060'],
+])('after a takeover, a server hangs up on %s names its NAT', (who, header, line) => {
+  const active = new ConnectedScene();
+  const flow = active.connect(outside);
+  const send = (method: string): Sent => {
+    const text = request({ method, from: behindNat, callId: method }).replace(
+      'To: <sip:ben',
+      'To: <sip:anna',
+    );
+    return first(active.take(text.replace('Contact:', `${header}\nContact:`), flow));
+  };
+  if (who.includes('registered')) active.reply(send('REGISTER'), 200);
+  active.reply(send('INVITE'), 200);
+  expect(linesOf([active.successor().askBack('BYE', { callId: 'INVITE' })])).toEqual([line]);
+});
+
+test.each([
   ['INVITE', true, 'INVITE to 10.0.0.2:5060'],
   ['MESSAGE', false, 'MESSAGE to 10.0.0.2:5060'],
   ['MESSAGE', true, '503 to 10.0.1.7:5062'],
@@ -210,6 +231,7 @@ test.each([
   const scene = new Scene({}, { sendSip: (data, to) => void sent.push(data, to) });
   scene.dispatcher.onSip(bytes(`0001 0000 ${id}`), from);
   const length = bytes(attribute).length.toString(16).padStart(4, '0');
+  scene.dispatcher.onSip(bytes(`0001 0000 ${id}`), { host, port: 0 }); // a socket throws if it is to send there
   expect(sent).toEqual([bytes(`0101 ${length} ${id} ${attribute}`), from]);
   for (const other of [`0101 0000 ${id}`, `0001 0004 ${id}`, `0001 0000 0${id.slice(1)}`, '0001'])
     expect(bindingResponse(bytes(other), from)).toBeUndefined();

@@ -13,7 +13,7 @@ import { relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-med
 import { afterBye, isOfFirstRequest } from './call-state.ts';
 import { dialogFor, hopTo } from './dialog.ts';
 import { Failures } from './failures.ts';
-import { isSameFlow, wayTo, withoutListener } from './flows.ts';
+import { isSameFlow, wayTo } from './flows.ts';
 import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
 import type { Match, Sender } from './legs.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
@@ -22,7 +22,7 @@ import { registrationOf, withReturnTopic } from './registrations.ts';
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 import { SipProtocol } from './sip-protocol.ts';
-import { withSourceHeader } from './sources.ts';
+import { senderAddress, withSourceHeader } from './sources.ts';
 import { bindingResponse } from './stun.ts';
 import {
   attemptIn,
@@ -144,7 +144,7 @@ export class Dispatcher extends SipProtocol {
       ...received,
       headers: withSource(received.headers, source),
     });
-    const from = senderAddress(request);
+    const from = senderAddress(this.calls, request);
     if (from?.host !== source.host || from.transport !== source.transport) {
       this.refusals.drop('bad-via', source, request); // its answers would not find back
       return;
@@ -447,15 +447,6 @@ export class Dispatcher extends SipProtocol {
       ? message.body
       : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
   }
-}
-
-/** Where the responses and further requests for the sender of a request go. */
-function senderAddress(request: SipMessage): SipAddress | undefined {
-  const from = viaAddress(request);
-  // It has asked to be reached only over its flow (RFC 5626 sections 4.2 and 4.3).
-  const isOutbound =
-    from?.listeningPort !== undefined && /;(?:ob|reg-id)\b/i.test(headerOf(request, 'Contact'));
-  return isOutbound && valuesOf(request, 'Via').length === 1 ? withoutListener(from) : from;
 }
 
 /** Whether a first request has had its effect, so that a receiver who has forgotten it would ring, or deliver it, again. */

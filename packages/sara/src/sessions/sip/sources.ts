@@ -4,10 +4,30 @@ import type { Side } from '../call.ts';
 import type { CallTable } from '../call-table.ts';
 import { headerOf } from '../text-message.ts';
 import type { HeaderField } from '../text-message.ts';
+import { withoutListener } from './flows.ts';
 import { userTopic } from './registrations.ts';
-import { uriOf } from './sip-fields.ts';
+import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
-import { viaAddress } from './via.ts';
+import { sentBy, topVia, viaAddress } from './via.ts';
+
+/** Where the responses and further requests for the sender of a request go. */
+export function senderAddress(calls: CallTable, request: SipMessage): SipAddress | undefined {
+  const from = viaAddress(request);
+  if (from?.transport === undefined) return from;
+  const contact = headerOf(request, 'Contact');
+  // It has asked to be reached only over its flow (RFC 5626 sections 4.2 and 4.3).
+  if (/;(?:ob|reg-id)\b/i.test(contact) && valuesOf(request, 'Via').length === 1)
+    return withoutListener(from);
+  if (from.listeningPort !== undefined || request.method === 'REGISTER') return from;
+  // A trunk behind NAT may have its public address only in its Record-Route or Contact. It never registers, so it would miss its BYEs.
+  const uri = parseUri(uriOf(valuesOf(request, 'Record-Route')[0] ?? contact));
+  const named = sentBy(topVia(request));
+  if (uri?.host !== from.host || named?.transport !== from.transport) return from;
+  const { port } = uriAddress({ ...uri, transport: from.transport });
+  return port === named.port && !isOfRegisteredPhone(calls, request, from)
+    ? { ...from, listeningPort: port }
+    : from;
+}
 
 /** Whether a server has accepted a registration of the request's user from this very address and port. */
 export function isOfRegisteredPhone(calls: CallTable, request: SipMessage, from: SipAddress): boolean {
