@@ -100,15 +100,15 @@ export function sortedForm(value: EncodedValue): EncodedValue {
 }
 
 function sorted(value: unknown): unknown {
-  if (typeof value !== 'object') return value;
+  if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(sorted);
   if (value instanceof Set) return new Set(Array.from(value, sorted));
   if (value instanceof Map)
     return new Map(Array.from(value, ([key, member]) => [sorted(key), sorted(member)]));
   if (tagOf(value) !== 'Object') return value;
   const copy: Record<string, unknown> = {};
-  for (const name of Object.keys(value as object).sort()) {
-    const member = sorted(Reflect.get(value as object, name));
+  for (const name of Object.keys(value).sort()) {
+    const member = sorted(Reflect.get(value, name));
     if (name in copy) define(copy, name, member);
     else copy[name] = member;
   }

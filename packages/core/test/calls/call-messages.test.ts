@@ -87,7 +87,7 @@ test('the short heads of version 3 say the same as those in JSON, and version 2 
       expect(shortMessage(2, open, undefined, cookie)).toBeUndefined();
 
       const result = { type: 'result', id, state: 1, effect: flag, history, isText } as const;
-      const expected = { value: isText ? value : JSON.parse(value), encoded: value, cookie };
+      const expected = { value: isText ? value : (JSON.parse(value) as unknown), encoded: value, cookie };
       for (const message of [shortMessage(3, result, value, cookie), callMessage(result, value, cookie)]) {
         const { head: said, ...rest } = (message && readReply(message)) ?? {};
         expect(rest).toEqual(expected);

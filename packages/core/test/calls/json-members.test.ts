@@ -8,7 +8,7 @@ function membersOf(json: string): string[][] {
   return members;
 }
 
-const awkward = fc.string({ unit: fc.constantFrom(...'"\\{}[],:a\n\ud800€') });
+const awkward = fc.string({ unit: fc.constantFrom(...Array.from('"\\{}[],:a\n\ud800€')) });
 const objects = fc.dictionary(
   awkward,
   fc.oneof(fc.jsonValue(), awkward, fc.array(fc.dictionary(awkward, awkward))),

@@ -124,7 +124,10 @@ async function invite(
     isStarting: false,
     expected: [],
     whyNone: () => waiting.reason,
-    close: () => Promise.resolve(reception.close()),
+    close: () => {
+      reception.close();
+      return Promise.resolve();
+    },
   };
   return { command: [process.execPath, worker], variables: reception.variables };
 }
