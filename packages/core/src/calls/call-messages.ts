@@ -111,6 +111,8 @@ export interface Welcome {
   readonly keys: readonly string[];
   /** The service has a method 'save' that clients may not call. */
   readonly hidesSave?: boolean | undefined;
+  /** From version 3 on: the service has a method that must not run twice. */
+  readonly hasOnce?: boolean | undefined;
 }
 
 /** What a server says of a call. It counts when the caller holds the state with that number. */

@@ -13,7 +13,7 @@ import { bulkBytes } from '../../session/silence-watchdog.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import type { BusyValues } from '../../structures/busy-map.ts';
 import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';
-import { callVersion } from '../call-versions.ts';
+import { callVersion, versionWith } from '../call-versions.ts';
 import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallClientOptions } from './client-options.ts';
@@ -114,7 +114,7 @@ export class ServerLink implements AssociationHandler {
     this.element = element;
     this.#sole = sole;
     this.#association = options.connectElement(element.transport, this);
-    this.#association.setIdleCheck?.(() => this.#phase === 'ready' && this.#calls.size === 0);
+    this.#association.setIdleCheck?.(() => this.#isIdle);
     const handler = {
       onControlMessage: (message: AsapMessage) => this.#onControlMessage(message),
       onUndecodable: () => this.abort('misbehaved'), // it may have been a cookie
@@ -173,6 +173,15 @@ export class ServerLink implements AssociationHandler {
   /** A session needs a connection of its own to this server. */
   get needsSoleLink(): boolean {
     return this.version === 1 && this.#sole === undefined;
+  }
+
+  /**
+   * The next call may find out that the server was killed. Not so if it might be one that must not run twice, which would fail then.
+   * Older servers do not say whether they have any.
+   */
+  get #isIdle(): boolean {
+    const mayRepeat = this.version >= versionWith.checkpoints && this.welcome?.hasOnce !== true;
+    return this.isReady && this.#calls.size === 0 && mayRepeat;
   }
 
   /** If not, the sender is told when there is. */

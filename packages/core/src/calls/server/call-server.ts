@@ -94,7 +94,8 @@ export class CallServer implements ServedSessionHandler {
     const { service, sealing } = this.#options;
     const { methods = [], hidesSave } = service;
     const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
-    this.#link?.send({ type: 'welcome', version: this.#link.version, methods, keys, hidesSave });
+    const hasOnce = service.once.size > 0 || undefined;
+    this.#link?.send({ type: 'welcome', version: this.#link.version, methods, keys, hidesSave, hasOnce });
   }
 
   #take(link: ClientLink, request: Received<CallRequest> | undefined): void {
