@@ -280,11 +280,13 @@ export class Paths {
   /**
    * Tries another source address, because the failing address may be ours. But while another path works, this one keeps to its route. Otherwise it
    * could come back with the source of the other, whose link it would need from then on.
+   * @param parameters without them, the other paths are not considered
    */
-  changeSource(path: Path, parameters: ProtocolParameters): void {
+  changeSource(path: Path, parameters?: ProtocolParameters): void {
     const { routes } = this.#link;
     const sources = suitableSources(this.#link, path.address, this.#localAddresses);
-    const keepsToRoute = routes !== undefined && !path.isLocal && this.hasSubstitute(path, parameters);
+    const hasSubstitute = parameters !== undefined && this.hasSubstitute(path, parameters);
+    const keepsToRoute = routes !== undefined && !path.isLocal && hasSubstitute;
     const next = keepsToRoute
       ? sources.find((source) => source === routes.sourceTo(path.address))
       : sources[(sources.indexOf(path.localAddress) + 1) % sources.length];
