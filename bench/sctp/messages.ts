@@ -50,11 +50,7 @@ export async function measureMessages(isShort: boolean): Promise<void> {
 type Opener = () => Promise<PeerPair>;
 
 function openersFor(messageBytes: number): ReadonlyMap<string, Opener> {
-  const kinds = [
-    'sctp',
-    'tcp',
-    ...(messageBytes === 60_000 ? ['socket', 'sctp-portable', 'sctp-discovered-mtu'] : []),
-  ];
+  const kinds = ['sctp', 'tcp', ...(messageBytes === 60_000 ? ['socket', 'sctp-portable'] : [])];
   const openers = new Map<string, Opener>(kinds.map((kind) => [kind, () => nodePair(kind)]));
   if (typeof usrsctp === 'string') return openers;
   const { program } = usrsctp;

@@ -1,5 +1,5 @@
 // One end of the load in its own process, which obeys its parent.
-//   argument: the kind of peer: sctp, sctp-portable, sctp-discovered-mtu, sctp-all-networks, socket or tcp
+//   argument: the kind of peer: sctp, sctp-portable, sctp-all-networks, socket or tcp
 import { cpuMs } from '../measures.ts';
 import { SctpPeer } from './sctp-peer.ts';
 import { SocketPeer } from './socket-peer.ts';
@@ -10,7 +10,7 @@ import type { Order } from './orders.ts';
 
 const [kind = ''] = process.argv.slice(2);
 if (kind === 'sctp-portable') process.env['RSERPOOL_UDP_OFFLOAD'] = '0';
-const linkOptions = { 'sctp-discovered-mtu': {}, 'sctp-all-networks': { addresses: ['0.0.0.0'] } }[kind] ?? {
+const linkOptions = { 'sctp-all-networks': { addresses: ['0.0.0.0'] } }[kind] ?? {
   mtuBytes: 1_500,
 };
 const manyPeer = kind.startsWith('sctp') ? new SctpPeer(linkOptions) : undefined;
