@@ -13,8 +13,8 @@ export interface AssociationRegistry {
   pathRemoved(association: SctpAssociation, address: string): void;
   /** Whether another association already has the peer at this address. */
   isTaken(association: SctpAssociation, remote: PathAddress): boolean;
-  /** Gives it an unused tag in place of its present one. */
-  replaceTag(association: SctpAssociation, host: SctpHost): number;
+  /** Gives it an unused tag in place of its present one. Absent: it keeps its tag. */
+  replaceTag?(association: SctpAssociation, host: SctpHost): number;
   cameUp(association: SctpAssociation): void;
   ended(association: SctpAssociation): void;
 }
