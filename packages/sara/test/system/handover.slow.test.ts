@@ -63,9 +63,7 @@ async function startPool() {
 }
 
 /** A phone on a new connection. */
-async function dial(
-  port: number,
-): Promise<{
+async function dial(port: number): Promise<{
   socket: Socket;
   ask: (given: Partial<Request>, status: string) => Promise<void>;
   heard: () => string;
