@@ -81,7 +81,7 @@ export async function machinesFromSlurm(
   if (slurm === undefined) return undefined;
   const waiting = { reason: 'Slurm has not started a machine' };
   const start = 'command' in slurm ? slurm : await invite(slurm, user, waiting);
-  return startInSlurm({
+  const cancel = startInSlurm({
     ...slurm,
     ...start,
     tell,
@@ -99,6 +99,11 @@ export async function machinesFromSlurm(
       else run.fail(new RSerPoolError(ErrorCode.noElement, reason));
     },
   });
+  return () => {
+    // A worker that gets SIGTERM waits for its sessions, and this process cannot close them while scancel runs.
+    if (user instanceof PrivatePool) void user.source?.close();
+    cancel();
+  };
 }
 
 /** Opens the private pool for workers that call back. @returns how to start one */
