@@ -119,7 +119,9 @@ export interface RegistrarEngineOptions {
   readonly peers: readonly Place[];
   /** Default: all of RFC 5356 and RSPLIB. */
   readonly policies?: PolicyRegistry;
+  /** How fast the registrar notices failures, among other times. Default: see each timer. */
   readonly timers?: Partial<RegistrarTimers>;
+  /** How many pools, servers, connections and requests the registrar accepts. Default: see each limit. */
   readonly limits?: Partial<RegistrarLimits>;
   /** The host hears the ENRP server channel: wait for a mentor there. Default false. */
   readonly multicast?: boolean;

@@ -1,0 +1,85 @@
+// Reads the members of the library's exported types, with their comments, from the source.
+import { fileURLToPath } from 'node:url';
+import ts from 'typescript';
+
+export interface Member {
+  readonly name: string;
+  /** Types that inherit a member share its declaration. */
+  readonly declaration: ts.Declaration;
+  /** Of a method: its parameters and result. */
+  readonly type: string;
+  readonly isRequired: boolean;
+  readonly comment: string;
+}
+
+const longestSpeltType = 120;
+const entry = fileURLToPath(new URL('../../packages/rserpool/src/index.ts', import.meta.url));
+const program = ts.createProgram([entry], {
+  module: ts.ModuleKind.NodeNext,
+  customConditions: ['@rserpool/source'],
+  types: ['node'],
+  strict: true,
+});
+const checker = program.getTypeChecker();
+const source = program.getSourceFile(entry);
+const library = source && checker.getSymbolAtLocation(source);
+
+/** The public members, in the order of the source. */
+export function membersOf(typeName: string): Member[] {
+  const exported = library && checker.tryGetMemberInModuleExports(typeName, library);
+  if (exported === undefined) throw new Error(`the library exports no type ${typeName}`);
+  return checker
+    .getDeclaredTypeOfSymbol(exported)
+    .getProperties()
+    .flatMap((symbol) => {
+      const declaration = symbol.declarations?.[0];
+      if (declaration === undefined || !isPublic(symbol, declaration)) return [];
+      return {
+        name: symbol.name,
+        declaration,
+        type: typeOf(symbol, declaration),
+        isRequired: (symbol.flags & ts.SymbolFlags.Optional) === 0,
+        comment: commentOf(symbol),
+      };
+    });
+}
+
+function isPublic(symbol: ts.Symbol, declaration: ts.Declaration): boolean {
+  const isInternal = symbol.getJsDocTags().some(({ name }) => name === 'internal');
+  const isOfNode = /[\\/]node_modules[\\/](@types|typescript)[\\/]/.test(
+    declaration.getSourceFile().fileName,
+  );
+  return /^[a-z]/.test(symbol.name) && !isInternal && !isOfNode;
+}
+
+function typeOf(symbol: ts.Symbol, declaration: ts.Declaration): string {
+  const type = checker.getNonNullableType(checker.getTypeOfSymbol(symbol));
+  const written = ts.isPropertySignature(declaration) ? declaration.type?.getText() : undefined;
+  const name = written?.replace(/ \| undefined$/, '');
+  // A name such as `Log` says less than the function or the choices that it stands for.
+  const isAlias = /^\w+$/.test(name ?? '') && (type.isUnion() || type.getCallSignatures().length > 0);
+  const flags = ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseSingleQuotesForStringLiteralType;
+  const spelt = checker.typeToString(type, undefined, flags | ts.TypeFormatFlags.InTypeAlias);
+  const text =
+    isAlias && spelt.length <= longestSpeltType
+      ? spelt
+      : (name ?? checker.typeToString(checker.getTypeOfSymbol(symbol), undefined, flags));
+  return text
+    .replace(/<ArrayBufferLike>|<unknown, object>|, undefined, any(?=>)/g, '')
+    .replaceAll('readonly ', '')
+    .replace(/^\((\(.*)\)$/, '$1')
+    .replace(/\s+/g, ' ');
+}
+
+function commentOf(symbol: ts.Symbol): string {
+  const tags = symbol.getJsDocTags().map(({ name, text }) => {
+    const [first = '', ...rest] = ts.displayPartsToString(text).split(' ');
+    if (name === 'param') return `\`${first}\`: ${rest.join(' ')}`;
+    return name === 'deprecated' ? `Deprecated. ${[first, ...rest].join(' ')}` : '';
+  });
+  return [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...tags]
+    .join(' ')
+    .replace(/\{@link (\S+?) ?\}/g, '`$1`')
+    .replace(/\s+/g, ' ')
+    .trim();
+}
