@@ -41,6 +41,12 @@ describe('--help', () => {
       expect(stdout).toContain(`${String(exitCode).padEnd(4)} ${meaning}`);
   });
 
+  test('gives each command a group, and one line of at most 80 columns', async () => {
+    const { stdout } = await runHere(['--help']);
+    expect(stdout).not.toContain('Commands:'); // commander's heading for those without a group
+    expect(stdout.split('\n').filter((line) => line.length > 80 || line.startsWith('   '))).toEqual([]);
+  });
+
   test.each(commands)('%s: options and examples', async (command) => {
     const { code, stdout, stderr } = await runHere([command, '--help']);
     expect(code).toBe(ExitCode.ok);

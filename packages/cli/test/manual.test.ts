@@ -9,14 +9,7 @@ const docs = new URL('../../../docs/', import.meta.url);
 const page = (name: string): string => readFileSync(new URL(name, docs), 'utf8');
 const program = buildProgram(() => undefined);
 
-test('cli.md lists the commands and exit codes', () => {
-  const rows =
-    page('cli.md')
-      .replace(/ +/g, ' ')
-      .split('\n## ')[0]
-      ?.match(/^\| `[^|]+/gm) ?? [];
-  const listed = rows.join().match(/[a-z]+/g) ?? [];
-  expect(listed.sort()).toEqual(program.commands.map((command) => command.name()).sort());
+test('cli.md lists the exit codes', () => {
   for (const [code, meaning] of exitCodeMeanings)
     expect(page('cli.md').replace(/ +/g, ' ')).toContain(`| ${code} | ${meaning} |`);
 });

@@ -8,7 +8,7 @@ import { associationOptions, associationSettings } from '../settings/shared-sett
 /** `rserpool dump`: shows what a running registrar knows. */
 export const dumpCommand = defineCommand({
   name: 'dump',
-  summary: 'show the pools, elements and peers that a registrar knows',
+  summary: 'show the pools, servers and peers that a registrar knows',
   arguments: [
     {
       name: '[address]',
@@ -25,7 +25,7 @@ export const dumpCommand = defineCommand({
     ['dump', 'ask the registrar on this machine'],
     ['dump tcp://10.1.1.1', 'ask over TCP'],
     ['dump 10.1.1.1 --credential keys/operator', 'ask a secured registrar'],
-    ["dump 10.1.1.1:9901 --json | jq '.pools[].elements | length'", 'count the elements of each pool'],
+    ["dump 10.1.1.1:9901 --json | jq '.pools[].elements | length'", 'count the servers of each pool'],
     [`dump --json | jq '.servers[] | select(.state != "serving")'`, 'list the servers that get no work'],
   ],
   notes: [

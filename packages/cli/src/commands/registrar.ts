@@ -45,7 +45,7 @@ const firstStepsAfterMs = 3_000;
 const settings = {
   asap: texts(
     '<address>',
-    'address for pool elements and users (default: 127.0.0.1:3863; with --announce 0.0.0.0; with TLS port 3864)',
+    'address for servers and clients (default: 127.0.0.1:3863; with --announce 0.0.0.0; with TLS port 3864)',
   ),
   enrp: texts(
     '<address>',
@@ -93,7 +93,7 @@ const settings = {
     ),
     resolutionItems: integer(
       '<n>',
-      'elements returned when the client does not ask for a number (default: all)',
+      'servers returned when the client does not ask for a number (default: all)',
       {
         min: 1,
       },
@@ -103,7 +103,7 @@ const settings = {
       usualMs: 10,
     }),
     policyModule: texts('<file>', 'JavaScript module with a custom selection policy'),
-    takeoverSuggestions: flag('suggest and accept takeovers of single elements'),
+    takeoverSuggestions: flag('suggest and accept takeovers of single servers'),
   }),
 };
 

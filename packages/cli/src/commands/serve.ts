@@ -81,7 +81,7 @@ const settings = {
   }),
   ...statusReportSettings,
   ...inGroup('Advanced', {
-    id: identifier('identifier of the pool element (default: random)'),
+    id: identifier('identifier of the server (default: random)'),
     life: duration('<ms>', 'registration life', { minMs: 1000 }),
     idleTimeout: duration('<ms>', 'disconnect clients that are silent for this long (default: never)', {
       minMs: 1,

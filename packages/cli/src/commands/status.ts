@@ -8,10 +8,10 @@ import { duration, flag, parsed, withDefault } from '../settings/setting.ts';
 
 const defaultAddress = { host: '0.0.0.0', port: componentStatusPort };
 
-/** `rserpool status`: shows the status reports of registrars, elements and users. */
+/** `rserpool status`: shows the status reports of registrars, servers and clients. */
 export const statusCommand = defineCommand({
   name: 'status',
-  summary: 'collect status reports of registrars, elements and users, and show them in a table',
+  summary: 'collect status reports of registrars, servers and clients, and show them in a table',
   arguments: [],
   settings: {
     listen: withDefault(

@@ -7,7 +7,7 @@ import { duration, flag, inGroup, integer, type SettingValues, text } from './se
 export const cookieSettings = inGroup('State cookies', {
   cookieKeys: text(
     '<file>',
-    'sign state cookies with these keys. All elements of a pool need the same file: ' +
+    'sign state cookies with these keys. All servers of a pool need the same file: ' +
       'each line is name:hex, with a name from 0 to 255 and at least 32 bytes',
   ),
   cookieSealingKey: integer(
@@ -18,7 +18,7 @@ export const cookieSettings = inGroup('State cookies', {
       max: 255,
     },
   ),
-  cookieEncrypt: flag('also encrypt state cookies, so that users cannot read them'),
+  cookieEncrypt: flag('also encrypt state cookies, so that clients cannot read them'),
   cookieMaxAge: duration('<seconds>', 'refuse older cookies (default: accept any age)', { minMs: 0 }),
 });
 
