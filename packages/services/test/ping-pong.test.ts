@@ -172,6 +172,23 @@ test('a drained element hands its sessions over', async () => {
   expect(await running).toMatchObject({ ...intact, failovers: [{ toElementId: 2, reason: 'closed' }] });
 });
 
+test('pings that a congested element never got are answered once by the next one', async () => {
+  const registrar = await startRegistrar();
+  const options = { ...clientOf(registrar), pool: pingPongPool, elementId: 1 };
+  const deaf = await startElement({ ...options, serve: () => new Promise(() => undefined) });
+  const patience = { silenceTimeoutMs: 60_000, lastAnswerTimeoutMs: 60_000 };
+  const client = newClient(newUser(registrar), { ...patience, dataBytes: 60_000 });
+  const running = client.run();
+  await until(() => client.summary.sent >= 80);
+  await serve(registrar, 2);
+  await Promise.all([once(client, 'failover'), deaf.abort()]);
+  // The answer to a later ping comes behind any duplicate.
+  const { sent } = client.summary;
+  await until(() => client.summary.sent > sent);
+  client.stop();
+  expect(await running).toMatchObject({ ...intact, failovers: [{ toElementId: 2 }] });
+});
+
 test('invalid pings are ignored, and the session continues', async () => {
   const registrar = await startRegistrar();
   await serve(registrar, 1);

@@ -48,7 +48,9 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
   readonly #stopping = new AbortController();
   #elementId = 0;
   #isOpen = false;
-  #connected = false;
+  /** Pings that the current element has yet to be sent, oldest first. */
+  #unsent: bigint[] = [];
+  #isTransmitting = false;
   #onAnswered: () => void = () => undefined;
 
   constructor(options: PingPongClientOptions) {
@@ -98,14 +100,9 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
   }
 
   #follow(session: Session): void {
-    this.#connected = session.state.element !== undefined;
     this.#elementId = session.state.element?.elementId ?? 0;
-    session.on('disconnect', ({ from, reason }) => {
-      this.#connected = false;
-      this.emit('disconnect', from.elementId, reason);
-    });
+    session.on('disconnect', ({ from, reason }) => this.emit('disconnect', from.elementId, reason));
     session.on('failover', ({ from, to, reason, tookMs }) => {
-      this.#connected = true;
       this.#elementId = to.elementId;
       const failover = {
         fromElementId: from.elementId,
@@ -114,7 +111,8 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
         durationMs: tookMs,
       };
       this.#ledger.failover(failover);
-      for (const messageNumber of this.#ledger.resend()) this.#transmit(session, messageNumber);
+      this.#unsent = [...this.#ledger.resend()];
+      void this.#transmit(session);
       this.emit('failover', failover);
     });
     this.emit('open', this.#elementId);
@@ -131,9 +129,8 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
         resolve();
       };
       const next = (): void => {
-        const messageNumber = this.#ledger.send(performance.now());
-        // Without an element, the ping waits in the ledger, and the failover sends it to the next one.
-        if (this.#connected) this.#transmit(session, messageNumber);
+        this.#unsent.push(this.#ledger.send(performance.now()));
+        void this.#transmit(session);
         if (this.#ledger.sentCount >= count) end();
       };
       signal.addEventListener('abort', end, { once: true });
@@ -143,11 +140,22 @@ export class PingPongClient extends EventEmitter<PingPongClientEvents> {
     });
   }
 
-  #transmit(session: Session, messageNumber: bigint): void {
-    const ping = encodePingPong({ type: 'ping', messageNumber, data: this.#data });
-    // Sending fails only if the session has ended, which `#receive` reports.
-    session.send(ping, { payloadProtocolId: pingPongPpid }).catch(() => undefined);
-    session.awaitReply(true);
+  /**
+   * Sends only while an element has room. The session would queue any other ping for the next element, which would get it twice, because a
+   * failover sends all unanswered pings again.
+   */
+  async #transmit(session: Session): Promise<void> {
+    if (this.#isTransmitting) return;
+    this.#isTransmitting = true;
+    while (session.state.element !== undefined) {
+      const messageNumber = this.#unsent.shift();
+      if (messageNumber === undefined) break;
+      const ping = encodePingPong({ type: 'ping', messageNumber, data: this.#data });
+      session.awaitReply(true);
+      // Sending fails only if the session has ended, which `#receive` reports.
+      await session.send(ping, { payloadProtocolId: pingPongPpid }).catch(() => undefined);
+    }
+    this.#isTransmitting = false;
   }
 
   /** Resolves at the end of the session, with the error if there was one. */
