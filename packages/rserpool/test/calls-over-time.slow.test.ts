@@ -59,6 +59,17 @@ test('rebalancing moves other sessions, and leaves one with a stream alone', asy
   expect(items).toEqual([0, 'busy']);
 });
 
+test('after large texts over TCP, an idle process keeps no large buffers', async () => {
+  const { newClient } = await servedPool({ echo: (text: string) => text }, { transport: 'tcp' });
+  const pool = newClient({ transport: 'tcp' });
+  setFlagsFromString('--expose-gc');
+  const bufferBytes = (): number => (runInNewContext('gc()'), process.memoryUsage().arrayBuffers);
+  await pool.echo('');
+  const before = bufferBytes();
+  for (const length of [100_000, 400_000, 1_000_000, 1]) await pool.echo('x'.repeat(length));
+  await expect.poll(() => bufferBytes() - before, { timeout: 20_000, interval: 200 }).toBeLessThan(500_000);
+});
+
 test('a server that has drained is freed', async () => {
   const { pool, addServer, replace } = await servedPool(Counter);
   const server = await addServer().then((element) => new WeakRef(element));

@@ -9,7 +9,9 @@ declare class TextEncoder {
 const encoder = new TextEncoder();
 /** Room for a text that fills a message: a character has three bytes at most. Memory is taken only as far as it is written. */
 const maxScratchBytes = 3 * 1_048_576;
-let scratch = new Uint8Array(0);
+const smallScratch = new Uint8Array(32_768);
+/** A full collection frees it, so that one large text does not cost an idle process megabytes. */
+let largeScratch: WeakRef<Uint8Array> | undefined;
 
 const slabBytes = 8_192;
 let slab = new ArrayBuffer(slabBytes);
@@ -30,7 +32,11 @@ export function allocate(lengthBytes: number): Uint8Array {
 export function borrowUtf8(text: string): Uint8Array {
   const mostBytes = 3 * text.length;
   if (mostBytes > maxScratchBytes) return textBytes(text);
-  if (mostBytes > scratch.length) scratch = new Uint8Array(Math.min(2 * mostBytes, maxScratchBytes));
+  let scratch = mostBytes <= smallScratch.length ? smallScratch : largeScratch?.deref();
+  if (scratch === undefined || mostBytes > scratch.length) {
+    scratch = new Uint8Array(Math.min(2 * mostBytes, maxScratchBytes));
+    largeScratch = new WeakRef(scratch);
+  }
   return scratch.subarray(0, encoder.encodeInto(text, scratch).written);
 }
 

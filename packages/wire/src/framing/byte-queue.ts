@@ -4,9 +4,9 @@ const leastBufferBytes = 64;
 const mostSpareBytes = 2 * 1024 * 1024;
 /**
  * At most one unused buffer of each size, for all queues. New memory for each large frame would cost more than all else
- * in a call, since V8 answers it with full collections.
+ * in a call, since V8 answers it with full collections. Such a collection frees them, so that an idle process keeps none.
  */
-const spares = new Map<number, Uint8Array | undefined>();
+const spares = new Map<number, WeakRef<Uint8Array> | undefined>();
 
 /**
  * Bytes that arrive in arbitrary chunks and are read in pieces. A chunk that finds the queue empty is read in place.
@@ -53,7 +53,7 @@ export class ByteQueue {
 
   #move(neededBytes: number): void {
     const sizeBytes = bufferBytesFor(neededBytes);
-    const spare = spares.get(sizeBytes);
+    const spare = spares.get(sizeBytes)?.deref();
     if (spare !== undefined) spares.set(sizeBytes, undefined);
     const buffer = spare ?? new Uint8Array(sizeBytes);
     buffer.set(this.bytes.subarray(this.start, this.start + this.length));
@@ -61,7 +61,8 @@ export class ByteQueue {
   }
 
   #replace(buffer: Uint8Array): void {
-    if (this.#isGathering && this.bytes.length <= mostSpareBytes) spares.set(this.bytes.length, this.bytes);
+    if (this.#isGathering && this.bytes.length <= mostSpareBytes)
+      spares.set(this.bytes.length, new WeakRef(this.bytes));
     this.bytes = buffer;
     this.start = 0;
     this.#isGathering = buffer !== nothing;
