@@ -238,15 +238,45 @@ test('the command finds its parts', () => {
   expect(run('npx', ['--no-install', 'rserpool', '--version']).output).toMatch(/^rserpool 0\.3\.0 /);
   expect(run('npx', ['rserpool', 'wireshark', '--folder', 'shark']).code).toBe(0);
   expect(readdirSync(join(project, 'shark/plugins'))).toEqual(['rserpool.lua']);
-  expect(run('npx', ['rserpool', 'sim', 'list'])).toMatchObject({
-    code: 1,
-    output: expect.stringContaining('npm install piscina@5') as unknown,
-  });
+});
+
+test('simulations need no other package, in threads and in a pool; only their plots need vega', async () => {
+  onTestFinished(endAll);
+  const program = join(project, 'node_modules/rserpool/bin/rserpool.js');
+  const sim = (line: string) => run(process.execPath, [program, 'sim', ...line.split(' ')]);
+  const study = 'run --vary users=10,20 --set measuredMs=60000 --repetitions 1 --workers 2 --output';
+  const filesOf = (folder: string) => readdirSync(join(project, folder)).sort();
+  const rowsOf = (folder: string) =>
+    readFileSync(join(project, folder, 'study.tsv'), 'utf8').match(/^least-used.*/gm);
+  expect(sim('list')).toMatchObject({ code: 0, output: expect.stringContaining('planetlab') as unknown });
+
+  const plain = sim(`${study} threads`);
+  expect(plain.code, plain.output).toBe(0);
+  expect(plain.output.match(/npm install.*/g)).toEqual(['npm install vega@5 vega-lite@5']);
+  expect(filesOf('threads')).toEqual(['runs.jsonl', 'study.tsv']);
+  expect(rowsOf('threads')).toHaveLength(2);
+
+  const start = (line: string) => new CliProcess([...line.split(' '), '--json'], { program }).event('ready');
+  const { asap } = await start('registrar --asap 127.0.0.1:0 --enrp 127.0.0.1:0');
+  await start(`serve scripting --registrar ${String(asap)}`);
+  const inPool = sim(`${study} pool --pool ScriptingPool --registrar ${String(asap)}`);
+  expect(inPool.code, inPool.output).toBe(0);
+  expect(rowsOf('pool')).toEqual(rowsOf('threads'));
+
+  const links = ['vega', 'vega-lite'].map((name) => join('node_modules', name));
+  for (const link of links) symlinkSync(join(root, link), join(project, link), 'junction');
+  const drawn = sim(`${study} threads`);
+  for (const link of links) rmSync(join(project, link));
+  expect(drawn.output).toContain('newly made: 0');
+  expect(drawn.output).not.toContain('npm install');
+  expect(filesOf('threads')).toEqual(['runs.jsonl', 'study.svg', 'study.tsv']);
+
+  // A plot of other numbers must not stand beside the table.
+  expect(sim(`${study} threads --set lanDelayMs=1`).code).toBe(0);
+  expect(filesOf('threads')).toEqual(['runs.jsonl', 'study.svg.old', 'study.tsv']);
 });
 
 test('a custom policy is compared with least used, and the same file then selects in a real pool', async () => {
-  for (const name of ['piscina', 'vega', 'vega-lite'])
-    symlinkSync(join(root, 'node_modules', name), join(project, 'node_modules', name), 'junction');
   const policy = join(project, 'mine.mjs');
   cpSync(join(root, 'examples/03-own-policy/shortest-delay.mjs'), policy);
   const vary =

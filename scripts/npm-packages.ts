@@ -31,7 +31,7 @@ if (home === undefined) console.log('git has no remote "origin": the packages wi
 if (newFolder === undefined) rmSync(output, { recursive: true, force: true });
 await writePackage('sctp');
 await writePackage('opentelemetry');
-const optionalPeers = ['koffi', 'piscina', 'vega', 'vega-lite'];
+const optionalPeers = ['koffi', 'vega', 'vega-lite'];
 const rserpool = join(output, 'rserpool');
 await writePackage('rserpool', {
   manifest: {

@@ -25,7 +25,7 @@ const { metafile } = await build({
   },
   outdir,
   conditions: ['@rserpool/source'],
-  external: ['koffi', 'piscina', 'vega', 'vega-lite'], // few people need these, and simulations need three of them
+  external: ['koffi', 'vega', 'vega-lite'], // few people need these: for system calls, and for the plots of simulations
   bundle: true,
   banner: {
     js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",

@@ -1,5 +1,3 @@
-import { View, parse } from 'vega';
-import { compile } from 'vega-lite';
 import type { TopLevelSpec } from 'vega-lite';
 import type { Experiment, Panel, Parameter } from './experiment.ts';
 import { doubtOf } from './experiment-result.ts';
@@ -67,9 +65,31 @@ export function drawFigure({ experiment, points }: ExperimentResult): Promise<st
   });
 }
 
-/** @param spec of vega-lite */
+/** What to tell somebody who lacks the packages that draw. */
+export const plotsNeed = 'plots need two more packages: npm install vega@5 vega-lite@5';
+
+/** Whether {@link drawSvg} has failed for want of its packages. */
+export function isMissingPackage(error: unknown): boolean {
+  return error instanceof Error && 'code' in error && error.code === 'ERR_MODULE_NOT_FOUND';
+}
+
+/** They are large, and nothing else needs them, so the npm package comes without them. */
+async function loadVega() {
+  try {
+    return { vega: await import('vega'), vegaLite: await import('vega-lite') };
+  } catch (cause) {
+    if (!isMissingPackage(cause)) throw cause;
+    throw Object.assign(new Error(plotsNeed, { cause }), { code: 'ERR_MODULE_NOT_FOUND' });
+  }
+}
+
+/**
+ * @param spec of vega-lite
+ * @throws an error with the code `ERR_MODULE_NOT_FOUND` unless vega and vega-lite are installed
+ */
 export async function drawSvg(spec: TopLevelSpec): Promise<string> {
-  const view = new View(parse(compile(spec).spec), { renderer: 'none' });
+  const { vega, vegaLite } = await loadVega();
+  const view = new vega.View(vega.parse(vegaLite.compile(spec).spec), { renderer: 'none' });
   try {
     const svg = await view.toSVG();
     // Fewer digits of coordinates make it half as long.

@@ -10,6 +10,7 @@ import { commentsOf } from './table.ts';
 /** A figure for {@link reportPage}. */
 export interface ReportedFigure {
   readonly result: ExperimentResult;
+  /** Empty if there is no plot: the page then shows the numbers unfolded. */
   readonly svg: string;
   /** As `writeTable` has written it. */
   readonly table: string;
@@ -64,7 +65,7 @@ ${changes.length === 0 ? '' : `<p><b>Changed here: ${escape(changes.join(', '))}
 ${svg}
 ${items.length === 0 ? '' : '<p>The paper says:</p>'}
 <ul>${items.join('\n')}</ul>
-<details><summary>Numbers</summary>${experiment.panels.map((panel) => numbersOf(result, panel)).join('')}</details>
+<details${svg === '' ? ' open' : ''}><summary>Numbers</summary>${experiment.panels.map((panel) => numbersOf(result, panel)).join('')}</details>
 <pre>${escape(commentsOf(table).join('\n'))}</pre>
 </section>`;
 }

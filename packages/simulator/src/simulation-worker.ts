@@ -2,7 +2,7 @@
 import { Console } from 'node:console';
 import { hostname } from 'node:os';
 import { text } from 'node:stream/consumers';
-import { isMainThread } from 'node:worker_threads';
+import { isMainThread, parentPort } from 'node:worker_threads';
 import { loadPolicyModule } from '@rserpool/services/calcapp';
 import { fromJson, toJson } from './campaign/task.ts';
 import type { Outcome, Task } from './campaign/task.ts';
@@ -12,12 +12,23 @@ import { simulate } from './simulation.ts';
 // What a custom policy prints must not get among the results.
 globalThis.console = new Console(process.stderr);
 
-export default async function run({ scenario, seed }: Task): Promise<Outcome> {
+async function run({ scenario, seed }: Task): Promise<Outcome> {
   const loaded = isPolicyFile(scenario.policy) ? { policy: await loadPolicyModule(scenario.policy) } : {};
   const startMs = performance.now();
   const results = simulate({ ...scenario, ...loaded }, seed);
   return { results, host: hostname(), tookMs: Math.round(performance.now() - startMs) };
 }
+
+parentPort?.on('message', (task: Task) => {
+  run(task).then(
+    (outcome) => parentPort?.postMessage(outcome),
+    // Thrown outside a promise, it reaches the main thread whatever `--unhandled-rejections` says.
+    (error: unknown) =>
+      setImmediate(() => {
+        throw error;
+      }),
+  );
+});
 
 if (isMainThread && process.argv[2] === '--batch') {
   const outcomes: Outcome[] = [];

@@ -1,4 +1,3 @@
-import { CommandError, ExitCode } from '../exit-code.ts';
 import { type CommandMaker, defineCommand } from '../program/define-command.ts';
 import { simSettings } from '../sim/sim-settings.ts';
 
@@ -31,7 +30,7 @@ const command = defineCommand({
     'The exit code is 1 if a run completes no request, and for "sim check" if a statement is false without an explanation that fits.',
   ],
   async run(context, values, operands) {
-    const { runAction } = await loadActions();
+    const { runAction } = await import('../sim/sim-actions.ts'); // no other command waits for the simulator to load
     return runAction(context, values, operands);
   },
 });
@@ -45,15 +44,3 @@ export const simCommand: CommandMaker = (finish) => {
   for (const make of subcommands) sim.addCommand(make(finish));
   return sim;
 };
-
-/** Drawing needs large packages. They would slow down the start of every other command, and the npm package comes without them. */
-async function loadActions(): Promise<typeof import('../sim/sim-actions.ts')> {
-  try {
-    return await import('../sim/sim-actions.ts');
-  } catch (cause) {
-    const text = 'sim: simulations need a few more packages: npm install piscina@5 vega@5 vega-lite@5';
-    if (cause instanceof Error && 'code' in cause && cause.code === 'ERR_MODULE_NOT_FOUND')
-      throw new CommandError(ExitCode.failure, text, { cause });
-    throw cause;
-  }
-}

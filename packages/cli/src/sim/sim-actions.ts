@@ -18,6 +18,7 @@ import {
   changesComment,
   chosenExperiments,
   earlierFigure,
+  plotsNeed,
   type TabledResult,
   writeFigure,
 } from '@rserpool/simulator/figures';
@@ -69,6 +70,7 @@ export async function runAction(
     if (figure !== undefined) figures.push(figure);
     printResult(tabled.result, figure?.files ?? [], { output, json, warn });
   }
+  if (figures.some(({ svg }) => svg === '')) warn(`the numbers are written, but ${plotsNeed}`);
   if (action === 'report') {
     await writeFile(join(folder, 'report.html'), reportPage(figures));
     if (!json) output.line(join(folder, 'report.html'));

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isMissingPackage } from '../drawing.ts';
 import {
   type Changes,
   changeExperiment,
@@ -51,13 +52,12 @@ export async function earlierFigure(
   }
 }
 
-/** Writes picture and table. A table whose runs are in no store is kept as NAME.tsv.old. */
+/** Writes the table, and the plot if vega is installed: else `svg` is empty. A table whose runs are in no store is kept as NAME.tsv.old. */
 export async function writeFigure(
   { result, table }: TabledResult,
   folder: string,
 ): Promise<ReportedFigure & { readonly files: string[] }> {
   const path = join(folder, result.experiment.name);
-  const svg = await drawFigure(result);
   await mkdir(folder, { recursive: true });
   const before = existsSync(`${path}.tsv`) ? await readFile(`${path}.tsv`, 'utf8') : undefined;
   if (before !== table) {
@@ -65,6 +65,32 @@ export async function writeFigure(
     await writeFile(`${path}.tsv.new`, table);
     await rename(`${path}.tsv.new`, `${path}.tsv`); // a kill must not leave half a table
   }
-  await writeFile(`${path}.svg`, svg);
-  return { result, svg, table, files: [`${path}.svg`, `${path}.tsv`] };
+  const svg = await writePlot(`${path}.svg`, () => drawFigure(result), before === table);
+  return {
+    result,
+    svg: svg ?? '',
+    table,
+    files: [...(svg === undefined ? [] : [`${path}.svg`]), `${path}.tsv`],
+  };
+}
+
+/**
+ * Without vega, an earlier plot becomes NAME.svg.old, since it would show other numbers than the table beside it.
+ * @param isUnchanged the table is as it was, so that an earlier plot stays
+ * @returns the SVG, or undefined if vega is not installed
+ */
+async function writePlot(
+  path: string,
+  draw: () => Promise<string>,
+  isUnchanged = false,
+): Promise<string | undefined> {
+  try {
+    const svg = await draw();
+    await writeFile(path, svg);
+    return svg;
+  } catch (error) {
+    if (!isMissingPackage(error)) throw error;
+    if (!isUnchanged && existsSync(path)) await rename(path, `${path}.old`);
+    return undefined;
+  }
 }

@@ -1,3 +1,4 @@
 // What `rserpool sim` needs beyond the published `rserpool/simulator`.
 export { chosenExperiments } from './chosen-experiments.ts';
 export { changesComment, earlierFigure, type TabledResult, writeFigure } from './figure-files.ts';
+export { plotsNeed } from '../drawing.ts';
