@@ -1,11 +1,9 @@
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Subprocess } from '@rserpool/transport/subprocess';
+import { freePorts } from '../free-ports.ts';
 
 /** It has to be started by its whole path, which most accounts do not have in PATH. */
 const program = '/usr/sbin/sshd';
@@ -80,7 +78,8 @@ export class Sshd {
   static async start(options: SshdOptions = {}): Promise<Sshd> {
     if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true }); // its service would make it
     for (let attempt = 1; ; attempt++) {
-      const sshd = new Sshd(options, options.machine === undefined ? await freePort() : 22);
+      const [port = 22] = options.machine === undefined ? await freePorts(1) : [];
+      const sshd = new Sshd(options, port);
       try {
         await sshd.boot();
         return sshd;
@@ -140,12 +139,4 @@ export class Sshd {
     await this.crash();
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 5 });
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
 }
