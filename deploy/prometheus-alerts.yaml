@@ -1,4 +1,4 @@
-# Scrape your registrars as the job "rserpool", and your servers as another one. docs/production.md says what to do about each alert.
+# Scrape your registrars as the job "rserpool", and your servers as another one. docs/metrics.md says what to do about each alert.
 groups:
   - name: rserpool
     rules:

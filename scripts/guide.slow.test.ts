@@ -1,4 +1,4 @@
-// Does what docs/guide.md and the package's README show, in their order: saves the programs, runs the commands, compares the output.
+// Does what the guide, the page on security and the package's README show, in their order: saves the programs, runs the commands, compares the output.
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,6 +10,7 @@ import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
+const pages = ['packages/rserpool/README.md', 'docs/guide.md', 'docs/security.md'];
 /** Runs the commands that name no machine. */
 const workstation = '10.0.0.9';
 
@@ -41,8 +42,10 @@ describe.skipIf(lacks(whyNoNetworks()))('a reader who follows the instructions',
     rmSync(directory, { recursive: true });
   });
 
-  test.each(['packages/rserpool/README.md', 'docs/guide.md'])('%s', { timeout: 240_000 }, async (page) => {
+  test.each(pages)('%s', { timeout: 240_000 }, async (page) => {
     await endAll();
+    exported.clear();
+    rmSync(join(directory, 'keys'), { recursive: true, force: true });
     const text = readFileSync(join(root, page), 'utf8');
     let output = '';
     for (const { 1: language = '', 2: code = '', index } of text.matchAll(/```(\w+)\n([\s\S]*?)```/g)) {

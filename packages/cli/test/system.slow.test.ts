@@ -163,7 +163,7 @@ describe('a registrar, two elements and their users', () => {
     expect(metrics).toMatch(/^process_cpu_seconds_total/m);
   });
 
-  test('docs/metrics.md lists every metric', async () => {
+  test('docs/reference/metrics.md lists every metric', async () => {
     const listOf = (metrics: string): readonly string[] =>
       Array.from(
         metrics.matchAll(/^# HELP (rserpool_\w+) (.*)$/gm),
@@ -192,7 +192,7 @@ describe('a registrar, two elements and their users', () => {
     const ofServer = listOf(await (await fetch(`http://${server.probesAddress ?? ''}/metrics`)).text());
     await server.deregister();
     await own.stop();
-    const path = '../../../docs/metrics.md';
+    const path = '../../../docs/reference/metrics.md';
     const page = readFileSync(new URL(path, import.meta.url), 'utf8')
       .replace(/(- `rserpool_registrar_.*\n)+/, `${ofRegistrar.join('\n')}\n`)
       .replace(/(- `rserpool_server_\w+`:.*\n)+/, `${ofServer.join('\n')}\n`)

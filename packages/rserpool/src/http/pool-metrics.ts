@@ -59,7 +59,7 @@ export function addPoolMetrics(registry: MetricRegistry, { engine }: Pick<Regist
   registry.add(
     'counter',
     'pool_resolutions_total',
-    'Handle resolutions and dynamic updates of a pool',
+    'Resolutions of a pool, and changes sent to its subscribers',
     ofPools((pool) => [[{}, pool?.selectionCount ?? 0]]),
   );
   registry.add(

@@ -42,7 +42,7 @@ function countCauses(registry: MetricRegistry, registrar: Registrar): void {
     return [...counts].map(([code, count]) => [{ cause: causeName(code) }, count]);
   });
   const removals = new Map(removalReasons.map((reason) => [reason, 0]));
-  registry.add('counter', 'removals_total', 'Elements that left the handlespace, by reason', () =>
+  registry.add('counter', 'removals_total', 'Servers that left the handlespace, by reason', () =>
     [...removals].map(([reason, count]) => [{ reason }, count]),
   );
   registrar.on('event', (event) => {
@@ -54,28 +54,31 @@ type CounterName = Exclude<keyof RegistrarStatistics, 'rejections' | 'countRejec
 
 /** Every counter of a registrar as a metric: `rserpool_registrar_<name>_total`. */
 const counters: Readonly<Record<CounterName, readonly [name: string, help: string]>> = {
-  registrations: ['registrations', 'Registrations of new elements'],
-  reregistrations: ['reregistrations', 'Registrations of elements that were already registered'],
+  registrations: ['registrations', 'Registrations of new servers'],
+  reregistrations: ['reregistrations', 'Registrations of servers that were already registered'],
   deregistrations: ['deregistrations', 'Deregistrations'],
-  resolutions: ['resolutions', 'Handle resolutions'],
-  dynamicUpdates: ['dynamic_updates', 'Handle resolution responses sent to subscribers after a pool changed'],
-  failureReports: ['failure_reports', 'Failure reports of pool users'],
+  resolutions: ['resolutions', 'Resolutions that clients have asked for'],
+  dynamicUpdates: ['dynamic_updates', 'Changes of pools that were sent to subscribed clients'],
+  failureReports: ['failure_reports', 'Reports of clients that a server has failed'],
   failureReportsIgnored: [
     'failure_reports_ignored',
-    'Failure reports above the rate limit or about unknown elements',
+    'Failure reports above the rate limit or about unknown servers',
   ],
-  keepAlivesSent: ['keep_alives_sent', 'Keep-alives sent to elements'],
-  keepAlivesAcknowledged: ['keep_alives_acknowledged', 'Keep-alives that elements acknowledged'],
+  keepAlivesSent: ['keep_alives_sent', 'Keep-alives sent to servers'],
+  keepAlivesAcknowledged: ['keep_alives_acknowledged', 'Keep-alives that servers acknowledged'],
   keepAlivesUnexpected: ['keep_alives_unexpected', 'Acknowledgements without a keep-alive'],
-  elementsRemoved: ['elements_removed', 'Elements that left the handlespace'],
-  updatesSent: ['updates_sent', 'Handle updates sent to peers'],
-  updatesReceived: ['updates_received', 'Handle updates received from peers'],
-  updatesIgnored: ['updates_ignored', 'Handle updates about elements that their sender does not own'],
-  elementsRefused: ['elements_refused', 'Elements of peers that a limit or check refused'],
-  synchronisations: ['synchronisations', 'Reloads of the elements of a peer'],
+  elementsRemoved: ['elements_removed', 'Servers that left the handlespace'],
+  updatesSent: ['updates_sent', 'Changes of servers that were sent to peers'],
+  updatesReceived: ['updates_received', 'Changes of servers that were received from peers'],
+  updatesIgnored: [
+    'updates_ignored',
+    'Changes ignored because their sender is not the home registrar of the server',
+  ],
+  elementsRefused: ['elements_refused', 'Servers of peers that a limit or check refused'],
+  synchronisations: ['synchronisations', 'Reloads of the servers of a peer'],
   takeoversStarted: ['takeovers_started', 'Takeovers of dead peers started by this registrar'],
   takeovers: ['takeovers', 'Takeovers of dead peers completed by this registrar'],
-  elementsTakenOver: ['elements_taken_over', 'Elements taken over from dead peers'],
+  elementsTakenOver: ['elements_taken_over', 'Servers taken over from dead peers'],
   peersUp: ['peers_up', 'Peers that came up'],
   peersDown: ['peers_down', 'Peers that went down'],
   unexpectedMessages: ['unexpected_messages', 'Messages that a registrar does not expect'],
@@ -93,7 +96,7 @@ const gauges = {
     'When its certificate or that of its authority expires; +Inf without one',
   reload_failed: '1 while changed certificates, keys or access rules cannot be used',
   pools: 'Pools in the handlespace',
-  elements: 'Pool elements in the handlespace',
-  elements_owned: 'Pool elements that have this registrar as their home',
+  elements: 'Servers in the handlespace',
+  elements_owned: 'Servers that have this registrar as their home',
   peers: 'Other registrars that this one knows',
 } as const;
