@@ -19,7 +19,10 @@ export const dnsCommand = defineCommand({
         port: 8600,
       },
     ),
-    zone: withDefault(text('<domain>', 'the only domain that it answers for'), 'pool'),
+    zone: withDefault(
+      text('<domain>', 'the only domain that it answers for; other names get REFUSED'),
+      'pool',
+    ),
     ttl: withDefault(integer('<seconds>', 'how long answers may be cached', { min: 0, max: 86_400 }), 1),
     largeUdpTo: texts(
       '<network>',
@@ -33,7 +36,17 @@ export const dnsCommand = defineCommand({
     ['dns Web', 'then: dig @127.0.0.1 -p 8600 _http._tcp.web.pool SRV'],
     ["dns 'db=Main database' --zone pools.internal", 'publish a pool as db.pools.internal'],
   ],
-  notes: ["SRV weights and priorities follow the pool's policy."],
+  notes: [
+    'Names of the pool Web:',
+    '  web.pool                     A, AAAA and SRV',
+    '  _http._tcp.web.pool          SRV; any service name works in place of _http',
+    '  ip-10-0-0-7-p8081.web.pool   A or AAAA of one server, the target of its SRV record',
+    '  ip-10-0-0-7.web.pool         A or AAAA of a host that has servers',
+    '',
+    "SRV weights follow each server's weight or free capacity. Standby servers (by the policy priority,",
+    "or --prefer-label) get a later SRV priority and weight 0, and are left out of the pool's A and AAAA",
+    'records. Until a registrar has answered, pools get SERVFAIL.',
+  ],
   run: (context, values, operands) =>
     runGateway(context, values, {
       title: `DNS server for zone ${values.zone}`,

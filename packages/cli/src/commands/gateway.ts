@@ -17,8 +17,8 @@ export const gatewayCommand = defineCommand({
       '<file>',
       'file with a bearer token that allows lists and calls; read again when it changes',
     ),
-    listTokenFile: text('<file>', 'the same for a token that allows only lists of servers'),
-    callTokenFile: text('<file>', 'the same for a token that allows only calls'),
+    listTokenFile: text('<file>', 'like --token-file, for a token that allows only lists of servers'),
+    callTokenFile: text('<file>', 'like --token-file, for a token that allows only calls'),
     publicPool: texts('<pool>', 'anybody may call this pool, without a token'),
     forwardHeader: texts(
       '<name>',
@@ -43,11 +43,13 @@ export const gatewayCommand = defineCommand({
     ['gateway orders', `then: curl -i -d '{"apples":2}' http://127.0.0.1:8500/v1/pools/orders/add`],
   ],
   notes: [
-    'POST /v1/pools/POOL/METHOD   an RPC; send the RSerPool-Session header back to continue its session',
-    'POST /v1/calls/POOL/METHOD   the same with {"input":...,"session":...}, and the route of rserpool/browser',
-    'GET  /v1/pools/POOL/servers  all servers',
-    "GET  /v1/pools/POOL/select   one server, by the pool's policy",
-    "GET  /v1/prometheus          targets for Prometheus' HTTP service discovery",
+    'POST /v1/pools/POOL/METHOD      a call; send the header RSerPool-Session back to continue its session',
+    'POST /v1/calls/POOL/METHOD      a call with {"input":...,"session":...}, as rserpool/browser makes it',
+    'GET  /v1/pools                  the pools that were named at the start',
+    "GET  /v1/pools/POOL/servers     each server's address, host, port, protocol, policy and labels",
+    "GET  /v1/pools/POOL/select      one server, by the pool's policy; ?exclude=ADDRESS skips a server",
+    'GET  /v1/pools/POOL/prometheus  targets for Prometheus, with labels as __meta_rserpool_label_NAME',
+    'GET  /v1/prometheus             the targets of all pools',
   ],
   async run(context, values, names) {
     const files: ReturnType<typeof watchedToken>[] = [];

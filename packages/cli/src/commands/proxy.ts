@@ -17,15 +17,16 @@ export const proxyCommand = defineCommand({
       'tcp',
     ),
     balance: withDefault(
-      choice('<rule>', "select by the pool's policy, or the server with the fewest of this proxy's clients", [
-        'policy',
-        'least-connections',
-      ]),
+      choice(
+        '<rule>',
+        "select by the pool's policy, or the server with the fewest of this proxy's clients for its weight; standby servers stay standbys",
+        ['policy', 'least-connections'],
+      ),
       'policy',
     ),
     sticky: parsed(
-      '<key>',
-      'keep each client at one server, by address, cookie:NAME or header:NAME',
+      '<by>',
+      'keep each client at one server, by address, cookie:NAME or header:NAME; weights and standby servers are respected',
       parseSticky,
     ),
     connectTimeout: withDefault(
@@ -33,14 +34,17 @@ export const proxyCommand = defineCommand({
       followDefaults.connectTimeoutMs,
     ),
     timeout: withDefault(
-      duration('<ms>', 'how long to wait for an HTTP response, or to keep an idle UDP flow', { minMs: 1 }),
+      duration(
+        '<ms>',
+        'how long to wait for an HTTP response, or to keep an idle UDP flow. A GET, HEAD, OPTIONS or TRACE that times out goes to one more server',
+        { minMs: 1 },
+      ),
       60_000,
     ),
-    bodyTimeout: duration(
-      '<ms>',
-      'how long an HTTP body may stand still, or 0 for no limit; without it, 60s or a longer --timeout, and servers may pause in a response of unknown length',
-      { minMs: 0, usualMs: 60_000 },
-    ),
+    bodyTimeout: duration('<ms>', 'how long an HTTP body may stall, or 0 for no limit; see below', {
+      minMs: 0,
+      usualMs: 60_000,
+    }),
     drain: duration(
       '<seconds>',
       `close connections this long after their server was drained; if given, also after it left the pool in any other way (default: ${followDefaults.drainMs / 1_000}s)`,
@@ -48,7 +52,7 @@ export const proxyCommand = defineCommand({
     ),
     accessLog: text(
       '<file>',
-      'append a line of JSON for each request, connection or flow; - for standard output',
+      'append a line of JSON for each request, connection or flow; - for standard output. While the disk is slow or full, 8 MiB of lines wait; further lines are dropped, and the log counts them',
     ),
     sendProxy: choice('<version>', 'send servers a PROXY protocol header', ['v1', 'v2']),
     acceptProxy: flag('require a PROXY protocol header from clients, and trust it'),
@@ -66,8 +70,18 @@ export const proxyCommand = defineCommand({
     ['proxy Resolvers --listen 5300 --mode udp', 'each client address and port stays with one server'],
   ],
   notes: [
-    'A failed connect goes to the next server. Only idempotent HTTP requests are ever sent twice.',
-    'While no registrar answers, the last known servers are used.',
+    'A failed connect goes to the next server. Only idempotent HTTP requests are ever sent twice. While',
+    'no registrar answers, the last known servers are used. On SIGTERM, open connections get',
+    '--leave-limit to end.',
+    '',
+    'Without --body-timeout, a response may stall for 60s, or for a longer --timeout, and a server may',
+    'pause for any time in a response without Content-Length. An upload may stall for --timeout, unless',
+    '--body-timeout is above 0. Server-sent events and WebSockets may always be quiet. A client that',
+    'reads very slowly counts as stalled, because the buffers of the system hide its progress: below',
+    'about 5 kB/s on Linux, and at higher rates elsewhere.',
+    '',
+    '--mode http logs malformed requests and answers them with 400: two Host headers, bare line feeds, or',
+    'a method that Node does not know.',
   ],
   async run(context, values, [name = '']) {
     const {

@@ -38,9 +38,12 @@ export const registerCommand = defineCommand({
   settings: {
     check: text(
       '<command>',
-      'shell command that succeeds while the server works (default: see whether its port is open)',
+      'shell command that succeeds while the server works. Give one for a UDP server on another host, whose port seems open when that host is dead (default: see whether the port is open)',
     ),
-    checkHttp: text('<path>', 'path or URL whose status is 200 to 399 while the server works'),
+    checkHttp: text(
+      '<path>',
+      'path or URL whose status is 200 to 399 while the server works; certificates are not verified. A path is requested at the published address, with Host: 127.0.0.1:PORT unless <server> names a host',
+    ),
     checkInterval: duration('<ms>', 'time between two checks (default: 500ms; 1s with --check)', {
       minMs: 10,
       usualMs: 1_000,
@@ -57,13 +60,19 @@ export const registerCommand = defineCommand({
       integer('<n>', 'failed checks in a row that take the server out', { min: 1 }),
       2,
     ),
-    checkSuccesses: withDefault(integer('<n>', 'passed checks in a row that put it in', { min: 1 }), 1),
-    load: choice('<kind>', "report this machine's load", ['cpu', 'memory']),
-    loadCommand: text('<command>', 'report the load that a shell command prints: 0.25, 25% or 5/20'),
+    checkSuccesses: withDefault(
+      integer('<n>', 'passed checks in a row that put the server into its pool', { min: 1 }),
+      1,
+    ),
+    load: choice('<kind>', 'report the load of the whole host, even in a container', ['cpu', 'memory']),
+    loadCommand: text(
+      '<command>',
+      'report the load that a shell command prints: 0.25, 25% or 5/20. If the command fails or takes 5s, the load is 100%',
+    ),
     loadInterval: withDefault(duration('<ms>', 'time between two load reports', { minMs: 100 }), 1_000),
     policy: parsed(
       '<policy>',
-      'how clients choose among the servers of the pool (default: round-robin; with a load, randomized-least-used)',
+      'how clients choose among the servers of the pool (default: round-robin; with a load, randomized-least-used, since least-used sends all clients to one server between two reports)',
       (name) => fromWirePolicy(parsePolicy(name)),
     ),
     metrics: metricsSetting,
@@ -84,7 +93,10 @@ export const registerCommand = defineCommand({
     ],
   ],
   notes: [
-    'Checks go to the address that clients are told; a --check command finds it in RSERPOOL_SERVER_HOST and RSERPOOL_SERVER_PORT.',
+    'Checks go to the address that clients are told; a --check command finds it in RSERPOOL_SERVER_HOST',
+    'and RSERPOOL_SERVER_PORT. To find that address, register connects to a TCP or UDP server when it',
+    'joins the pool or changes its registrar, even with --check.',
+    '',
     ...addressNotes,
   ],
   async run({ output, log, interruption }, values, [pool = '', service = '']) {

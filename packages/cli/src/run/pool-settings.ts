@@ -13,25 +13,38 @@ const workerPath = (): string => fileURLToPath(new URL('../../dist/bundle/job-wo
 
 /** How a command that sends jobs gets its machines. */
 export const poolSettings = {
-  sign: text('<key>', 'your SSH key; other machines run only jobs with a signature that they know'),
+  sign: text(
+    '<key>',
+    "file with your SSH key, which signs the jobs; a pool's machines need its public key in --allow",
+  ),
   ...inGroup('SSH', {
     sshlogin: {
       ...texts(
         '<logins>',
-        "run jobs on these hosts, which need only sshd and Node.js: host,user@host:22,4/host,'ssh -J gate host'; : is this machine. -j then counts for each host",
+        "run jobs on these hosts, which need only sshd and Node.js: host,user@host:22,'ssh -J gate host'. 4/host counts as four CPUs, and : is this machine. Host groups and passwords are refused",
       ),
       short: 'S',
       repeatable: false, // the environment variable holds one list, which may have spaces
     },
-    sshloginfile: texts('<file>', 'the same, with a login in each line; - is standard input'),
+    sshloginfile: texts(
+      '<file>',
+      'like -S, with a login in each line and # comments, read once; - is standard input, and .. is ~/.parallel/sshloginfile',
+    ),
     ssh: text('<command>', 'use this instead of ssh (default: $PARALLEL_SSH, or ssh)'),
     sshNode: text('<path>', 'where the hosts have Node.js (default: node or nodejs in their PATH)'),
   }),
   ...inGroup('Slurm', {
-    slurm: integer('<n>', 'get machines from Slurm: up to this many, while there are jobs for them', {
-      min: 1,
-    }),
-    slurmOptions: text('<options>', "options for sbatch: '-p short -t 2:00:00 -c 8'"),
+    slurm: integer(
+      '<n>',
+      "get machines from Slurm: up to this many, while there are jobs for them. The run gives up after three rounds of machines without a finished job. With --registrar and --sign it also uses the registrar's pool, which a node joins if it cannot reach the run",
+      {
+        min: 1,
+      },
+    ),
+    slurmOptions: text(
+      '<options>',
+      "options for sbatch: '-p short -t 2:00:00 -c 8'. Each machine is one node, so -N is left out",
+    ),
     slurmListen: parsed(
       '<host:port>',
       'where the machines connect to this run, with TLS (default: a free port at all addresses)',
@@ -39,7 +52,7 @@ export const poolSettings = {
     ),
     slurmCredential: text(
       '<folder>',
-      'with --sign and --credential: one with the role serve, for machines that cannot reach this run',
+      'with --sign and --credential: a credential with the role serve, for machines that cannot reach this run',
     ),
   }),
   ...clientSettings,

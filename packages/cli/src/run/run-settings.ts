@@ -28,7 +28,13 @@ const wholeTexts = (argument: string, description: string): Setting<readonly str
 });
 
 const valueSettings = inGroup('Values', {
-  argFile: short('a', texts('<file>', 'take values from the lines of a file, like ::::')),
+  argFile: short(
+    'a',
+    texts(
+      '<file>',
+      'take values from the lines of a file, like ::::; UTF-8 or UTF-16, with any line ends. Blank lines and spaces are kept, with a warning',
+    ),
+  ),
   null: short('0', flag('values end with a NUL byte, as from find -print0')),
   delimiter: short('d', text('<text>', 'values end with this text')),
   colsep: short('C', text('<regexp>', 'split values into columns: {1} {2}')),
@@ -43,16 +49,23 @@ const valueSettings = inGroup('Values', {
     'lr',
     'rl',
   ]),
-  link: flag('take all sources side by side; shorter ones begin again'),
+  link: flag('pair the nth values of all sources instead of combining them; shorter sources begin again'),
   shuf: flag('read all values, and take them in a random order'),
-  maxArgs: short('n', integer('<n>', 'lines for each job', { min: 0 })),
+  maxArgs: short('n', integer('<n>', 'give each job this many values', { min: 0 })),
   maxReplaceArgs: short(
     'N',
-    integer('<n>', 'the same, and repeat a word with {} for each; also for --pipe', { min: 0 }),
+    integer(
+      '<n>',
+      'like -n, but a word that contains {} is repeated for each value; with --pipe, records for each job',
+      { min: 0 },
+    ),
   ),
-  xargs: flag('as many lines for each job as fit into a command'),
-  spread: short('m', flag('the same, but spread them over as many jobs as -j says (default: the CPUs here)')),
-  spreadWords: short('X', flag('like -m, and repeat a word with {} for each')),
+  xargs: flag('give each job as many values as fit into a command'),
+  spread: short(
+    'm',
+    flag('like --xargs, but spread the values over as many jobs as -j says (default: the CPUs here)'),
+  ),
+  spreadWords: short('X', flag('like -m, but a word that contains {} is repeated for each value')),
   placeholder: short('I', text('<text>', 'use this instead of {}')),
   quote: short('q', flag('pass each word of the command as it is')),
   pipe: flag('cut standard input into blocks of whole lines, and give each job one as its standard input'),
@@ -70,23 +83,26 @@ const valueSettings = inGroup('Values', {
 
 const fileSettings = inGroup('Files and environment', {
   here: flag(
-    'run jobs as GNU parallel does on this machine: in this folder, with your whole environment and PATH; other machines need -S or TLS',
+    'run jobs as GNU parallel does on this machine: in this folder, with your whole environment and PATH. Other machines need -S, --slurm or TLS, and keep the variables that describe them, such as HOME, TMPDIR, CUDA_VISIBLE_DEVICES and SLURM_*',
   ),
   wd: text(
     '<folder>',
-    'run jobs in this folder of a shared file system, such as . (default: an empty folder for each job)',
+    'run jobs in this folder of a shared file system; --wd . is your current folder. A relative folder is created below yours, also with -S. --wd ... selects the default, even with --here (default: an empty folder and a TMPDIR for each job)',
   ),
   basefile: texts('<file>', 'file or folder that all jobs need'),
   transferfile: texts('<file>', 'file or folder that a job needs, with placeholders: {}'),
   return: texts(
     '<file>',
-    'file or folder that a job leaves for you, with placeholders and wildcards: {.}.webp, {}_*.png',
+    'file or folder that a job leaves for you, with placeholders and wildcards: {.}.webp, {}_*.png. A pattern must match a file that the job has written; a file with that exact name comes first. Wildcards in values are plain characters',
   ),
   env: wholeTexts(
     '<folder>',
-    'begin each job with a copy of this folder, without what git ignores; if it is no folder, the same as --var',
+    'begin each job with a copy of this folder, without what git ignores; the run stops if git cannot tell. A name that is no folder acts as --var',
   ),
-  setup: text('<command>', 'run this in the folder once on each machine, before its jobs: npm ci'),
+  setup: text(
+    '<command>',
+    'run this in the folder of --env once on each machine, before its jobs: npm ci. It runs again when a file of the folder changes, so let git ignore results and logs. --time and --memory do not limit it',
+  ),
   var: wholeTexts(
     '<name[=value]>',
     'send a variable or exported function; those that the command names are sent anyway',
@@ -96,7 +112,7 @@ const fileSettings = inGroup('Files and environment', {
 const outputSettings = inGroup('Output', {
   keepOrder: short('k', flag('print results in the order of the jobs')),
   tag: flag('print the values of a job before each line of its output'),
-  tagstring: text('<text>', 'print this instead, with placeholders'),
+  tagstring: text('<text>', 'like --tag, but print this text, with placeholders'),
   printCommand: short('v', flag('print the command of a job before its output')),
   verbose: short('t', flag('print the command of a job on standard error when it begins')),
   lineBuffer: flag('print whole lines while jobs run; with -k, only those of the job whose turn it is'),
@@ -106,10 +122,10 @@ const outputSettings = inGroup('Output', {
     'log of all jobs; if you start the same command line again, it skips those that have succeeded, while their results exist and what was sent is unchanged',
   ),
   resume: flag('with --joblog: do not repeat jobs that have failed either'),
-  resumeFailed: flag('with --joblog: repeat them (the default)'),
+  resumeFailed: flag('with --joblog: repeat jobs that have failed (the default)'),
   results: text(
     '<where>',
-    'keep the output of jobs instead of printing it: in a folder, a table (.csv, .tsv or .json), or files with placeholders: out/{}',
+    "keep the output of jobs instead of printing it: in a folder, a table (.csv, .tsv or .json), or files with placeholders: out/{}. With --header, folders are named after the columns. Cells that a spreadsheet would take for formulas get a leading '",
   ),
   json: flag('print one JSON object for each event: started, repeated, done and summary'),
   maxOutput: parsed(
@@ -118,7 +134,7 @@ const outputSettings = inGroup('Output', {
     sizeBytes,
   ),
   eta: flag('show progress also if standard error is no terminal'),
-  bar: flag('the same, with a bar'),
+  bar: flag('like --eta, with a bar'),
   dryRun: flag('print the commands, and run nothing'),
 });
 
@@ -127,16 +143,20 @@ const limitSettings = inGroup('Limits', {
     'j',
     parsed(
       '<n>',
-      "jobs at the same time (default, or 0: as many as there are slots); 50% or -1 count from each machine's slots",
+      "jobs at the same time in the whole pool (default, or 0: as many as there are slots); 50% or -1 count from each machine's slots. With -S: jobs on each host (default: its CPUs; 0 means 250)",
       jobLimit,
     ),
   ),
   cpus: integer('<n>', 'slots that a job takes (default: 1)', { min: 1 }),
   delay: duration('<seconds>', 'least time between the starts of two jobs', { minMs: 0, usualMs: 1_000 }),
   retries: withDefault(
-    integer('<n>', 'how often a job may run if its program fails; lost and broken machines do not count', {
-      min: 1,
-    }),
+    integer(
+      '<n>',
+      'attempts for a job whose program fails; attempts on lost and broken machines do not count',
+      {
+        min: 1,
+      },
+    ),
     1,
   ),
   halt: parsed(
@@ -144,11 +164,13 @@ const limitSettings = inGroup('Limits', {
     'stop early: soon,fail=10% lets running jobs end, now,fail=1 does not; also success= and done=',
     parseHalt,
   ),
-  time: time('end a job after this time; with 10m..2h it runs again with twice as much, up to 2 hours'),
-  timeout: time('the same, but --retries also applies, as in GNU parallel'),
+  time: time(
+    'end a job after this time, with SIGTERM and 2 seconds later SIGKILL; with 10m..2h it runs again with twice as much, up to 2 hours. --retries does not apply',
+  ),
+  timeout: time('like --time, but --retries applies, as in GNU parallel'),
   memory: growing(
     '<size>',
-    'kill a job that uses more memory: 500M, or 2G..16G to try again with more',
+    'send SIGKILL to a job that uses more memory (Linux; shared pages count once): 500M, or 2G..16G to try again with twice as much',
     sizeBytes,
   ),
   keep: withDefault(
@@ -169,7 +191,7 @@ export const runSettings = {
   ...fileSettings,
   ...outputSettings,
   ...limitSettings,
-  pool: withDefault(text('<handle>', 'pool handle'), scriptingPool),
+  pool: withDefault(text('<name>', 'name of the pool'), scriptingPool),
   ...poolSettings,
   ...statusReportSettings,
 };

@@ -7,7 +7,7 @@ import { flag, inGroup, integer, type SettingValues, text } from '../settings/se
 export const scriptingSettings = inGroup('Scripting', {
   allow: text(
     '<file>',
-    'SSH keys whose jobs may run here, one in each line as in authorized_keys (default: only your account on this machine can send jobs)',
+    'public SSH keys whose jobs may run here, as in authorized_keys or allowed_signers; read again when it changes. A line with an option that cannot be enforced, such as command= or from=, is skipped with a warning (default: only your account on this machine can send jobs)',
   ),
   allowLocal: flag('let every account on this machine run programs as you'),
   allowUnsigned: flag(

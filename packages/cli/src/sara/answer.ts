@@ -19,7 +19,7 @@ export const answerCommand = defineCommand({
     address: withDefault(
       parsed(
         '<host:port>',
-        'where it takes calls (port 0: a free one)',
+        'where it takes calls; with a registrar on another host, name a network address (port 0: a free one)',
         (given) => parseHostAndPort(given, { host: '127.0.0.1', port: 0 }),
         hostAndPortText,
       ),

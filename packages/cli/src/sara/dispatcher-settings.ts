@@ -57,20 +57,20 @@ export const settings = {
   dataPlane: withDefault(
     choice(
       '<kind>',
-      'who relays audio and video: this process, or the kernel (Linux, as root); direct: direct server return, see docs/sara.md',
+      'what relays audio and video. proxy: this process. kernel: nftables (Linux, as root); IP forwarding can stay off, and the rules vanish with the process. direct: direct server return, see docs/sara.md',
       ['proxy', 'kernel', 'direct'],
     ),
     'proxy',
   ),
   mediaTimeout: duration(
     '<seconds>',
-    'hang up a SIP call that is not on hold after this time without any media (default: off)',
+    'hang up a SIP call that is not on hold after this time without any media; not with direct server return (default: off)',
     { minMs: 1_000 },
   ),
   mediaLatching: withDefault(
     choice(
       '<kind>',
-      'from where a phone behind NAT may send its first RTP: addresses that SIP and SDP name, also their /24 network, or any',
+      "from where a phone behind NAT may send its first RTP packet. signalled: addresses that SIP or SDP name. nearby: also its NAT's /24 network. any: even a port scanner. A named address always replaces any other",
       latchings,
     ),
     'nearby',
@@ -78,23 +78,34 @@ export const settings = {
   json: flag('print one JSON object for each event'),
   untilStdinEnds,
   ...inGroup('Addresses and clients', {
-    advertise: parsed('<ip>', 'public address that clients are told, behind 1:1 NAT', readHost),
-    innerAddress: parsed('<ip>', 'address towards the servers, if they are on another network', readHost),
-    domain: texts('<name>', 'DNS name of the dispatcher; the first is that of its certificate'),
+    advertise: parsed(
+      '<ip>',
+      'public address that all clients are told, behind a 1:1 NAT that leaves ports unchanged',
+      readHost,
+    ),
+    innerAddress: parsed(
+      '<ip>',
+      "second address, towards the servers; only what arrives there counts as a server's",
+      readHost,
+    ),
+    domain: texts(
+      '<name>',
+      'DNS name of the dispatcher, for Route headers; the first is that of its certificate',
+    ),
     allow: texts('<network>', 'only clients from here may call or register, such as 192.0.2.0/24'),
     sourceLimit: integer(
       '<n>',
-      'new requests a second from each source, or connections with --rtsp and --tcp; more are refused (default: off)',
+      'new requests a second from each address or IPv6 /64, in bursts of ten times as many; with --rtsp and --tcp, connections. Each registered phone has an allowance of its own. At least the latest 50,000 sources are remembered (default: off)',
       { min: 1 },
     ),
-    sourceLimitExempt: texts('<network>', 'has no such limit, such as a trunk'),
+    sourceLimitExempt: texts('<network>', 'network without a --source-limit, such as that of a trunk'),
     sourceHeader: text(
       '<name>',
       "SIP header in which servers get the client's IP address, such as X-Source-IP",
     ),
     sipTlsCertificate: text(
       '<file>',
-      'PEM certificate chain: take SIP over TLS too; read again when it changes',
+      'PEM certificate chain: clients may use SIP over TLS, while servers keep UDP or TCP. Read again when it changes. NODE_EXTRA_CA_CERTS adds authorities for the certificates of trunks',
     ),
     sipTlsKey: text('<file>', 'its PEM private key (default: in the same file)'),
     sipTlsPort: withDefault(integer('<port>', 'port for SIP over TLS', { min: 1, max: 0xffff }), 5061),
@@ -102,7 +113,7 @@ export const settings = {
   ...inGroup('Servers', {
     affinity: choice(
       '<kind>',
-      'give all that is for one user or number (callee), or from one (caller), to one server',
+      'give one server all requests for a user or number (callee), or from a user (caller). With callee, the server where the user has registered outranks Replaces, Join and Target-Dialog',
       affinities,
     ),
     retryAfter: withDefault(
@@ -116,30 +127,45 @@ export const settings = {
       800,
     ),
     deadAfter: withDefault(
-      duration('<seconds>', 'silence after which its calls end, unless their media flows', { minMs: 200 }),
+      duration('<seconds>', "silence after which a server's calls end, unless their media flows", {
+        minMs: 200,
+      }),
       30_000,
     ),
   }),
   ...inGroup('Second dispatcher', {
-    partner: parsed('<host:port>', 'where the other dispatcher listens for this one', addressOr(partnerPort)),
-    listen: parsed('<host:port>', 'where this one listens for the other', addressOr(partnerPort)),
-    id: identifier('of two that start together, the one with the lower number serves (default: 1)'),
-    partnerKeys: text('<file>', `keys that both dispatchers have; ${keyFileForm}`),
+    partner: parsed('<host:port>', 'where the other dispatcher listens', addressOr(partnerPort)),
+    listen: parsed('<host:port>', 'where this dispatcher listens for the other', addressOr(partnerPort)),
+    id: identifier('of two dispatchers that start together, the lower number becomes active (default: 1)'),
+    partnerKeys: text(
+      '<file>',
+      `pre-shared keys of both dispatchers, needed beyond loopback; ${keyFileForm}`,
+    ),
     interface: text(
       '<name>',
       'network interface that gets the virtual IP while this dispatcher serves (Linux, as root)',
     ),
-    innerInterface: text('<name>', 'the same for --inner-address'),
+    innerInterface: text('<name>', 'like --interface, for --inner-address'),
     handoverLimit: withDefault(
-      duration('<seconds>', 'after SIGTERM, longest wait for another dispatcher that copies nothing', {
-        minMs: 0,
-      }),
+      duration(
+        '<seconds>',
+        'after SIGTERM, how long to wait for a standby that copies nothing. Calls that ring over TCP or TLS get as long, and then 480 and CANCEL',
+        {
+          minMs: 0,
+        },
+      ),
       8_000,
     ),
-    reuseAddress: flag('on one machine: take the address from the other dispatcher when that hangs'),
+    reuseAddress: flag(
+      'with both dispatchers on one host: take the UDP ports, but not the TCP ports, from a dispatcher that hangs',
+    ),
   }),
   ...inGroup('Overload', {
-    callsPerServer: integer('<n>', 'refuse new calls with 503 when all servers have this many', { min: 1 }),
+    callsPerServer: integer(
+      '<n>',
+      "refuse new calls with 503 when all servers have this many. If all of a server's responses to an INVITE are lost, that call may still ring there uncounted",
+      { min: 1 },
+    ),
     admission: withDefault(
       choice(
         '<kind>',
@@ -148,8 +174,15 @@ export const settings = {
       ),
       'load',
     ),
-    loadLimit: withDefault(percent('of the capacity of a server, with calls that still ring'), 1.1),
-    thresholds: parsed('<t1,t2,t3>', 'of SA2C, in percent of load (default: 80,95,98)', readThresholds),
+    loadLimit: withDefault(
+      percent('highest predicted load of a server, counting calls that still ring'),
+      1.1,
+    ),
+    thresholds: parsed(
+      '<t1,t2,t3>',
+      'thresholds of --admission sa2c, in percent of load (default: 80,95,98)',
+      readThresholds,
+    ),
     selection: withDefault(
       choice('<kind>', "pool: the pool's policy chooses the server of a call; shell: the paper's algorithm", [
         'pool',

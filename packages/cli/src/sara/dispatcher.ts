@@ -36,9 +36,19 @@ export const dispatcherCommand = defineCommand({
     ],
   ],
   notes: [
-    'It rewrites SDP, and relays SIP and RTP in both directions. Only servers of the pool may call out through it.',
-    'On SIGTERM, it hands over. The exit code is 1 if the other dispatcher has not taken all calls and registrations.',
-    'On different machines, two dispatchers need --interface, or something else that moves the virtual IP to the active one.',
+    'The dispatcher rewrites SDP, and relays SIP and RTP in both directions. It keeps the state of each',
+    "dialog, so that it can try a second server, and end a dead server's calls. Only servers of the pool",
+    'may call out through it.',
+    '',
+    'Requests with Replaces, Join or Target-Dialog go to the server of the call that they name. A',
+    'repeated REGISTER, or the answer to a digest challenge, returns to the same server.',
+    '',
+    'On SIGTERM, the dispatcher hands over, and closes its connections when its successor listens. The',
+    'exit code is 1 if the successor has not taken all calls and registrations. A second signal ends the',
+    'dispatcher at once.',
+    '',
+    'On different hosts, two dispatchers need --interface, or something else that moves the virtual IP to',
+    'the active dispatcher.',
   ],
   async run({ output, log, interruption }, values) {
     if (values.untilStdinEnds) interruption.followStandardInput();

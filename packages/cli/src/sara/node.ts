@@ -33,7 +33,7 @@ export const nodeCommand = defineCommand({
     service: withDefault(
       text(
         '<server>',
-        'its protocol and port on this machine, and its address if you want to choose one: udp:10.2.0.11:5060',
+        "the server's protocol and port on this machine, and its address if you want to choose one: udp:10.2.0.11:5060",
       ),
       'udp:5060',
     ),
@@ -49,7 +49,12 @@ export const nodeCommand = defineCommand({
       '<host:port>',
       "where a dispatcher serves HTTP: at the end, wait until its calls and registrations have left this server; with --address, report the server's SIP to it",
     ),
-    drainLimit: withDefault(duration('<seconds>', 'longest time to wait for them', { minMs: 0 }), 600_000),
+    drainLimit: withDefault(
+      duration('<seconds>', 'on SIGTERM, longest wait for calls and registrations to leave the server', {
+        minMs: 0,
+      }),
+      600_000,
+    ),
     json: flag('print one JSON object for each change'),
     ...elementSettings,
     untilStdinEnds,
