@@ -35,8 +35,11 @@ const upTo = (last: number): number[] => Array.from({ length: last }, (_, index)
 
 /** What the command that contains a text must have done. */
 const results: Readonly<Record<string, (output: string) => void>> = {
+  'node --version': (output) => expect(output).toContain(`${process.version}\n`),
   'echo {} is ready': (output) =>
-    expect(output.match(/^\w+(?= is ready$)/gm)?.sort()).toEqual(['bread', 'salad', 'soup']),
+    expect(output.match(/^.* is ready.*$/gm)?.sort()).toEqual(
+      ['bread', 'salad', 'soup'].map((dish) => `${dish} is ready on ${hostname()}`),
+    ),
   './convert.sh': () => expect(read('sweep.txt')).toBe(read('sweep.csv').replaceAll(',', '\t')),
   '--on-all hostname': (output) => expect(output).toContain(`${hostname()}\n`),
   '--slurm 50': (output) => {
