@@ -7,7 +7,16 @@ import { estimateOf } from './readings.ts';
 import type { PointResult } from './readings.ts';
 
 /** The first four go from dark to light, so that they differ in grey, too. More curves than these become a heat map. */
-const colours = ['#14213d', '#c8553d', '#e89a3c', '#6bb5cf', '#2a7f62', '#8e5aa8', '#8a8a8a', '#d870ad'];
+export const colours = [
+  '#14213d',
+  '#c8553d',
+  '#e89a3c',
+  '#6bb5cf',
+  '#2a7f62',
+  '#8e5aa8',
+  '#8a8a8a',
+  '#d870ad',
+];
 const shapes = [
   'circle',
   'square',

@@ -2,10 +2,16 @@ import { reportedPolicy } from '@rserpool/services/calcapp';
 import type { ElementStatus } from '@rserpool/services/calcapp';
 import { policyValues } from '@rserpool/wire';
 import type { Policy } from '@rserpool/wire';
-import { isPolicyFile } from './scenario.ts';
+import { isPolicyFile, isProxyRule } from './scenario.ts';
 import type { Scenario } from './scenario.ts';
 
 const whole = 0xffff_ffff;
+
+/** A proxy with a rule of its own takes only the weights from the pool's policy. */
+const poolPolicies = {
+  'least-connections': 'round-robin',
+  'weighted-least-connections': 'weighted-round-robin',
+} as const;
 
 /** What an element reports for a number of requests, and whether that number matters. */
 export interface ElementPolicy {
@@ -36,11 +42,12 @@ export function elementPolicy(
     weightDpf: penalty,
     distanceMs: 0,
   };
-  const fields = policyValues[policy].map((name) => [name, values[name]]);
-  const idle = Object.fromEntries([['name', policy], ...fields]) as Policy; // its type comes from the same table
+  const poolPolicy = isProxyRule(policy) ? poolPolicies[policy] : policy;
+  const fields = policyValues[poolPolicy].map((name) => [name, values[name]]);
+  const idle = Object.fromEntries([['name', poolPolicy], ...fields]) as Policy; // its type comes from the same table
   if (!('load' in idle)) return { hasLoad: false, at: () => idle };
   return {
     hasLoad: true,
-    at: (requests) => ({ ...idle, load: Math.round((requests / maxSessions) * whole) }),
+    at: (requests) => ({ ...idle, load: Math.round(Math.min(1, requests / maxSessions) * whole) }),
   };
 }

@@ -63,19 +63,21 @@ function judge(margins: (reading: Reading) => Margins, readings: Readings): Verd
 }
 
 /** Why the numbers of a point are not those of a steady state. */
-export type Doubt = 'no request completed' | 'few requests' | 'not steady';
+export type Doubt = 'no request completed' | 'few requests' | 'not steady' | 'overloaded';
 
 export const doubtTexts: Readonly<Record<Doubt, string>> = {
   'no request completed': 'a run has no result: raise measuredMs, or timeouts that are below the round trip',
   'few requests': 'runs complete fewer than 100 requests: raise measuredMs',
   'not steady': 'queues grow or drain, so speeds and times depend on the length of the run',
+  overloaded: 'the workload is more work than these servers can do in its time',
 };
 
 export function doubtOf({ runs, scenario }: PointResult): Doubt | undefined {
   if (runs.some((run) => run.requests === 0)) return 'no request completed';
   const requests = meanOf(runs.map((run) => run.requests));
   const growth = Math.abs(meanOf(runs.map(({ queueGrowth = 0 }) => queueGrowth)));
-  const { targetUtilization, events } = scenarioOf(scenario);
+  const { targetUtilization, events, workload } = scenarioOf(scenario);
+  if (workload !== undefined) return runs.some((run) => run.offeredLoad >= 1) ? 'overloaded' : undefined;
   const isOverloaded = targetUtilization >= 1 && events.length === 0;
   if (isOverloaded || growth > Math.max(30, 0.02 * requests)) return 'not steady';
   return requests < 100 ? 'few requests' : undefined;

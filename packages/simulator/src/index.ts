@@ -46,7 +46,7 @@ export { reportPage } from './report.ts';
 export type { ReportedFigure } from './report.ts';
 export { checkScenario, describeParameters } from './parameters.ts';
 export { headStartsMs, requestIntervalMs, scenarioDefaults, scenarioOf, sum } from './scenario.ts';
-export type { Mode, Profile, Scenario, TimedEvent } from './scenario.ts';
+export type { Concurrency, Mode, Profile, ProxyRule, Scenario, TimedEvent, Workload } from './scenario.ts';
 export type { Capacities } from './capacities.ts';
 export { simulate } from './simulation.ts';
 export type { Results } from './statistics.ts';
@@ -55,6 +55,7 @@ export type { Changes, Study } from './study.ts';
 export { estimateText, summaryOf } from './summary.ts';
 export type { Summary } from './summary.ts';
 export { commentsOf, readTable, writeTable } from './table.ts';
+export { openWorkload } from './workload/workload.ts';
 
 /** The published figures, and ours of all policies. */
 export const experiments: readonly Experiment[] = [

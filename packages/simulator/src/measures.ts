@@ -26,6 +26,10 @@ const definitions = {
   p50: { title: 'median handling time (s)', of: ({ handlingTimeP50Ms = NaN }) => handlingTimeP50Ms / 1_000 },
   p95: { title: '95th percentile (s)', of: ({ handlingTimeP95Ms = NaN }) => handlingTimeP95Ms / 1_000 },
   p99: { title: '99th percentile (s)', of: ({ handlingTimeP99Ms = NaN }) => handlingTimeP99Ms / 1_000 },
+  failed: {
+    title: 'failed or refused (%)',
+    of: ({ requests, failedRequests = 0 }) => (100 * failedRequests) / (requests + failedRequests),
+  },
   /** Unlike the utilization, it does not vary with the requests that a seed happens to give. */
   workDone: {
     title: 'work done (% of what was asked for)',

@@ -2,6 +2,7 @@ import { headStartsMs, requestIntervalMs, scenarioOf, sum } from './scenario.ts'
 import type { Profile, Scenario } from './scenario.ts';
 import * as kinds from './value-kinds.ts';
 import type { Kind } from './value-kinds.ts';
+import { checkReplay, refuseReplayParameters } from './workload/replay-parameters.ts';
 
 const { calculations, count, milliseconds, oneOf, orNever, share } = kinds;
 
@@ -41,13 +42,34 @@ const parameters: Readonly<Record<keyof Scenario, readonly [kind: Kind, meaning:
   profile: [oneOf('paper', 'shipped'), "as the papers' simulator, or as this software on a network"],
   failureDetectionMs: [milliseconds(0), 'time until a transport notices a dead process (profile shipped)'],
   mode: [oneOf('fast', 'exact'), 'compute keep-alives and cookies, or send them'],
+  workload: [kinds.workload, 'recorded requests, replayed at one proxy'],
+  concurrency: [
+    kinds.concurrency,
+    'with a workload: how a server works on several requests (default: shared)',
+  ],
+  speeds: [
+    kinds.speeds,
+    'with a workload: speeds of the first servers; others have 1 (default: as recorded)',
+  ],
+  fullLoadRequests: [
+    count(1e9),
+    'with a workload: requests at which a server of speed 1 reports a load of 100 % (default: 100, at most maxRequests)',
+  ],
+  recordedConcurrency: [
+    kinds.concurrency,
+    'with a workload: how the recorded servers worked (default: concurrency)',
+  ],
+  recordedSpeeds: [
+    kinds.speeds,
+    'with a workload: speeds of the recorded servers, in the order of their names (default: estimated)',
+  ],
 };
 
 /** Each parameter with its defaults in both profiles, as the command line has them. */
 export function describeParameters(): Record<'name' | 'paper' | 'shipped' | 'meaning' | 'range', string>[] {
   return Object.entries(parameters).map(([name, [{ range }, meaning]]) => {
     const defaultIn = (profile: Profile): string =>
-      kinds.valueText(scenarioOf({ profile })[parameterCalled(name)]);
+      kinds.valueText(scenarioOf({ profile })[parameterCalled(name)] ?? 'none');
     return { name, paper: defaultIn('paper'), shipped: defaultIn('shipped'), meaning, range };
   });
 }
@@ -87,7 +109,15 @@ const mostSteps = 2e7;
 
 /** @throws RangeError for an unknown parameter, a value out of range, or a run that would never end */
 export function checkScenario(scenario: Scenario): void {
-  for (const [name, value] of Object.entries(scenario)) checkValue(name, value);
+  const { workload, measuredMs } = scenario;
+  for (const [name, value] of Object.entries(scenario))
+    if (name !== 'measuredMs' || measuredMs !== workload?.durationMs) checkValue(name, value);
+  if (workload !== undefined) {
+    checkReplay(scenario, workload);
+    checkEvents(scenario);
+    return;
+  }
+  refuseReplayParameters(scenario);
   const { elements, users, registrarsPerLan } = scenario;
   if (elements.length !== users.length)
     throw new RangeError(

@@ -14,6 +14,7 @@ import type { PoolHandle } from '@rserpool/wire';
 import type { VirtualHost } from '@rserpool/world';
 import { JobMessage, calculationPool } from './job-message.ts';
 import { Machine, SilentHost } from './network.ts';
+import type { LoggedRequest } from './request-log.ts';
 import { requestIntervalMs } from './scenario.ts';
 import type { Simulation } from './simulation.ts';
 
@@ -25,6 +26,8 @@ export class QueueingUser {
   readonly engine: PoolUserEngine;
   readonly timeouts: JobTimeouts;
   readonly queue: JobQueue;
+  /** Only if requests are logged: those that are not completed, and how far each has come. */
+  readonly #open = new Map<QueuedJob, Pick<LoggedRequest, 'server' | 'failovers'>>();
 
   constructor(simulation: Simulation, lan: number, address: string) {
     const { clock, scenario } = simulation;
@@ -55,6 +58,33 @@ export class QueueingUser {
     this.queue = this.#produceRequests(address);
   }
 
+  /** An element has accepted the request. */
+  logAcceptance(job: QueuedJob, address: string | undefined): void {
+    const before = this.#open.get(job);
+    if (before === undefined) return;
+    const failovers = before.server === 0 ? 0 : before.failovers + 1;
+    this.#open.set(job, { server: this.simulation.elementNumberAt(address), failovers });
+  }
+
+  /** Requests that end in the warm-up are in no result, and so in no log. */
+  logEnd(job: QueuedJob, outcome: 'completed' | 'open'): void {
+    const { clock, scenario, log } = this.simulation;
+    const course = this.#open.get(job);
+    this.#open.delete(job);
+    if (course === undefined || clock.nowMs <= scenario.warmUpMs) return;
+    log?.add({
+      ...course,
+      arrivalMs: job.arrivedAtMs - scenario.warmUpMs,
+      sizeMs: (1_000 * job.calculations) / scenario.calculationsPerSecond,
+      endMs: outcome === 'open' ? NaN : clock.nowMs - scenario.warmUpMs,
+      outcome,
+    });
+  }
+
+  logOpenRequests(): void {
+    for (const job of this.#open.keys()) this.logEnd(job, 'open');
+  }
+
   #produceRequests(address: string): JobQueue {
     const { clock, scenario } = this.simulation;
     // Streams of their own: runs with one seed have the same requests, whatever the policy is.
@@ -68,8 +98,9 @@ export class QueueingUser {
         requestSizes === 'constant' ? calculationsPerRequest : sizes.nextExponential(calculationsPerRequest),
     );
     return new JobQueue(this.host, arrivals, {
-      onArrival: ({ calculations }) => {
-        this.simulation.counts.offeredCalculations += calculations;
+      onArrival: (job) => {
+        if (this.simulation.log !== undefined) this.#open.set(job, { server: 0, failovers: 0 });
+        this.simulation.counts.offeredCalculations += job.calculations;
         this.simulation.counts.offeredRequests++;
       },
       onTurn: (job) => new RequestSession(this, job),
@@ -86,6 +117,7 @@ class RequestSession implements SessionHandler, PoolLink {
   readonly #beganAtMs: number;
   readonly #forgetful: ForgetfulSelector | undefined;
   #wasAccepted = false;
+  #elementAddress: string | undefined;
 
   constructor(user: QueueingUser, job: QueuedJob) {
     this.#user = user;
@@ -99,7 +131,10 @@ class RequestSession implements SessionHandler, PoolLink {
         host: user.host,
         poolHandle: calculationPool,
         selector: this.#forgetful ?? user.engine,
-        connectElement: (remote, handler) => sessions.connect(user.machine, remote, handler),
+        connectElement: (remote, handler) => {
+          [this.#elementAddress] = remote.addresses;
+          return sessions.connect(user.machine, remote, handler);
+        },
         connectTimeoutMs: scenario.requestTimeoutMs,
         ...(this.#forgetful === undefined
           ? {}
@@ -160,12 +195,14 @@ class RequestSession implements SessionHandler, PoolLink {
       counts.startupMs += clock.nowMs - this.#beganAtMs;
     }
     this.#wasAccepted = true;
+    this.#user.logAcceptance(this.#job, this.#elementAddress);
   }
 
   onCompleted(): void {
     const { clock, counts } = this.#user.simulation;
     counts.completedCalculations += this.#job.calculations;
     counts.handlingTimesMs.push(clock.nowMs - this.#job.arrivedAtMs);
+    this.#user.logEnd(this.#job, 'completed');
     this.#session.close();
     this.#user.queue.next();
   }

@@ -51,7 +51,7 @@ export function estimateAtTarget(
   const surpluses = runs.map(({ offeredLoad }) => offeredLoad - targetUtilization);
   const count = runs.length;
   const spread = productOf(surpluses, surpluses);
-  if (!isRegressed || spread === 0) return estimate(values);
+  if (!isRegressed || spread === 0 || scenario.workload !== undefined) return estimate(values);
   const slope = productOf(surpluses, values) / spread;
   const surplus = meanOf(surpluses);
   const variance = Math.max(0, productOf(values, values) - slope ** 2 * spread) / (count - 2);

@@ -6,7 +6,7 @@ import type { Capacities } from './capacities.ts';
 /** What is simulated. A calculation is the unit of work, of no particular kind. */
 export interface Scenario {
   /** A built-in policy or a custom one: its module for `simulate`, the path of its file for experiments. */
-  readonly policy: Exclude<PolicyName, 'other'> | PolicyModule | PolicyFile;
+  readonly policy: Exclude<PolicyName, 'other'> | ProxyRule | PolicyModule | PolicyFile;
   /** Share of the load, or of the weight, that a millisecond of distance counts for; for policies that end in `-dpf`. */
   readonly loadPerDistanceMs: number;
   /** Registrars round distances to this. */
@@ -65,6 +65,48 @@ export interface Scenario {
   /** As `shipped`: how long a transport takes to notice that a process has died, or that nobody listens where it connects to. */
   readonly failureDetectionMs: number;
   readonly mode: Mode;
+  /** Recorded requests, which arrive at one proxy instead of those that users would generate. The following parameters are only for them. */
+  readonly workload?: Workload;
+  /** Default `shared`. */
+  readonly concurrency?: Concurrency;
+  /** Of the first servers; further ones have the speed 1. Default: those of the recorded servers. */
+  readonly speeds?: readonly number[];
+  /** The requests at which a server of speed 1 reports a load of 100 %. Default: 100, or `maxRequests` if that is less. */
+  readonly fullLoadRequests?: number;
+  /** How the recorded servers worked. Default: `concurrency`. */
+  readonly recordedConcurrency?: Concurrency;
+  /** Of the recorded servers, in the order of their names. Default: estimated from their requests. */
+  readonly recordedSpeeds?: readonly number[];
+}
+
+/** A file of recorded requests, as `openWorkload` has found it. */
+export interface Workload {
+  readonly path: string;
+  /** What the columns of a table are, where its header does not say it. */
+  readonly columns: readonly string[];
+  /** What is appended later is not replayed. */
+  readonly sizeBytes: number;
+  /** Of these bytes. It makes the content a part of a run's key. */
+  readonly sha256: string;
+  /** From the first arrival to the last. */
+  readonly durationMs: number;
+  /** How many servers the requests were measured at; 0 if the file has plain sizes. */
+  readonly servers: number;
+}
+
+/**
+ * How a server works on several requests. `shared`: they share one processor, or as many as `shared:4` says. `workers:4`: four are in work, and the
+ * others queue. `unlimited`: all go at full speed, as when they wait for another system.
+ */
+export type Concurrency = 'shared' | `shared:${number}` | `workers:${number}` | 'unlimited';
+
+/** `rserpool proxy --balance least-connections`, in a pool without or with weights. Only for a workload. */
+export type ProxyRule = 'least-connections' | 'weighted-least-connections';
+
+export const proxyRules: readonly ProxyRule[] = ['least-connections', 'weighted-least-connections'];
+
+export function isProxyRule(policy: unknown): policy is ProxyRule {
+  return proxyRules.some((rule) => rule === policy);
 }
 
 export type PolicyFile = `${string}.${'js' | 'mjs' | 'cjs'}`;
@@ -146,8 +188,26 @@ const shippedDefaults = {
   requestTimeoutMs: 5_000,
 } satisfies Partial<Scenario>;
 
-/** Fills in the defaults of the profile. */
+/** The defaults of `rserpool proxy` and `rserpool register`, and the servers that were recorded. */
+function replayDefaults({ durationMs, servers }: Workload, speeds: Scenario['speeds']): Partial<Scenario> {
+  return {
+    ...shippedDefaults,
+    profile: 'shipped',
+    policy: 'round-robin',
+    elements: speeds === undefined && servers === 0 ? scenarioDefaults.elements : [speeds?.length ?? servers],
+    concurrency: 'shared',
+    maxRequests: 1e9,
+    loadReportIntervalMs: 1_000,
+    failureDetectionMs: 750, // two failed checks, half a second apart
+    lanDelayMs: 0,
+    measuredMs: durationMs,
+  };
+}
+
+/** Fills in the defaults of the profile, or those of a replay. */
 export function scenarioOf(changes: Partial<Scenario>): Scenario {
+  const { workload, speeds } = changes;
+  if (workload !== undefined) return { ...scenarioDefaults, ...replayDefaults(workload, speeds), ...changes };
   return { ...scenarioDefaults, ...(changes.profile === 'shipped' && shippedDefaults), ...changes };
 }
 

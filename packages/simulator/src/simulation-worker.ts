@@ -6,17 +6,24 @@ import { isMainThread, parentPort } from 'node:worker_threads';
 import { loadPolicyModule } from '@rserpool/services/calcapp';
 import { fromJson, toJson } from './campaign/task.ts';
 import type { Outcome, Task } from './campaign/task.ts';
+import { RequestLog } from './request-log.ts';
 import { isPolicyFile } from './scenario.ts';
-import { simulate } from './simulation.ts';
+import { simulateInto } from './simulation.ts';
 
 // What a custom policy prints must not get among the results.
 globalThis.console = new Console(process.stderr);
 
-async function run({ scenario, seed }: Task): Promise<Outcome> {
+async function run({ scenario, seed, logsRequests = false }: Task): Promise<Outcome> {
   const loaded = isPolicyFile(scenario.policy) ? { policy: await loadPolicyModule(scenario.policy) } : {};
   const startMs = performance.now();
-  const results = simulate({ ...scenario, ...loaded }, seed);
-  return { results, host: hostname(), tookMs: Math.round(performance.now() - startMs) };
+  const log = logsRequests ? new RequestLog() : undefined;
+  const results = simulateInto(log, { ...scenario, ...loaded }, seed);
+  return {
+    results,
+    host: hostname(),
+    tookMs: Math.round(performance.now() - startMs),
+    ...(log && { requests: log.pack() }),
+  };
 }
 
 parentPort?.on('message', (task: Task) => {

@@ -7,10 +7,12 @@ import { CalculationElement } from './calculation-element.ts';
 import { Machine, Network, SilentHost } from './network.ts';
 import { checkScenario } from './parameters.ts';
 import { QueueingUser } from './queueing-user.ts';
+import type { RequestLog } from './request-log.ts';
 import { headStartsMs, scenarioOf, sum } from './scenario.ts';
 import type { Scenario, TimedEvent } from './scenario.ts';
 import { Counts, resultsOf } from './statistics.ts';
 import type { Results } from './statistics.ts';
+import { Replay } from './workload/replay.ts';
 
 /** The virtual clock has no "never". */
 const practicallyNeverMs = 1e11;
@@ -23,12 +25,14 @@ export class Simulation {
   readonly clock: VirtualClock;
   counts = new Counts();
   readonly policies = standardPolicies();
+  readonly log: RequestLog | undefined;
   readonly sessions: Network<Message>;
   readonly asap: Network<AsapMessage>;
   readonly #enrp: Network<EnrpMessage>;
   readonly #elements: CalculationElement[] = [];
 
-  constructor(scenario: Scenario, seed: number) {
+  constructor(scenario: Scenario, seed: number, log?: RequestLog) {
+    this.log = log;
     this.scenario = scenario;
     this.clock = new VirtualClock(seed);
     if (typeof scenario.policy !== 'string') this.policies.register(scenario.policy);
@@ -71,9 +75,13 @@ export class Simulation {
       for (const speed of speeds) this.#addElement(lan, speed);
     }
     clock.runFor(headStartsMs / 2);
-    for (const lan of lans)
-      for (let index = 0; index < (scenario.users[lan] ?? 0); index++)
-        new QueueingUser(this, lan, `10.${lan}.${2 + Math.floor(index / 250)}.${1 + (index % 250)}`);
+    const users = lans.flatMap((lan) =>
+      Array.from(
+        { length: scenario.users[lan] ?? 0 },
+        (_, index) =>
+          new QueueingUser(this, lan, `10.${lan}.${2 + Math.floor(index / 250)}.${1 + (index % 250)}`),
+      ),
+    );
     for (const event of scenario.events.toSorted((one, other) => one.atMs - other.atMs))
       clock.setTimer(Math.max(0, scenario.warmUpMs + event.atMs - clock.nowMs), () => this.#happen(event));
     clock.runFor(scenario.warmUpMs - clock.nowMs);
@@ -81,12 +89,18 @@ export class Simulation {
     this.counts = new Counts();
     clock.runFor(scenario.measuredMs);
     for (const element of this.#elements) element.account();
+    for (const user of users) user.logOpenRequests();
     return resultsOf(
       this.counts,
       scenario.calculationsPerSecond,
       sum(scenario.elements),
       scenario.measuredMs,
     );
+  }
+
+  /** Elements count from 1, in the order of their start. */
+  elementNumberAt(address: string | undefined): number {
+    return 1 + this.#elements.findIndex((element) => element.address === address);
   }
 
   #addElement(lan: number, speed: number): void {
@@ -161,9 +175,17 @@ export class Simulation {
  * @throws RangeError for a scenario that cannot be simulated
  */
 export function simulate(changes: Partial<Scenario>, seed: number): Results {
+  return simulateInto(undefined, changes, seed);
+}
+
+/** As {@link simulate}. @param log gets each request */
+export function simulateInto(log: RequestLog | undefined, changes: Partial<Scenario>, seed: number): Results {
   const scenario = scenarioOf(changes);
   checkScenario(scenario);
-  return new Simulation(scenario, seed).run();
+  const { workload } = scenario;
+  return (
+    workload === undefined ? new Simulation(scenario, seed, log) : new Replay(scenario, workload, seed, log)
+  ).run();
 }
 
 function transportOf(address: string, port: number): MessageTransport {

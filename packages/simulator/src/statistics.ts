@@ -43,6 +43,10 @@ export interface Results {
   readonly handlingTimeP99Ms?: number;
   /** Requests that have arrived, less those that were completed. Near 0 in a steady state. */
   readonly queueGrowth?: number;
+  /** Of a workload: requests that were refused, or lost with their server. The handling times are those of the others. */
+  readonly failedRequests?: number;
+  /** Of a workload: each server's speed, and its share of the completed requests. Servers count from 1. */
+  readonly [ofServer: `server${'Speed' | 'Share'}${number}`]: number;
 }
 
 export function resultsOf(

@@ -8,7 +8,7 @@ import { measures } from './measures.ts';
 import type { Measure } from './measures.ts';
 import { checkValue, parameterCalled, readParameter } from './parameters.ts';
 import { isPolicyFile, scenarioOf } from './scenario.ts';
-import type { PolicyFile, Scenario } from './scenario.ts';
+import type { PolicyFile, Scenario, Workload } from './scenario.ts';
 import { shown, valueText } from './value-kinds.ts';
 
 /** Your own question: the default export of a study file. An {@link Experiment} will do, too. */
@@ -17,7 +17,7 @@ export interface Study {
   readonly scenario?: Partial<Scenario>;
   /** Every combination is run. */
   readonly vary?: { readonly [Name in keyof Scenario]?: readonly Scenario[Name][] };
-  /** Default: speed, handlingTime, p95. */
+  /** Default: speed, handlingTime, p95; with a workload handlingTime, p50, p99, failed. */
   readonly measures?: readonly Measure[];
   /** Default 10. */
   readonly repetitions?: number;
@@ -29,6 +29,8 @@ export interface Changes {
   readonly set: readonly string[];
   /** `users=10,50` */
   readonly vary: readonly string[];
+  /** Replaces the generated requests. */
+  readonly workload?: Workload;
 }
 
 const unchanged: Changes = { set: [], vary: [] };
@@ -84,8 +86,14 @@ export function studyOf(name: string, study: Study, changes = unchanged, folder 
   const fixed = (key: keyof Scenario): Parameter => parameterOf(key, [scenarioOf(scenario)[key]], '.');
   const isNumeric = ({ levels }: Parameter): boolean =>
     levels.every(({ value }) => typeof value === 'number');
+  const { workload } = scenario;
+  checkVariedConcurrency(scenario, all);
   const x =
-    all.findLast(isNumeric) ?? all.findLast((each) => each.name !== 'policy') ?? fixed('targetUtilization');
+    all.findLast(isNumeric) ??
+    all.findLast((each) => each.name !== 'policy') ??
+    fixed(workload === undefined ? 'targetUtilization' : 'elements');
+  const usualMeasures: Measure[] =
+    workload === undefined ? ['speed', 'handlingTime', 'p95'] : ['handlingTime', 'p50', 'p99', 'failed'];
   const [first = fixed('policy'), ...rest] = all.filter((each) => each !== x);
   return withinLimits({
     name,
@@ -96,13 +104,26 @@ export function studyOf(name: string, study: Study, changes = unchanged, folder 
     x,
     curves: [first],
     facets: rest,
-    panels: (shownMeasures ?? ['speed', 'handlingTime', 'p95']).map((measure) => ({
+    panels: (shownMeasures ?? usualMeasures).map((measure) => ({
       measure: checkMeasure(measure),
       range: [0, 0],
     })),
     statements: [],
     repetitions,
   });
+}
+
+/** Each value would also explain the recorded times in another way, so the points would replay different requests. */
+function checkVariedConcurrency(
+  { workload, recordedConcurrency }: Partial<Scenario>,
+  varied: Parameter[],
+): void {
+  const isVaried = (name: keyof Scenario): boolean => varied.some((each) => each.name === name);
+  const isSaid = recordedConcurrency !== undefined || isVaried('recordedConcurrency');
+  if (isVaried('concurrency') && !isSaid && (workload?.servers ?? 0) > 0)
+    throw new RangeError(
+      'concurrency: to vary it, set recordedConcurrency to how the recorded servers worked',
+    );
 }
 
 /** A figure with other parameters. What its paper says is not judged if it has other points. @throws RangeError */
@@ -166,7 +187,7 @@ function readChanges(
   };
   const changed = set.reduce<Partial<Scenario>>(
     (all, [name, text]) => ({ ...all, ...readParameter(name, text, lans) }),
-    {},
+    changes.workload === undefined ? {} : { workload: changes.workload },
   );
   return { set: changed, varied: vary.map(parameter) };
 }
@@ -244,6 +265,7 @@ export function hintsOf(experiment: Experiment): string[] {
   const isSet = (name: keyof Scenario): boolean => scenarios.some((scenario) => name in scenario);
   const some = (test: (scenario: Scenario) => boolean): boolean => scenarios.map(scenarioOf).some(test);
   const hints: string[] = [];
+  if (isSet('workload')) return hints;
   if (
     !isSet('loadPerDistanceMs') &&
     some(({ policy }) => typeof policy === 'string' && policy.endsWith('-dpf'))

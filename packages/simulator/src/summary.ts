@@ -4,7 +4,9 @@ import { doubtOf, verdictOf } from './experiment-result.ts';
 import type { Doubt, ExperimentResult, Verdict } from './experiment-result.ts';
 import type { Measure } from './measures.ts';
 import { Readings, estimateOf } from './readings.ts';
+import { meanOf } from './repetitions.ts';
 import type { Estimate } from './repetitions.ts';
+import type { Results } from './statistics.ts';
 
 type Estimates = Partial<Record<Measure, Estimate>>;
 
@@ -18,6 +20,8 @@ export interface Summary {
     readonly estimates: Estimates;
     /** To the point that has the baseline's value and is otherwise the same, paired by seed. */
     readonly differences: Estimates | undefined;
+    /** Of a workload: the speed of each server, and its share of the completed requests. */
+    readonly servers?: readonly { readonly speed: number; readonly share: number }[];
   }[];
   /** The first value of the first parameter that tells curves apart, or else of x. */
   readonly baseline: { readonly name: string; readonly value: Value };
@@ -48,6 +52,7 @@ export function summaryOf({ experiment, points, statements }: ExperimentResult):
       estimates: byMeasure((measure) => estimateOf(measure, point)),
       differences:
         point.place[column] === value ? undefined : byMeasure((measure) => difference(measure, point.place)),
+      ...(point.runs[0]?.['serverSpeed1'] !== undefined && { servers: serversOf(point.runs) }),
     })),
     baseline: { name: compared.name, value },
     statements: statements.map((each) => ({
@@ -56,6 +61,14 @@ export function summaryOf({ experiment, points, statements }: ExperimentResult):
       explanation: each.explanation,
     })),
   };
+}
+
+function serversOf(runs: readonly Results[]): { speed: number; share: number }[] {
+  const { length } = Object.keys(runs[0] ?? {}).filter((name) => name.startsWith('serverSpeed'));
+  return Array.from({ length }, (_, index) => ({
+    speed: meanOf(runs.map((run) => run[`serverSpeed${index + 1}`] ?? NaN)),
+    share: meanOf(runs.map((run) => run[`serverShare${index + 1}`] ?? NaN)),
+  }));
 }
 
 /** `43.7 ±0.6`, with the digits that the mean or its interval needs. */

@@ -10,10 +10,11 @@ import type { Results } from './statistics.ts';
  * @param comments what made it: lines that begin with `#`
  */
 export function writeTable({ experiment, points }: ExperimentResult, comments: readonly string[]): string {
-  const [first] = points.flatMap(({ runs }) => runs);
-  const names = Object.keys(first ?? {}) as (keyof Results)[]; // of our own object
+  // Points with more servers have more results.
+  const all = points.flatMap(({ runs }) => Object.keys(runs[0] ?? {}));
+  const names = [...new Set(all)] as (keyof Results)[]; // of our own objects
   const rows = points.flatMap(({ place, runs }) =>
-    runs.map((run, index) => [...place, index + 1, ...names.map((name) => run[name])]),
+    runs.map((run, index) => [...place, index + 1, ...names.map((name) => run[name] ?? NaN)]),
   );
   const head = [...parametersOf(experiment).map(({ name }) => name), 'seed', ...names];
   return [

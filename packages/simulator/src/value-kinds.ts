@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import { policyValues } from '@rserpool/wire';
 import type { Capacities } from './capacities.ts';
-import { isPolicyFile } from './scenario.ts';
+import { isPolicyFile, isProxyRule, proxyRules } from './scenario.ts';
 import type { TimedEvent } from './scenario.ts';
 
 /** The type, unit and range of a parameter. */
@@ -78,9 +78,10 @@ export const perLan: Kind = {
 export const policyNames = Object.keys(policyValues) as (keyof typeof policyValues)[]; // of a constant
 
 export const policy: Kind = {
-  range: `a file (.mjs, .js) or one of ${policyNames.join(', ')}`,
+  range: `a file (.mjs, .js) or one of ${policyNames.join(', ')}; with a workload also ${proxyRules.join(', ')}`,
   accepts: (value) =>
     isPolicyFile(value) ||
+    isProxyRule(value) ||
     policyNames.some((name) => name === value) ||
     typeof fieldsOf(value)['createOrder'] === 'function',
   read: String,
@@ -146,6 +147,28 @@ export const events: Kind = {
     }),
 };
 
+export const workload: Kind = {
+  range: 'given as --workload FILE; in scripts the result of openWorkload(path)',
+  accepts: (value) => typeof fieldsOf(value)['sha256'] === 'string',
+  read: String,
+};
+
+export const concurrency: Kind = {
+  range: 'shared (one processor), shared:PROCESSORS, workers:COUNT (with a queue) or unlimited',
+  accepts: (value) =>
+    typeof value === 'string' && /^(shared|unlimited|(shared|workers):[1-9]\d{0,5})$/.test(value),
+  read: String,
+};
+
+export const speeds: Kind = {
+  range: '0.001 to 1000 for each server: 2+1+0.5, in scripts [2, 1, 0.5]',
+  accepts: (value) =>
+    Array.isArray(value) &&
+    isWithin(value.length, 1, 10_000) &&
+    Array.from(value).every((each) => isWithin(each, 0.001, 1_000)),
+  read: (text) => text.split('+').map(readNumber),
+};
+
 function fieldsOf(value: unknown): Partial<Record<string, unknown>> {
   return typeof value === 'object' && value !== null ? value : {};
 }
@@ -154,7 +177,8 @@ function fieldsOf(value: unknown): Partial<Record<string, unknown>> {
 export function valueText(value: unknown): string {
   if (Array.isArray(value)) return value.length === 0 ? 'none' : value.map(valueText).join('+');
   if (typeof value !== 'object') return typeof value === 'string' ? value : shown(value);
-  const { kind, atMs, action, elements, lan = 0, ...numbers } = fieldsOf(value);
+  const { path, kind, atMs, action, elements, lan = 0, ...numbers } = fieldsOf(value);
+  if (typeof path === 'string') return path;
   const fields = capacityFieldsOf(kind)?.map((name) => numbers[name]);
   return (fields === undefined ? [atMs, action, elements, lan] : [kind, ...fields]).join(':');
 }

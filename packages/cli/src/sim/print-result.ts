@@ -9,11 +9,20 @@ import {
 import type { Output } from '../output/output.ts';
 
 const mostPrintedPoints = 200;
+const mostPrintedServers = 12;
+
+interface About {
+  readonly files: readonly string[];
+  /** What a replay assumes. */
+  readonly notes?: readonly string[];
+  /** People have seen them before the runs. */
+  readonly warnings?: readonly string[];
+}
 
 /** Prints what the paper says about a figure, or else its numbers. Warnings go to `warn`. */
 export function printResult(
   result: ExperimentResult,
-  files: readonly string[],
+  { files, notes = [], warnings = [] }: About,
   {
     output,
     json,
@@ -22,10 +31,20 @@ export function printResult(
 ): void {
   const { name, title, figure, changes = [] } = result.experiment;
   const summary = summaryOf(result);
-  if (json) output.json({ event: 'figure', name, title, changes, ...summary, files });
+  if (json)
+    output.json({
+      event: 'figure',
+      name,
+      title,
+      changes,
+      ...summary,
+      files,
+      ...(notes.length > 0 && { notes, warnings }),
+    });
   else {
     output.line(`${title} (${name}: ${figure})`);
     if (changes.length > 0) output.line(`  changed: ${changes.join(', ')}`);
+    for (const note of notes) output.line(`  ${note}`);
     for (const { text, verdict, explanation } of summary.statements) {
       output.line(`  ${(verdict === 'false' ? 'FALSE' : verdict).padEnd(5)}  ${text}`);
       if (explanation !== undefined) output.line(`         ${explanation}`);
@@ -56,10 +75,26 @@ function printNumbers({ experiment }: ExperimentResult, { points, baseline }: Su
     [...head, 'runs', ''],
     points.map(({ at, estimates, runs, doubt = '' }) => [...cells(at, estimates), String(runs), doubt]),
   );
+  printShares(points, output);
   const differences = points.flatMap(({ at, differences: paired }) =>
     paired ? [cells(at, paired, '+')] : [],
   );
   if (differences.length === 0) return;
   output.line(`\nDifferences to ${baseline.name}=${baseline.value}, paired by seed:`);
   output.table(head, differences);
+}
+
+function printShares(points: Summary['points'], output: Output): void {
+  const rows = points.flatMap(({ at, servers }) => {
+    if (servers === undefined) return [];
+    const texts = servers.map(({ speed, share }) => `${(100 * share).toFixed(1)} (${speed.toFixed(2)})`);
+    if (texts.length > mostPrintedServers) texts.splice(mostPrintedServers, Infinity, '… (see the table)');
+    return [[...Object.values(at).map(String), texts.join('  ')]];
+  });
+  if (rows.length === 0) return;
+  output.line('');
+  output.table(
+    [...Object.keys(points[0]?.at ?? {}), "each server's share of the requests in % (and its speed)"],
+    rows,
+  );
 }

@@ -3,24 +3,29 @@ import { join } from 'node:path';
 import { scriptingPool } from '@rserpool/run';
 import {
   Campaign,
+  type Changes,
   describeParameters,
   doubtOf,
   type Experiment,
   type ExperimentResult,
   experiments,
   hintsOf,
+  openWorkload,
   type ReportedFigure,
   reportPage,
   type RunOptions,
   writeTable,
 } from '@rserpool/simulator';
 import {
+  assumptionsOf,
   changesComment,
+  checkRequestFiles,
   chosenExperiments,
   earlierFigure,
   plotsNeed,
   type TabledResult,
   writeFigure,
+  writeRequestFiles,
 } from '@rserpool/simulator/figures';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { CommandContext } from '../program/define-command.ts';
@@ -36,9 +41,9 @@ export async function runAction(
   [action = '', ...names]: readonly string[],
 ): Promise<ExitCode> {
   const { output } = context;
-  const { json, profile, vary } = values;
+  const { json } = values;
   if (action === 'parameters') return printParameters(context, json);
-  const changes = { set: profile === undefined ? values.set : [`profile=${profile}`, ...values.set], vary };
+  const changes = await asUsage(() => changesOf(values));
   const chosen = await asUsage(() => chosenExperiments(names, changes));
   if (action === 'list') return printFigures(context, json, chosen);
 
@@ -48,8 +53,10 @@ export async function runAction(
   const missing = chosen.filter((experiment) => !earlier.has(experiment));
   const options = runOptionsOf(context, values, action === 'check' ? values.output : folder);
   const campaign = await asUsage(() => new Campaign(missing, options));
-  for (const experiment of missing)
-    for (const hint of hintsOf(experiment)) warn(`${experiment.name}: ${hint}`);
+  if (values.requests) await asUsage(() => checkRequestFiles(chosen));
+  const assumptions = new Map(missing.map((experiment) => [experiment, assumptionsOf(experiment)]));
+  for (const [experiment, { warnings }] of assumptions)
+    for (const hint of [...hintsOf(experiment), ...warnings]) warn(`${experiment.name}: ${hint}`);
   const { damagedLines } = campaign.store;
   if (damagedLines > 0) warn(`${options.store}: damaged lines are ignored: ${damagedLines}`);
   if (values.dryRun) return printCounts(context, json, campaign, campaign.missingTasks().length, 'missing');
@@ -60,7 +67,10 @@ export async function runAction(
     'Seeds are 1, 2, 3 ... for each point.',
     changesComment(changes),
   ];
-  const made = (await campaign.run()).map((result) => ({ result, table: writeTable(result, origin) }));
+  const made = (await campaign.run()).map((result) => {
+    const { notes = [], warnings = [] } = assumptions.get(result.experiment) ?? {};
+    return { result, table: writeTable(result, [...origin, ...notes, ...warnings]) };
+  });
   const all = chosen.flatMap(
     (each) => earlier.get(each) ?? made.filter(({ result }) => result.experiment === each),
   );
@@ -68,7 +78,15 @@ export async function runAction(
   for (const tabled of all) {
     const figure = action === 'check' ? undefined : await writeFigure(tabled, folder);
     if (figure !== undefined) figures.push(figure);
-    printResult(tabled.result, figure?.files ?? [], { output, json, warn });
+    const more =
+      values.requests && figure !== undefined
+        ? await writeRequestFiles(tabled.result, folder, options.signal)
+        : [];
+    const about = {
+      files: [...(figure?.files ?? []), ...more],
+      ...assumptions.get(tabled.result.experiment),
+    };
+    printResult(tabled.result, about, { output, json, warn });
   }
   if (figures.some(({ svg }) => svg === '')) warn(`the numbers are written, but ${plotsNeed}`);
   if (action === 'report') {
@@ -78,6 +96,15 @@ export async function runAction(
   if (!json && earlier.size > 0) output.line(`Figures from tables of earlier runs: ${earlier.size}`);
   if (json || missing.length > 0) printCounts(context, json, campaign, campaign.madeRuns, 'made');
   return all.some(({ result }) => hasFailed(result, action)) ? ExitCode.failure : ExitCode.ok;
+}
+
+function changesOf({ set, vary, profile, workload, column }: SimValues): Changes {
+  if (workload === undefined && column.length > 0) throw new RangeError('--column needs --workload');
+  return {
+    set: profile === undefined ? set : [`profile=${profile}`, ...set],
+    vary,
+    ...(workload !== undefined && { workload: openWorkload(workload, column) }),
+  };
 }
 
 function hasFailed({ points, statements }: ExperimentResult, action: string): boolean {

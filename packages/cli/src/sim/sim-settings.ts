@@ -16,6 +16,15 @@ const { profile: poolProfile, ...otherPoolSettings } = poolSettings;
 export const simSettings = {
   set: texts('<name=value>', 'change a parameter that all runs have in common, such as lanDelayMs=20'),
   vary: texts('<name=a,b>', 'run each of these values; without a figure, this makes a study of your own'),
+  workload: text(
+    '<file>',
+    'replay these requests at a proxy: the access log of "rserpool proxy", or a CSV table',
+  ),
+  column: texts(
+    '<role=name[:unit]>',
+    'what a column of that table is, by its heading or number, such as end=ts:s; the roles are arrival or end, size or duration, and server; the units s, ms, us, ns',
+  ),
+  requests: flag('also write every request of the first run of each point, and a plot over time'),
   profile: choice(
     '<profile>',
     "paper: as the papers' simulator; shipped: as users get this software (default: the figure's, else paper)",

@@ -4,6 +4,8 @@ import { toWirePolicy } from 'rserpool';
 import { leastConnected, stickyServer } from './server-rules.ts';
 import type { Server } from './server.ts';
 
+export type { Server };
+
 /** How long a server that has failed is the last choice. */
 const avoidMs = { min: 1_000, max: 16_000 };
 

@@ -1,7 +1,7 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { isPolicyFile } from '../scenario.ts';
-import type { PolicyFile } from '../scenario.ts';
+import type { PolicyFile, Workload } from '../scenario.ts';
 import { workerFile, youngGenerationMb } from '../worker-threads.ts';
 import { codeFiles } from './code-files.ts';
 import { fromJson, toJson } from './task.ts';
@@ -26,13 +26,16 @@ const largestBatch = 40;
 /** So that a small campaign still spreads over machines. */
 const fewestBatches = 32;
 
-/** Writes the simulator, custom policies and the tasks into an empty folder. Needs the bundled simulator. */
+/** Writes the simulator, custom policies, workloads and the tasks into an empty folder. Needs the bundled simulator. */
 export function writeBatches(tasks: readonly Task[], folder: string): Batches {
   const basefile = 'code';
   const worker = copyCode(workerFile, folder, `${basefile}/simulator`);
   writeFileSync(join(folder, basefile, 'simulator/package.json'), '{ "type": "module" }');
   const copies = new Map<string, PolicyFile>();
-  const portable = tasks.map(({ scenario, seed }) => {
+  const portable = tasks.map(({ scenario: local, seed }) => {
+    const scenario = local.workload
+      ? { ...local, workload: copyWorkload(local.workload, folder, basefile) }
+      : local;
     const { policy } = scenario;
     if (!isPolicyFile(policy)) return { scenario, seed };
     const copy = copies.get(policy) ?? copyCode(resolve(policy), folder, `${basefile}/policy-${copies.size}`);
@@ -57,6 +60,12 @@ export function writeBatches(tasks: readonly Task[], folder: string): Batches {
 /** @param stdout of a batch that has succeeded */
 export function readOutcomes(stdout: string): Outcome[] {
   return fromJson(stdout.trimEnd().split('\n').at(-1) ?? '') as Outcome[]; // of the worker that was sent
+}
+
+function copyWorkload(workload: Workload, folder: string, place: string): Workload {
+  const path = `${place}/workload-${workload.sha256}`;
+  if (!existsSync(join(folder, path))) copyFileSync(workload.path, join(folder, path));
+  return { ...workload, path };
 }
 
 /** Copies a module with what it imports, in the same layout. @returns its path from the folder */

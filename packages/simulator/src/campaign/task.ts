@@ -5,12 +5,16 @@ import type { Results } from '../statistics.ts';
 export interface Task {
   readonly scenario: Partial<Scenario>;
   readonly seed: number;
+  /** The outcome is to have the requests. */
+  readonly logsRequests?: boolean;
 }
 
 export interface Outcome {
   readonly results: Results;
   readonly host: string;
   readonly tookMs: number;
+  /** See `unpackRequests`. */
+  readonly requests?: Float64Array;
 }
 
 /** Makes runs somewhere, and reports each by its index as soon as it can. */

@@ -9,16 +9,24 @@ import {
 
 /** What the operands and options ask for. @throws RangeError */
 export async function chosenExperiments(names: readonly string[], changes: Changes): Promise<Experiment[]> {
-  if (names.length === 0 && changes.vary.length > 0) return [studyOf('study', {}, changes)];
+  if (names.length === 0 && (changes.vary.length > 0 || changes.workload !== undefined))
+    return [studyOf('study', {}, changes)];
+  const figure = names.find((name) => !isPath(name));
+  if (figure !== undefined && changes.workload !== undefined)
+    throw new RangeError(`--workload: expected no figure, which has its own requests, got '${figure}'`);
   const wanted = names.length === 0 ? experiments.map(({ name }) => name) : [...new Set(names)];
   const chosen = await Promise.all(
     wanted.map(async (name) =>
-      /[./\\]/.test(name) ? loadStudy(name, changes) : changeExperiment(figureCalled(name), changes),
+      isPath(name) ? loadStudy(name, changes) : changeExperiment(figureCalled(name), changes),
     ),
   );
   const twice = chosen.find(({ name }, index) => chosen.findIndex((each) => each.name === name) < index);
   if (twice !== undefined) throw new RangeError(`two studies would write ${twice.name}.tsv`);
   return chosen;
+}
+
+function isPath(name: string): boolean {
+  return /[./\\]/.test(name);
 }
 
 function figureCalled(name: string): Experiment {

@@ -79,7 +79,7 @@ export async function writeFigure(
  * @param isUnchanged the table is as it was, so that an earlier plot stays
  * @returns the SVG, or undefined if vega is not installed
  */
-async function writePlot(
+export async function writePlot(
   path: string,
   draw: () => Promise<string>,
   isUnchanged = false,

@@ -1,0 +1,135 @@
+// A run over time: totals hide what a failure does, and how long the pool takes to recover.
+import { colours, drawSvg } from './drawing.ts';
+import type { LoggedRequest } from './request-log.ts';
+import type { TimedEvent } from './scenario.ts';
+
+/** One step of time of one run. */
+export interface Step {
+  /** Its middle. */
+  readonly timeMs: number;
+  readonly arrivedPerSecond: number;
+  readonly completedPerSecond: number;
+  /** The mean of the requests that were completed in it; NaN without any. */
+  readonly handlingTimeMs: number;
+  /** At its end: arrived, and not yet ended. */
+  readonly open: number;
+  /** Requests that ended in it as failed or refused, or after a failover. */
+  readonly harmed: number;
+}
+
+export interface Timeline {
+  readonly name: string;
+  readonly steps: readonly Step[];
+  readonly events: readonly TimedEvent[];
+}
+
+const mostSteps = 100;
+/** With fewer requests in a step, chance hides a dip. */
+const requestsPerStep = 25;
+
+/** Equal steps that cover the time from 0 to `untilMs`. */
+export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): Step[] {
+  const count = Math.max(1, Math.min(mostSteps, Math.floor(requests.length / requestsPerStep)));
+  const stepMs = Math.max(untilMs, 1) / count;
+  const sums = Array.from({ length: count }, () => ({
+    arrived: 0,
+    ended: 0,
+    completed: 0,
+    totalMs: 0,
+    harmed: 0,
+  }));
+  const sumsAt = (ms: number) => sums[ms === untilMs ? count - 1 : Math.floor(ms / stepMs)];
+  let open = 0;
+  for (const { arrivalMs, endMs, outcome, failovers } of requests) {
+    const [first, last] = [sumsAt(arrivalMs), sumsAt(endMs)];
+    if (first === undefined)
+      open++; // it came in the warm-up
+    else first.arrived++;
+    if (last === undefined) continue;
+    last.ended++;
+    if (outcome !== 'completed' || failovers > 0) last.harmed++;
+    if (outcome !== 'completed') continue;
+    last.completed++;
+    last.totalMs += endMs - arrivalMs;
+  }
+  return sums.map(({ arrived, ended, completed, totalMs, harmed }, index) => ({
+    timeMs: (index + 0.5) * stepMs,
+    arrivedPerSecond: (1_000 * arrived) / stepMs,
+    completedPerSecond: (1_000 * completed) / stepMs,
+    handlingTimeMs: totalMs / completed,
+    open: (open += arrived - ended),
+    harmed,
+  }));
+}
+
+const panels = {
+  completedPerSecond: 'completed per second',
+  open: 'waiting or in work',
+  handlingTime: 'mean handling time (s)',
+  harmed: 'failed, refused or moved',
+};
+
+/** Panels above each other, with a line for each run and a rule at each event. */
+export function drawTimelines(title: string, timelines: readonly Timeline[]): Promise<string> {
+  const untilMs = Math.max(...timelines.map(({ steps }) => (steps[0]?.timeMs ?? 0) * 2 * steps.length));
+  const [unit, unitMs] =
+    untilMs > 10_800_000 ? ['h', 3_600_000] : untilMs > 600_000 ? ['min', 60_000] : ['s', 1_000];
+  const values = timelines.flatMap(({ name, steps }) =>
+    steps.map((step) => ({
+      ...step,
+      name,
+      time: step.timeMs / unitMs,
+      handlingTime: step.handlingTimeMs / 1_000,
+    })),
+  );
+  const events = timelines.flatMap((timeline) =>
+    timeline.events.flatMap(({ atMs, action, elements }) =>
+      atMs < 0 ? [] : [[atMs, { time: atMs / unitMs, text: `${action} ${elements}` }] as const],
+    ),
+  );
+  const rules = { values: [...new Map(events).values()] };
+  const scale = { domain: [0, untilMs / unitMs], nice: false };
+  const x = { field: 'time', type: 'quantitative', title: `time (${unit})`, scale } as const;
+  const color = {
+    field: 'name',
+    type: 'nominal',
+    title: null,
+    scale: { domain: timelines.map(({ name }) => name), range: colours },
+  } as const;
+  const arrivals = {
+    transform: [{ filter: { field: 'name', equal: timelines[0]?.name ?? '' } }],
+    mark: { type: 'area', color: '#dddddd' } as const,
+    encoding: {
+      x,
+      y: { field: 'arrivedPerSecond', type: 'quantitative', title: panels.completedPerSecond },
+    } as const,
+  };
+  const labels = {
+    data: rules,
+    mark: { type: 'text', align: 'left', baseline: 'bottom', dy: -2 } as const,
+    encoding: { x, y: { value: 0 }, text: { field: 'text' } },
+  };
+  return drawSvg({
+    title: {
+      text: title,
+      subtitle: 'The run with seed 1; grey: arrivals per second',
+      anchor: 'start',
+      offset: 12,
+    },
+    background: 'white',
+    data: { values },
+    vconcat: Object.entries(panels).map(([field, axisTitle], index) => ({
+      width: 720,
+      height: 140,
+      layer: [
+        ...(index === 0 ? [arrivals, labels] : []),
+        { data: rules, mark: { type: 'rule', strokeDash: [4, 3] }, encoding: { x } },
+        {
+          mark: { type: 'line', strokeWidth: 1.5 },
+          encoding: { x, color, y: { field, type: 'quantitative', title: axisTitle } },
+        },
+      ],
+    })),
+    config: { aria: false, font: 'sans-serif', legend: { labelLimit: 400 } },
+  });
+}

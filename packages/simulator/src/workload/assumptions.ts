@@ -1,0 +1,80 @@
+// Says what a replay rests on, and where the recording speaks against it.
+import { pointsOf } from '../experiment.ts';
+import type { Experiment } from '../experiment.ts';
+import { scenarioOf } from '../scenario.ts';
+import type { Scenario } from '../scenario.ts';
+import { concurrencyText } from './concurrency.ts';
+import { misfitOf } from './concurrency-fit.ts';
+import type { Recording } from './recording.ts';
+import { sizesIn } from './replay.ts';
+import { byServer, fewestForSpeed } from './sizes.ts';
+import { recordingOf } from './workload.ts';
+
+/** Sentences for people. */
+export interface Assumptions {
+  /** How the file was read, and what is assumed about servers. */
+  readonly notes: readonly string[];
+  /** Why the results may mislead. */
+  readonly warnings: readonly string[];
+}
+
+/** Empty for generated requests. */
+export function assumptionsOf(experiment: Experiment): Assumptions {
+  const [notes, warnings] = [new Set<string>(), new Set<string>()];
+  const seen = new Set<string>();
+  for (const scenario of pointsOf(experiment).map((point) => scenarioOf(point.scenario))) {
+    const { workload, concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds } = scenario;
+    const key = JSON.stringify([workload, concurrency, recordedConcurrency, recordedSpeeds]);
+    if (workload === undefined || seen.has(key)) continue;
+    seen.add(key);
+    const recording = recordingOf(workload);
+    const measured = recording.servers.length === 0 ? undefined : aboutServers(scenario, recording);
+    for (const note of [
+      `${workload.path}: ${recording.requests.length} requests in ${seconds(workload.durationMs)}.`,
+      ...recording.notes,
+      ...(measured?.notes ?? ['A size is the time that a request takes alone on a server of speed 1.']),
+      `Assumed: each server ${concurrencyText(concurrency)} (concurrency=${concurrency}).`,
+    ])
+      notes.add(note);
+    for (const warning of [...recording.warnings, ...(measured?.warnings ?? [])]) warnings.add(warning);
+  }
+  return { notes: [...notes], warnings: [...warnings] };
+}
+
+function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
+  const { requests, servers } = recording;
+  const { concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds, measuredMs } = scenario;
+  const { speeds } = sizesIn(scenario, recording);
+  const served = requests.filter(({ wasServed }) => wasServed);
+  const timesMs = Float64Array.from(served, ({ waitMs, durationMs }) => waitMs + durationMs).sort();
+  const meanMs = timesMs.reduce((total, ms) => total + ms, 0) / served.length;
+  const p99Ms = timesMs[Math.ceil(0.99 * served.length) - 1] ?? NaN;
+  const failed = requests.length - served.length;
+  const named = speeds.slice(0, 20).map((speed, index) => `${servers[index]} ${speed.toFixed(2)}`);
+  const notes = [
+    `Recorded: mean ${seconds(meanMs)}, 99th percentile ${seconds(p99Ms)}, ${failed} failed.`,
+    ...(failed > 0 ? ['The failed requests arrive again, with the sizes of served ones.'] : []),
+    `Speeds, ${recordedSpeeds ? 'as given' : 'estimated'} for concurrency=${recordedConcurrency}: ${named.join(', ')}${speeds.length > 20 ? ', …' : ''}.`,
+  ];
+  const groups = byServer(served);
+  const rare = servers.filter((_, server) => (groups[server]?.length ?? 0) < fewestForSpeed);
+  const spanMs = (indexes: readonly number[]): number =>
+    (served[indexes.at(-1) ?? 0]?.arrivalMs ?? 0) - (served[indexes[0] ?? 0]?.arrivalMs ?? 0);
+  const brief = groups.filter(
+    (indexes) => indexes.length >= fewestForSpeed && spanMs(indexes) < 0.75 * measuredMs,
+  );
+  const warnings = [
+    misfitOf(requests, recordedConcurrency),
+    recordedSpeeds === undefined && rare.length > 0 && servers.length > 1
+      ? `${rare.length} of ${servers.length} servers served fewer than ${fewestForSpeed} requests, so their speed counts as 1: give recordedSpeeds`
+      : undefined,
+    brief.length > 0
+      ? `${brief.length} of ${servers.length} servers served for only a part of the recording, but a replay has its servers all the time: choose them with elements or speeds`
+      : undefined,
+  ];
+  return { notes, warnings: warnings.filter((warning) => warning !== undefined) };
+}
+
+function seconds(ms: number): string {
+  return `${ms < 100_000 ? (ms / 1_000).toPrecision(3) : Math.round(ms / 1_000)} s`;
+}

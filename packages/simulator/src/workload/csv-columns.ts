@@ -1,0 +1,116 @@
+// Which column of a table means what: as the user says, or else as the header does.
+import { unitsMs } from './csv-cells.ts';
+import { quoted } from './recording.ts';
+
+/**
+ * The names by which a header says what a column is. A `size` is the time that a request takes alone on a server of speed 1. A `duration` was
+ * measured, so it includes its server's speed and other requests.
+ */
+const headings = {
+  arrival: /^(request )?(arrivals?|arrived|start|started|begin)( (time|timestamp|at|epoch))?$/,
+  end: /^(request )?(end|ended|finish|finished|completed|completion)( (time|timestamp|at|epoch))?$/,
+  size: /^(request )?(size|work|service|service time|cpu|cpu time)$/,
+  duration: /^(request )?(duration|latency|elapsed|elapsed time|response time)$/,
+  server: /^(server|upstream|backend)$/,
+};
+
+/** These do not say which moment of a request they are. */
+const vagueTime = /^(t|ts|time|timestamp|time stamp|date|datetime|date time|epoch|unix time)$/;
+
+export type Role = keyof typeof headings;
+
+export interface Column {
+  readonly role: Role;
+  readonly index: number;
+  /** For messages and for `--column`: its heading, or its number. */
+  readonly name: string;
+  readonly unitMs: number | undefined;
+}
+
+export interface Columns {
+  readonly time: Column;
+  readonly size: Column;
+  readonly server: Column | undefined;
+  /** Nobody has said whether the time is a request's arrival or its end. */
+  readonly isTimeVague: boolean;
+}
+
+/** What the user has said about the columns. */
+export type Wishes = ReadonlyMap<string, { readonly name: string; readonly unitMs: number | undefined }>;
+
+/** @param entries such as `arrival=ts:s` @throws Error */
+export function wishesOf(entries: readonly string[]): Wishes {
+  const wishes = new Map(
+    entries.map((entry) => {
+      const [, role = '', rest = ''] = /^(\w+)=(.+)$/.exec(entry) ?? [];
+      if (!Object.hasOwn(headings, role))
+        throw new Error(
+          `--column: expected ROLE=NAME or ROLE=NAME:UNIT with a role of ${Object.keys(headings).join(', ')}, got ${quoted(entry)}`,
+        );
+      const [, name = rest, unit] = /^(.+):(\p{L}+)$/u.exec(rest) ?? [];
+      const unitMs = unit === undefined ? undefined : unitsMs.get(unit);
+      if (unit !== undefined && unitMs === undefined)
+        throw new Error(`--column: expected the unit s, ms, us or ns, got ${quoted(unit)}`);
+      return [role, { name, unitMs }];
+    }),
+  );
+  for (const roles of [
+    ['arrival', 'end'],
+    ['size', 'duration'],
+  ])
+    if (roles.every((role) => wishes.has(role)))
+      throw new Error(`--column: expected either ${roles.join(' or ')}`);
+  return wishes;
+}
+
+/** `arrivalMs`, `Arrival (ms)` and `arrival_ms` are all the words 'arrival' with the unit ms. */
+function headingOf(cell: string): { readonly words: string; readonly unitMs: number | undefined } {
+  const words =
+    cell
+      .replace(/(\p{Ll})(\p{Lu})/gu, '$1 $2')
+      .toLowerCase()
+      .match(/[\p{L}\d]+/gu) ?? [];
+  const unitMs = words.length > 1 ? unitsMs.get(words.at(-1) ?? '') : undefined;
+  return { words: (unitMs === undefined ? words : words.slice(0, -1)).join(' ').replace(/ in$/, ''), unitMs };
+}
+
+/** @returns undefined unless the row has a time and a size @throws Error if two columns could be the same */
+export function columnsOf(row: readonly string[], wishes: Wishes): Columns | undefined {
+  const cells = row.map((name, index) => ({ name, index, ...headingOf(name) }));
+  type Cell = (typeof cells)[number];
+  const isWished = ({ name, index }: Cell, wished: string): boolean =>
+    /^\d+$/.test(wished) ? index + 1 === Number(wished) : name.toLowerCase() === wished.toLowerCase();
+  const free = cells.filter((cell) => ![...wishes.values()].some(({ name }) => isWished(cell, name)));
+  const candidates = (role: Role, heading = headings[role]): Column[] => {
+    const wish = wishes.get(role);
+    const found = wish
+      ? cells.filter((cell) => isWished(cell, wish.name))
+      : free.filter(({ words }) => heading.test(words));
+    return found.map(({ name, index, unitMs }) => ({
+      role,
+      index,
+      name: wish?.name ?? name,
+      unitMs: wish?.unitMs ?? unitMs,
+    }));
+  };
+  const either = (one: Role, other: Role): Column[] => {
+    const first = wishes.has(other) ? [] : candidates(one);
+    return first.length > 0 || wishes.has(one) ? first : candidates(other);
+  };
+  const clear = either('arrival', 'end');
+  const isTimeVague = clear.length === 0 && !wishes.has('arrival') && !wishes.has('end');
+  const all = [
+    isTimeVague ? candidates('arrival', vagueTime) : clear,
+    either('size', 'duration'),
+    candidates('server'),
+  ];
+  const [time, size, server] = all.map(([first]) => first);
+  if (time === undefined || size === undefined || (wishes.has('server') && server === undefined))
+    return undefined;
+  const [one, other] = all.find(({ length }) => length > 1) ?? [];
+  if (one !== undefined && other !== undefined)
+    throw new Error(
+      `both ${quoted(one.name)} and ${quoted(other.name)} could be the ${one.role}: choose with --column ${one.role}=NAME, or by its number`,
+    );
+  return { time, size, server: size.role === 'duration' ? server : undefined, isTimeVague };
+}

@@ -1,0 +1,166 @@
+// Reads a table of requests as people save it. What could mean two things is refused.
+import { parse } from 'csv-parse/sync';
+import type { Options } from 'csv-parse/sync';
+import { dateOf, decimalMarkOf, numberOf, unitsMs } from './csv-cells.ts';
+import type { DecimalMark } from './csv-cells.ts';
+import { columnsOf, wishesOf } from './csv-columns.ts';
+import type { Column, Columns, Wishes } from './csv-columns.ts';
+import { Recorder, checkCount, quoted } from './recording.ts';
+import type { Recording } from './recording.ts';
+
+interface Layout extends Columns {
+  readonly delimiter: string;
+  /** The header, or else the first row. */
+  readonly first: readonly string[];
+  readonly hasHeader: boolean;
+  /** Of `first`, from 1. */
+  readonly line: number;
+}
+
+interface Row {
+  readonly line: number;
+  readonly time: string;
+  readonly size: string;
+  readonly server: number;
+}
+
+/** Titles and comments may stand above the header. */
+const mostTitleLines = 50;
+
+/** @param columns what the user says about them: `arrival=ts:s` @throws Error */
+export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recording {
+  const layout = layoutOf(bytes, wishesOf(columns));
+  const { time, size, server } = layout;
+  const recorder = new Recorder();
+  const rows = rowsOf(bytes, layout, recorder);
+  const mark = markOf(rows, layout.delimiter);
+  const forms = new Set<string>();
+  for (const row of rows) {
+    const date = dateOf(row.time);
+    const timeMs = date?.ms ?? millisecondsOf(row.line, row.time, time, mark);
+    const durationMs = millisecondsOf(row.line, row.size, size, mark);
+    forms.add(date === undefined ? 'numbers' : `dates ${date.hasZone ? 'with' : 'without'} a time zone`);
+    if (forms.size > 1)
+      throw new Error(`line ${row.line}: ${quoted(time.name)} mixes ${[...forms].join(' and ')}`);
+    recorder.add({
+      arrivalMs: time.role === 'end' ? timeMs - durationMs : timeMs,
+      waitMs: 0,
+      durationMs,
+      server: row.server,
+      wasServed: true,
+      isRepeatable: true,
+    });
+  }
+  const read = [time, size, server].flatMap((each) =>
+    each ? `${quoted(each.name)} as the ${each.role}` : [],
+  );
+  recorder.notes.push(`Read ${read.join(', ')}.`);
+  if (layout.isTimeVague)
+    recorder.notes.push(
+      `Web servers log a request when it ends: then give --column end=${quoted(time.name)}.`,
+    );
+  if (forms.has('dates without a time zone'))
+    recorder.notes.push('The times have no zone, so a change to or from summer time is not seen.');
+  if (size.role === 'duration' && server === undefined)
+    recorder.warnings.push(
+      `the durations include any waiting at busy servers, which the replay adds again: name the column of the server with --column server=NAME, or give --column size=${quoted(size.name)} if nothing waited`,
+    );
+  const moments = new Set(rows.map((row) => row.time)).size;
+  if (rows.length >= 100 && moments < rows.length / 2)
+    recorder.warnings.push(
+      `${rows.length} requests have only ${moments} different times: if these were rounded, the replay has bursts that never were`,
+    );
+  return recorder.finish();
+}
+
+function optionsOf(delimiter: string): Options {
+  return { delimiter, bom: true, trim: true, relax_quotes: true, relax_column_count: true };
+}
+
+function layoutOf(bytes: Buffer, wishes: Wishes): Layout {
+  const lines = bytes.toString('utf8', 0, 1_000_000).split(/\r\n?|\n/, mostTitleLines);
+  for (const [index, text] of lines.entries())
+    for (const delimiter of ['\t', ';', '|', ',']) {
+      const [first = []] = parse(text, { ...optionsOf(delimiter), skip_records_with_error: true });
+      const columns = columnsOf(first, wishes);
+      if (columns === undefined) continue;
+      const hasHeader = [columns.time, columns.size].every(
+        (each) => !/^[-+.,]?\d/.test(first[each.index] ?? ''),
+      );
+      return { ...columns, delimiter, first, hasHeader, line: index + 1 };
+    }
+  const start = quoted(lines.find((text) => text.trim() !== '') ?? '');
+  throw new Error(
+    wishes.size > 0
+      ? `expected columns for an arrival or end and for a size or duration, with ${[...wishes.values()].map(({ name }) => quoted(name)).join(' and ')}; the file begins with ${start}`
+      : `expected an access log, or a header such as arrival_s,size_ms; the file begins with ${start}. Name other columns or their numbers: --column arrival=1:s --column size=2:ms`,
+  );
+}
+
+function rowsOf(bytes: Buffer, layout: Layout, recorder: Recorder): Row[] {
+  const { delimiter, first, hasHeader, time, size, server } = layout;
+  const rows: Row[] = [];
+  const take = (cells: string[], line: number): void => {
+    if (cells.every((cell) => cell === '')) return;
+    if (hasHeader && [time, size].every(({ index }) => cells[index]?.replace('\ufeff', '') === first[index]))
+      return;
+    if (cells[0]?.startsWith('#') === true && cells.length !== first.length) return;
+    // Cells that have slipped would be read as other columns.
+    if (cells.slice(first.length).some(Boolean) || first.slice(cells.length).some(Boolean))
+      throw new Error(
+        `line ${line}: expected ${first.length} cells as in line ${layout.line}, got ${cells.length}`,
+      );
+    const name = server && (cells[server.index] ?? '');
+    if (name === '') throw new Error(`line ${line}: expected a server in ${quoted(server?.name ?? '')}`);
+    const [timeCell = '', sizeCell = ''] = [cells[time.index], cells[size.index]];
+    checkCount(rows.push({ line, time: timeCell, size: sizeCell, server: recorder.serverCalled(name) }));
+  };
+  parse(bytes, {
+    ...optionsOf(delimiter),
+    record_delimiter: ['\r\n', '\n', '\r'],
+    from_line: layout.line,
+    on_record: (cells, { lines }) => void take(cells, lines),
+  });
+  if (rows.length === 0) throw new Error('no requests below the header');
+  return rows;
+}
+
+function markOf(rows: readonly Row[], delimiter: string): DecimalMark {
+  const usual = delimiter === ';' ? ',' : '.';
+  const unusual = usual === '.' ? /^\d+,\d+$/ : /^\d+\.\d+$/;
+  let doubt: string | undefined;
+  for (const { line, time, size } of rows)
+    for (const cell of [size, time]) {
+      const mark = decimalMarkOf(cell);
+      if (mark !== undefined) return mark;
+      if (unusual.test(cell)) doubt ??= `line ${line}: ${quoted(cell)}`;
+    }
+  if (doubt === undefined) return usual;
+  throw new Error(
+    `${doubt} could have decimals or thousands: save the numbers without separators of thousands, and with another number of decimals than three`,
+  );
+}
+
+function millisecondsOf(line: number, cell: string, column: Column, mark: DecimalMark): number {
+  const { role, name } = column;
+  const isTime = role === 'arrival' || role === 'end';
+  const number = numberOf(cell, mark);
+  const ownUnitMs = unitsMs.get(number?.unit ?? '');
+  if (
+    number === undefined ||
+    (number.unit !== '' && ownUnitMs === undefined) ||
+    (!isTime && number.value < 0)
+  ) {
+    const kind = `a number${isTime ? '' : ' from 0'} such as 1${mark}5${isTime ? ', or a time such as 2026-03-01T14:05:09.250Z,' : ''}`;
+    throw new Error(`line ${line}: expected ${kind} in ${quoted(name)}, got ${quoted(cell)}`);
+  }
+  const unitMs = ownUnitMs ?? column.unitMs;
+  if (unitMs === undefined)
+    throw new Error(
+      `the column ${quoted(name)} has no unit of time: write it into the header, or give --column ${role}=${quoted(name)}:UNIT with s, ms, us or ns`,
+    );
+  const ms = number.value * unitMs;
+  if (!isTime && ms > 1e10)
+    throw new Error(`line ${line}: expected at most 1e10 ms in ${quoted(name)}, got ${quoted(cell)}`);
+  return ms;
+}

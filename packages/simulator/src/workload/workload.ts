@@ -1,0 +1,84 @@
+import { createHash } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
+import type { Workload } from '../scenario.ts';
+import { isLog, readAccessLog } from './access-log.ts';
+import { readCsvTable } from './csv-table.ts';
+import type { Recording } from './recording.ts';
+
+const mostBytes = 2 ** 30;
+
+/** The last one that this thread has read: a campaign replays one file many times. */
+let last: { readonly key: string; readonly recording: Recording } | undefined;
+
+/**
+ * Reads a file of recorded requests, for {@link Scenario.workload}: a CSV table, or the access log of `rserpool proxy`.
+ * @param columns of a table, where its header does not say them: `arrival=ts:s`
+ * @throws RangeError that names the file and what is wrong with it
+ */
+export function openWorkload(path: string, columns: readonly string[] = []): Workload {
+  return naming(path, () => {
+    const bytes = bytesOf(path);
+    const file = { path, columns, sizeBytes: bytes.length, sha256: sha256Of(bytes) };
+    const { requests, servers } = read(file, bytes);
+    return { ...file, durationMs: requests.at(-1)?.arrivalMs ?? 0, servers: servers.length };
+  });
+}
+
+/** The requests that the file had when it was opened. A log may have grown since. @throws RangeError */
+export function recordingOf(workload: Workload): Recording {
+  if (last?.key === keyOf(workload)) return last.recording;
+  return naming(workload.path, () => {
+    const bytes = bytesOf(workload.path).subarray(0, workload.sizeBytes);
+    if (sha256Of(bytes) !== workload.sha256)
+      throw new Error('it has changed while it was replayed: start again');
+    return read(workload, bytes);
+  });
+}
+
+type WorkloadFile = Pick<Workload, 'sha256' | 'columns'>;
+
+function keyOf({ sha256, columns }: WorkloadFile): string {
+  return JSON.stringify([sha256, columns]);
+}
+
+function sha256Of(bytes: Buffer): string {
+  return createHash('sha256').update(bytes).digest('hex');
+}
+
+function bytesOf(path: string): Buffer {
+  const status = statSync(path, { throwIfNoEntry: false });
+  if (status === undefined) throw new Error('no such file');
+  if (!status.isFile()) throw new Error('expected a regular file, since each thread reads it');
+  if (status.size > mostBytes)
+    throw new Error('expected at most 1 GiB: replay a part, such as the busiest hours');
+  return readFileSync(path);
+}
+
+function read(file: WorkloadFile, bytes: Buffer): Recording {
+  const text = asUtf8(bytes);
+  const isAccessLog = isLog(text);
+  if (isAccessLog && file.columns.length > 0) throw new Error('--column is for tables, and this is a log');
+  last = {
+    key: keyOf(file),
+    recording: isAccessLog ? readAccessLog(text) : readCsvTable(text, file.columns),
+  };
+  return last.recording;
+}
+
+function asUtf8(bytes: Buffer): Buffer {
+  const start = bytes.toString('hex', 0, 4);
+  if (start.startsWith('1f8b')) throw new Error('it is compressed: unpack it with gunzip');
+  if (['504b0304', 'd0cf11e0'].includes(start))
+    throw new Error('it is a spreadsheet or an archive: save it as CSV');
+  // UTF-16 has a byte order mark, or else a zero in every other byte.
+  const order = /^fffe|^..00..00/.test(start) ? 'le' : /^feff|^00..00/.test(start) ? 'be' : undefined;
+  return order === undefined ? bytes : Buffer.from(new TextDecoder(`utf-16${order}`).decode(bytes));
+}
+
+function naming<T>(path: string, act: () => T): T {
+  try {
+    return act();
+  } catch (cause) {
+    throw new RangeError(`${path}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+  }
+}
