@@ -15,7 +15,7 @@ export interface Program {
   readonly port: number;
 }
 
-const registrar = await Registrar.start({ asap: `${host}:0`, enrp: `${host}:0`, log: silent });
+export const registrar = await Registrar.start({ asap: `${host}:0`, enrp: `${host}:0`, log: silent });
 const folder = mkdtempSync(join(tmpdir(), 'bench-gateway-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 
