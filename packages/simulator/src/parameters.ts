@@ -1,4 +1,4 @@
-import { headStartsMs, requestIntervalMs, scenarioOf, sum } from './scenario.ts';
+import { headStartsMs, requestIntervalMs, scenarioDefaults, scenarioOf, sum } from './scenario.ts';
 import type { Profile, Scenario } from './scenario.ts';
 import * as kinds from './value-kinds.ts';
 import type { Kind } from './value-kinds.ts';
@@ -90,6 +90,7 @@ export function parameterCalled(name: string): keyof Scenario {
  */
 export function readParameter(name: string, text: string, lans = 1): Partial<Scenario> {
   const [kind] = parameters[parameterCalled(name)];
+  if (text === 'none' && !(name in scenarioDefaults)) return {}; // an optional one stays unset
   const value = kind.read(
     kind === kinds.perLan && !text.includes('+') ? Array(lans).fill(text).join('+') : text,
   );

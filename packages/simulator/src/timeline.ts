@@ -9,12 +9,12 @@ export interface Step {
   readonly timeMs: number;
   readonly arrivedPerSecond: number;
   readonly completedPerSecond: number;
-  /** The mean of the requests that were completed in it; NaN without any. */
+  /** The mean of the requests that arrived in it and were completed; NaN without any. */
   readonly handlingTimeMs: number;
   /** At its end: arrived, and not yet ended. */
   readonly open: number;
   /** Requests that ended in it as failed or refused, or after a failover. */
-  readonly harmed: number;
+  readonly harmedPerSecond: number;
 }
 
 export interface Timeline {
@@ -23,22 +23,29 @@ export interface Timeline {
   readonly events: readonly TimedEvent[];
 }
 
-const mostSteps = 100;
+const mostSteps = 150;
 /** With fewer requests in a step, chance hides a dip. */
 const requestsPerStep = 25;
 
-/** Equal steps that cover the time from 0 to `untilMs`. */
+/** Round lengths, so that an event at a round time falls between two steps. */
+const stepsMs = [
+  1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5, 18e5, 36e5,
+];
+
+/** Steps that cover the time from 0 to `untilMs`. */
 export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): Step[] {
-  const count = Math.max(1, Math.min(mostSteps, Math.floor(requests.length / requestsPerStep)));
-  const stepMs = Math.max(untilMs, 1) / count;
+  const shortestMs = untilMs / Math.max(1, Math.min(mostSteps, requests.length / requestsPerStep));
+  const stepMs = stepsMs.find((ms) => ms >= shortestMs) ?? shortestMs;
+  const count = Math.max(1, Math.round(untilMs / stepMs));
   const sums = Array.from({ length: count }, () => ({
     arrived: 0,
     ended: 0,
     completed: 0,
-    totalMs: 0,
     harmed: 0,
+    timed: 0,
+    totalMs: 0,
   }));
-  const sumsAt = (ms: number) => sums[ms === untilMs ? count - 1 : Math.floor(ms / stepMs)];
+  const sumsAt = (ms: number) => sums[Math.min(count - 1, Math.floor(ms / stepMs))];
   let open = 0;
   for (const { arrivalMs, endMs, outcome, failovers } of requests) {
     const [first, last] = [sumsAt(arrivalMs), sumsAt(endMs)];
@@ -48,30 +55,36 @@ export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): St
     if (last === undefined) continue;
     last.ended++;
     if (outcome !== 'completed' || failovers > 0) last.harmed++;
-    if (outcome !== 'completed') continue;
-    last.completed++;
-    last.totalMs += endMs - arrivalMs;
+    if (outcome === 'completed') last.completed++;
+    if (outcome !== 'completed' || first === undefined) continue;
+    first.timed++;
+    first.totalMs += endMs - arrivalMs;
   }
-  return sums.map(({ arrived, ended, completed, totalMs, harmed }, index) => ({
-    timeMs: (index + 0.5) * stepMs,
-    arrivedPerSecond: (1_000 * arrived) / stepMs,
-    completedPerSecond: (1_000 * completed) / stepMs,
-    handlingTimeMs: totalMs / completed,
-    open: (open += arrived - ended),
-    harmed,
-  }));
+  return sums.map(({ arrived, ended, completed, harmed, timed, totalMs }, index) => {
+    const lengthMs = index < count - 1 ? stepMs : untilMs - index * stepMs;
+    return {
+      timeMs: index * stepMs + lengthMs / 2,
+      arrivedPerSecond: (1_000 * arrived) / lengthMs,
+      completedPerSecond: (1_000 * completed) / lengthMs,
+      harmedPerSecond: (1_000 * harmed) / lengthMs,
+      handlingTimeMs: totalMs / timed,
+      open: (open += arrived - ended),
+    };
+  });
 }
 
 const panels = {
   completedPerSecond: 'completed per second',
   open: 'waiting or in work',
-  handlingTime: 'mean handling time (s)',
-  harmed: 'failed, refused or moved',
+  handlingTime: ['mean handling time (s),', 'by arrival'],
+  harmedPerSecond: ['failed, refused or moved,', 'per second'],
 };
 
 /** Panels above each other, with a line for each run and a rule at each event. */
 export function drawTimelines(title: string, timelines: readonly Timeline[]): Promise<string> {
-  const untilMs = Math.max(...timelines.map(({ steps }) => (steps[0]?.timeMs ?? 0) * 2 * steps.length));
+  const untilMs = Math.max(
+    ...timelines.map(({ steps }) => (steps[0]?.timeMs ?? 0) + (steps.at(-1)?.timeMs ?? 0)),
+  );
   const [unit, unitMs] =
     untilMs > 10_800_000 ? ['h', 3_600_000] : untilMs > 600_000 ? ['min', 60_000] : ['s', 1_000];
   const values = timelines.flatMap(({ name, steps }) =>
