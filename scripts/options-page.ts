@@ -1,5 +1,5 @@
 // Writes docs/reference/options.md from the comments of the library's options: `npm run docs:options`.
-// With `--check` it writes nothing, and fails if the page is stale. It always fails if an option lacks a comment or a section.
+// With `--check` it writes nothing, and fails if the page is stale. It always fails if an option lacks a comment, a default or a section.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { format, resolveConfig } from 'prettier';
@@ -39,14 +39,22 @@ function membersIn(section: Section): Member[] {
 
 function entryOf(member: Member, { heading, defaults, isResult }: Section): string {
   const { name, type, comment, isRequired } = member;
-  const [meaning = '', stated] = isResult ? [comment] : comment.split(/(?:^| )Default:? (.*)/);
+  const [meaning = '', stated] = isResult ? [comment] : comment.split(/(?:^|\s+)Default: (.*)$/);
   const value: unknown = defaults && Reflect.get(defaults, name);
   const fallback = typeof value === 'number' ? `${value.toLocaleString('en-US')}.` : stated;
-  const lines = [`**\`${name}\`**: \`${type}\``, meaning];
   if (meaning === '') problems.push(`${heading}: ${name} has no comment`);
-  if (fallback !== undefined) lines.push(`_Default:_ ${fallback}`);
-  else if (!isResult && isRequired) lines.push('_Required._');
-  return `- ${lines.join('\\\n  ').replace(/(?<![`\w])RSERPOOL_\w+/g, '`$&`')}`;
+  if (fallback === undefined && !isResult && !isRequired)
+    problems.push(`${heading}: the comment of ${name} does not end with "Default: …"`);
+  const need = fallback === undefined ? 'Required.' : `Default: ${fallback}`;
+  const text = `**\`${name}\`**: \`${type}\`${isResult ? '' : `. ${need}`}\n\n${meaning}`;
+  return `- ${withCodeMarked(text).replaceAll('\n', '\n  ')}`;
+}
+
+/** Comments write variables and string values without backticks. */
+function withCodeMarked(text: string): string {
+  return text.replace(/`[^`]*`|\bRSERPOOL_\w+|\B'[\w.-]+'\B/g, (word) =>
+    word.startsWith('`') ? word : `\`${word}\``,
+  );
 }
 
 function linkTo({ heading }: Section): string {

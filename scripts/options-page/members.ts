@@ -9,6 +9,7 @@ export interface Member {
   /** Of a method: its parameters and result. */
   readonly type: string;
   readonly isRequired: boolean;
+  /** Markdown, with each paragraph or item of a list in one line. */
   readonly comment: string;
 }
 
@@ -80,6 +81,7 @@ function commentOf(symbol: ts.Symbol): string {
   return [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...tags]
     .join(' ')
     .replace(/\{@link (\S+?) ?\}/g, '`$1`')
-    .replace(/\s+/g, ' ')
-    .trim();
+    .split(/\n\s*\n/)
+    .map((paragraph) => paragraph.replace(/\s*\n(?!- )\s*| {2,}/g, ' ').trim())
+    .join('\n\n');
 }

@@ -10,7 +10,7 @@ export interface Section {
   readonly types: readonly string[];
   /** These come first, in this order. The others follow as in the source. */
   readonly first?: string;
-  /** The values that the code uses. Without them, each comment ends with a sentence that begins with "Default". */
+  /** The values that the code uses. Without them, each comment ends with a sentence that begins with "Default:". */
   readonly defaults?: object;
   /** The members are no options, so they have no default. */
   readonly isResult?: true;
@@ -26,8 +26,9 @@ export const preface = `# Options
 This page lists every option of the library with its type, default and meaning, and what its main functions return. Most
 programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first.
 
-A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. An
-unknown option or a wrong value is an error with the code \`invalid-argument\`.`;
+A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A
+wrong value or a misspelt name is an error with the code \`invalid-argument\`; any other unknown name gets a warning. An option that is an object, such as
+\`timing\`, has a section for its fields. The names say "element" for a server and "user" for a client, as the RFCs do.`;
 
 export const sections: readonly Section[] = [
   {
@@ -110,7 +111,7 @@ export const sections: readonly Section[] = [
   {
     heading: '### Registrar timers',
     introduction:
-      'Set these with `timers: { name: ms }`, or with `rserpool registrar --timer name=ms`. A peer is another registrar.',
+      'Set these with `timers: { name: ms }`, or with `rserpool registrar --timer name=ms`. A peer is another registrar. With the defaults, a registrar removes a crashed server after 0.5 seconds, and a silent server after at most 12.5 seconds. It takes over from a crashed peer after 2.5 seconds, and from a silent peer after 7.5 seconds.',
     types: ['RegistrarTimers'],
     first: 'keepAliveIntervalMs keepAliveTimeoutMs lostElementGraceMs refusedElementGraceMs',
     defaults: defaultTimers,
@@ -118,7 +119,7 @@ export const sections: readonly Section[] = [
   {
     heading: '### Registrar limits',
     introduction:
-      'Set these with `limits: { name: n }`, or with `rserpool registrar --limit name=n`. Unless an entry says otherwise, a request above a limit is refused with the error "lack of resources", and existing registrations stay.',
+      'Set these with `limits: { name: n }`, or with `rserpool registrar --limit name=n`. Unless an entry says otherwise, a request above a limit is refused with the error "lack of resources", and existing registrations stay. A peer is another registrar.',
     types: ['RegistrarLimits'],
     first: 'maxPools maxElementsPerPool ownElements elementsPerChannel asapChannels maxUnreadBytes',
     defaults: defaultRegistrarLimits,

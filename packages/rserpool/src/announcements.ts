@@ -8,13 +8,16 @@ import type { Network } from './network.ts';
 
 /** Multicast groups by which registrars are found without configuration (RFC 5352 section 3.6, RFC 5353 section 3.1). */
 export interface AnnounceOptions {
-  /** Where registrars announce themselves to pool elements and pool users. Default 224.0.1.185:3863 (RFC 5352 section 8.4); RSPLIB uses 239.0.0.50:3863. */
+  /**
+   * The multicast group in which registrars announce themselves to servers and clients. RSPLIB uses 239.0.0.50:3863. Default:
+   * 224.0.1.185:3863 (RFC 5352 section 8.4).
+   */
   readonly asapGroup?: string;
-  /** Where registrars announce themselves to each other. Default 224.0.1.184:9901; RSPLIB uses 239.0.0.51:9901. */
+  /** The multicast group in which registrars announce themselves to each other. RSPLIB uses 239.0.0.51:9901. Default: 224.0.1.184:9901. */
   readonly enrpGroup?: string;
-  /** Names or addresses of network interfaces. Default: all that are up; loopback only if there is no other. */
+  /** The names or addresses of the network interfaces to use. Default: all that are up, but loopback only if there is no other. */
   readonly interfaces?: readonly string[];
-  /** How many routers an announcement may pass. Default 30, as RSPLIB. */
+  /** How many routers an announcement may pass. Default: 30, as in RSPLIB. */
   readonly ttl?: number;
 }
 

@@ -18,9 +18,9 @@ export interface ApplicationMessage {
 
 /** How to send a message; few applications need this. */
 export interface SendOptions {
-  /** SCTP payload protocol identifier, unsigned 32 bit; 11 is reserved for ASAP. Default 0. */
+  /** The SCTP payload protocol identifier, an unsigned 32-bit number that the receiver sees. 11 is reserved for ASAP. Default: 0. */
   readonly payloadProtocolId?: number;
-  /** Stream, unsigned 16 bit. Messages of one stream arrive in order. Default 0. */
+  /** The SCTP stream, an unsigned 16-bit number. Messages of one stream arrive in order. Default: 0. */
   readonly streamId?: number;
 }
 

@@ -30,14 +30,18 @@ export interface ClientOptions
     NetworkOptions,
     Pick<RegistrarHuntOptions, 'huntTimeoutMs' | 'retryDelayMs' | 'maxRetryDelayMs' | 'lossJitterMs'> {
   /**
-   * ASAP addresses of registrars; any one of them is enough. `host:port` uses the chosen transport; `tcp://host:port` and
-   * `sctp://10.0.0.1,10.1.0.1:3863` name one. Host names are resolved again whenever a registrar is needed, and each address is
-   * tried. Default: the environment variable RSERPOOL_REGISTRAR, or 127.0.0.1 at the registered port.
+   * The addresses of registrars, as their option `asap` gives them; one working registrar is enough. `host:port` uses the option
+   * `transport`, while `tcp://host:port` and `sctp://10.0.0.1,10.1.0.1:3863` name their own. Host names are looked up again whenever a
+   * registrar is needed, and each of their addresses is tried. Default: RSERPOOL_REGISTRAR, or 127.0.0.1; the port is 3863, or 3864 with
+   * TLS.
    */
   readonly registrars?: readonly string[];
-  /** Also find registrars that announce themselves by multicast. A server then listens on all interfaces. Default: no. */
+  /**
+   * Also finds registrars that announce themselves by multicast; `{}` uses the standard groups. A server then listens on all interfaces.
+   * Default: off, unless RSERPOOL_ANNOUNCE is `true`.
+   */
   readonly announce?: AnnounceOptions;
-  /** Stops waiting for a registrar. */
+  /** For a server: gives up waiting for the first registration. For a client: closes the client. Default: none. */
   readonly signal?: AbortSignal;
 }
 

@@ -5,13 +5,13 @@ import { deferred } from './waiting.ts';
 
 /** How a server's health is checked. */
 export interface HealthCheckOptions {
-  /** Time between two questions to `healthy`. Default 1,000. */
+  /** The pause between two calls of `healthy`. Default: 1,000. */
   readonly healthCheckIntervalMs?: number | undefined;
-  /** A later answer counts as a no. Default 5,000. */
+  /** A health check that takes longer has failed. Default: 5,000. */
   readonly healthCheckTimeoutMs?: number | undefined;
-  /** So many failed checks in a row make the server sick. Default 2, since a single one may be an accident. */
+  /** How many failed health checks in a row make the server sick. Default: 2, since a single failure may be an accident. */
   readonly healthCheckFailures?: number | undefined;
-  /** So many passed checks in a row put it into service, also at its start. Default 1. */
+  /** How many passed health checks in a row put the server into service, also at its start. Default: 1. */
   readonly healthCheckSuccesses?: number | undefined;
 }
 

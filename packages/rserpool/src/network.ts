@@ -38,27 +38,48 @@ import type { EndpointOptions } from './transports.ts';
 
 /** Options shared by registrars, pool elements and pool users. */
 export interface NetworkOptions extends TransportOptions, PathOptions {
-  /** Receives log entries. Default: warnings and errors go to the console; {@link silent} discards everything. */
+  /**
+   * Receives all log entries. `level` is 'debug', 'info', 'warn' or 'error', `event` is a short fixed phrase, and `fields.text` explains
+   * it. The export {@link silent} discards everything. Default: warnings and errors go to the console.
+   */
   readonly log?: Log;
   /**
-   * Name of the operation scope, such as 'production'. Registrars and their clients and peers refuse each other if their names
-   * differ. Default: the environment variable RSERPOOL_SCOPE, or none, which fits every name.
+   * The name of this installation (the RFCs' operation scope), such as 'production'. A registrar refuses servers, clients and other
+   * registrars that name another scope, so a test process cannot join production by mistake. Default: RSERPOOL_SCOPE, or none, which fits
+   * every name.
    */
   readonly scope?: string;
-  /** Whether variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default true. */
+  /** Whether environment variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default: true. */
   readonly environment?: boolean;
   /**
-   * Where releases 0.1 and 0.2 give the same program different meanings, '0.1' asks for the earlier one. Default: the
-   * environment variable RSERPOOL_COMPATIBILITY, or the later meaning.
+   * Where releases 0.1 and 0.2 give the same program different meanings, '0.1' asks for the earlier meaning. `testPool` follows it too.
+   * Calls then behave as follows.
+   *
+   * - Inputs, results, items and `error.data` are JSON or a single Uint8Array. A Date arrives as a string, NaN as `null`, and a Map as
+   *   `{}`.
+   * - The state is stored as JSON, and `serve` refuses a class whose defaults are not JSON.
+   * - Idle sessions stay at their server until they are closed.
+   * - An `async *` method runs beside the other calls of its session on a copy of the state, and its changes are dropped. Any other method
+   *   that returns a stream makes later calls wait, and its changes count.
+   * - Every server hook gets the stream from `next`. A client with hooks does not queue its calls.
+   * - A handler that ignores `call.signal` may take any time.
+   * - Session tokens, uploads and `parent` still work, except at servers of 0.1.
+   * - If only one side has the option, that side still receives JSON. It refuses a Map, a Set, a BigInt or a nested Uint8Array, with
+   *   'invalid-argument' for an input and 'not-data' for an answer.
+   *
+   * Default: RSERPOOL_COMPATIBILITY, or the later meaning.
    */
   readonly compatibility?: '0.1';
-  /** Message format for all peers: that of the RFCs, or RSPLIB's. Default: the format that each peer uses. */
+  /**
+   * Forces one message format on all peers: that of the RFCs, or the variant of RSPLIB, the implementation in C++. Set 'rfc' to work with a
+   * third implementation. Default: each peer is answered in the format that it uses.
+   */
   readonly profile?: Profile;
-  /** Heartbeats and time-outs of connections, in milliseconds. Defaults: the transport's. */
+  /** The heartbeats and timeouts of connections, which decide how soon a silent host counts as dead. Default: see each time. */
   readonly timing?: Partial<TransportTiming>;
   /**
-   * Largest IP packet to send with `sctp-udp` and `sctp-raw`, 1,280 to 65,535 bytes. Default: 1,280, which fits through
-   * tunnels, and more where path MTU discovery finds it. TCP and the kernel's SCTP discover the size themselves.
+   * The largest IP packet to send with `sctp-udp` and `sctp-raw`, from 1,280 to 65,535 bytes. TCP and the kernel's SCTP find the size
+   * themselves. Default: 1,280, which fits through tunnels, and more where path MTU discovery allows it.
    */
   readonly mtuBytes?: number;
 }

@@ -4,11 +4,14 @@ import type { Checks } from './check-options.ts';
 /** How this side sends where it has several network paths to a peer. */
 export interface PathOptions {
   /**
-   * Sends over all network paths to a peer at once, with `sctp-udp` and `sctp-raw`. The names choose the congestion control;
-   * true means 'lia'. Default: one path at a time.
+   * Sends over all network paths to a peer at once, with `sctp-udp` and `sctp-raw`. The names choose the congestion control, and true means
+   * 'lia' (RFC 6356). Default: 'off', which uses one path at a time.
    */
   readonly multipath?: boolean | 'off' | 'lia' | 'cmt' | 'rp1' | 'rp2';
-  /** Addresses or CIDR prefixes. A path from or to one of them gets data only while no other works. */
+  /**
+   * IP addresses or CIDR prefixes, such as those of a metered link. With `sctp-udp` and `sctp-raw`, a path from or to such an address gets
+   * data only while no other path works. Default: none.
+   */
   readonly backupNetworks?: readonly string[];
 }
 

@@ -34,9 +34,9 @@ export type CookieKeys = Pick<SealedCookiesOptions, 'keys' | 'sealingKeyId' | 'e
 
 /** Addresses of a pool element behind port forwarding. */
 export interface AdvertisedAddresses {
-  /** Registered instead of `listen`. */
+  /** The address at which clients reach the server. Default: the address of `listen`. */
   readonly users?: string | undefined;
-  /** Registered instead of `asapListen`. */
+  /** The address at which registrars reach the server. Default: the address of `asapListen`. */
   readonly registrars?: string | undefined;
 }
 
@@ -56,90 +56,114 @@ export interface PoolElementOptions
         | 'deregistrationTimeoutMs'
       >
     > {
-  /** The pool's name. */
+  /** The name of the pool that the server joins. */
   readonly pool: string;
   /**
-   * Rejects if no registrar has accepted the element after this time. Default 5,000, or no limit with `signal` or `probes`; Infinity for a
-   * server that may start before its registrar.
+   * The start fails if no registrar has accepted the server after this time. Use Infinity for a server that may start before its registrar.
+   * Default: 5,000, or no limit if `signal` or `probes` is set.
    */
   readonly timeoutMs?: number | undefined;
-  /** How the pool selects its elements. All elements of a pool must name the same policy. Default round robin. */
+  /**
+   * How the pool selects a server, with this server's values: `{ name: 'weighted-random', weight: 3 }`. All servers of a pool must name the
+   * same policy; the registrar refuses a server that names another. Default: for `serve`, 'least-used-degradation' with a class and
+   * 'randomized-least-used' with an object; for `PoolElement.register`, 'round-robin'.
+   */
   readonly policy?: Policy | undefined;
   /**
-   * What operators see of this server, and what clients can select it by: `{ zone: 'a', version: '1.4' }`, 512 bytes in all. Unless
-   * they are given, `host` is the machine's name and `version` this library's. Default: RSERPOOL_LABEL.
+   * Names and texts that operators see, and by which clients can select servers: `{ zone: 'a', version: '1.4' }`, at most 512 bytes in all.
+   * Unless you set them, the label `host` is the host's name, and `version` is the version of this library. Default: RSERPOOL_LABEL.
    */
   readonly labels?: Labels | undefined;
   /**
-   * Whether `rserpool drain` can take this server out of service. Default: RSERPOOL_ALLOW_DRAIN, or true with an access file, which
-   * limits it to operators. Without one, true allows it to everybody who reaches a registrar or this server.
+   * Whether `rserpool drain` can take this server out of service. An access file limits that command to operators. Without an access file,
+   * true allows it to everybody who reaches a registrar or this server. Default: RSERPOOL_ALLOW_DRAIN, or else true with a credential or an
+   * access file, and false without.
    */
   readonly allowDrain?: boolean | undefined;
-  /** The server joins its pool drained, until `rserpool drain --resume`. Needs `allowDrain`. Default: RSERPOOL_START_DRAINED. */
+  /**
+   * The server joins its pool but gets no work until `rserpool drain --resume`. This needs `allowDrain`. Default: RSERPOOL_START_DRAINED,
+   * or false.
+   */
   readonly startDrained?: boolean | undefined;
-  /** How long sessions may take to leave when the server is drained, sick or leaving. Default 10,000, or 5,000 when it is sick. */
+  /**
+   * The limit for a drain, whether `drain()`, an operator or a failed health check has caused it. Sessions that are still open after four
+   * fifths of this time are closed, and continue at another server. Default: 10,000, or 5,000 after a failed health check.
+   */
   readonly drainTimeoutMs?: number | undefined;
-  /** Identifier, 1 to 0xffffffff, unique in the pool. Default: random. */
+  /** The server's identifier, from 1 to 0xffffffff and unique in its pool. Default: a random number. */
   readonly elementId?: number | undefined;
   /**
-   * Where pool users connect to. For 0.0.0.0 and [::], users are told the addresses at which the registrar reaches this machine.
-   * Port 0 picks a free one. Default: 127.0.0.1:0 if all registrars have loopback addresses, else 0.0.0.0:0; RSERPOOL_LISTEN_PORT replaces the 0. All elements of a pool must use the same protocol, SCTP or TCP (RFC 5352 section 3.1).
+   * The address at which the server accepts clients, such as `'10.0.0.7:7000'`. Port 0 picks a free port, so set a port if a firewall must
+   * know it. With 0.0.0.0 or [::], clients are told the addresses at which the registrar reaches this host. All servers of a pool must use
+   * the same protocol, SCTP or TCP (RFC 5352 section 3.1). Default: 127.0.0.1 if all registrars have loopback addresses, and else 0.0.0.0;
+   * the port is RSERPOOL_LISTEN_PORT, or 0.
    */
   readonly listen?: string | undefined;
   /**
-   * Where registrars connect to when they take over the element. Over SCTP the element also connects to registrars from here.
-   * Default: the addresses of `listen` with any port or RSERPOOL_ASAP_LISTEN_PORT, and the protocol of the first of `registrars`.
+   * The address at which registrars connect to this server, for example after its home registrar has died. Over SCTP, the server's own
+   * connections to registrars also come from this address. Default: the addresses of `listen` with the protocol of the first registrar; the
+   * port is RSERPOOL_ASAP_LISTEN_PORT, or 0.
    */
   readonly asapListen?: string | undefined;
   /**
-   * Behind port forwarding: the addresses to register instead of `listen` and `asapListen`. A registrar accepts only addresses
-   * that the element's own connection comes from, with any port, unless its option `checkAddresses` is off.
+   * Behind port forwarding: the addresses to register in place of `listen` and `asapListen`. The ports may differ freely. A registrar
+   * accepts only IP addresses from which the server's own connection comes, unless its option `checkAddresses` is false or its access file
+   * gives the server the role `advertise`. Default: none.
    */
   readonly advertise?: AdvertisedAddresses | undefined;
   /**
-   * Called for every new session. If it throws or rejects, the error is logged, the session is aborted, and its user continues at
-   * another element.
+   * Called for each new session. If the function throws or rejects, the error is logged, the session is aborted, and its client continues
+   * at another server. Default: none, which is allowed only with `service`.
    */
   readonly serve?: ((session: ServedSession) => void | Promise<void>) | undefined;
   /**
-   * Registers a server that is already there, instead of `serve`: `udp:5060`, `tcp:10.0.0.7:8080`, or `sctp:` likewise. One on another
-   * machine needs the role `advertise`. Users find it by `PoolUser.resolve`, and connect to it themselves. Without a host, they are told the address at
-   * which the registrar reaches this machine; a server that listens only on loopback then stays out of its pool. With a registrar at a
-   * loopback address they are told a network address if registrar and server both listen there, and else the loopback address.
+   * In place of `serve`: the address of another program to register, such as `udp:5060`, `tcp:10.0.0.7:8080` or `sctp:7000`. Clients find
+   * the program with `PoolUser.resolve`, and connect to it themselves. A program on another host needs the role `advertise`.
+   *
+   * If the address names no host, clients are told the address at which the registrar reaches this host; a program that listens only on
+   * loopback then stays out of its pool. If the registrar is known by a loopback address, clients are told a network address at which both
+   * registrar and program listen, or else the loopback address. Default: none.
    */
   readonly service?: string | undefined;
   /**
-   * Whether this server works, for example whether its database answers. While it says no twice in a row, throws, or takes longer than
-   * 5 s, the server is sick: it is not selected, and its sessions continue elsewhere. Operators see the message of an error that it throws.
+   * Tells whether this server works, for example whether its database answers. A check fails if the function returns false, throws, or
+   * takes longer than `healthCheckTimeoutMs`. After two failed checks in a row the server is sick: clients do not select it, and its
+   * sessions continue elsewhere until a check passes. Operators see the message of a thrown error. Default: no health check.
    */
   readonly healthy?: (() => boolean | Promise<boolean>) | undefined;
   /**
-   * Keys to sign, and optionally encrypt, state cookies, or a function that returns the current ones. Default: the state key of the
-   * credential, or else 'plain': users could forge them, and RSPLIB can read them.
+   * The state keys that sign, and optionally encrypt, the cookies of sessions, or a function that returns the current state keys. With
+   * 'plain', cookies have no protection: clients can read and forge them, and RSPLIB's servers can read them. Default: the state key of the
+   * credential, or else 'plain'.
    */
   readonly cookies?: 'plain' | CookieKeys | (() => CookieKeys) | undefined;
-  /** Further sessions are rejected, and their users try another element. Default 10,000. */
+  /**
+   * How many sessions the server holds; further clients try another server. For `serve`, a session counts until at most two seconds after
+   * its last call, and the same number limits the connections of clients. Default: 10,000.
+   */
   readonly maxSessions?: number | undefined;
   /**
-   * No client address gets all sessions: it may have ten for each one that is free. Default: on, unless `maxSessions`
-   * is below its default and `compatibility` is not set.
+   * Whether one client address is limited to about 91 % of `maxSessions`, so that other clients still get in. Default: true, but false if
+   * `maxSessions` is below 10,000 and `compatibility` is not set, so that a single front end can use a small server fully.
    */
   readonly reserveSessions?: boolean | undefined;
   /**
-   * Closes sessions whose user has sent nothing after this time. Default Infinity, since the users of some services only
-   * listen.
+   * The server closes a connection whose client has sent nothing within this time after it connected. Once the client has sent a message,
+   * the limit ends. Default: Infinity, since the clients of some services only listen.
    */
   readonly idleTimeoutMs?: number | undefined;
   /**
-   * Number of other elements to recommend to each new user, in case this one fails (RFC 5352 section 3.9): those that the policy
-   * would select next. Needs one more connection to a registrar. Default 0; see {@link ServedSession.recommend}.
+   * How many other servers to recommend to each new client, in case this server fails (RFC 5352 section 3.9). They are those that the
+   * policy would select next. This costs one more connection to a registrar. Default: 0.
    */
   readonly recommend?: number | undefined;
-  /** Thread that talks to registrars. 'worker' keeps the element registered while `serve` blocks the event loop. Default 'main'. */
+  /**
+   * The thread that talks to registrars. With 'worker', the server stays registered while a handler blocks the event loop. Default: 'main'.
+   */
   readonly asapIn?: 'main' | 'worker' | undefined;
   /**
-   * With `asapIn: 'worker'`: an event loop that is blocked for longer is taken for stuck. Registrars then get no answer, so that users find
-   * other elements, until it goes on. Default 30,000; Infinity keeps the element registered whatever happens.
+   * With `asapIn: 'worker'`: if the event loop is blocked for longer, the worker stops answering registrars until the loop runs again, so
+   * that clients find other servers. Infinity keeps the server registered whatever happens. Default: 30,000.
    */
   readonly maxBlockedMs?: number | undefined;
 }

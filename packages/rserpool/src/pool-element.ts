@@ -47,17 +47,20 @@ import type { Deferred } from './waiting.ts';
 
 /** What happens to a pool element. */
 export interface PoolElementEvents {
-  /** The registration has changed: accepted, refused, or its registrar is lost, for example. */
+  /** The registration has changed. `event.type` says how: 'registered', 'rejected' or 'home-lost', for example. */
   event: [event: PoolElementEvent];
-  /** A session began. */
+  /** A client has connected. For `serve`, that connection carries all sessions of the client. */
   session: [session: ServedSession];
-  /** `serve` threw an error. It was logged, and its session was aborted. */
+  /** The option `serve` of `PoolElement.register` has thrown. The error was logged, and the session was aborted. */
   'serve-error': [error: unknown, session: ServedSession];
-  /** The element has left its pool because `healthy` said no, or is back. */
+  /** The server has left its pool because its health check fails (false), or is back in it (true). */
   health: [isHealthy: boolean];
-  /** An operator has taken the element out of service with `rserpool drain`, its last session has left, or it was put back. */
+  /**
+   * `rserpool drain` has taken the server out of service ('draining'), its last session has left ('drained'), or it was put back
+   * ('serving').
+   */
   service: [state: ServiceState];
-  /** Its state or the reason for it has changed. */
+  /** The server's `status` has changed. */
   status: [status: ServerStatus];
   /** The files of the credential have changed; this is the text of its keys for the state of sessions. @internal */
   'state-key': [text: string];
@@ -190,12 +193,12 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     return element;
   }
 
-  /** The element's identifier in its pool. */
+  /** The server's identifier in its pool. */
   get id(): number {
     return this.state.elementId;
   }
 
-  /** Where pool users connect to, as registered, for example `sctp://10.0.0.7:40123`. */
+  /** The registered address at which clients reach the server, for example `sctp://10.0.0.7:40123`. */
   get address(): string {
     const { userTransport } = this.state;
     // Our TLS does not cover a server that was already there.
@@ -206,12 +209,15 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     return userTransport.protocol === 'udp' ? `udp://${addressText(userTransport)}` : '';
   }
 
-  /** Where the option `probes` serves probes and metrics, for example `[::]:9090`. */
+  /** The address at which the option `probes` listens, for example `[::]:9090`. */
   get probesAddress(): string | undefined {
     return this.#probes?.address;
   }
 
-  /** A snapshot of the registration and the sessions. */
+  /**
+   * A snapshot of the registration (`phase`, `policy` and more) with two counters. `sessions` counts the open sessions, and for `serve` at
+   * least one for each connection. `denied` counts the connections that the access file has denied.
+   */
   get state(): PoolElementState & {
     /** Open sessions. For `serve`: those that the server holds, and at least one for each connection. */
     readonly sessions: number;
@@ -229,23 +235,26 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     };
   }
 
-  /** Whether the element gets work, and why not. It does not say whether a registrar can be reached. */
+  /**
+   * Whether the server gets work, and why not: `{ state, reason }`, where `state` is 'serving', 'sick', 'expired' (its certificate),
+   * 'drained' or 'leaving'. The status does not say whether a registrar can be reached.
+   */
   get status(): ServerStatus {
     return this.#service.status;
   }
 
-  /** Aborted when the element leaves for good. */
+  /** Aborted when the server begins to leave for good, so that background work can stop with it. */
   get signal(): AbortSignal {
     return this.#over.signal;
   }
 
-  /** The sessions that are being served. */
+  /** The sessions that are being served. For `serve`, each is the connection of one client. */
   get sessions(): ReadonlySet<ServedSession> {
     return this.#sessions;
   }
 
   /**
-   * Tells the registrar new policy values, usually the load (RFC 5352 section 6.5.2).
+   * Tells the registrar new values for the pool's policy, usually the load: `{ name: 'least-used', load: 0.4 }` (RFC 5352 section 6.5.2).
    * @throws RSerPoolError invalid-argument for wrong values or another policy than the pool's; the element stays as it is
    */
   updatePolicy(given: Policy): void {
@@ -258,9 +267,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   /**
-   * Shuts down gracefully: leaves the pool, accepts no new sessions, and emits 'drain' on the open ones, within a quarter of the time. After four fifths of the time
-   * the remaining sessions are closed, so that their users continue at another element from the state that was saved last.
-   * @param timeoutMs limit for the whole shutdown, whether a registrar answers or not. Default: the option `drainTimeoutMs`.
+   * Shuts the server down gracefully. The server leaves its pool and accepts no new sessions. Within a quarter of the time it emits 'drain'
+   * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from
+   * the state that was saved last.
+   * @param timeoutMs The limit for the whole shutdown, whether or not a registrar answers. Default: the option `drainTimeoutMs`.
    * @throws RSerPoolError invalid-argument
    */
   async drain(timeoutMs = this.#options.drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
@@ -276,8 +286,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   /**
-   * Deregisters, closes all sessions, and ends.
-   * @param timeoutMs sessions that are still open after this time are aborted
+   * Leaves the pool, closes all sessions without waiting for their work, and stops the server.
+   * @param timeoutMs Sessions that have not closed after this time are aborted. Default: 5,000.
    * @throws RSerPoolError invalid-argument
    */
   async deregister(timeoutMs = leaveTimeoutMs): Promise<void> {
@@ -301,7 +311,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     return this.drain();
   }
 
-  /** Aborts all sessions, as if the process had died, then deregisters, which takes 5 s at most. */
+  /** Aborts all sessions, as if the process had died, and then deregisters, which takes at most 5 seconds. Use it to test failover. */
   async abort(): Promise<void> {
     this.#leave();
     await this.#registration.stopped.promise;

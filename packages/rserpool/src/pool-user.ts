@@ -66,11 +66,19 @@ export interface PoolUserOptions
         | 'maxRequestRetransmissions'
       >
     > {
-  /** Use only servers with all of these labels, such as `{ track: 'canary' }`. Default: RSERPOOL_REQUIRE_LABEL. */
+  /**
+   * The client uses only servers that have all of these labels, such as `{ track: 'canary' }`. Default: RSERPOOL_REQUIRE_LABEL, or none.
+   */
   readonly requireLabels?: Labels | undefined;
-  /** Use servers with all of these labels while one of them works, and otherwise the others. Default: RSERPOOL_PREFER_LABEL. */
+  /**
+   * The client uses servers with all of these labels while any such server works, and otherwise the rest: `{ zone: 'a' }`. Default:
+   * RSERPOOL_PREFER_LABEL, or none.
+   */
   readonly preferLabels?: Labels | undefined;
-  /** Custom policies, the same as at the registrars. */
+  /**
+   * The definitions of your own policies, the same as at the registrars. The client needs them to select servers from its cache. Default:
+   * only the standard policies.
+   */
   readonly policies?: readonly PolicyDefinition[] | undefined;
   /** Stands in for `staleCacheMs`, but never at the cost of a pool's policy. @internal */
   readonly defaultStaleCacheMs?: number | undefined;
@@ -78,9 +86,9 @@ export interface PoolUserOptions
 
 /** Options of {@link PoolUser.resolve}. */
 export interface ResolveOptions {
-  /** Rejects if no registrar has answered after this time. Default 5,000, or no limit with `signal`. */
+  /** The resolution fails if no registrar has answered after this time. Default: 5,000, or no limit if `signal` is set. */
   readonly timeoutMs?: number | undefined;
-  /** Stops waiting for an answer. */
+  /** Gives up waiting for the answer. Default: none. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -149,7 +157,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   }
 
   /**
-   * Lists the elements of a pool, in the order in which its policy would use them.
+   * Lists the servers of a pool, in the order in which its policy would use them.
    * @throws RSerPoolError unknown-pool, no-element, no-registrar, access-denied, aborted, closed, invalid-argument, transport-unavailable
    */
   async resolve(pool: string, options: ResolveOptions = {}): Promise<readonly PoolElementParameter[]> {
@@ -177,10 +185,9 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   }
 
   /**
-   * Follows the members of a pool: gives all of them, and then again whenever one comes, goes, or moves. Their loads are those of that
-   * moment. A pool that nobody knows is empty. Members that a new registrar has not heard from stay for up to 90 s. Uses a connection of
-   * its own.
-   * @param options.signal ends it, as does leaving the loop
+   * Follows a pool: yields all its servers, and yields them again whenever a server joins, leaves or changes its address. A change of load
+   * alone yields nothing. An unknown pool is an empty list. After a registrar's restart, servers that it has not heard from stay listed for
+   * up to 90 seconds. Each watch has its own connection to a registrar, and ends when you leave the loop or abort `options.signal`.
    * @throws RSerPoolError invalid-argument, transport-unavailable
    */
   watch(
@@ -195,7 +202,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   }
 
   /**
-   * Opens a session with a pool; resolves when an element is connected. An unknown pool is an error at once, unless `waitForPool`,
+   * Opens a session with a pool, and resolves when a server is connected. An unknown pool is an error at once, unless `waitForPool`,
    * `deadlineMs` or `signal` is set.
    * @throws RSerPoolError as {@link resolve}
    */
@@ -291,7 +298,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     });
   }
 
-  /** Tells a registrar that an element could not be reached. Sessions do this themselves. */
+  /** Tells a registrar that a server could not be reached, so that the registrar checks it. Sessions do this themselves. */
   async reportFailure(pool: string, elementId: number): Promise<void> {
     poolName(pool, 'pool');
     identifier(elementId, 'elementId');
@@ -303,12 +310,12 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     return this.#sessions;
   }
 
-  /** A snapshot; undefined before the first use. */
+  /** A snapshot of the connection to the registrar and of the cache; undefined before the first use. */
   async state(): Promise<PoolUserState | undefined> {
     return (await this.#started)?.engine.state;
   }
 
-  /** Closes all sessions gracefully, then the connection to the registrar. Sessions that take longer than 5 s are aborted. */
+  /** Closes all sessions gracefully, and then the connection to the registrar. Sessions that take longer than 5 seconds are aborted. */
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.all([...this.#sessions].map((session) => session.close()));

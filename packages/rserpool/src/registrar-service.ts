@@ -11,9 +11,9 @@ export type AddressTexts = string | readonly string[];
 
 /** Addresses of a registrar. */
 export interface ServiceAddresses {
-  /** For pool elements and pool users. */
+  /** The address at which servers and clients reach the registrar. Default: the registrar's option `asap`. */
   readonly asap?: AddressTexts;
-  /** For other registrars. */
+  /** The address at which other registrars reach the registrar. Default: the registrar's option `enrp`. */
   readonly enrp?: AddressTexts;
 }
 

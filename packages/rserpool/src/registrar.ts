@@ -73,24 +73,38 @@ export interface RegistrarOptions
         >
       >
     > {
-  /** Identifier, 1 to 0xffffffff, unique among registrars. Default: random (RFC 5353 section 3.2.1). */
+  /**
+   * The registrar's identifier, from 1 to 0xffffffff and unique among the registrars. Default: a random number (RFC 5353 section 3.2.1).
+   */
   readonly registrarId?: number | undefined;
   /**
-   * Where pool elements and pool users connect to; several addresses may use different transports: `['10.0.0.1',
-   * 'tcp://10.0.0.1']`. Default 127.0.0.1:3863 (3864 with TLS); port 0 picks a free one.
+   * The address at which the registrar accepts servers and clients, which speak the protocol ASAP to it. A list may mix transports:
+   * `['10.0.0.1', 'tcp://10.0.0.1']`. Port 0 picks a free port. Default: 127.0.0.1:3863, or port 3864 with TLS.
    */
   readonly asap?: AddressTexts | undefined;
-  /** Where other registrars connect to. Default 127.0.0.1:9901 (9902 with TLS); port 0 picks a free one. */
+  /**
+   * The address at which the registrar accepts other registrars and operators, which speak the protocol ENRP to it. Port 0 picks a free
+   * port. Default: 127.0.0.1:9901, or port 9902 with TLS.
+   */
   readonly enrp?: AddressTexts | undefined;
-  /** Behind port forwarding: the addresses to tell clients (`asap`) and other registrars (`enrp`) instead of the above. */
+  /** Behind port forwarding: the addresses to tell others in place of `asap` and `enrp`. Default: none. */
   readonly advertise?: ServiceAddresses | undefined;
-  /** ENRP addresses of other registrars. Host names are resolved again before each attempt to connect. */
+  /**
+   * The `enrp` addresses of other registrars, with which this registrar shares all pools. Host names are looked up again before each
+   * attempt to connect. Default: none.
+   */
   readonly peers?: readonly string[] | undefined;
-  /** Announce this registrar to clients, and find other registrars, by multicast. `asap` and `enrp` then default to 0.0.0.0, except with `compatibility`. Default: no. */
+  /**
+   * Announces this registrar to servers and clients by multicast, and finds other registrars in the same way; `{}` uses the standard
+   * groups. Unless `compatibility` is set, `asap` and `enrp` then default to 0.0.0.0. Default: off, unless RSERPOOL_ANNOUNCE is `true`.
+   */
   readonly announce?: AnnounceOptions | undefined;
-  /** Host names with dots under which `/state` of `probes` answers. Default: RSERPOOL_HTTP_NAME. */
+  /**
+   * The host names under which `/state` of the option `probes` answers, beside IP addresses and names without a dot. Other names are
+   * refused, so that no web page can read the pools by DNS rebinding. Default: RSERPOOL_HTTP_NAME, or none.
+   */
   readonly httpNames?: readonly string[] | undefined;
-  /** Custom policies, in addition to the standard ones. */
+  /** The definitions of your own policies, which all registrars need alike. Default: only the standard policies. */
   readonly policies?: readonly PolicyDefinition[] | undefined;
 }
 
@@ -138,11 +152,11 @@ export interface RegistrarEvents {
 export class Registrar extends EventEmitter<RegistrarEvents> {
   /** This registrar's identifier. */
   readonly id: number;
-  /** Addresses for pool elements and pool users, such as `sctp://10.0.0.1:3863`: one for each address that it listens on. */
+  /** The addresses for the option `registrars` of servers and clients, such as `sctp://10.0.0.1:3863`: one for each address of `asap`. */
   readonly asapAddresses: readonly string[];
   /** The first of `asapAddresses`. */
   readonly asapAddress: string;
-  /** Addresses for other registrars. */
+  /** The addresses for the option `peers` of other registrars: one for each address of `enrp`. */
   readonly enrpAddresses: readonly string[];
   /** The first of `enrpAddresses`. */
   readonly enrpAddress: string;
@@ -254,12 +268,12 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     return registrar;
   }
 
-  /** Where the option `probes` serves probes and metrics, for example `[::]:9090`. */
+  /** The address at which the option `probes` listens, for example `[::]:9090`. */
   get probesAddress(): string | undefined {
     return this.#probes?.address;
   }
 
-  /** A snapshot of all pools, peers and counters, as plain data. Its cost grows with the number of elements. */
+  /** A snapshot of all pools, peers and counters, as plain data. Its cost grows with the number of servers. */
   get state(): RegistrarState {
     return registrarState(this.engine, this.whyNotReady === undefined);
   }
@@ -269,14 +283,14 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     return registeredServers(this.engine);
   }
 
-  /** Why clients should not use this registrar now; undefined if they can. */
+  /** Why clients should not use this registrar at the moment; undefined if it is ready. */
   get whyNotReady(): string | undefined {
     const { phase, isReady } = this.engine;
     if (phase !== 'serving') return phase;
     return invalidityText(this.security.validity) ?? (isReady ? undefined : 'refused by its peers');
   }
 
-  /** Stops at once. Pool elements, pool users and peers notice it and use other registrars. */
+  /** Stops the registrar at once. Its servers and clients notice that, and move to other registrars. */
   async stop(): Promise<void> {
     this.engine.stop();
     await new Promise((resolve) => setImmediate(resolve)); // lets the engine's last messages reach the socket

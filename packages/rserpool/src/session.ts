@@ -52,18 +52,21 @@ export interface SessionOptions extends OrUndefined<
   >
 > {
   /**
-   * Opening fails if no element is connected after this time. Default: `deadlineMs` if that is set, else 5,000; Infinity for no
-   * limit.
+   * Opening the session fails if no server is connected after this time. Default: `deadlineMs` if that is set, no limit if `signal` is set,
+   * and else 5,000.
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * If the pool is unknown, wait up to `timeoutMs` for its first element: for clients that start before their servers. Default:
-   * true with `deadlineMs` or `signal`; otherwise an unknown pool is an error at once.
+   * If the pool is unknown, waits up to `timeoutMs` for its first server. Set it for clients that may start before their servers. Default:
+   * true if `deadlineMs` or `signal` is set; otherwise an unknown pool is an error at once.
    */
   readonly waitForPool?: boolean | undefined;
-  /** Fills in the public part of the state from each message. If it throws, the session ends with that error. */
+  /**
+   * For a state that the server saves in parts: gets each received message, and returns the new public part, or `undefined` to keep it. If
+   * the function throws, the session ends with that error. Default: none.
+   */
   readonly deriveState?: DeriveState | undefined;
-  /** Stops opening the session, or aborts it when it is open. */
+  /** Gives up opening the session, or aborts the session once it is open. Default: none. */
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -86,11 +89,11 @@ export const sessionChecks: Checks<SessionOptions> = {
 /** Options of {@link Session.request}. */
 export interface RequestOptions extends OrUndefined<SendOptions> {
   /**
-   * Rejects when no reply has arrived after this time, waiting for earlier requests included. Default 30,000, which leaves time
-   * to notice that a whole machine is gone and to ask the next element; Infinity for as long as it takes.
+   * The request fails if no reply has arrived after this time, which includes waiting for earlier requests. Default: 30,000, which leaves
+   * time to notice a dead host and to ask the next server.
    */
   readonly timeoutMs?: number | undefined;
-  /** Gives the request up. */
+  /** Gives up the request. As after a timeout, the session then moves to another server. Default: none. */
   readonly signal?: AbortSignal | undefined;
 }
 

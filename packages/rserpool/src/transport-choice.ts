@@ -26,11 +26,15 @@ export interface TransportChoice {
 
 export interface TransportOptions extends SecurityOptions {
   /**
-   * Transport for addresses that do not name one. Default 'auto': TLS with `credential`, `tlsFiles` or `tls`, else SCTP in UDP, which needs no
-   * privileges. The operating system's SCTP and raw sockets are used only when they are named here.
+   * The transport for addresses that do not name one. 'auto' means TLS if `credential`, `tlsFiles` or `tls` is set, and else 'sctp-udp',
+   * which is SCTP inside UDP and needs no privileges. The kernel's SCTP and raw sockets are used only if you name them. Default:
+   * RSERPOOL_TRANSPORT, or 'auto'.
    */
   readonly transport?: TransportName;
-  /** Encrypts every TCP connection, incoming and outgoing. */
+  /**
+   * In place of `credential` or `tlsFiles`: `{ client, server }`, the options of Node's `tls.connect` and `tls.createServer` for all
+   * outgoing and incoming TCP connections. Unlike those files, these options are never reloaded. Default: none.
+   */
   readonly tls?: TlsTransportOptions;
 }
 

@@ -42,20 +42,24 @@ export function unfinishedBytes({ maxUnfinishedBytes }: TransportLimits): Shared
 
 /** Timeouts and intervals in milliseconds. */
 export interface TransportTiming {
-  /** Time to open an association, including TLS. Then it is 'unreachable'. */
+  /** The time to open a connection, including the TLS handshake. After it, the peer counts as unreachable. */
   readonly connectTimeoutMs: number;
-  /** Time until an accepted connection must have sent its hello. With TLS, the TLS handshake can take the same time again. */
+  /** The time that an accepted TCP connection has to send its first frame. A TLS handshake may take the same time again. */
   readonly handshakeTimeoutMs: number;
-  /** Time between two heartbeats; shorter if the peer's timeout requires it. */
+  /**
+   * The time between two heartbeats. Lower it together with `heartbeatTimeoutMs`. Over TCP, heartbeats are sent more often if the peer's
+   * timeout needs that.
+   */
   readonly heartbeatIntervalMs: number;
   /**
-   * A peer that is silent for this long is 'lost', which is noticed at most two intervals later. It must be longer than the peer's application
-   * can block its event loop. 0 disables it.
+   * A peer that is silent for this long counts as lost, which is noticed at most two heartbeat intervals later. SCTP with data under way
+   * needs only about half the time. To find a dead host within three seconds, set this to 2,000 and `heartbeatIntervalMs` to 500. The time
+   * must be longer than any peer blocks its event loop, or a busy peer counts as dead. 0 turns the check off.
    */
   readonly heartbeatTimeoutMs: number;
-  /** Longest time before a received message is acknowledged. */
+  /** The longest time that a received message waits for its acknowledgement. */
   readonly acknowledgeDelayMs: number;
-  /** Time for a graceful close. Then the association is 'lost'. */
+  /** The time for a graceful close. After it, the connection counts as lost. */
   readonly closeTimeoutMs: number;
 }
 

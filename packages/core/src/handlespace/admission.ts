@@ -6,13 +6,16 @@ import type { PoolRecord } from './pool.ts';
 
 /** What a handlespace takes in at most; beyond that it rejects registrations. */
 export interface HandlespaceLimits {
-  /** Pools. A registration for one more gets lack of resources (cause 6); one more of a peer is ignored and counted. */
+  /** The number of pools. A further pool that a peer reports is ignored and counted, so give all registrars the same value. */
   readonly maxPools: number;
-  /** Elements of a pool. A registration of one more gets lack of resources (cause 6); one more of a peer is ignored and counted. */
+  /** The number of servers in one pool. A further server that a peer reports is ignored and counted. */
   readonly maxElementsPerPool: number;
-  /** Length of a pool handle. A registration with a longer one gets invalid values (cause 3). */
+  /** The length of a pool name. A registration with a longer name is refused with the error "invalid values". */
   readonly maxPoolHandleBytes: number;
-  /** Addresses of an element for its users, and as many for registrars. A registration with more gets invalid values (cause 3). */
+  /**
+   * The number of addresses that a server may have for clients, and likewise for registrars. A registration with more is refused with the
+   * error "invalid values".
+   */
   readonly maxAddressesPerElement: number;
 }
 

@@ -19,21 +19,30 @@ export interface PoolElementEngineOptions extends RegistrarHuntOptions {
   readonly asapTransport?: MessageTransport;
   readonly policy: Policy;
   readonly description?: ElementDescription;
-  /** A registration expires after this time unless the element renews it: at most 9,999 seconds, or Infinity. */
+  /**
+   * A registration expires after this time unless the server renews it; Infinity means never. A finite time above 9,999 seconds may be
+   * shortened to that. Registrars find dead servers much sooner by keep-alives, so there is seldom a reason to change the time. Default:
+   * 300,000.
+   */
   readonly registrationLifeMs?: number;
   /**
-   * T4-reregistration: how often the registration is renewed. Default: 20 seconds before it expires, at most 10 minutes. With RSPLIB's
-   * registrars never more than 30 seconds.
+   * How often the server renews its registration (T4-reregistration of RFC 5352). At RSPLIB's registrars it does so at least every 30
+   * seconds. Default: 20 seconds less than `registrationLifeMs`, but at least half of that life and at most 10 minutes.
    */
   readonly reregistrationIntervalMs?: number;
-  /** Minimum time between two reports of a changed load; the last change is reported. */
+  /**
+   * The shortest time between two load reports to the registrar; of several changes within that time, the last is reported. Raise it if
+   * many servers with changing loads keep their registrars busy. Default: 100.
+   */
   readonly minimumReregistrationIntervalMs?: number;
   /**
-   * T2-registration (RFC 5352 section 7.1): time that a registrar has to answer a registration; then the element also looks for another
-   * registrar. Doubled after each failure.
+   * The time that a registrar has to answer a registration before the server also looks for another registrar (T2-registration of RFC
+   * 5352). The time doubles after each failure. Default: 30,000.
    */
   readonly registrationTimeoutMs?: number;
-  /** T3-deregistration (RFC 5352 section 7.1): time that a registrar has to answer a deregistration; then it is repeated. */
+  /**
+   * The time that a registrar has to answer a deregistration before the server repeats it (T3-deregistration of RFC 5352). Default: 30,000.
+   */
   readonly deregistrationTimeoutMs?: number;
   /**
    * MAX-REG-ATTEMPT (RFC 5352 section 7.3): after more failed registrations in a row than this, the application gets an event. The RFC

@@ -6,13 +6,17 @@ import type { ErrorCause, LabelSelector, MessageTransport, PoolHandle } from '@r
 /** All times in milliseconds. */
 export interface PoolUserEngineOptions extends RegistrarHuntOptions {
   /**
-   * T1-ENRPrequest (RFC 5352 section 7.1): time that a registrar has to answer a resolution; then it is repeated, and the user also looks
-   * for another registrar. `rserpool` uses 2 s.
+   * The time that a registrar has to answer a resolution (T1-ENRPrequest of RFC 5352). After it, the client repeats the request and also
+   * looks for another registrar. Default: 2,000, which the library sets in place of the RFC's 15,000.
    */
   readonly requestTimeoutMs?: number;
-  /** MAX-REQUEST-RETRANSMIT (RFC 5352 section 7.3): how often an unanswered resolution is repeated before it fails. */
+  /** How often an unanswered resolution is repeated before it fails (MAX-REQUEST-RETRANSMIT of RFC 5352). Default: 2. */
   readonly maxRequestRetransmissions?: number;
-  /** stale_cache_value (RFC 5352 section 7.2): how long the result of a resolution is used without asking again. */
+  /**
+   * How long the client selects from a registrar's last list of servers before it asks again (stale_cache_value of RFC 5352). A longer time
+   * spares the registrars, but the client learns of new servers and changed loads later. Default: 1,000 for `connect`, and 0 for a
+   * `PoolUser`.
+   */
   readonly staleCacheMs?: number;
   /** The same for selections in a pool whose policy is not in `policies`. From the cache, its elements only take turns. */
   readonly unknownPolicyCacheMs?: number;
@@ -21,13 +25,16 @@ export interface PoolUserEngineOptions extends RegistrarHuntOptions {
    * that, further requests do not wait until a registrar answers again.
    */
   readonly staleFallbackMs?: number;
-  /** Number of elements to ask for; Infinity for all. Default: the registrar decides. */
+  /** How many servers to ask a registrar for; Infinity for as many as it gives. Default: the registrar's `defaultResolutionItems`. */
   readonly items?: number;
-  /** Have registrars report every change of a resolved pool (S bit, RFC 5352 section 2.2.5). Default false. */
+  /**
+   * Asks the registrar to send every change of a pool that the client has resolved (the S bit of RFC 5352 section 2.2.5). While the
+   * subscription lasts, the client need not ask again. Default: false.
+   */
   readonly subscribe?: boolean;
   /** The labels that elements must or should have. Default: any element. */
   readonly selector?: LabelSelector;
-  /** Have registrars list elements with their descriptions. Default false. */
+  /** Asks registrars to include each server's labels, which `resolve` then gives as `description.labels`. Default: false. */
   readonly withLabels?: boolean;
   /** For selection among what was resolved. Default {@link standardPolicies}. */
   readonly policies?: PolicyRegistry;

@@ -12,19 +12,25 @@ export interface RegistrarUserHost extends NamingHost {
 export interface RegistrarHuntOptions {
   /** Configured registrars; names are looked up before each round of attempts. May be empty where announces are heard. */
   readonly registrars: readonly Place[];
-  /** T5-Serverhunt (RFC 5352 section 7.1): time to find a registrar in one round of attempts; doubled after each round. */
+  /**
+   * The time for one round of attempts to reach a registrar (T5-Serverhunt of RFC 5352). The time doubles after each round that runs out.
+   * Default: 10,000.
+   */
   readonly huntTimeoutMs?: number;
   /**
-   * RETRAN-MAX (RFC 5352 section 7.3): the longest pause between two attempts to reach a registrar, and the limit up to which timeouts
-   * double. Default: 3 s for pauses, so that a registrar that returns is found soon, and the RFC's 60 s for timeouts.
+   * The longest pause between two attempts to reach a registrar, and the limit up to which timeouts double (RETRAN-MAX of RFC 5352).
+   * Default: 3,000 for pauses, so that a restarted registrar is found soon, and the RFC's 60,000 for timeouts.
    */
   readonly maxRetryDelayMs?: number | undefined;
   /**
-   * First pause after a round in which no registrar was reached, or after a registrar that left without answering anything; doubled each
-   * time, and shortened at random by up to half.
+   * The first pause after no registrar could be reached, or after a registrar closed the connection without an answer. The pause doubles
+   * each time, and is shortened at random by up to half. Default: 500.
    */
   readonly retryDelayMs?: number;
-  /** After losing its registrar, a client waits a random time up to this, so that not all clients connect to the next one at once. */
+  /**
+   * After losing its registrar, a process waits a random time up to this value before it connects to the next registrar. Raise it if many
+   * thousands of processes share a registrar, so that they do not all arrive at once. Default: 100.
+   */
   readonly lossJitterMs?: number;
   /** T7-ENRPoutdate (RFC 5352 section 7.1): how long an announced registrar is remembered. */
   readonly announceLifeMs?: number;

@@ -1,86 +1,87 @@
 import type { HandlespaceLimits } from '../handlespace/admission.ts';
 
 /**
- * Every limit of a registrar. What comes above one is refused and counted; nothing that is there already suffers. Of `asapChannels` and
- * `ownElements` no client address gets all: it may have ten for each one that is free.
+ * Every limit of a registrar. Unless its comment says otherwise, a request above a limit gets "lack of resources" (cause 6) and is counted,
+ * and existing registrations stay. One IP address can fill at most 91 % of `asapChannels` and `ownElements`.
  */
 export interface RegistrarLimits extends HandlespaceLimits {
   /**
-   * Size of an element on the wire: both transports with 20 bytes for each address, and what an application adds to its policy or
-   * transport. A registration above this gets lack of resources (cause 6). So a page of a handle table always fits into a message.
+   * The encoded size of a registration without its labels: about 70 bytes, 20 more for each address, and what an application adds to its
+   * policy or transport. The limit makes sure that a list of servers fits into a message.
    */
   readonly maxElementBytes: number;
   /**
-   * ASAP associations that clients opened. For one more, the address with the most idle associations loses its oldest ones; if no
-   * association is idle, the new one is aborted. The transport's `maxAssociationsPerEndpoint` is a quarter higher.
+   * The number of connections from servers and clients. When one more arrives, the IP address with the most idle connections loses its
+   * oldest; if no connection is idle, the new connection is aborted.
    */
   readonly asapChannels: number;
-  /** Elements registered at this registrar, not at a peer. A registration of one more gets lack of resources (cause 6). */
+  /** The number of servers that are registered at this registrar, not counting those of its peers. */
   readonly ownElements: number;
-  /** Elements registered through one ASAP association. A registration of one more gets lack of resources (cause 6). */
+  /** The number of servers that are registered through one connection. */
   readonly elementsPerChannel: number;
-  /**
-   * Average rate of registrations and re-registrations of one association. Above it they get lack of resources (cause 6), and existing
-   * registrations stay.
-   */
+  /** The average rate of registrations and load reports on one connection. */
   readonly registrationsPerSecond: number;
-  /** Registrations that one association may send at once, above its average rate. */
+  /** The number of registrations that one connection may send at once, above its average rate. */
   readonly registrationsBurst: number;
-  /** Average rate of handle resolutions of one association. Above it they get lack of resources (cause 6). */
+  /** The average rate of resolutions on one connection. */
   readonly resolutionsPerSecond: number;
-  /** Handle resolutions that one association may send at once, above its average rate. */
+  /** The number of resolutions that one connection may send at once, above its average rate. */
   readonly resolutionsBurst: number;
-  /** Average rate of failure reports of one association. Above it they are ignored and counted. */
+  /** The average rate at which one connection may report unreachable servers. Further reports are ignored and counted. */
   readonly failureReportsPerSecond: number;
-  /** Failure reports that one association may send at once, above its average rate. */
+  /** The number of such reports that one connection may send at once, above its average rate. */
   readonly failureReportsBurst: number;
-  /** Elements in a handle resolution response, if that many fit into a message. */
+  /** The number of servers in the answer to a resolution. Of a larger pool, the client gets those that the policy selects first. */
   readonly resolutionItems: number;
-  /** Pools for which one association gets dynamic updates (S bit). A request for one more gets its response without the A bit. */
+  /** The number of pools to which one connection may subscribe. A request for one more pool is answered, but no updates follow. */
   readonly subscriptionsPerChannel: number;
-  /** Requests that wait while the registrar starts. An association that sends one more is aborted. */
+  /** The number of requests that may wait while the registrar starts. A connection that sends one more is aborted. */
   readonly heldRequests: number;
   /**
-   * Keep-alives to all own elements together. With more elements than this allows, each gets fewer than one every `keepAliveIntervalMs`.
+   * The rate of keep-alives to all servers of this registrar together. With the defaults, a registrar with more than 250 servers asks each
+   * server less often than every 5 seconds. Raise it if such a registrar must find silent servers as soon as a small one does.
    */
   readonly keepAlivesPerSecond: number;
-  /** Minimum time between two keep-alives to the same element because of failure reports. */
+  /** The shortest time between two keep-alives to the same server that the reports of clients cause. */
   readonly reportedProbeIntervalMs: number;
   /**
-   * Elements of peers that the registrar checks at the same time because users reported them; and as many because somebody registers
-   * their identifiers from another machine. Further reports are ignored, and further registrations get lack of resources (cause 6).
+   * The number of its peers' servers that the registrar checks at the same time because clients have reported them; further reports are
+   * ignored. As many again are checked because another host registers their identifiers; further such registrations are refused.
    */
   readonly foreignProbes: number;
-  /** Elements of a dead peer that get a keep-alive at the same time. The others wait until some have answered. */
-  readonly adoptionsAtOnce: number;
-  /** Elements that the registrar processes in one turn of the event loop. The rest follows in later turns. */
-  readonly elementsPerSlice: number;
-  /** Elements in an ENRP_HANDLE_TABLE_RESPONSE. There are fewer if the largest allowed ones might not fit into a message. */
-  readonly elementsPerTablePage: number;
-  /** Known peers. The association of one more registrar is aborted, but there is always room for configured peers. */
-  readonly peers: number;
-  /** ENRP associations with all peers, opened and accepted. One more is aborted, and no address gets them all. */
-  readonly enrpChannels: number;
-  /** Handle tables that peers download at the same time. A request for one more is rejected. */
-  readonly downloadSessions: number;
   /**
-   * Unread messages to one client or peer, each counted with `messageOverheadBytes` more. Above this its association is aborted, by the
-   * transport.
+   * The number of a dead peer's servers that get a keep-alive at the same time during a takeover. The other servers wait until some have
+   * answered.
    */
+  readonly adoptionsAtOnce: number;
+  /** The number of servers that the registrar processes in one turn of the event loop. The rest follow in later turns. */
+  readonly elementsPerSlice: number;
+  /**
+   * The number of servers in one message when a peer loads the pools (ENRP_HANDLE_TABLE_RESPONSE). There are fewer if that many of
+   * `maxElementBytes` might not fit.
+   */
+  readonly elementsPerTablePage: number;
+  /** The number of known peers. The connection of one more registrar is aborted, unless the option `peers` names it. */
+  readonly peers: number;
+  /** The number of connections to and from peers. One more is aborted, and no single IP address can have them all. */
+  readonly enrpChannels: number;
+  /** The number of peers that load the pools from this registrar at the same time. The request of one more peer is rejected. */
+  readonly downloadSessions: number;
+  /** The size of the messages that one client or peer has not read, with a small overhead for each. Above it, the connection is aborted. */
   readonly maxBufferedBytes: number;
   /**
-   * Unread messages to all clients and peers together. Above this the associations with the most unread data are aborted, until a quarter
-   * is free. Lower it for a process with less than 512 MiB.
+   * The size of the messages that all clients and peers together have not read. Above it, the connections with the most unread data are
+   * aborted until a quarter is free. Lower it for a process with less than 512 MiB of memory.
    */
   readonly maxUnreadBytes: number;
   /**
-   * Time that a client or peer has to read what it was sent; then its association is aborted. At least twice the transport's
-   * `heartbeatTimeoutMs`.
+   * The time that a client or peer has to read what it was sent, before its connection is aborted. If you set `timing.heartbeatTimeoutMs`,
+   * at least twice that time applies.
    */
   readonly unreadTimeoutMs: number;
   /**
-   * A client or peer with more unread data gets no further elements until it has read. Its resolutions get lack of resources (cause 6),
-   * and its requests for tables and lists are rejected.
+   * A client or peer with more unread bytes than this gets no further lists of servers or peers until it has read. Its requests for them
+   * are refused.
    */
   readonly unreadBytesToAnswer: number;
 }

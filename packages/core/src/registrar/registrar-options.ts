@@ -25,48 +25,64 @@ export interface RegistrarHost extends AddressedHost, NamingHost {
 
 /** All intervals of a registrar, in milliseconds. */
 export interface RegistrarTimers {
-  /** PEER-HEARTBEAT-CYCLE (RFC 5353 section 4.2): time between two presences to all peers, varied by ±12.5 %. */
+  /**
+   * The time between two heartbeats to all peers, varied by ±12.5 % (PEER-HEARTBEAT-CYCLE of RFC 5353). Keep it well below the peers'
+   * `maxTimeLastHeardMs`.
+   */
   readonly heartbeatCycleMs: number;
-  /** MAX-TIME-LAST-HEARD (RFC 5353 section 4.2): time after which a silent peer is asked whether it is alive. */
+  /** After this much silence, a peer is asked whether it is alive (MAX-TIME-LAST-HEARD of RFC 5353). Lower it for a faster takeover. */
   readonly maxTimeLastHeardMs: number;
   /**
-   * MAX-TIME-NO-RESPONSE (RFC 5353 section 4.2): time that a peer has for any answer. A peer that does not say that it is alive is dead.
+   * The time that a peer has for any answer (MAX-TIME-NO-RESPONSE of RFC 5353). A peer that does not confirm within this time that it is
+   * alive counts as dead, and its servers are taken over. Raise it if living registrars are taken over on a slow network.
    */
   readonly maxTimeNoResponseMs: number;
-  /** With multicast: how long a starting registrar waits for a mentor to announce itself. */
+  /** With multicast: how long a starting registrar waits to hear a peer from which it can load the pools (its mentor). */
   readonly mentorDiscoveryMs: number;
-  /** Time after which a starting registrar continues alone, unless it is downloading a handle table. */
+  /**
+   * After this time a starting registrar serves alone, unless it is loading the pools from a peer. Raise it if peers take longer to reach.
+   */
   readonly initializationLimitMs: number;
-  /** Time until ENRP_INIT_TAKEOVER is repeated to peers that have not acknowledged it, three times in all (not in the RFC). */
+  /**
+   * The time until a registrar repeats its announcement of a takeover (ENRP_INIT_TAKEOVER) to peers that have not acknowledged it. The
+   * announcement is sent three times in all.
+   */
   readonly takeoverRetryMs: number;
-  /** Time that another registrar has to take over a peer before this one checks the peer again (not in the RFC). */
+  /** The time that another registrar has to take over a dead peer before this registrar checks that peer again. */
   readonly takeoverWatchMs: number;
   /**
-   * Time between two keep-alives to an own element, varied by ±50 % (RFC 5352 section 3.5); longer if `keepAlivesPerSecond` does not
-   * allow it.
+   * The time between two keep-alives to each server that is registered here, varied by ±50 % (RFC 5352 section 3.5). Lower it to remove
+   * silent servers sooner. The time grows where the limit `keepAlivesPerSecond` requires that.
    */
   readonly keepAliveIntervalMs: number;
-  /** Time that an element has to acknowledge a keep-alive; then it is removed. */
+  /** The time that a server has to answer a keep-alive before it is removed. Raise it if servers block their event loops for longer. */
   readonly keepAliveTimeoutMs: number;
-  /** Time that an element has to come back after its association was lost; then it is removed. */
+  /** The time that a server has to come back after its connection broke, before it is removed. Raise it on a network with short outages. */
   readonly lostElementGraceMs: number;
-  /** The same if the element's machine refuses the registrar's call, because no process has the port. */
+  /** Replaces `lostElementGraceMs` if the server's host says that the port is closed, as it does after a crash of the process. */
   readonly refusedElementGraceMs: number;
-  /** Time that the association of an element has to prove that the element is alive, when another association claims it. */
+  /**
+   * When a second connection registers the identifier of a known server, the first connection has this time to prove that the server is
+   * still alive.
+   */
   readonly ownershipChallengeMs: number;
   /**
-   * Two registrars that claim the same element within this time may have done so simultaneously. Must exceed the round trip between them.
+   * If two registrars claim the same server within this time, the claims count as simultaneous. The time must exceed the round trip between
+   * the registrars.
    */
   readonly crossingClaimsMs: number;
-  /** T6-Serverannounce (RFC 5352 section 3.6): time between two multicast announces, multiplied by the number of registrars. */
+  /** The time between two multicast announcements, multiplied by the number of registrars (T6-Serverannounce of RFC 5352). */
   readonly serverAnnounceMs: number;
-  /** Minimum time between two dynamic updates about a pool to a client (RFC 5352 section 2.2.5 names none). */
+  /**
+   * The shortest time between two updates about a pool to a client that subscribes to it. Raise it if many clients follow pools that change
+   * all the time.
+   */
   readonly subscriptionIntervalMs: number;
-  /** First pause before the registrar connects to a peer again; it doubles after each failure. */
+  /** The first pause before the registrar connects to a peer again. The pause doubles after each failure. */
   readonly reconnectMinMs: number;
-  /** Longest pause before the registrar connects to a peer again. */
+  /** The longest pause before the registrar connects to a peer again. */
   readonly reconnectMaxMs: number;
-  /** How often the registrar asks one peer, chosen at random, for its list of peers. */
+  /** How often the registrar asks a random peer for its list of peers, so that all registrars come to know each other. */
   readonly listExchangeMs: number;
 }
 
@@ -119,20 +135,29 @@ export interface RegistrarEngineOptions {
   readonly peers: readonly Place[];
   /** Default: all of RFC 5356 and RSPLIB. */
   readonly policies?: PolicyRegistry;
-  /** How fast the registrar notices failures, among other times. Default: see each timer. */
+  /**
+   * How soon the registrar notices dead servers and dead registrars, among other times. The export `rfcTimers` has the slower values of the
+   * RFCs. Default: see each timer.
+   */
   readonly timers?: Partial<RegistrarTimers>;
   /** How many pools, servers, connections and requests the registrar accepts. Default: see each limit. */
   readonly limits?: Partial<RegistrarLimits>;
   /** The host hears the ENRP server channel: wait for a mentor there. Default false. */
   readonly multicast?: boolean;
   /**
-   * An element's addresses must belong to its association (RFC 5352 section 2.2.1), and only associations from one of these
-   * addresses may change the element. Switch this off only behind address translation. Default true.
+   * A server may register only IP addresses that its own connection uses (RFC 5352 section 2.2.1), and only connections from those
+   * addresses may change its registration. Turn this off only behind address translation. Default: true.
    */
   readonly checkAddresses?: boolean;
-  /** Elements in a resolution without an item count; RFC 5352 section 3.3: all, which is the default; RSPLIB: 3. */
+  /**
+   * How many servers a client gets if it does not ask for a number. RSPLIB's registrars give 3. Default: all, up to the limit
+   * `resolutionItems`.
+   */
   readonly defaultResolutionItems?: number;
-  /** DistanceStep: to what distances are rounded for policies that regard delay. Default 50. */
+  /**
+   * Measured network delays are rounded to a multiple of this time, for the policies whose names end in `-dpf`. Lower it if your sites are
+   * closer to each other than one step. Default: 50.
+   */
   readonly distanceStepMs?: number;
   /**
    * What removes an element that users report as unreachable (MAX-BAD-PE-REPORT, RFC 5352 section 7.2). `ask`, the default: it does not answer a
@@ -145,7 +170,10 @@ export interface RegistrarEngineOptions {
    * varied, and starts anew with each registration.
    */
   readonly hasSteadyKeepAlives?: boolean;
-  /** Suggest and accept takeovers of single elements (draft-dreibholz-rserpool-enrp-takeover). Default false. */
+  /**
+   * Spreads the monitoring of servers evenly: a registrar offers a new server to the peer that the server's identifier points to, and
+   * accepts such offers (draft-dreibholz-rserpool-enrp-takeover). Default: false.
+   */
   readonly takeoverSuggestions?: boolean;
   /** Name of the operation scope. Components that name another one are refused. Default: none. */
   readonly scope?: string | undefined;

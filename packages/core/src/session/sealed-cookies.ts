@@ -66,21 +66,21 @@ export interface CookieCrypto {
 export interface SealedCookiesOptions {
   readonly crypto: CookieCrypto;
   /**
-   * The pool's secret keys by key id (0 to 255), each of at least 32 bytes. All elements of the pool need the same
-   * keys. To rotate them, first give the new key to all elements, then use it for sealing, and remove the old one when
-   * its cookies have expired.
+   * The pool's state keys by their id from 0 to 255, each of at least 32 bytes. All servers of the pool need the same state keys. To rotate
+   * them, first give the new state key to all servers, then make it the `sealingKeyId`, and remove the old state key when its cookies have
+   * expired.
    */
   readonly keys: ReadonlyMap<number, Uint8Array>;
-  /** The key that seals new cookies. */
+  /** The id of the state key that seals new cookies. */
   readonly sealingKeyId: number;
   /**
-   * Hides the state from the pool user and the network. Default false: cookies are only signed. Both forms can always
-   * be opened.
+   * Hides the state from the client and the network. Servers open signed and encrypted cookies alike. Default: false, so cookies are only
+   * signed.
    */
   readonly encrypt?: boolean;
   /** Milliseconds since 1970. */
   readonly wallClockMs: () => number;
-  /** Older cookies are refused. Default: no limit. Leave some room, because the clocks of elements may differ. */
+  /** Older cookies are refused. Leave a margin, because the clocks of servers may differ. Default: no limit. */
   readonly maxAgeMs?: number;
 }
 

@@ -12,34 +12,45 @@ export interface SessionEngineOptions {
   readonly connectElement: ElementConnector;
   /** Message format for elements whose own is not known yet. Default 'rfc'. */
   readonly profile?: Profile;
-  /** Time to connect to an element before another one is tried; the same as in RSPLIB. */
+  /** The time to connect to a server before another server is tried. Default: 5,000, as in RSPLIB. */
   readonly connectTimeoutMs?: number;
-  /** Pause after every element of the pool has been tried. It doubles from `min` to `max`, and is shortened at random by up to half. */
+  /**
+   * The pause after every server of the pool has been tried. It doubles from `min` to `max`, and is shortened at random by up to half.
+   * Default: `{ min: 250, max: 10_000 }`.
+   */
   readonly retryDelayMs?: { readonly min: number; readonly max: number };
-  /** The session ends after this time without a working element. */
+  /** The session ends after this time without a working server. Default: Infinity, so a session waits until its pool has a server again. */
   readonly deadlineMs?: number;
-  /** An element that failed, rejected or closed the session is avoided for this time, unless no other is left. */
+  /**
+   * For this time the session avoids a server that has failed, rejected it or closed it, unless no other server is left. Default: 30,000.
+   */
   readonly avoidFailedElementMs?: number;
-  /** While a reply is due, an element that sends nothing for this time is replaced by another one. */
+  /**
+   * If a reply is due and the server sends nothing for this time, the session moves to another server. Set it above your slowest reply to
+   * leave servers that hang. A reply is due during `request`, and after `awaitReply(true)`. Default: Infinity.
+   */
   readonly silenceTimeoutMs?: number;
   /** A graceful close that takes longer becomes an abort. */
   readonly closeTimeoutMs?: number;
-  /** Messages in the queue while no element is connected or the connection is congested. `send` waits for room. */
+  /**
+   * How many messages may wait while no server is connected or the connection is congested. When the queue is full, `send` waits. Default:
+   * 1,024.
+   */
   readonly maxQueuedMessages?: number;
-  /** Size of that queue; a single message may be larger. */
+  /** How many bytes may wait in that queue; a single message may be larger. Default: 1,048,576. */
   readonly maxQueuedBytes?: number;
   /** Size of a message; `send` throws for a larger one. The same as the transport's limit. */
   readonly maxMessageBytes?: number;
   /** Size of a state cookie. A larger one is refused, and the previous one stays. */
   readonly maxCookieBytes?: number;
   /**
-   * After a failover, send undelivered messages to the next element automatically (ASAP_SEND_FAILOVER, RFC 5352 section 6.5.5).
-   * Default false. Requests are always sent again.
+   * After a failover, sends the next server the messages that the failed server has not acknowledged (ASAP_SEND_FAILOVER of RFC 5352
+   * section 6.5.5). Requests are sent again in any case. Default: false.
    */
   readonly resend?: boolean;
   /**
-   * A message or request is given up when this many elements in a row have failed before they acknowledged the message or answered the
-   * request: it may be what crashes them. Elements that rejected the session or closed it gracefully do not count.
+   * A message or request is given up when this many servers in a row have failed before they acknowledged or answered it, since it may be
+   * what crashes them. Servers that reject the session or close it gracefully do not count. Default: 5.
    */
   readonly maxDeliveryAttempts?: number;
 }

@@ -28,15 +28,24 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
 
 /** Options of a call. */
 export interface CallOptions {
-  /** The caller gets an error after this time. Default 10,000; for a stream, none; for an upload, since its last part. */
+  /**
+   * The call fails with 'timeout' after this time. Default: the `timeoutMs` of `connect`, which an upload counts from its last part; a
+   * stream has no limit.
+   */
   readonly timeoutMs?: number | undefined;
-  /** Takes the call back. */
+  /** Cancels the call, which then fails with 'aborted'. Default: none. */
   readonly signal?: AbortSignal | undefined;
-  /** In a handler: its own call. This one then has the same key in each run of the handler, and its deadline and cancellation. */
+  /**
+   * For a call that a handler makes: the handler's own `call`. The inner call then has the same idempotency key in each run of the handler,
+   * and shares its deadline and cancellation. Default: none.
+   */
   readonly parent?: Call | undefined;
-  /** An idempotency key. Calls with the same key, pool, method and input have the same `call.key`. */
+  /**
+   * An idempotency key of your choice, such as the number of an order. Calls with the same `key`, pool, method and input get the same
+   * `call.key` at the server. Default: the library makes an idempotency key that stays the same across failovers.
+   */
   readonly key?: string | undefined;
-  /** Texts that the handler gets as `call.meta`. */
+  /** Texts that hooks and the handler get as `call.meta`, such as an access token. Default: none. */
   readonly meta?: Readonly<Record<string, string>> | undefined;
 }
 

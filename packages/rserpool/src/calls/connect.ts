@@ -18,16 +18,28 @@ import { cookieOf } from './session-token.ts';
 
 /** Options of {@link connect}; all are optional. */
 export interface ConnectOptions extends PoolUserOptions {
-  /** For calls without a `timeoutMs` of their own. Default 10,000. */
+  /**
+   * The timeout of calls that have no `timeoutMs` of their own. It includes waiting for a registrar and a server, and any failover, so keep
+   * it above `silenceTimeoutMs`. It does not apply to streams. Default: 10,000.
+   */
   readonly timeoutMs?: number | undefined;
   /**
-   * A server that has calls to answer and sends nothing for this time is replaced by another one. It says that it is busy by itself, unless
-   * a handler blocks its event loop for longer. Default 5,000.
+   * If a server owes answers and sends nothing for this time, its calls move to another server, which gets more time. A server with slow
+   * calls tells the client that it is still working, unless a handler blocks its event loop. So raise this value only above the longest
+   * such block, and lower it to leave a dead host sooner. Default: 5,000.
    */
   readonly silenceTimeoutMs?: number | undefined;
-  /** A session continues at another server. Nothing needs to be done about it. */
+  /**
+   * Called when a session has moved to another server, for logs and metrics. The event has `reason`, such as 'lost' or 'silent', the
+   * servers `from` and `to`, and `tookMs`. Default: none.
+   */
   readonly onFailover?: ((event: FailoverCompleted) => void) | undefined;
-  /** Runs around each call. Of several hooks the first one is the outermost. */
+  /**
+   * A hook `(call, next) => result` that runs around each call. `next()` makes the call, and the application gets what the hook returns. In
+   * a list of hooks, the first is the outermost. The hook can add texts to `call.meta`, and `call` emits 'attempt' for each server that
+   * gets the call and 'lost' if that server fails. To keep their order, a client with hooks sends the calls of a session one at a time.
+   * Default: none.
+   */
   readonly around?: ClientHook | readonly ClientHook[] | undefined;
 }
 
@@ -60,24 +72,30 @@ type Save<S> = Omit<Savable, keyof Methods<S>>;
 
 /** Options of {@link Sessions.session}. */
 export interface ResumeOptions {
-  /** A token from {@link Savable.save}. If it is not genuine, calls fail with 'state-refused'. Default: a new session. */
+  /**
+   * A session token that {@link Savable.save} has returned. If the token is not genuine, calls fail with 'state-refused'. Default: a new
+   * session.
+   */
   readonly from?: string | null | undefined;
-  /** If the token is older, calls fail with 'token-expired'. Default: as the servers' `maxTokenAgeMs` says. */
+  /**
+   * If the token was saved longer ago, calls fail with 'token-expired'. This cannot extend the servers' `maxTokenAgeMs`. Default: only that
+   * limit applies.
+   */
   readonly maxAgeMs?: number | undefined;
 }
 
 /** A session whose class has a `save` of its own is saved with {@link saveSession}. */
 export interface Savable {
   /**
-   * The state after all calls made so far, as an encrypted, URL-safe token. Whoever has it can continue from there, any number of times and in
-   * any process.
+   * Returns the state after all calls made so far, as an encrypted, URL-safe session token. Whoever has the token can continue from that
+   * state, any number of times and in any process. If the class has a `save` of its own, use `saveSession(session)`.
    */
   save(): Promise<string>;
 }
 
 /** `await using` closes it. */
 export interface Closable extends AsyncDisposable {
-  /** Calls without an answer fail. */
+  /** Ends the session, or the client with all its sessions. Calls that have no answer yet fail. `await using` calls it. */
   close(): Promise<void>;
 }
 

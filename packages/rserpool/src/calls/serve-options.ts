@@ -9,32 +9,57 @@ import type { ItemMapper, ServerHook } from './hooks.ts';
 
 /** Options of {@link serve} that say what is callable, and how it runs. */
 export interface ServiceOptions<H = object, Context = never> {
-  /** The methods that clients may call. Default: all, also those that TypeScript calls `private`. */
+  /**
+   * The methods that clients may call. `#private` methods and those of Node's base classes are never callable, and no method may be named
+   * `then`, `close` or `session`. `serve` refuses an unknown name when it starts, and the compiler finds most names that are one letter
+   * off. If the list has the type `string[]`, `connect<typeof server>` cannot see it and keeps all methods. Default: all methods, also
+   * those that TypeScript calls `private`; the server then logs their names once.
+   */
   readonly methods?: readonly string[] | undefined;
-  /** What handlers need and is no state, such as a database pool. They get it as `call.context`. */
+  /** What handlers need but is no part of a session's state, such as a database pool. Handlers get it as `call.context`. Default: none. */
   readonly context?: Context | undefined;
   /**
-   * Schemas for the inputs of methods, made with zod, valibot, arktype or any other library that follows https://standardschema.dev. Callers
-   * that send something else get the error 'invalid-input', and the handler does not run.
+   * A schema for the input of each method, by the method's name: `{ add: z.object({ apples: z.number() }) }`. Zod, Valibot, ArkType and any
+   * other library that follows https://standardschema.dev will do. The handler gets the schema's output. If the schema refuses an input,
+   * the handler does not run, and the call fails with 'invalid-input' and the issues in `error.data`. A type argument, as in `serve<typeof
+   * Order>`, hides the schemas from `connect<typeof server>`. Default: inputs are not checked.
    */
   readonly inputs?: Inputs<H> | undefined;
-  /** Runs around each handler, before inputs are checked. Of several hooks the first one is the outermost. */
+  /**
+   * A hook `(call, next) => result` that runs around each handler, before the input is checked. `next()` runs the handler, and the caller
+   * gets what the hook returns or throws. In a list of hooks, the first is the outermost. A hook may call `next` again: the idempotency key
+   * stays the same, and the state changes at most once.
+   *
+   * For a stream, `next` ends after the last item and gives an empty object. A hook that checks results can recognise that object by
+   * `Symbol.for('rserpool.streamEnd') in Object(result)`. A hook that iterates it fails the call, and the server then sends no more
+   * streams; use `mapItems` to change items.
+   *
+   * One exception is deprecated and exists for programs of 0.2. If a hook's own code contains `for await`, `Symbol.asyncIterator` or an
+   * async generator, that hook and all after it get the stream from `next` and return the stream to send. The process then warns once.
+   * Comments, strings, names and code in other functions do not count. Default: none.
+   */
   readonly around?: ServerHook | readonly ServerHook[] | undefined;
-  /** Changes or drops the items of every stream before they are sent. Other results pass `around` only. */
+  /**
+   * Gets each item of every stream before it is sent, and returns what to send, or `undefined` to drop the item. The function may be async,
+   * and does not get the results of other calls. Dropping an item fails a stream that reads `call.received`, because its handler would skip
+   * too few items after a failover. Default: items are sent as they are.
+   */
   readonly mapItems?: ItemMapper | undefined;
   /**
-   * Of an object: methods that must not run twice. If a server is lost with such a call, it fails with 'perhaps-done'. Default: every call
-   * runs again.
+   * For an object only: the methods that must not run twice. If a server is lost during such a call, the call fails with 'perhaps-done'.
+   * Default: none, so every interrupted call runs again at another server.
    */
   readonly once?: readonly string[] | undefined;
   /**
-   * Of a class: streams that may run 64 items ahead of their reader although they use `this`. That saves a round trip for each item. Default:
-   * such a stream waits at each `yield`, like a local generator.
+   * For a class only: the streaming methods that may run 64 items ahead of their reader although they use `this`. That saves a round trip
+   * for each item. Default: none, so a stream that uses `this` waits for its reader at each `yield`, like a local generator.
    */
   readonly readAhead?: readonly string[] | undefined;
   /**
-   * Of a class: gets an instance into which a stored state has been read, and brings it up to date in place. It runs whenever a session comes to
-   * a server, so it has to leave a new state alone. `stored` is a copy of what was read, also of fields whose name now belongs to a getter.
+   * For a class only: a function `(state, stored) => void` that updates the state of an older version of the class in place. `state` is the
+   * instance, with the stored fields and the new defaults. `stored` is a copy of the stored fields alone, also of those whose name now
+   * belongs to a getter. The function runs whenever a stored state comes to a server, so it must leave an up-to-date state alone. It cannot
+   * be async. If it throws, the call fails and the client keeps its state. Default: none.
    */
   readonly migrate?: Migration<H> | undefined;
 }
@@ -49,34 +74,47 @@ type KeyOf<H> = H extends new () => unknown ? any : 'unknown';
 export interface ServeOptions<H = object, Context = never>
   extends ServiceOptions<H, Context>, Omit<PoolElementOptions, 'pool' | 'serve' | 'service' | 'cookies'> {
   /**
-   * Protects the state of sessions, which their clients keep: 64 hexadecimal digits, the same at all servers of the pool. To replace it,
-   * first give all servers `old,new`, then `new,old`, then `new`. Default: the environment variable RSERPOOL_KEY. Only a pool that cannot
-   * be reached from other machines works without a key.
+   * The state key, which encrypts the cookies and tokens of sessions: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All
+   * servers of the pool need the same state key. To replace it, give all servers `old,new`, then `new,old`, then `new`. A server of a class
+   * starts without a state key only if no other host can reach it; a server of an object needs none. Default: RSERPOOL_KEY, or else the
+   * file `state.key` of the credential.
    */
   readonly key?: string | undefined;
-  /** A session that was saved longer ago fails with 'token-expired'. Default Infinity. */
+  /** A session token that was saved longer ago fails with 'token-expired'. Each `save()` restarts the time. Default: Infinity. */
   readonly maxTokenAgeMs?: number | undefined;
-  /** Calls that run at the same time, not counting streams. Set it to what your database or other bottleneck takes. Default 1,000. */
+  /**
+   * How many calls run at the same time, not counting streams. Set it to what your bottleneck can take, such as the size of a database
+   * pool. The server cannot see queues inside handlers, so it would otherwise keep calls that another server could answer. Default: 1,000.
+   */
   readonly maxConcurrentCalls?: number | undefined;
-  /** Calls that wait for those. Further ones go to another server, or fail with 'overloaded'. Default: ten times `maxConcurrentCalls`. */
+  /**
+   * How many calls may wait while `maxConcurrentCalls` calls run. Further calls go to another server, or fail with 'overloaded'. Default:
+   * ten times `maxConcurrentCalls`.
+   */
   readonly maxQueuedCalls?: number | undefined;
-  /** Open streams. Further ones fail with 'overloaded'. Default 10,000. */
+  /** How many streams may be open at the same time. Further streams fail with 'overloaded'. Default: 10,000. */
   readonly maxStreams?: number | undefined;
-  /** On these the server drains. Then the process ends, unless the application listens too. Default `['SIGTERM']`; false for none. */
+  /**
+   * The process signals on which the server drains; false for none. The process ends after the drain, unless the application listens for
+   * the signal too. Default: `['SIGTERM']`.
+   */
   readonly signals?: boolean | readonly NodeJS.Signals[] | undefined;
   /**
-   * How long any drain may take: on a signal, by an operator, or of a sick server. Calls get four fifths of it and streams half; then they
-   * run again elsewhere. Default 10,000, or 5,000 for a sick server.
+   * The limit for a drain, whether a signal, an operator or a failed health check has caused it. Running calls get four fifths of this time
+   * to finish, and streams get half; then they run again at another server. Set it above your longest call, and below the time after which
+   * your supervisor kills the process. Default: 10,000, or 5,000 after a failed health check.
    */
   readonly drainTimeoutMs?: number | undefined;
   /**
-   * How busy this server is, from 0 to 1; clients prefer the others. Asked each second. Default: the part of the last second in which its
-   * event loop, or the processors of this machine, were busy. With a `policy` of your own, nothing is measured without this option.
+   * Returns how busy this server is, from 0 to 1. The server calls the function once a second, and clients prefer less busy servers.
+   * Default: the part of the last second in which the event loop or the host's processors were busy, whichever is more. If you set
+   * `policy`, no load is measured unless you also set `load`.
    */
   readonly load?: (() => number) | undefined;
   /**
-   * After about this time, a server with more sessions than the others, or much busier than they are, hands over some. So servers that
-   * join get their share of long sessions. Default 10,000; Infinity: sessions stay.
+   * About this often, a server compares itself with the others of its pool. If it has more sessions or is much busier, it hands some
+   * sessions over, so that new servers get their share of long sessions. A session with a running stream is never handed over. Infinity
+   * turns rebalancing off. Default: 10,000.
    */
   readonly rebalanceIntervalMs?: number | undefined;
 }

@@ -10,7 +10,7 @@ export function warnOnce(text: string, type = 'DeprecationWarning'): void {
 
 /** Options that a registrar still accepts. */
 export interface RetiredRegistrarOptions {
-  /** @deprecated Has no effect: an element is removed when it does not answer its registrar. */
+  /** @deprecated The option has no effect: a server is removed when it does not answer its registrar. Default: none. */
   readonly maxBadElementReports?: number | undefined;
 }
 

@@ -6,8 +6,9 @@ import type { HttpAddress } from './http-server.ts';
 /** The option that servers and registrars have for probes and metrics. */
 export interface ProbeOptions {
   /**
-   * Serves `/healthz`, `/readyz` and `/metrics` at this address, and for a registrar `/state`: `'127.0.0.1:9090'`, or `':9090'` for all
-   * addresses. Servers and registrars of one process can share an address. Default: RSERPOOL_PROBES, or false for none.
+   * The address at which the process answers `/healthz`, `/readyz` and `/metrics` over HTTP: `'127.0.0.1:9090'`, or `':9090'` for all
+   * interfaces. A registrar also answers `/state`. Servers and registrars of one process can share an address. Default: RSERPOOL_PROBES, or
+   * false for no HTTP server.
    */
   readonly probes?: string | false | undefined;
 }

@@ -10,13 +10,20 @@ import type { TlsFiles } from './tls-files.ts';
 /** Who this process is, and whom it trusts. All files are read again when they change. */
 export interface SecurityOptions {
   /**
-   * A folder that `rserpool keys` has made. All connections then use mutual TLS, and its access file is enforced. Default: the
-   * environment variable RSERPOOL_CREDENTIAL.
+   * A folder that `rserpool keys` has made, such as `keys/server`. All connections then use mutual TLS, and the folder's access file is
+   * enforced. The files are read again when they change. Default: RSERPOOL_CREDENTIAL, or none, which leaves connections unencrypted unless
+   * `tlsFiles` or `tls` is set.
    */
   readonly credential?: string;
-  /** A file that says which identity may do what; everything else is denied. Needs TLS. Default: RSERPOOL_ACCESS, or the credential's. */
+  /**
+   * The path of an access file, which says what each TLS identity may do; everything else is denied. This needs TLS. Default:
+   * RSERPOOL_ACCESS, or the access file of the credential.
+   */
   readonly access?: string;
-  /** Instead of `credential`. Default: the variables RSERPOOL_TLS_CERTIFICATE, RSERPOOL_TLS_PSK_FILE and so on. */
+  /**
+   * In place of `credential`: your own certificate files or pre-shared keys. Default: RSERPOOL_TLS_CERTIFICATE, RSERPOOL_TLS_PSK_FILE and
+   * so on, one variable for each field.
+   */
   readonly tlsFiles?: TlsFiles;
 }
 

@@ -7,19 +7,19 @@ import type { ReadFile } from './text-file.ts';
 
 /** TLS with certificates of your own authority, or with pre-shared keys. The files are read again when they change. */
 export interface TlsFiles {
-  /** PEM certificate of this process, followed by intermediate certificates. */
+  /** The path of a PEM file with the certificate of this process, followed by any intermediate certificates. Default: none. */
   readonly certificate?: string | undefined;
-  /** PEM private key of the certificate. */
+  /** The path of a PEM file with the private key of that certificate. Default: none. */
   readonly key?: string | undefined;
-  /** PEM certificates of trusted authorities. Default: those of Node.js. */
+  /** The path of a PEM file with the certificates of the trusted authorities. Default: the authorities that Node trusts. */
   readonly ca?: string | undefined;
-  /** Require client certificates signed by `ca`. Default: only with an access file. */
+  /** Whether a peer that connects must show a certificate signed by `ca`. Default: true with an access file, and else false. */
   readonly clientCertificates?: boolean | undefined;
-  /** Expected name in server certificates. Default: the configured host name, or the address. */
+  /** The name to expect in the certificate of a peer that this process connects to. Default: the configured host name, or the address. */
   readonly serverName?: string | undefined;
-  /** Pre-shared keys instead of certificates; each line is name:hex. */
+  /** In place of certificates: the path of a file of pre-shared keys, with one `name:hex` in each line. Default: none. */
   readonly pskFile?: string | undefined;
-  /** Name of the key for outgoing connections. Default: the first in the file. */
+  /** The name of the pre-shared key for outgoing connections. Default: the first name in the file. */
   readonly pskIdentity?: string | undefined;
 }
 
