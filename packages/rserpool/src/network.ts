@@ -67,7 +67,7 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
    * - If only one side has the option, that side still receives JSON. It refuses a Map, a Set, a BigInt or a nested Uint8Array, with
    *   'invalid-argument' for an input and 'not-data' for an answer.
    *
-   * Default: RSERPOOL_COMPATIBILITY, or the later meaning.
+   * Default: RSERPOOL_COMPATIBILITY, or none.
    */
   readonly compatibility?: '0.1';
   /**

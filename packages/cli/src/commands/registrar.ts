@@ -83,12 +83,12 @@ const settings = {
   ...inGroup('Advanced', {
     timer: numbers(
       '<name=ms>',
-      'change a timer listed in docs/limits.md, such as heartbeatCycleMs',
+      'change a timer listed in docs/reference/options.md, such as heartbeatCycleMs',
       namesOf(defaultTimers),
     ),
     limit: numbers(
       '<name=n>',
-      'change a limit listed in docs/limits.md, such as maxElementsPerPool',
+      'change a limit listed in docs/reference/options.md, such as maxElementsPerPool',
       namesOf(defaultRegistrarLimits),
     ),
     resolutionItems: integer(

@@ -78,8 +78,8 @@ export interface ResumeOptions {
    */
   readonly from?: string | null | undefined;
   /**
-   * If the token was saved longer ago, calls fail with 'token-expired'. This cannot extend the servers' `maxTokenAgeMs`. Default: only that
-   * limit applies.
+   * If the session token was saved longer ago, calls fail with 'token-expired'. This can shorten the servers' limit, but not extend it.
+   * Default: the servers' `maxTokenAgeMs`.
    */
   readonly maxAgeMs?: number | undefined;
 }
