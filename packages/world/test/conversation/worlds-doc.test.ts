@@ -9,14 +9,15 @@ import { userVerbs } from '../../src/conversation/user-conditions.ts';
 import { parseConversation, runConversation } from '../../src/index.ts';
 
 const page = readFileSync(fileURLToPath(new URL('../../../../docs/testing.md', import.meta.url)), 'utf8');
+const language = readFileSync(new URL('../../conversations/README.md', import.meta.url), 'utf8');
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
 
 test.each(worlds)('world %# of docs/testing.md holds', (text) => {
   expect(runConversation(parseConversation(text, 'testing.md')).failures).toEqual([]);
 });
 
-test('docs/testing.md names every word of the language', () => {
+test('conversations/README.md names every word of the language', () => {
   const words = [...headWords, ...stepWords, ...verbNames, ...registrarVerbs, ...userVerbs];
-  const code = Array.from(page.matchAll(/`([^`\n]+)`/g), ([, text = '']) => text).join(' ');
+  const code = Array.from(language.matchAll(/`([^`\n]+)`/g), ([, text = '']) => text).join(' ');
   expect(words.filter((word) => !new RegExp(`(^|[^\\w-])${word}([^\\w-]|$)`).test(code))).toEqual([]);
 });
