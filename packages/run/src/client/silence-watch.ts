@@ -57,7 +57,12 @@ interface Examination {
   patienceMs: number;
 }
 
-/** Tells a machine that is gone from an outage of the user's own network, which is no reason to run anything again. */
+/**
+ * Tells a machine that is gone from an outage of the user's own network, which is no reason to run anything again.
+ *
+ * It opens further sessions to a silent machine and to some others, and only waits for their greetings. The machine is lost if it misses
+ * two greetings in a row while another one answers. If that one was silent too, the machine first gets as long again, for TCP to resume.
+ */
 export class SilenceWatch {
   readonly #keepMs: number;
   readonly #probeMs: number;

@@ -30,6 +30,9 @@ const httpRefusal =
  * Phases: `opening` until the peer's hello; `up`; `ended` after both sides have closed gracefully, while the connection is still closing; `down`.
  * If a handler throws, its association is aborted, and Node.js gets the exception as uncaught.
  *
+ * Reasons of its end: `unreachable` if refused, or without a route, the right TLS or a hello; `closed` when both have sent CLOSE; `aborted`
+ * for ABORT or an exceeded limit; `lost` if the connection ends or is reset, the peer is silent, or CLOSE is not answered.
+ *
  * The file is long because every frame and socket event has to be read together with these phases.
  */
 export class TcpAssociation implements Association {
