@@ -53,8 +53,10 @@ export function drawFigure({ experiment, points }: ExperimentResult): Promise<st
     background: 'white',
     columns,
     concat: concat.map(({ panel, name, rows }, index) => {
-      const means = concat.flatMap((each) => (each.panel === panel ? each.rows.map(({ mean }) => mean) : []));
-      const extent = [...panel.range, ...means].filter(Number.isFinite);
+      const drawn = concat
+        .flatMap((each) => (each.panel === panel ? each.rows : []))
+        .flatMap(({ mean, low, high }) => (isHeatMap(experiment) ? [mean] : [low, high]));
+      const extent = [...panel.range, ...drawn].filter(Number.isFinite);
       const domain = [Math.min(...extent), Math.max(...extent)];
       const spec = draw(experiment, panel, rows, { domain, isFirstColumn: index % columns === 0 });
       return name === '' ? spec : { ...spec, title: { text: name, fontSize: 11 } };
@@ -161,14 +163,38 @@ function xAxisOf(experiment: Experiment, rows: readonly Row[]) {
   const xs = rows.map((row) => row.x);
   const isNumeric = new Set(xs).size > 1 && xs.every((value) => Number.isFinite(value));
   const isCrowded = [...new Set(xs)].join('').length > 55;
+  const isPublished = experiment.statements.length > 0; // it keeps the paper's axis
+  const logarithmic = isNumeric && !isPublished ? logarithmicAxisOf(xs.map(Number)) : undefined;
   return {
     field: 'x',
     type: isNumeric ? 'quantitative' : 'ordinal',
-    title: experiment.x.title,
+    title: logarithmic === undefined ? experiment.x.title : `${experiment.x.title}, logarithmic`,
     sort: null,
     axis: { labelAngle: isNumeric || !isCrowded ? 0 : -30 },
     ...(isNumeric && { scale: { zero: Math.min(...xs.map(Number)) < 50 } }),
+    ...logarithmic,
   } as const;
+}
+
+/** An axis with a tick at each value, if the values crowd on a linear axis and spread at least twice as well on this one. */
+function logarithmicAxisOf(xs: readonly number[]) {
+  const values = [...new Set(xs)].sort((one, other) => one - other);
+  const [lowest = 0, second = 0] = values;
+  // "symlog" is log(1 + x / constant), and so has a place for 0: about a power of ten left of the next value.
+  const constant = (lowest === 0 ? second : lowest) / 9;
+  const linearGap = narrowestGap(values);
+  const logarithmicGap = narrowestGap(values.map((value) => Math.log1p(value / constant)));
+  if (lowest < 0 || linearGap > 0.05 || logarithmicGap < 2 * linearGap) return undefined;
+  return {
+    scale: { type: 'symlog', constant, zero: false, nice: false, padding: 10 },
+    axis: { values, labelExpr: "format(datum.value, ',')", labelOverlap: 'greedy', labelFlush: false },
+  } as const;
+}
+
+/** Between neighbours, as a share of the axis. @param places in rising order */
+function narrowestGap(places: readonly number[]): number {
+  const gaps = places.slice(1).map((place, index) => place - (places[index] ?? NaN));
+  return Math.min(...gaps) / gaps.reduce((total, gap) => total + gap);
 }
 
 function drawCurves(
@@ -208,12 +234,12 @@ function drawCurves(
     layer: [
       {
         transform: withInterval,
-        mark: { type: 'rule', clip: true },
+        mark: { type: 'rule' },
         encoding: { x, color, y: y('low'), y2: { field: 'high' } },
       },
       {
         transform: [...withInterval, { fold: ['low', 'high'], as: ['end', 'cap'] }],
-        mark: { type: 'tick', orient: 'horizontal', size: 6, thickness: 1, opacity: 1, clip: true },
+        mark: { type: 'tick', orient: 'horizontal', size: 6, thickness: 1, opacity: 1 },
         encoding: { x, color, y: y('cap') },
       },
       {

@@ -161,6 +161,29 @@ test('eight curves have eight markers, and text of users stays text', async () =
   expect(reportPage([{ result, svg, table: '' }])).not.toMatch(/<i>|"#?<b>/);
 });
 
+/** Where the marks of a kind are, in pixels of a panel of 360 × 300. */
+function placesIn(svg: string, kind: 'rule' | 'symbol') {
+  const [, marks = ''] = new RegExp(`mark-${kind} role-mark[^>]*>(.*?)</g>`).exec(svg) ?? [];
+  return Array.from(marks.matchAll(/translate\((.+?),(.+?)\)"(?: x2="0" y2="(.+?)")?/g), ([, x, y, dy]) => ({
+    x: Number(x),
+    ends: [Number(y), Number(y) + Number(dy ?? 0)],
+  }));
+}
+
+test('a plot shows whole intervals, and spreads values of several magnitudes', async () => {
+  const plotOf = (staleCacheMs: number[]) => {
+    const study = studyOf('study', { vary: { staleCacheMs }, measures: ['speed'] });
+    return drawFigure(resultFrom(study, () => [{ handlingSpeed: 0.1 }, { handlingSpeed: 0.3 }]));
+  };
+  const svg = await plotOf([0, 100, 1_000, 10_000]);
+  const ends = placesIn(svg, 'rule').flatMap((bar) => bar.ends);
+  expect(ends).toHaveLength(8);
+  expect(ends.filter((y) => !(y >= 0 && y <= 300))).toEqual([]);
+  expect(placesIn(svg, 'symbol').map(({ x }) => Math.round(x / 120))).toEqual([0, 1, 2, 3]);
+  expect(svg).toContain('logarithmic');
+  expect(await plotOf([0, 100, 200, 1_000])).not.toContain('logarithmic');
+});
+
 const oldTable = readFileSync(
   new URL('../../../scripts/releases/6cb51ea1/files/planetlab.tsv', import.meta.url),
   'utf8',
