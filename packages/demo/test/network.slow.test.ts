@@ -163,7 +163,7 @@ test.skipIf(isMissing)(
       new RegExp(`Anna part \\d: ${name} → [A-I], a pause`),
     );
     await page.keyboard.press('s');
-    await expect.poll(() => box.innerText(), patient).toContain('home R');
+    await expect.poll(() => box.innerText(), patient).toContain('watched by R');
     await page.setViewportSize({ width: 390, height: 800 });
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
     expect((await new AxeBuilder({ page }).analyze()).violations).toEqual([]);

@@ -33,6 +33,7 @@ test('the dashboard shows a network while its registrars come and go', async () 
   await element.event('ready');
   const ping = new CliProcess(['ping', ...registrars, ...report]);
   await expect.poll(() => component('e1'), patient).toMatchObject({ pool: 'PingPongPool', home: 'R2' });
+  expect(component('e1').policy).toBe('round-robin');
   await expect
     .poll(() => view()?.components.find(({ kind }) => kind === 'user')?.sessions, patient)
     .toEqual({ e1: 1 });

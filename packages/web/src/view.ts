@@ -53,6 +53,8 @@ export interface ComponentView {
   readonly machine?: string;
   /** Pool handle of an element. */
   readonly pool?: string;
+  /** Name of that pool's policy, in a real network. */
+  readonly policy?: string;
   /** Of an element in a real network; texts are empty where it says nothing. */
   readonly server?: Readonly<Record<'host' | 'version' | 'labels' | 'owner' | 'reason', string>> & {
     readonly state: ServerState;

@@ -33,9 +33,9 @@ const moment = '#seed=1&at=11&do=kill-A-4,hang-B-6,kill-R1-8';
 /** What it shows whatever the timing of the transport. */
 const factsOfMoment = [
   'points lost0',
-  'Registrar 1off',
-  'Element Aoff',
-  'Element Bhangs',
+  'Registrar R1off',
+  'Server Aoff',
+  'Server Bhangs',
   '4.00 A killed (SIGKILL)',
   '6.00 B hangs',
   '8.00 R1 killed (SIGKILL)',
@@ -68,15 +68,15 @@ describe.skipIf(isMissing)('the live page', () => {
   test('keys do everything that can be done to a component, and play', async () => {
     const page = await open('#seed=2&at=3');
     for (const [keys, title, detail] of [
-      ['3', 'Registrar 1', 'off'],
-      ['d', 'Element A', 'has left the pool'],
-      ['ArrowRight k', 'Element B', 'off'],
-      ['s', 'Element B', 'session'],
-      ['ArrowRight u', 'Element C', 'off'],
-      ['ArrowRight h', 'Element D', 'hangs'],
-      ['h', 'Element D', 'session'],
+      ['3', 'Registrar R1', 'off'],
+      ['d', 'Server A', 'has left the pool'],
+      ['ArrowRight k', 'Server B', 'off'],
+      ['s', 'Server B', 'session'],
+      ['ArrowRight u', 'Server C', 'off'],
+      ['ArrowRight h', 'Server D', 'hangs'],
+      ['h', 'Server D', 'session'],
       ['ArrowDown k', 'Ben', 'off'],
-      ['5', 'Registrar 1', 'knows'],
+      ['5', 'Registrar R1', 'lists'],
     ] as const) {
       for (const key of keys.split(' ')) await page.keyboard.press(key);
       const component = page.locator('.component', { hasText: title });
@@ -115,6 +115,22 @@ describe.skipIf(isMissing)('the live page', () => {
       expect(content).toMatch(/part \d: B → [C-F], a pause of \d+ ms/);
       expect(content).toBe(await contentOf(await open(moment)));
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(width);
+      expect(await page.title()).toBe('RSerPool live: a simulated pool');
+      expect(await page.locator('.role strong').allInnerTexts()).toEqual([
+        'Registrars',
+        'Servers',
+        'Clients',
+      ]);
+      expect(await page.locator('header, .stage, .pictures, .notes').allInnerTexts()).not.toContainEqual(
+        expect.stringMatching(/element|\buser|\bhome\b|association/i),
+      );
+      // The first screen has pictures, buttons and servers, and no line has to pass behind a server.
+      const bottomsOf = (selector: string) =>
+        page.evaluate<number[]>(
+          `Array.from(document.querySelectorAll('${selector}'), (box) => box.getBoundingClientRect().bottom)`,
+        );
+      expect(Math.max(...(await bottomsOf('figure, .stage > :first-child, [name=F]')))).toBeLessThan(900);
+      expect(new Set(await bottomsOf('[name=A], [name=F]')).size).toBe(1);
       const { violations } = await new AxeBuilder({ page }).analyze();
       expect(violations.map(({ id, nodes }) => [id, nodes.map(({ html }) => html)])).toEqual([]);
     },
@@ -124,7 +140,7 @@ describe.skipIf(isMissing)('the live page', () => {
     const page = await open(moment);
     await page.getByLabel('Time in seconds').fill('5');
     await expect
-      .poll(() => page.locator('.component', { hasText: 'Element B' }).textContent())
+      .poll(() => page.locator('.component', { hasText: 'Server B' }).textContent())
       .toContain('session');
     await page.getByRole('button', { name: /^Kill the busiest/ }).click();
     await page.getByRole('button', { name: 'Link to this moment' }).click();
@@ -189,6 +205,7 @@ describe.skipIf(isMissing)('the live page', () => {
     const page = await open(command.url);
     const anna = page.locator('.component', { hasText: 'Anna' });
     await expect.poll(() => anna.textContent(), patient).toContain('works');
+    expect(await page.locator('h1').textContent()).toBe('RSerPool demo: real processes');
     await page.keyboard.press('k');
     await expect.poll(() => anna.textContent(), patient).toContain('off');
     await page.keyboard.press('5');
@@ -219,7 +236,7 @@ describe.skipIf(isMissing)('the live page', () => {
     await expect.poll(() => shown.count(), patient).toBe(1_000);
     expect(await page.locator('button:not(.component)').count()).toBe(0);
     await page.keyboard.press('/');
-    await page.keyboard.type('off, home r2');
+    await page.keyboard.type('off, watched by r2');
     await expect.poll(() => shown.allTextContents()).toHaveLength(10);
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('ArrowRight');
@@ -230,7 +247,7 @@ describe.skipIf(isMissing)('the live page', () => {
     expect(await page.locator('.map path').count()).toBe(1); // to its home registrar
   });
 
-  test('a sick server keeps its place, and its reason stays text', async () => {
+  test('a sick server keeps its place in its pool, and its reason stays text', async () => {
     const about = {
       host: 'web',
       version: '1',
@@ -241,15 +258,29 @@ describe.skipIf(isMissing)('the live page', () => {
     };
     const server = (name: string, state: 'serving' | 'sick', reason = ''): ComponentView => ({
       ...{ name, title: name, kind: 'element', pool: 'orders', detail: state, state: 'works', verbs: [] },
-      server: { ...about, state, stateText: state, reason },
+      ...{ policy: 'least-used', home: 'R1', server: { ...about, state, stateText: state, reason } },
     });
     const reason = '<img src=x> & <b>full</b>';
-    const fit = [server('a', 'serving'), server('c', 'serving')];
+    const registrar = {
+      name: 'R1',
+      title: 'R1',
+      kind: 'registrar',
+      detail: '',
+      state: 'works',
+      verbs: [],
+    } as const;
+    const fit = [registrar, server('a', 'serving'), server('c', 'serving')];
     const page = await open((await serveView('network', fit, undefined, [server('b', 'sick', reason)])).url);
     await expect
       .poll(() => page.locator('.component strong').allTextContents(), patient)
-      .toEqual(['a', 'b', 'c']);
+      .toEqual(['R1', 'a', 'b', 'c']);
     expect(await page.locator('.component.sick .reason').textContent()).toBe(reason);
+    expect(await page.locator('h1').textContent()).toBe('RSerPool dashboard: your network');
+    expect(await page.locator('.group h2').textContent()).toBe('orders 3 servers, 1 sick, policy least-used');
+    // Where the servers take several lines, only the selected one is joined to its registrar.
+    expect(await page.locator('.map path').count()).toBe(3);
+    await page.setViewportSize({ width: 390, height: 800 });
+    await expect.poll(() => page.locator('.map path').count(), patient).toBe(1);
   });
 });
 

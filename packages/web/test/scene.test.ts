@@ -42,6 +42,21 @@ test('the same moment looks the same, whether it was reached in one step or in m
   expect(seen(watched)).toEqual(seen(direct));
 });
 
+test('a server that a registrar counts names that registrar, also before its first keep-alive', () => {
+  const scene = new Scene({ seed: 1, timeMs: 1_000, actions: [{ atMs: 1_000, verb: 'kill', who: 'R1' }] });
+  for (let timeMs = 1_100; timeMs <= 2_000; timeMs += 100) {
+    scene.advanceTo(timeMs);
+    const { components } = viewOf(scene);
+    for (const { name, detail } of components.filter(({ kind }) => kind === 'registrar')) {
+      const counted = Number(/home of (\d+)/.exec(detail)?.[1] ?? 0);
+      expect(
+        components.filter(({ home }) => home === name).length,
+        `${name} at ${timeMs}`,
+      ).toBeGreaterThanOrEqual(counted);
+    }
+  }
+});
+
 test('a link holds the moment, and what is wrong in one does no harm', () => {
   const moment = {
     seed: 3,

@@ -1,5 +1,6 @@
 import { demoProblems, type Invitation, invitationText, parseInvitation } from '@rserpool/demo';
 import { type PoolEvent, sentenceOf } from '@rserpool/web/events';
+import { plainSentence } from '@rserpool/web/plain-words';
 import { transportNames } from 'rserpool';
 import { parseHostAndPort } from 'rserpool/internal';
 import { ExitCode } from '../exit-code.ts';
@@ -119,7 +120,8 @@ class DemoPrinter {
   event(who: string, event: PoolEvent): void {
     // A complete picture every few seconds would push the addresses off the screen.
     if (event.type === 'picture' && event.missingPoints === 0 && !this.#isJson) return;
-    this.progress(`${who} ${sentenceOf(event)}`, { who, ...event });
+    const sentence = sentenceOf(event);
+    this.progress(`${who} ${this.#isJson ? sentence : plainSentence(sentence)}`, { who, ...event });
   }
 
   /** @param fields for JSON */

@@ -1,4 +1,11 @@
-import { ComponentGroup, type ComponentStatusReport, fullWorkload, idText, printable } from '@rserpool/wire';
+import {
+  ComponentGroup,
+  type ComponentStatusReport,
+  fullWorkload,
+  idText,
+  policyText,
+  printable,
+} from '@rserpool/wire';
 import type { ComponentView, PoolView } from '@rserpool/web/view';
 import { addressText } from 'rserpool';
 import type { StatusBoard } from '../component-status/status-board.ts';
@@ -82,6 +89,7 @@ function elementView(
     state: 'works',
     verbs: [],
     pool,
+    policy: policy.name === 'other' ? policyText(policy) : policy.name,
     title: idText(elementId),
     detail: state === 'serving' ? activity : `${texts.stateText}, ${activity}`,
     server: { ...texts, state, isDrained: (element.description?.state ?? 'serving') !== 'serving' },

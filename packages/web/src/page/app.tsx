@@ -1,17 +1,20 @@
 import type { JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { inPlainWords } from '../plain-words.ts';
 import type { Deed, PoolView } from '../view.ts';
+import { Legend } from './legend.tsx';
 import { PoolMap } from './map.tsx';
+import type { Mode } from './modes.ts';
 import { buttonsFor, Messages, Notes, SelectedControls } from './panels.tsx';
 import { Pictures } from './pictures.tsx';
 import { neighbour } from './places.ts';
-import { PlayerControls, TimeRail } from './player-controls.tsx';
+import { TimeRail } from './player-controls.tsx';
 import { Player } from './player.ts';
 import type { Source } from './source.ts';
 import { stories } from './stories.ts';
 
 /** The page: the same for each source. Only a player has a list of messages, and a time to go back to. */
-export function App({ source }: { readonly source: Source }): JSX.Element {
+export function App({ source, mode }: { readonly source: Source; readonly mode: Mode }): JSX.Element {
   const [, setRedraws] = useState(0);
   const [chosen, setChosen] = useState('');
   const map = useRef<HTMLDivElement>(null);
@@ -21,7 +24,8 @@ export function App({ source }: { readonly source: Source }): JSX.Element {
     redraw();
   };
   const player = source instanceof Player ? source : undefined;
-  const { view, problem, pictures } = source;
+  const { problem, pictures } = source;
+  const view = inPlainWords(source.view);
   const selected = selectedOf(view, chosen);
 
   useEffect(() => source.follow(redraw), [source]);
@@ -60,10 +64,10 @@ export function App({ source }: { readonly source: Source }): JSX.Element {
   return (
     <>
       <header>
-        <h1>{document.title}</h1>
-        {player !== undefined && <PlayerControls player={player} onChange={redraw} />}
+        <h1>{mode.title}</h1>
         <strong role="status">{problem}</strong>
         <Totals view={view} />
+        <p>{mode.introduction}</p>
       </header>
       <main class={player !== undefined ? '' : pictures === undefined ? 'watching' : 'painting'}>
         <section class="panel stage" aria-label="The pool">
@@ -76,6 +80,7 @@ export function App({ source }: { readonly source: Source }): JSX.Element {
             traffic={source.traffic}
           />
           {selected !== undefined && <SelectedControls selected={selected} onDeeds={doDeeds} />}
+          <Legend view={view} hasTraffic={source.traffic !== undefined} />
         </section>
         {pictures !== undefined && <Pictures pictures={pictures} />}
         {player !== undefined && <TimeRail player={player} onChange={redraw} />}

@@ -1,9 +1,12 @@
-import type { CSSProperties, JSX, RefObject } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import type { JSX, RefObject } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
+import { counted } from '../events.ts';
 import type { ComponentView, PoolView } from '../view.ts';
 import { colourOf } from './colours.ts';
-import { curveBetween, pathOf, pointOn } from './places.ts';
-import type { Flow, Traffic } from './source.ts';
+import { roles } from './legend.tsx';
+import { Lines, Marks } from './lines.tsx';
+import { hasWrappedRow } from './places.ts';
+import type { Traffic } from './source.ts';
 
 interface MapProperties {
   /** Gets the map, so that keys can find their way on it. */
@@ -21,29 +24,44 @@ const mostBoxes = 12;
 /** Three rows that explain the architecture: registrars know, elements work, users ask. */
 export function PoolMap({ map, view, selected, onSelect, traffic }: MapProperties): JSX.Element {
   const [filter, setFilter] = useState('');
-  const rows = (['registrar', 'element', 'user'] as const).map((kind) =>
-    view.components.filter((component) => component.kind === kind),
-  );
-  const isCrowded = rows.some(({ length }) => length > mostBoxes);
+  const rows = roles.map((role) => ({
+    ...role,
+    row: view.components.filter(({ kind }) => kind === role.kind),
+  }));
+  const isCrowded = rows.some(({ row }) => row.length > mostBoxes);
+  // Lines to the second line of a row would pass behind other boxes, and seem to end there. So only the selected box has lines, in front.
+  const [isWrapped, setWrapped] = useState(false);
+  useLayoutEffect(() => setWrapped(!isCrowded && map.current !== null && hasWrappedRow(map.current)));
+  const hasFewLines = isCrowded || isWrapped;
   return (
     <>
       {isCrowded && <Filter value={filter} onChange={setFilter} />}
-      <div class={isCrowded ? 'map crowded' : 'map'} ref={map}>
-        <Lines map={map} components={view.components} only={isCrowded ? selected : undefined} />
+      <div class={`map${isCrowded ? ' crowded' : ''}${hasFewLines ? ' few-lines' : ''}`} ref={map}>
+        <Lines
+          map={map}
+          components={view.components}
+          only={hasFewLines ? selected : undefined}
+          areCells={rows.some(({ kind, row }) => kind === 'element' && row.length > mostBoxes)}
+        />
         {traffic !== undefined && <Marks map={map} log={traffic} />}
-        {rows.map((row, index) => (
-          <div key={index} class="row">
-            {groupsOf(row).map((members, _, groups) => (
-              <Group
-                key={groupOf(members[0])}
-                members={members}
-                areCells={row.length > mostBoxes}
-                isNamed={row.length > mostBoxes || groups.length > 1 || members[0]?.machine !== undefined}
-                filter={row.length > mostBoxes ? filter.toLowerCase() : ''}
-                selected={selected}
-                onSelect={onSelect}
-              />
-            ))}
+        {rows.map(({ kind, label, task, ifEmpty, row }) => (
+          <div key={kind} class="tier">
+            <p class="role">
+              <strong>{label}</strong> <span>{task}</span>
+            </p>
+            <div class="row">
+              {row.length === 0 && view.components.length > 0 && <p>{ifEmpty}</p>}
+              {groupsOf(row).map((members) => (
+                <Group
+                  key={groupOf(members[0])}
+                  members={members}
+                  areCells={row.length > mostBoxes}
+                  filter={row.length > mostBoxes ? filter.toLowerCase() : ''}
+                  selected={selected}
+                  onSelect={onSelect}
+                />
+              ))}
+            </div>
           </div>
         ))}
       </div>
@@ -89,27 +107,31 @@ function Filter({ value, onChange }: FilterProperties): JSX.Element {
 interface GroupProperties extends Pick<MapProperties, 'selected' | 'onSelect'> {
   readonly members: readonly ComponentView[];
   readonly areCells: boolean;
-  readonly isNamed: boolean;
   readonly filter: string;
 }
 
-function Group({ members, areCells, isNamed, filter, selected, onSelect }: GroupProperties): JSX.Element {
+const nouns = { registrar: 'registrar', element: 'server', user: 'client' } as const;
+
+function Group({ members, areCells, filter, selected, onSelect }: GroupProperties): JSX.Element {
   const shown = filter === '' ? members : members.filter((member) => textOf(member).includes(filter));
   const failed = members.filter(({ state }) => state !== 'works').length;
-  const isMachine = members[0]?.machine !== undefined;
+  const [first] = members;
+  const name = groupOf(first);
+  const isMachine = first?.machine !== undefined;
   return (
     <div
       class={`group${areCells ? ' cells' : ''}${isMachine ? ' machine' : ''}`}
       style={{ '--members': members.length }}
     >
-      {isNamed && (
+      {(areCells || name !== undefined) && (
         <h2>
-          {groupOf(members[0]) ?? 'Users'}{' '}
+          {name}{' '}
           {!isMachine && (
             <span>
-              {members.length}
+              {counted(members.length, nouns[first?.kind ?? 'element'])}
               {failed > 0 && `, ${failed} off or hanging`}
               {idleText(members)}
+              {first?.policy !== undefined && `, policy ${first.policy}`}
             </span>
           )}
         </h2>
@@ -184,12 +206,23 @@ function Component({ component, isCell, isOwned, isSelected, onSelect }: Compone
       onClick={() => onSelect(name)}
       style={isColoured ? { '--colour': colourOf(name) } : {}}
     >
-      {isCell ? name : <strong>{title}</strong>}
+      {isCell ? name : <Title title={title} name={name} />}
       {!isCell && server !== undefined && <span>{`${server.host} ${server.version}`}</span>}
-      {!isCell && <span>{detail}</span>}
+      {!isCell && <span class="detail">{detail}</span>}
       {!isCell && server !== undefined && <ServerFacts server={server} />}
       {load !== undefined && <i style={{ transform: `scaleX(${load.toFixed(2)})` }} />}
     </button>
+  );
+}
+
+/** A phone has room only for the `A` of `Server A`. */
+function Title({ title, name }: Pick<ComponentView, 'title' | 'name'>): JSX.Element {
+  if (!title.endsWith(` ${name}`)) return <strong>{title}</strong>;
+  return (
+    <strong>
+      <b class="noun">{title.slice(0, -name.length)}</b>
+      {name}
+    </strong>
   );
 }
 
@@ -204,93 +237,4 @@ function ServerFacts({ server }: { readonly server: NonNullable<ComponentView['s
       <span>{labels}</span>
     </>
   );
-}
-
-interface LinesProperties {
-  readonly map: MapProperties['map'];
-  readonly components: readonly ComponentView[];
-  /** Name of a component: the lines of others are left out. */
-  readonly only: string | undefined;
-}
-
-/** Elements with their home registrars, and users with the elements that they have sessions with. */
-function Lines({ map, components, only }: LinesProperties): JSX.Element {
-  const lines: (readonly [from: string, to: string, style: CSSProperties])[] = [];
-  const add = (from: string, to: string, style: CSSProperties): void => {
-    if (only === undefined) lines.push([from, to, style]);
-    else if (only === from || only === to) lines.push([from, to, { stroke: 'var(--accent)' }]);
-  };
-  for (const { name, home, sessions = {} } of components) {
-    // A registrar has too many in a crowd: its elements are marked instead.
-    if (home !== undefined && home !== only) add(name, home, { stroke: 'var(--muted)' });
-    for (const [element, count] of Object.entries(sessions))
-      add(element, name, { stroke: colourOf(element), strokeWidth: 1 + 2.5 * count, opacity: 0.45 });
-  }
-  const svg = useRef<SVGSVGElement>(null);
-  useLayoutEffect(() => {
-    if (map.current === null || svg.current === null) return;
-    for (const [index, [from, to]] of lines.entries()) {
-      const curve = curveBetween(map.current, from, to);
-      svg.current.children[index]?.setAttribute('d', curve === undefined ? '' : pathOf(curve));
-    }
-  });
-  return (
-    <svg ref={svg} aria-hidden="true">
-      {lines.map(([from, to, style]) => (
-        <path key={`${from} ${to}`} style={style} />
-      ))}
-    </svg>
-  );
-}
-
-/** How long a message is shown on its way: much longer than it takes. */
-const shownMs = 450;
-
-/** Moving messages: dots, and squares for state cookies. They are redrawn with every frame, and the rest of the page is not. */
-function Marks({ map, log }: { readonly map: MapProperties['map']; readonly log: Traffic }): JSX.Element {
-  const canvas = useRef<HTMLCanvasElement>(null);
-  useLayoutEffect(() => {
-    const context = canvas.current?.getContext('2d');
-    if (context === undefined || context === null) return undefined;
-    if (matchMedia('(prefers-reduced-motion: reduce)').matches) return undefined;
-    let frame = 0;
-    let drawnMs = -1;
-    const draw = (): void => {
-      frame = requestAnimationFrame(draw);
-      const { clientWidth, clientHeight } = context.canvas;
-      const width = Math.round(clientWidth * devicePixelRatio);
-      const height = Math.round(clientHeight * devicePixelRatio);
-      const isSized = width === context.canvas.width && height === context.canvas.height;
-      if (map.current === null || (isSized && log.nowMs === drawnMs)) return;
-      drawnMs = log.nowMs;
-      if (!isSized) {
-        [context.canvas.width, context.canvas.height] = [width, height];
-        context.scale(devicePixelRatio, devicePixelRatio);
-      }
-      context.clearRect(0, 0, clientWidth, clientHeight);
-      for (const message of log.messagesSince(log.nowMs - shownMs))
-        drawMark(context, map.current, message, (log.nowMs - message.atMs) / shownMs);
-    };
-    draw();
-    return () => cancelAnimationFrame(frame);
-  }, [log]);
-  return <canvas ref={canvas} aria-hidden="true" />;
-}
-
-const registrarMark = { ASAP: '#1773c4', ENRP: '#c4441a' } as const;
-
-function drawMark(
-  context: CanvasRenderingContext2D,
-  map: HTMLElement,
-  { from, to, kind, element }: Flow,
-  share: number,
-): void {
-  const curve = curveBetween(map, from, to);
-  if (curve === undefined) return;
-  const [x, y] = pointOn(curve, share);
-  context.fillStyle = kind === 'ASAP' || kind === 'ENRP' ? registrarMark[kind] : colourOf(element);
-  context.beginPath();
-  if (kind === 'cookie') context.rect(x - 3.5, y - 3.5, 7, 7);
-  else context.arc(x, y, 3, 0, 2 * Math.PI);
-  context.fill();
 }

@@ -49,12 +49,13 @@ export function SelectedControls({ selected, onDeeds }: SelectedProperties): JSX
   );
 }
 
-function aboutText({ pool, server }: ComponentView): string {
+function aboutText({ pool, policy, server }: ComponentView): string {
   const facts = {
     state: server?.stateText,
     reason: server?.reason,
     'certificate until': server?.certificateExpiry,
     pool,
+    policy,
     host: server?.host,
     version: server?.version,
     identity: server?.owner,
@@ -90,7 +91,12 @@ export function Notes({ notes, beganAtMs }: NotesProperties): JSX.Element {
   );
 }
 
-const filters = ['ASAP', 'ENRP', 'data', 'cookie'] as const;
+const filters = {
+  ASAP: 'to and from registrars (ASAP)',
+  ENRP: 'between registrars (ENRP)',
+  data: 'data',
+  cookie: 'cookies',
+} satisfies Record<SentMessage['kind'], string>;
 
 /** The latest messages, or those of a capture file; the selected one with its fields and bytes. */
 export function Messages({ world }: { readonly world: PlayedWorld }): JSX.Element {
@@ -112,9 +118,9 @@ export function Messages({ world }: { readonly world: PlayedWorld }): JSX.Elemen
       <CaptureButtons packets={world.packets} isOpen={capture !== undefined} onOpen={setCapture} />
       <p role="alert">{capture?.problem}</p>
       <div class="buttons">
-        {filters.map((kind) => (
+        {Object.entries(filters).map(([kind, label]) => (
           <label key={kind}>
-            <input type="checkbox" checked={kinds.includes(kind)} onChange={() => toggle(kind)} /> {kind}
+            <input type="checkbox" checked={kinds.includes(kind)} onChange={() => toggle(kind)} /> {label}
           </label>
         ))}
       </div>

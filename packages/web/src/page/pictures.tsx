@@ -15,8 +15,8 @@ export function Pictures({ pictures }: { readonly pictures: ReadonlyMap<string, 
         return picture && <UserPicture key={`${user} ${picture.number}`} user={user} picture={picture} />;
       })}
       <p>
-        Colour and letter show which element computed a part. At a white line, another one continued from the
-        state cookie.
+        Colour and letter show which server painted a part; hatched areas are still to come. At a white line,
+        another server continued from a cookie: the progress that the first one had left with the client.
       </p>
     </section>
   );

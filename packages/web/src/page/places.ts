@@ -35,6 +35,15 @@ export function pointOn({ x1, y1, x2, y2 }: Curve, share: number): readonly [x: 
   return [x1 * ends + x2 * (1 - ends), y1 * rest ** 3 + ((y1 + y2) / 2) * 3 * rest * share + y2 * share ** 3];
 }
 
+/** Whether the components of one kind take several lines. */
+export function hasWrappedRow(map: HTMLElement): boolean {
+  return [...map.querySelectorAll('.row')].some((row) => {
+    const boxes = [...row.getElementsByTagName('button')];
+    const highestBottom = Math.min(...boxes.map((box) => box.offsetTop + box.offsetHeight));
+    return boxes.some((box) => box.offsetTop >= highestBottom);
+  });
+}
+
 /** The component that an arrow key leads to: the next one in its row, or the nearest one in the next row. */
 export function neighbour(map: HTMLElement, name: string, key: string): HTMLElement | undefined {
   const components = [...map.getElementsByTagName('button')];

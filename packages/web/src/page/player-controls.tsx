@@ -9,7 +9,7 @@ interface PlayerProperties {
   readonly onChange: () => void;
 }
 
-export function PlayerControls({ player, onChange }: PlayerProperties): JSX.Element {
+function PlayerControls({ player, onChange }: PlayerProperties): JSX.Element {
   const [copied, setCopied] = useState(false);
   const copy = (): void => {
     history.replaceState(null, '', player.hash);
@@ -59,8 +59,9 @@ export function TimeRail({ player, onChange }: PlayerProperties): JSX.Element {
   const endMs = Math.max(shortestRailMs, Math.ceil(timeMs / shortestRailMs) * shortestRailMs);
   return (
     <section class="panel rail" aria-label="Time">
+      <PlayerControls player={player} onChange={onChange} />
       <output>{(player.world.nowMs / 1_000).toFixed(1)} s</output>
-      <div>
+      <div class="slider">
         <input
           type="range"
           aria-label="Time in seconds"

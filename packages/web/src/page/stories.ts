@@ -8,10 +8,13 @@ export interface Story {
 
 /** What visitors want to see, in the order of their keys. */
 export const stories: readonly Story[] = [
-  { title: 'Kill the busiest element', deeds: (view) => deedsTo('kill', busiestElement(view)) },
-  { title: 'Hang an element', deeds: (view) => deedsTo('hang', busiestElement(view)) },
+  { title: 'Kill the busiest server', deeds: (view) => deedsTo('kill', busiestElement(view)) },
+  { title: 'Hang a server', deeds: (view) => deedsTo('hang', busiestElement(view)) },
   { title: 'Kill a registrar', deeds: (view) => deedsTo('kill', working(view, 'registrar').slice(0, 1)) },
-  { title: 'Leave one registrar', deeds: (view) => deedsTo('kill', working(view, 'registrar').slice(1)) },
+  {
+    title: 'Kill all registrars but one',
+    deeds: (view) => deedsTo('kill', working(view, 'registrar').slice(1)),
+  },
   {
     title: 'Start everything',
     deeds: ({ components }) => [

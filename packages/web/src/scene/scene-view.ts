@@ -51,7 +51,9 @@ export function componentOf(
   }
   if (process.kind === 'element') {
     const count = process.service.sessionCount;
-    const home = log.registrarName(process.engine.state.homeRegistrarId);
+    // By its address, since an element learns the registrar's identifier only with the first keep-alive.
+    const [address] = process.engine.state.home?.addresses ?? [];
+    const home = address === undefined ? undefined : process.world.nameOf(address);
     const isHomeThere = home !== undefined && process.world.process(home) !== undefined;
     return {
       ...component,

@@ -1,0 +1,35 @@
+import type { JSX } from 'preact';
+import type { PoolView } from '../view.ts';
+
+/** The rows of the map. */
+export const roles = [
+  { kind: 'registrar', label: 'Registrars', task: 'list the servers that are alive', ifEmpty: '' },
+  { kind: 'element', label: 'Servers', task: 'do the work', ifEmpty: 'No server is registered.' },
+  {
+    kind: 'user',
+    label: 'Clients',
+    task: 'ask a registrar for a server',
+    ifEmpty: 'Only clients that send status reports appear here: see --status-listen.',
+  },
+] as const;
+
+interface LegendProperties {
+  readonly view: PoolView;
+  readonly hasTraffic: boolean;
+}
+
+/** Explains the map and its buttons. */
+export function Legend({ view, hasTraffic }: LegendProperties): JSX.Element {
+  return (
+    <p class="legend">
+      <span class="tasks">{roles.map(({ label, task }) => `${label} ${task}. `)}</span>
+      An upper line joins a server to the registrar that watches it. A lower line is a session: a client's
+      conversation with a server. A server's bar is its load.
+      {view.components.some(({ policy }) => policy !== undefined) &&
+        " A pool's policy decides which of its servers a client gets."}
+      {hasTraffic && ' Dots are messages.'}
+      {view.components.some(({ verbs }) => verbs.length > 0) &&
+        ' Select a box to kill its process, unplug its network, hang (freeze) it, or drain it (an orderly exit from the pool).'}
+    </p>
+  );
+}
