@@ -256,6 +256,11 @@ test('simulations need no other package, in threads and in a pool; only their pl
   expect(filesOf('threads')).toEqual(['runs.jsonl', 'study.tsv']);
   expect(rowsOf('threads')).toHaveLength(2);
 
+  writeFileSync(join(project, 'traffic.csv'), 'arrivalMs,sizeMs\n0,50\n400,20\n1500,30\n');
+  const replay = sim('run --workload traffic.csv --requests --repetitions 1 --output replay');
+  expect(replay.output.match(/npm install/g), replay.output).toHaveLength(1);
+  expect(filesOf('replay')).toEqual(['runs.jsonl', 'study-requests.tsv', 'study.tsv']);
+
   const start = (line: string) => new CliProcess([...line.split(' '), '--json'], { program }).event('ready');
   const { asap } = await start('registrar --asap 127.0.0.1:0 --enrp 127.0.0.1:0');
   await start(`serve scripting --registrar ${String(asap)}`);

@@ -31,14 +31,16 @@ if (home === undefined) console.log('git has no remote "origin": the packages wi
 if (newFolder === undefined) rmSync(output, { recursive: true, force: true });
 await writePackage('sctp');
 await writePackage('opentelemetry');
-const optionalPeers = ['koffi', 'vega', 'vega-lite'];
+// npm refuses to install ours beside a version outside these ranges, also for an optional peer. So they have no upper end, and koffi has
+// none at all: the library works beside a project's own koffi 2, and only the system calls, which check it, need koffi 3.
+const peerDependencies = { koffi: '*', vega: '>=5', 'vega-lite': '>=4' };
+const optionalPeers = Object.keys(peerDependencies);
 const rserpool = join(output, 'rserpool');
 await writePackage('rserpool', {
   manifest: {
     bin: { rserpool: 'bin/rserpool.js' },
     imports: { '#package.json': './package.json', '#live.html': './dist/live.html' },
-    // Any version, because npm would refuse to install ours beside another one. The code checks what it gets.
-    peerDependencies: Object.fromEntries(optionalPeers.map((name) => [name, '*'])),
+    peerDependencies,
     peerDependenciesMeta: Object.fromEntries(optionalPeers.map((name) => [name, { optional: true }])),
   },
   entries: {
