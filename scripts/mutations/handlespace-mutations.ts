@@ -34,8 +34,8 @@ export const handlespaceMutations: readonly Mutation[] = [
     name: 'expiry-not-rescheduled',
     broken: 'a re-registration does not put off the end of the registration',
     file: 'handlespace/handlespace.ts',
-    from: '    this.#deadlines.schedule(element);\n    return { ok: true, element, created: false };',
-    to: '    return { ok: true, element, created: false };',
+    from: '    element.owner?.count(element, 1);\n    this.#deadlines.schedule(element);',
+    to: '    element.owner?.count(element, 1);',
   },
   {
     name: 'expiry-not-cancelled',

@@ -4,6 +4,7 @@ import {
   denialIn,
   isLoopback,
   isWildcard,
+  policyFailureIn,
   shareAddress,
 } from '@rserpool/core';
 import type { Place, PoolElementState } from '@rserpool/core';
@@ -124,6 +125,8 @@ export function refusal(causes: readonly ErrorCause[], state: PoolElementState, 
   const denial = denialIn(causes);
   if (denial !== undefined) return denied(denial);
   const texts = causes.map(({ code, data }) => {
+    const failure = policyFailureIn([{ code, data }]);
+    if (failure !== undefined) return failure;
     const name = Object.entries(CauseCode).find(([, value]) => value === code)?.[0];
     const text = name ?? `cause 0x${code.toString(16)}`;
     const explanation =

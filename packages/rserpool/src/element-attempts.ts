@@ -149,7 +149,8 @@ export class ElementAttempts {
         text: `the registrar lists ${tried.join(', ')}${this.#registrars.adviceOn(unreached)}`,
       };
     if (this.#failure === 'unknown-pool') return unknownPoolBecause(this.#withheld);
-    if (this.#failure === 'no-registrar') return noRegistrar(this.#registrars.text);
+    if (this.#failure === 'no-registrar' && this.#withheld === undefined)
+      return noRegistrar(this.#registrars.text);
     const text =
       this.#otherProtocol === undefined
         ? (this.#withheld ?? noLabelsText(this.#labels) ?? 'the pool has none that can be used')

@@ -4,6 +4,7 @@ import {
   asapCodec,
   denialIn,
   policyDefinitions,
+  policyFailureIn,
   PolicyRegistry,
   PoolUserEngine,
   unknownPoolReason,
@@ -407,6 +408,8 @@ function resolutionError(
   const what = `pool '${pool}'`;
   const denial = denialIn(causes);
   if (denial !== undefined) return obstacleError(what, denied(denial));
+  const failure = policyFailureIn(causes);
+  if (failure !== undefined) return new RSerPoolError(ErrorCode.noElement, `${what}: ${failure}`);
   switch (reason) {
     case 'unknown-pool':
       return obstacleError(what, unknownPoolBecause(unknownPoolReason(causes)));

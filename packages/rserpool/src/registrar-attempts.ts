@@ -1,5 +1,5 @@
 import type { Channel, ChannelConnector, ChannelHandler, NameLookup } from '@rserpool/core';
-import { denialIn, onlyLoopbackText, unknownPoolReason } from '@rserpool/core';
+import { denialIn, onlyLoopbackText, policyFailureIn, unknownPoolReason } from '@rserpool/core';
 import { poolHandleText } from '@rserpool/wire';
 import type { AsapMessage, ErrorCause, MessageTransport, PoolHandle } from '@rserpool/wire';
 import type { Network } from './network.ts';
@@ -55,7 +55,8 @@ export class RegistrarAttempts {
 
   /** Why the registrar has no server of a pool for this machine, if its last answer said so. */
   whyWithheld(pool: PoolHandle): string | undefined {
-    return unknownPoolReason(this.#deniedPools.get(pool) ?? []);
+    const causes = this.#deniedPools.get(pool) ?? [];
+    return unknownPoolReason(causes) ?? policyFailureIn(causes);
   }
 
   /** Wraps `connect` to record what becomes of its associations. */
@@ -147,7 +148,7 @@ export class RegistrarAttempts {
     if (text === onlyLoopbackText && text !== this.whyWithheld(pool))
       this.#network.host.log('warn', 'no server for this machine', { text, pool: poolHandleText(pool) });
     if (this.#deniedPools.size >= maxDeniedPools) this.#deniedPools.clear();
-    if ((text ?? denialIn(causes)) === undefined) this.#deniedPools.delete(pool);
+    if ((text ?? denialIn(causes) ?? policyFailureIn(causes)) === undefined) this.#deniedPools.delete(pool);
     else this.#deniedPools.set(pool, causes);
   }
 

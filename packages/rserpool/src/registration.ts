@@ -1,3 +1,4 @@
+import { policyFailureIn } from '@rserpool/core';
 import type { Place, PoolElementEvent, PoolElementState } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import type { ElementDescription, IpAddress, Policy, Transport } from '@rserpool/wire';
@@ -130,8 +131,8 @@ export class Registration {
         break;
       case 'registration-failing':
         if (event.causes.length > 0) this.#refusal = refusal(event.causes, state, pool);
-        if (this.#refusal?.code === ErrorCode.accessDenied)
-          this.#network.host.log('error', 'registration refused', { text: this.#refusal.text });
+        if (this.#refusal?.code === ErrorCode.accessDenied || policyFailureIn(event.causes) !== undefined)
+          this.#network.host.log('error', 'registration refused', { text: this.#refusal?.text });
         break;
       case 'rejected': {
         const obstacle = refusal(event.causes, state, pool);

@@ -1,5 +1,6 @@
 import { CauseCode, encodePolicy, encodeTransport, poolHandleText, WireEncodeError } from '@rserpool/wire';
 import type { ErrorCause, PoolElementParameter, PoolHandle, Transport } from '@rserpool/wire';
+import { policyFailureCause } from '../policies/failure-cause.ts';
 import type { PolicyDefinition } from '../policies/policy-definition.ts';
 import { transportUse } from './pool.ts';
 import type { PoolRecord } from './pool.ts';
@@ -59,6 +60,16 @@ export function rejectPolicy(handle: PoolHandle, parameter: PoolElementParameter
   const found = policy.name === 'other' ? `type 0x${policy.type.toString(16)}` : policy.name;
   const text = `${placeText(handle, parameter)}: expected a registered policy with values that it accepts, got ${found}`;
   return reject(CauseCode.invalidValues, () => encodePolicy(policy), text);
+}
+
+/** Refuses an element for which a custom policy has failed. */
+export function rejectFailure(
+  handle: PoolHandle,
+  parameter: PoolElementParameter,
+  policyName: string,
+): Rejection {
+  const text = `${placeText(handle, parameter)}: policy ${policyName} has failed`;
+  return { ok: false, cause: policyFailureCause(policyName), text };
 }
 
 function checkAddresses(

@@ -1,10 +1,18 @@
 import type { LabelSelector, Policy, PoolElementParameter, PoolHandle, Profile } from '@rserpool/wire';
+import { failuresOf } from '../policies/guarded-policy.ts';
 import { reportedDistanceMs } from '../policies/policy-values.ts';
 import type { PolicyDefinition } from '../policies/policy-definition.ts';
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
 import type { Host } from '../port/host.ts';
 import { DeadlineQueue } from '../timer/deadline-queue.ts';
-import { checkConsistency, checkElement, checkNewPool, checkRoom, rejectPolicy } from './admission.ts';
+import {
+  checkConsistency,
+  checkElement,
+  checkNewPool,
+  checkRoom,
+  rejectFailure,
+  rejectPolicy,
+} from './admission.ts';
 import type { HandlespaceLimits, Rejection } from './admission.ts';
 import { internetChecksum } from './checksum.ts';
 import { ElementRecord, elementParameter, userView } from './element.ts';
@@ -12,7 +20,7 @@ import type { Element } from './element.ts';
 import { HandleTable } from './handle-table.ts';
 import type { LabelledSelection } from './labelled-order.ts';
 import { OwnerRecord, Sweep } from './owner.ts';
-import { PoolRecord } from './pool.ts';
+import { PoolRecord, isInService } from './pool.ts';
 import type { Pool } from './pool.ts';
 
 export interface HandlespaceOptions {
@@ -82,25 +90,40 @@ export class Handlespace {
   /**
    * Registers an element and creates its pool if necessary, or replaces the attributes of a registered element: owner,
    * life (which starts again), transports, policy and distance (RFC 5352 section 3.1). The default distance is that in
-   * the policy, or 0. A rejected registration changes nothing.
+   * the policy, or 0. A rejected registration changes nothing, except that a failure of a custom policy renews the element's life.
+   * @param options.isOfPeer a peer has accepted the element, so a failure of a custom policy does not reject it: all registrars must have
+   * the same elements
    */
   register(
     poolHandle: PoolHandle,
     parameter: PoolElementParameter,
-    options?: { readonly distanceMs?: number },
+    options?: { readonly distanceMs?: number; readonly isOfPeer?: boolean },
   ): RegisterResult {
     const distanceMs = options?.distanceMs ?? reportedDistanceMs(parameter.policy);
     const pool = this.#poolsByHandle.get(poolHandle);
     const existing = pool?.find(parameter.elementId);
-    if (existing !== undefined) return this.#reregister(existing, parameter, distanceMs);
-    const admitted = this.#admit(poolHandle, pool, parameter);
-    if (!(admitted instanceof PoolRecord)) return admitted;
-    const element = new ElementRecord(admitted, admitted.takeSlot(), parameter);
-    element.assign(parameter, distanceMs, this.#host.nowMs());
-    admitted.add(element);
-    this.#own(element, parameter.homeRegistrarId);
-    this.#deadlines.schedule(element);
-    return { ok: true, element, created: true };
+    const policy = this.#definition(parameter.policy, pool);
+    const rejection = this.#check(poolHandle, pool, parameter, policy, existing === undefined);
+    if (rejection !== undefined) return rejection;
+    if (policy === undefined) return rejectPolicy(poolHandle, parameter);
+    // An element that leaves service must be able to, whatever the policy does.
+    const mayFail = parameter.policy.name === 'other' && options?.isOfPeer !== true && isInService(parameter);
+    const failures = failuresOf(policy);
+    if (!policy.accepts(parameter.policy)) {
+      if (failuresOf(policy) === failures) return rejectPolicy(poolHandle, parameter);
+      if (mayFail) return rejectFailure(poolHandle, parameter, policy.name);
+    }
+    const before =
+      mayFail && existing ? ([elementParameter(existing), existing.distanceMs] as const) : undefined;
+    const element =
+      existing === undefined
+        ? this.#add(pool ?? this.#createPool(poolHandle, policy, parameter), parameter, distanceMs)
+        : this.#replace(existing, parameter, distanceMs);
+    if (!mayFail || failuresOf(policy) === failures)
+      return { ok: true, element, created: existing === undefined };
+    if (before === undefined) this.remove(element);
+    else this.#replace(element, ...before);
+    return rejectFailure(poolHandle, parameter, policy.name);
   }
 
   /** Removes an element, and its pool if it was the last element. */
@@ -256,49 +279,54 @@ export class Handlespace {
     return pool;
   }
 
-  #reregister(element: ElementRecord, parameter: PoolElementParameter, distanceMs: number): RegisterResult {
-    const pool = element.pool;
-    const rejection =
-      checkConsistency(pool, parameter, this.#definition(parameter.policy, pool)) ??
-      checkElement(pool.handle, parameter, this.#limits);
-    if (rejection !== undefined) return rejection;
-    if (!pool.policy.accepts(parameter.policy)) return rejectPolicy(pool.handle, parameter);
+  #add(pool: PoolRecord, parameter: PoolElementParameter, distanceMs: number): ElementRecord {
+    const element = new ElementRecord(pool, pool.takeSlot(), parameter);
+    element.assign(parameter, distanceMs, this.#host.nowMs());
+    pool.add(element);
+    this.#own(element, parameter.homeRegistrarId);
+    this.#deadlines.schedule(element);
+    return element;
+  }
+
+  #replace(element: ElementRecord, parameter: PoolElementParameter, distanceMs: number): ElementRecord {
     element.assign(parameter, distanceMs, this.#host.nowMs());
     if (element.homeRegistrarId !== parameter.homeRegistrarId) {
       this.#disown(element);
       this.#own(element, parameter.homeRegistrarId);
     } else if (element.owner !== undefined) element.generation = element.owner.generation;
     element.owner?.count(element, -1);
-    pool.update(element, parameter.description);
+    element.pool.update(element, parameter.description);
     element.owner?.count(element, 1);
     this.#deadlines.schedule(element);
-    return { ok: true, element, created: false };
+    return element;
   }
 
-  /** Finds or creates the pool for a new element, or says why there is none. */
-  #admit(
+  /** Why the element does not fit its pool or the limits. */
+  #check(
     poolHandle: PoolHandle,
     pool: PoolRecord | undefined,
     parameter: PoolElementParameter,
-  ): PoolRecord | Rejection {
-    const policy = this.#definition(parameter.policy, pool);
-    const rejection =
+    policy: PolicyDefinition | undefined,
+    isNew: boolean,
+  ): Rejection | undefined {
+    return (
       (pool === undefined
         ? checkNewPool(poolHandle, parameter, this.#poolsByHandle.size, this.#limits)
         : (checkConsistency(pool, parameter, policy) ??
-          checkRoom(poolHandle, parameter, pool.listedCount, this.#limits))) ??
-      checkElement(poolHandle, parameter, this.#limits);
-    if (rejection !== undefined) return rejection;
-    if (policy?.accepts(parameter.policy) !== true) return rejectPolicy(poolHandle, parameter);
-    if (pool !== undefined) return pool;
-    const created = new PoolRecord(poolHandle, policy, policy.createOrder(this.#host), parameter, this);
+          (isNew ? checkRoom(poolHandle, parameter, pool.listedCount, this.#limits) : undefined))) ??
+      checkElement(poolHandle, parameter, this.#limits)
+    );
+  }
+
+  #createPool(poolHandle: PoolHandle, policy: PolicyDefinition, founder: PoolElementParameter): PoolRecord {
+    const created = new PoolRecord(poolHandle, policy, policy.createOrder(this.#host), founder, this);
     this.#poolsByHandle.set(poolHandle, created);
     return created;
   }
 
   /** The definition of a policy, usually that of the pool. */
   #definition(policy: Policy, pool: PoolRecord | undefined): PolicyDefinition | undefined {
-    return policy.name === pool?.policy.name ? pool.policy : this.#policies.find(policy);
+    return policy.name === pool?.policy.name ? pool.policy : this.#policies.findGuarded(policy, this.#host);
   }
 
   #own(element: ElementRecord, registrarId: number): void {

@@ -9,6 +9,7 @@ import type {
   Transport,
   TransportUse,
 } from '@rserpool/wire';
+import { failuresOf } from '../policies/guarded-policy.ts';
 import type { PolicyDefinition, PolicyOrder } from '../policies/policy-definition.ts';
 import type { Host } from '../port/host.ts';
 import { wordSum } from './checksum.ts';
@@ -20,6 +21,8 @@ export interface Pool {
   readonly handle: PoolHandle;
   /** Name of its policy in the registry. */
   readonly policyName: string;
+  /** How often its custom policy has failed, in any pool. */
+  readonly policyFailures: number;
   /** Its elements, without the unfit ones. So it can be 0. */
   readonly size: number;
   /** Elements that an operator has taken out of service. They count in `size`, but are never selected. */
@@ -108,6 +111,10 @@ export class PoolRecord implements Pool {
 
   get policyName(): string {
     return this.policy.name;
+  }
+
+  get policyFailures(): number {
+    return failuresOf(this.policy);
   }
 
   get size(): number {

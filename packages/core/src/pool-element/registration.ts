@@ -8,6 +8,7 @@ import type {
   Transport,
 } from '@rserpool/wire';
 import { denialIn } from '../access/denial.ts';
+import { policyFailureIn } from '../policies/failure-cause.ts';
 import { isInService, isUnfit } from '../handlespace/pool.ts';
 import type { Timer } from '../port/host.ts';
 import { addressesOf, reachableTransport, transportKey } from '../port/addresses.ts';
@@ -297,9 +298,10 @@ export class Registration {
   }
 
   #onRejected(causes: readonly ErrorCause[]): void {
-    // Access rules change while servers run: one that was accepted comes back when a mistake in them is corrected.
-    const hasLostAccess = this.#grantedTransport !== undefined && denialIn(causes) !== undefined;
-    const remedy = hasLostAccess ? 'other-registrar' : rejectionRemedy(causes);
+    // A server that was accepted comes back when a mistake in the access rules or in a custom policy is corrected. One that starts says why it cannot.
+    const isMistake = (denialIn(causes) ?? policyFailureIn(causes)) !== undefined;
+    const hasLostAccess = isMistake && this.#grantedTransport !== undefined;
+    const remedy = hasLostAccess ? 'other-registrar' : isMistake ? 'application' : rejectionRemedy(causes);
     const ownChoice = this.#context.settings.elementId === undefined;
     // An element that was registered under this identifier conflicts with itself: a registrar still has an association
     // with its previous process.

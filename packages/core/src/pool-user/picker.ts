@@ -195,7 +195,7 @@ export class Picker<Key, C extends Candidate<Key>> {
 
   /** A pool that was empty can come back with another policy. */
   #usePolicy(policy: Policy): void {
-    const definition = this.#policies.find(policy);
+    const definition = this.#policies.findGuarded(policy, this.#host);
     if (definition === this.#definition) return;
     this.#definition = definition;
     this.#keepsRound = policy.name === 'weighted-round-robin' || policy.name === 'other';

@@ -8,6 +8,7 @@ import type {
   ServerState,
 } from '@rserpool/wire';
 import { denialIn } from '../access/denial.ts';
+import { policyFailureIn } from '../policies/failure-cause.ts';
 import { standardPolicies } from '../policies/standard-policies.ts';
 import type { Channel } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
@@ -333,8 +334,9 @@ export class PoolUserEngine implements ElementSelector {
     if (!resolution.ok && resolution.reason === 'rejected') {
       const denial = denialIn(resolution.causes);
       if (denial !== undefined) this.#views.delete(poolHandle);
+      const text = denial ?? policyFailureIn(resolution.causes);
       this.#host.log('warn', 'handle resolution rejected', {
-        ...(denial !== undefined && { text: denial }),
+        ...(text !== undefined && { text }),
         codes: resolution.causes.map(({ code }) => code),
       });
       this.#hunt.seekAnother();

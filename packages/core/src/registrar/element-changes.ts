@@ -39,7 +39,8 @@ export class ElementChanges {
     }
     const before = handlespace.find(poolHandle, parameter.elementId);
     const fromId = before === undefined || isUnfit(before) ? undefined : before.homeRegistrarId;
-    const result = handlespace.register(poolHandle, parameter, { distanceMs });
+    const isOfPeer = parameter.homeRegistrarId !== this.#core.id;
+    const result = handlespace.register(poolHandle, parameter, { distanceMs, isOfPeer });
     if (!result.ok) {
       const pool = handlespace.pool(poolHandle);
       if (pool?.size !== 0 || isUnfit(parameter) || !inconsistencies.includes(result.cause.code))

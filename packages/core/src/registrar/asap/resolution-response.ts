@@ -14,6 +14,7 @@ import {
 import type { Element } from '../../handlespace/element.ts';
 import { isUnfit } from '../../handlespace/pool.ts';
 import type { Pool } from '../../handlespace/pool.ts';
+import { policyFailureCause } from '../../policies/failure-cause.ts';
 import { elementBytes, elementBytesPerMessage } from '../message-size.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
@@ -35,8 +36,8 @@ interface Selection {
 }
 
 /**
- * A selection of elements, or a negative response if the pool is unknown or has no usable one. A positive response
- * always has a policy parameter, of which only the type matters; its values are those of the first element.
+ * A selection of elements, or a negative response if the pool is unknown, has no usable one, or its policy fails.
+ * A positive response always has a policy parameter, of which only the type matters; its values are those of the first element.
  * @param others elements to list as well, instead of those that the policy selects last
  */
 export function resolutionResponse(
@@ -49,7 +50,14 @@ export function resolutionResponse(
   const elements: PoolElementParameter[] = [];
   let roomBytes = elementBytesPerMessage;
   const { poolHandle, wantsLabels = false } = request;
+  const pool = handlespace.pool(poolHandle);
+  const failures = pool?.policyFailures;
   const { elements: selected, preferredCount, hasWithheld } = reachableSelection(core, link, request);
+  if (pool !== undefined && pool.policyFailures !== failures)
+    return {
+      ...negativeResponse(poolHandle, CauseCode.unspecified),
+      causes: [policyFailureCause(pool.policyName)],
+    };
   for (const element of others.length === 0 ? selected : joined(selected, others)) {
     const description = wantsLabels ? element.description : undefined;
     const whole = handlespace.toUserView(element);
@@ -61,8 +69,8 @@ export function resolutionResponse(
     elements.push(parameter);
   }
   const policy = elements[0]?.policy;
-  const pool = policy === undefined || request.subscribe ? handlespace.pool(poolHandle) : undefined;
-  const outOfService = pool === undefined ? [] : outOfServiceFor(pool, request);
+  const needsStates = policy === undefined || request.subscribe;
+  const outOfService = pool !== undefined && needsStates ? outOfServiceFor(pool, request) : [];
   const type = 'handle-resolution-response';
   let response: HandleResolutionResponse;
   if (policy === undefined) {

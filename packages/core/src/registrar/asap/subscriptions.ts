@@ -1,4 +1,5 @@
 import type { HandleResolution, PoolHandle } from '@rserpool/wire';
+import { policyFailureIn } from '../../policies/failure-cause.ts';
 import { Alarm } from '../alarm.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { firstOf } from '../sliced-work.ts';
@@ -26,7 +27,7 @@ export class Subscriptions {
   readonly #byPool = new Map<PoolHandle, Set<Subscription>>();
   readonly #changed = new Set<PoolHandle>();
   readonly #due = new Set<Subscription>();
-  /** Subscriptions whose next update waits until the client has read the last ones. */
+  /** Subscriptions whose next update waits until the client has read the last ones, or until the pool's policy works again. */
   readonly #behind = new Set<Subscription>();
   readonly #alarm: Alarm;
 
@@ -92,6 +93,10 @@ export class Subscriptions {
   #send(subscription: Subscription): void {
     const { link, request } = subscription;
     const response = resolutionResponse(this.#core, link, request);
+    if (policyFailureIn(response.causes) !== undefined) {
+      this.#behind.add(subscription);
+      return;
+    }
     this.#core.statistics.dynamicUpdates++;
     if (response.causes.length === 0) {
       link.send({ ...response, subscribed: true });
