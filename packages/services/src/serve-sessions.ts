@@ -1,5 +1,6 @@
 import type { PoolElementOptions } from 'rserpool';
-import { PoolElement, type Policy, type ServedSession } from 'rserpool';
+import { type Log, NodeHost, PoolElement, type Policy, type ServedSession } from 'rserpool';
+import { consoleLog, policyFailureLog } from 'rserpool/internal';
 import { type PolicyModule, reportedPolicy } from './policy-module.ts';
 
 /** Options of every service. */
@@ -26,7 +27,7 @@ export async function serveSessions(
   serve: (session: ServedSession) => Promise<void>,
 ): Promise<PoolElement> {
   const maxSessions = options.maxSessions ?? defaultMaxSessions;
-  const load = new SessionLoad(policyModule ?? options.policy ?? defaultPolicy, maxSessions);
+  const load = new SessionLoad(policyModule ?? options.policy ?? defaultPolicy, maxSessions, 1, options.log);
   const element = await PoolElement.register({
     ...options,
     policy: load.policy,
@@ -56,11 +57,14 @@ export class SessionLoad {
   readonly #policy: Policy | PolicyModule;
   readonly #capacity: number;
   readonly #maxSessions: number;
+  readonly #logFailure: (error: unknown, method: string) => void;
+  #reported: Policy | undefined;
   #listener: LoadListener | undefined;
   #sessions = 0;
 
   /** @param policy its load is ignored */
-  constructor(policy: Policy | PolicyModule, maxSessions: number, capacity = 1) {
+  constructor(policy: Policy | PolicyModule, maxSessions: number, capacity = 1, log: Log = consoleLog) {
+    this.#logFailure = policyFailureLog(policy.name, new NodeHost(log));
     this.#capacity = capacity;
     this.#policy = policy;
     this.#maxSessions = maxSessions;
@@ -70,11 +74,17 @@ export class SessionLoad {
     return this.#sessions;
   }
 
-  /** The policy with the current load. */
+  /**
+   * The policy with the current load. While a custom policy fails, its last report stands, and sessions go on.
+   * @throws Error if its first report fails
+   */
   get policy(): Policy {
     if ('createOrder' in this.#policy) {
       const status = { sessions: this.#sessions, maxSessions: this.#maxSessions, capacity: this.#capacity };
-      return reportedPolicy(this.#policy, status);
+      const onError = (error: unknown): void => this.#logFailure(error, 'report');
+      this.#reported = reportedPolicy(this.#policy, status, onError) ?? this.#reported;
+      if (this.#reported !== undefined) return this.#reported;
+      throw new Error(`policy ${this.#policy.name}: its first report() has failed`);
     }
     if (!('load' in this.#policy)) return this.#policy;
     return { ...this.#policy, load: Math.min(this.#sessions / this.#maxSessions, 1) };

@@ -116,7 +116,17 @@ function isHeatMap({ curves }: Experiment): boolean {
   return curves[0].levels.length > colours.length;
 }
 
-function notesOf(experiment: Experiment, points: readonly PointResult[]): string[] {
+function failureNotes(all: readonly PointResult[]): string[] {
+  const places = all.flatMap(({ place, failure }) => (failure === undefined ? [] : place.join(', ')));
+  if (places.length === 0) return [];
+  return [
+    `FAILED, without numbers: ${places.slice(0, 3).join('; ')}${places.length > 3 ? `; ${places.length} points in all` : ''}`,
+  ];
+}
+
+function notesOf(experiment: Experiment, all: readonly PointResult[]): string[] {
+  const points = all.filter(({ failure }) => failure === undefined);
+  if (points.length === 0) return [experiment.figure, ...failureNotes(all)];
   const { figure, changes = [], panels } = experiment;
   const counts = points.map(({ runs }) => runs.length);
   const [fewest, most] = [Math.min(...counts), Math.max(...counts)];
@@ -129,7 +139,11 @@ function notesOf(experiment: Experiment, points: readonly PointResult[]): string
   else if (most > 1) notes.push('bars: 95 % intervals');
   if (doubts.length > 0) notes.push(`${isMap ? 'in brackets' : 'hollow markers'}: ${doubts.join(', or ')}`);
   if (panels.some(({ published }) => published !== undefined)) notes.push("dotted: the paper's numbers");
-  return [changes.length === 0 ? figure : `${figure}; changed: ${changes.join(', ')}`, notes.join('; ')];
+  return [
+    changes.length === 0 ? figure : `${figure}; changed: ${changes.join(', ')}`,
+    notes.join('; '),
+    ...failureNotes(all),
+  ];
 }
 
 type PanelSpec = Extract<Extract<TopLevelSpec, { concat: unknown }>['concat'][number], { layer: unknown }>;
@@ -264,7 +278,7 @@ function drawCurves(
 function drawHeatMap(experiment: Experiment, _panel: Panel, rows: Row[], frame: Frame): PanelSpec {
   const [bottom = 0, top = 0] = frame.domain;
   const values = rows.map(({ first, second, x, mean, isDoubtful }) => {
-    const text = mean.toFixed(top < 20 ? 2 : 0);
+    const text = Number.isNaN(mean) ? 'none' : mean.toFixed(top < 20 ? 2 : 0);
     const name = second === undefined ? first : `${first}, ${second}`;
     return { name, x: String(x), mean, text: isDoubtful ? `(${text})` : text };
   });

@@ -1,3 +1,4 @@
+import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
 import { reportedPolicy } from '@rserpool/services/calcapp';
 import type { ElementStatus } from '@rserpool/services/calcapp';
 import { policyValues } from '@rserpool/wire';
@@ -19,6 +20,16 @@ export interface ElementPolicy {
   at(requests: number): Policy;
 }
 
+/** In a simulation a policy's exception ends the run. As a refused request it would only bend the results. */
+function rethrow(error: unknown): never {
+  throw error;
+}
+
+/** The built-in policies, and the scenario's custom one. */
+export function policiesOf({ policy }: Scenario): PolicyRegistry {
+  return new PolicyRegistry([...policyDefinitions, ...(typeof policy === 'string' ? [] : [policy])], rethrow);
+}
+
 /** Weight and priority are the element's speed, and the degradation is the load of one request. */
 export function elementPolicy(
   { policy, loadPerDistanceMs, calculationsPerSecond }: Scenario,
@@ -29,7 +40,7 @@ export function elementPolicy(
   if (typeof policy !== 'string')
     return {
       hasLoad: policy.report !== undefined,
-      at: (sessions) => reportedPolicy(policy, { sessions, maxSessions, capacity }),
+      at: (sessions) => reportedPolicy(policy, { sessions, maxSessions, capacity }, rethrow) as Policy, // or it throws
     };
   const weight = Math.max(1, Math.round((100 * capacity) / calculationsPerSecond));
   const penalty = Math.round(loadPerDistanceMs * whole);

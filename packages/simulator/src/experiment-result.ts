@@ -27,14 +27,19 @@ export function verdictOf({ isTrue, verdict }: JudgedStatement): Verdict {
   return verdict ?? (isTrue ? 'true' : 'false');
 }
 
-/** @param runs for each point, in the order of {@link pointsOf} */
-export function resultOf(experiment: Experiment, runs: readonly (readonly Results[])[]): ExperimentResult {
+/** @param runs for each point, in the order of {@link pointsOf}; so are the `failures` */
+export function resultOf(
+  experiment: Experiment,
+  runs: readonly (readonly Results[])[],
+  failures: readonly (string | undefined)[] = [],
+): ExperimentResult {
   // One estimator for all points, or curves would jump where it changes.
   const isRegressed = runs.every(({ length }) => length === 0 || length >= fewestForRegression);
-  const points = pointsOf(experiment).map((point, index) => ({
+  const points = pointsOf(experiment).map((point, index): PointResult => ({
     ...point,
     runs: runs[index] ?? [],
     isRegressed,
+    ...(failures[index] !== undefined && { failure: failures[index] }),
   }));
   const readings = new Readings(points);
   const isAsPublished = (experiment.changes ?? []).length === 0;
@@ -51,7 +56,11 @@ export function resultOf(experiment: Experiment, runs: readonly (readonly Result
     const applies = exception === undefined || judge(exception, readings) !== 'false';
     return applies ? { ...judged, explanation: difference } : judged;
   });
-  return { experiment, points: points.filter((point) => point.runs.length > 0), statements };
+  return {
+    experiment,
+    points: points.filter((point) => point.runs.length > 0 || point.failure !== undefined),
+    statements,
+  };
 }
 
 function judge(margins: (reading: Reading) => Margins, readings: Readings): Verdict {
@@ -62,17 +71,19 @@ function judge(margins: (reading: Reading) => Margins, readings: Readings): Verd
   return estimates.some(({ mean, halfWidth }) => mean + widening * halfWidth <= 0) ? 'false' : 'undecided';
 }
 
-/** Why the numbers of a point are not those of a steady state. */
-export type Doubt = 'no request completed' | 'few requests' | 'not steady' | 'overloaded';
+/** Why a point has no numbers, or not those of a steady state. */
+export type Doubt = 'failed' | 'no request completed' | 'few requests' | 'not steady' | 'overloaded';
 
 export const doubtTexts: Readonly<Record<Doubt, string>> = {
+  failed: 'a run has not come to its end, so the point has no numbers',
   'no request completed': 'a run has no result: raise measuredMs, or timeouts that are below the round trip',
   'few requests': 'runs complete fewer than 100 requests: raise measuredMs',
   'not steady': 'queues grow or drain, so speeds and times depend on the length of the run',
   overloaded: 'the workload is more work than these servers can do in its time',
 };
 
-export function doubtOf({ runs, scenario }: PointResult): Doubt | undefined {
+export function doubtOf({ runs, scenario, failure }: PointResult): Doubt | undefined {
+  if (failure !== undefined) return 'failed';
   if (runs.some((run) => run.requests === 0)) return 'no request completed';
   const requests = meanOf(runs.map((run) => run.requests));
   const growth = Math.abs(meanOf(runs.map(({ queueGrowth = 0 }) => queueGrowth)));

@@ -16,7 +16,7 @@ import {
 } from './experiments/failover.ts';
 import { allPolicies } from './experiments/policies.ts';
 
-export { readOutcomes, writeBatches } from './campaign/batches.ts';
+export { readBatch, readOutcomes, writeBatches } from './campaign/batches.ts';
 export { Campaign, runExperiment } from './campaign/campaign.ts';
 export type { RunOptions } from './campaign/campaign.ts';
 export type { Runner } from './campaign/task.ts';

@@ -13,6 +13,8 @@ export interface PointResult extends Point {
   readonly runs: readonly Results[];
   /** Whether its figure corrects for the load that runs happened to have. Default: with six runs or more. */
   readonly isRegressed?: boolean;
+  /** Why a run has failed. The point then has no runs. */
+  readonly failure?: string;
 }
 
 export function estimateOf(measure: Measure, { runs, scenario, isRegressed }: PointResult): Estimate {

@@ -17,14 +17,17 @@ export interface Estimate {
 
 export const fewestRuns = 3;
 /** As in the papers. */
-const most = 24;
+export const mostRepetitions = 24;
 export const fewestForRegression = 6;
 
 /** How many runs a scenario needs, as far as the runs until now tell. It is enough when there are as many. */
 export function neededRuns(runs: readonly Results[], scenario: Partial<Scenario>, precision: number): number {
   const { halfWidth } = estimateAtTarget(runs, scenario, ({ handlingSpeed }) => handlingSpeed);
   if (!(halfWidth > precision)) return runs.length;
-  return Math.min(most, Math.max(runs.length + 1, Math.ceil(runs.length * (halfWidth / precision) ** 2)));
+  return Math.min(
+    mostRepetitions,
+    Math.max(runs.length + 1, Math.ceil(runs.length * (halfWidth / precision) ** 2)),
+  );
 }
 
 /** By Student's t distribution. */

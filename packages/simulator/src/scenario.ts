@@ -5,7 +5,7 @@ import type { Capacities } from './capacities.ts';
 
 /** What is simulated. A calculation is the unit of work, of no particular kind. */
 export interface Scenario {
-  /** A built-in policy or a custom one: its module for `simulate`, the path of its file for experiments. */
+  /** A built-in policy or a custom one: its module for `simulate`, the path of its file for experiments, perhaps with parameters: `./mine.mjs:choices=2`. */
   readonly policy: Exclude<PolicyName, 'other'> | ProxyRule | PolicyModule | PolicyFile;
   /** Share of the load, or of the weight, that a millisecond of distance counts for; for policies that end in `-dpf`. */
   readonly loadPerDistanceMs: number;
@@ -109,7 +109,7 @@ export function isProxyRule(policy: unknown): policy is ProxyRule {
   return proxyRules.some((rule) => rule === policy);
 }
 
-export type PolicyFile = `${string}.${'js' | 'mjs' | 'cjs'}`;
+export type PolicyFile = `${string}.${'js' | 'mjs' | 'cjs'}${'' | `:${string}=${string}`}`;
 
 /** Elements join or leave for good. Users keep their rate of requests. */
 export interface TimedEvent {
@@ -212,7 +212,7 @@ export function scenarioOf(changes: Partial<Scenario>): Scenario {
 }
 
 export function isPolicyFile(policy: unknown): policy is PolicyFile {
-  return typeof policy === 'string' && /\.[mc]?js$/.test(policy);
+  return typeof policy === 'string' && /\.[mc]?js(?:$|[:?])/.test(policy);
 }
 
 /** Mean time between two requests of a user, so that all of them together ask for the target utilization. */

@@ -1,14 +1,17 @@
-// Makes runs: in a thread, or as a program on a machine of a pool (`node simulation-worker.js --batch < tasks.json`).
+// Makes runs: in a thread, or as a program on a machine of a pool (`node simulation-worker.js --batch STALL_TIMEOUT_MS < tasks.json`).
 import { Console } from 'node:console';
 import { hostname } from 'node:os';
 import { text } from 'node:stream/consumers';
-import { isMainThread, parentPort } from 'node:worker_threads';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { isMainThread, parentPort, workerData } from 'node:worker_threads';
 import { loadPolicyModule } from '@rserpool/services/calcapp';
+import { failureOf } from './campaign/failure.ts';
 import { fromJson, toJson } from './campaign/task.ts';
-import type { Outcome, Task } from './campaign/task.ts';
+import type { Failure, Outcome, Task } from './campaign/task.ts';
 import { RequestLog } from './request-log.ts';
 import { isPolicyFile } from './scenario.ts';
 import { simulateInto } from './simulation.ts';
+import { inThreads } from './worker-threads.ts';
 
 // What a custom policy prints must not get among the results.
 globalThis.console = new Console(process.stderr);
@@ -17,7 +20,8 @@ async function run({ scenario, seed, logsRequests = false }: Task): Promise<Outc
   const loaded = isPolicyFile(scenario.policy) ? { policy: await loadPolicyModule(scenario.policy) } : {};
   const startMs = performance.now();
   const log = logsRequests ? new RequestLog() : undefined;
-  const results = simulateInto(log, { ...scenario, ...loaded }, seed);
+  const countStep = (): number => Atomics.add(workerData as Int32Array, 0, 1); // see simulation-thread.ts
+  const results = simulateInto(log, { ...scenario, ...loaded }, seed, countStep);
   return {
     results,
     host: hostname(),
@@ -26,19 +30,24 @@ async function run({ scenario, seed, logsRequests = false }: Task): Promise<Outc
   };
 }
 
-parentPort?.on('message', (task: Task) => {
-  run(task).then(
-    (outcome) => parentPort?.postMessage(outcome),
-    // Thrown outside a promise, it reaches the main thread whatever `--unhandled-rejections` says.
-    (error: unknown) =>
-      setImmediate(() => {
-        throw error;
-      }),
-  );
-});
+/** Of a promise that a policy has left behind. It is noticed only after the run. */
+let rejection: Failure | undefined;
 
-if (isMainThread && process.argv[2] === '--batch') {
-  const outcomes: Outcome[] = [];
-  for (const task of fromJson(await text(process.stdin)) as Task[]) outcomes.push(await run(task)); // see batches.ts
-  process.stdout.write(`\n${toJson(outcomes)}\n`);
+async function answer(task: Task): Promise<void> {
+  const ending = await run(task).catch(failureOf);
+  // What the policy has printed would be lost with the thread.
+  do await nextTurn();
+  while (process.stderr.writableLength > 0);
+  parentPort?.postMessage(rejection ?? ending);
+}
+
+if (!isMainThread) {
+  process.on('unhandledRejection', (reason) => (rejection ??= failureOf(reason)));
+  parentPort?.on('message', (task: Task) => void answer(task));
+} else if (process.argv[2] === '--batch') {
+  const tasks = fromJson(await text(process.stdin)) as Task[]; // see batches.ts
+  const endings: (Outcome | Failure)[] = [];
+  const runner = inThreads(1, { stallTimeoutMs: Number(process.argv[3] ?? Infinity) });
+  await runner(tasks, (index, ending) => (endings[index] = ending), undefined);
+  process.stdout.write(`\n${toJson(endings)}\n`);
 }

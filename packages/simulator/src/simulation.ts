@@ -1,9 +1,10 @@
-import { RegistrarEngine, defaultTimers, standardPolicies } from '@rserpool/core';
-import type { Message } from '@rserpool/core';
+import { RegistrarEngine, defaultTimers } from '@rserpool/core';
+import type { Message, PolicyRegistry } from '@rserpool/core';
 import { VirtualClock } from '@rserpool/world';
 import type { AsapMessage, EnrpMessage, MessageTransport } from '@rserpool/wire';
 import { drawCapacities } from './capacities.ts';
 import { CalculationElement } from './calculation-element.ts';
+import { policiesOf } from './element-policy.ts';
 import { Machine, Network, SilentHost } from './network.ts';
 import { checkScenario } from './parameters.ts';
 import { QueueingUser } from './queueing-user.ts';
@@ -24,7 +25,7 @@ export class Simulation {
   readonly scenario: Scenario;
   readonly clock: VirtualClock;
   counts = new Counts();
-  readonly policies = standardPolicies();
+  readonly policies: PolicyRegistry;
   readonly log: RequestLog | undefined;
   readonly sessions: Network<Message>;
   readonly asap: Network<AsapMessage>;
@@ -35,7 +36,7 @@ export class Simulation {
     this.log = log;
     this.scenario = scenario;
     this.clock = new VirtualClock(seed);
-    if (typeof scenario.policy !== 'string') this.policies.register(scenario.policy);
+    this.policies = policiesOf(scenario);
     const { lanDelayMs, wanDelayMs, profile, failureDetectionMs } = scenario;
     const delayMs = (from: Machine, to: Machine): number =>
       lanDelayMs + wanDelayMs * Math.abs(from.lan - to.lan);
@@ -178,14 +179,33 @@ export function simulate(changes: Partial<Scenario>, seed: number): Results {
   return simulateInto(undefined, changes, seed);
 }
 
-/** As {@link simulate}. @param log gets each request */
-export function simulateInto(log: RequestLog | undefined, changes: Partial<Scenario>, seed: number): Results {
+/** A run calls `onProgress` about this often. */
+const stepsOfRun = 10_000;
+
+/**
+ * As {@link simulate}.
+ * @param log gets each request
+ * @param onProgress is called while virtual time advances
+ */
+export function simulateInto(
+  log: RequestLog | undefined,
+  changes: Partial<Scenario>,
+  seed: number,
+  onProgress?: () => void,
+): Results {
   const scenario = scenarioOf(changes);
   checkScenario(scenario);
   const { workload } = scenario;
-  return (
-    workload === undefined ? new Simulation(scenario, seed, log) : new Replay(scenario, workload, seed, log)
-  ).run();
+  const model =
+    workload === undefined ? new Simulation(scenario, seed, log) : new Replay(scenario, workload, seed, log);
+  const { clock } = model;
+  const step = (): void => {
+    onProgress?.();
+    // A replay goes on after `measuredMs`, until its last request has ended.
+    clock.setTimer(Math.max(scenario.warmUpMs + scenario.measuredMs, clock.nowMs, 1) / stepsOfRun, step);
+  };
+  if (onProgress !== undefined) step();
+  return model.run();
 }
 
 function transportOf(address: string, port: number): MessageTransport {

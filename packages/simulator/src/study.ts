@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, extname, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { isDeepStrictEqual } from 'node:util';
+import { readPolicySource } from '@rserpool/services/calcapp';
 import { parametersOf, pointsOf } from './experiment.ts';
 import type { Experiment, Parameter, Value } from './experiment.ts';
 import { measures } from './measures.ts';
@@ -219,6 +220,8 @@ function parameterOf(name: string, values: unknown, folder: string): Parameter {
     return { value: label, change: () => withPolicyIn(folder, { [name]: value }) };
   });
   const twice = levels.find(({ value }, index) => levels.findIndex((each) => each.value === value) < index);
+  if (twice !== undefined && name === 'policy' && values.some((value) => typeof value === 'object'))
+    throw new RangeError(`policy: expected the path of a file, with its parameters: './mine.mjs:choices=2'`);
   if (twice !== undefined)
     throw new RangeError(`${name}: expected each value once, got ${twice.value} twice`);
   return { name, title: name, levels };
@@ -227,7 +230,8 @@ function parameterOf(name: string, values: unknown, folder: string): Parameter {
 function withPolicyIn(folder: string, scenario: Partial<Scenario>): Partial<Scenario> {
   const { policy } = scenario;
   if (folder === '.' || !isPolicyFile(policy)) return scenario;
-  return { ...scenario, policy: resolve(folder, policy) as PolicyFile }; // it keeps its extension
+  const { path } = readPolicySource(policy);
+  return { ...scenario, policy: (resolve(folder, path) + policy.slice(path.length)) as PolicyFile }; // it keeps its extension
 }
 
 function placedIn(folder: string, experiment: Experiment): Experiment {

@@ -17,6 +17,8 @@ export interface Summary {
     readonly at: Readonly<Record<string, Value>>;
     readonly runs: number;
     readonly doubt: Doubt | undefined;
+    /** Why a run has failed. The estimates are then NaN. */
+    readonly failure?: string;
     readonly estimates: Estimates;
     /** To the point that has the baseline's value and is otherwise the same, paired by seed. */
     readonly differences: Estimates | undefined;
@@ -49,6 +51,7 @@ export function summaryOf({ experiment, points, statements }: ExperimentResult):
       at: Object.fromEntries(parameters.map(({ name }, index) => [name, point.place[index] ?? ''])),
       runs: point.runs.length,
       doubt: doubtOf(point),
+      ...(point.failure !== undefined && { failure: point.failure }),
       estimates: byMeasure((measure) => estimateOf(measure, point)),
       differences:
         point.place[column] === value ? undefined : byMeasure((measure) => difference(measure, point.place)),

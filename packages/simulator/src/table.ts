@@ -6,22 +6,41 @@ import type { Results } from './statistics.ts';
 
 /**
  * A table with a line for each run, tab-separated. R reads it with `read.delim(file, comment.char = '#')`, pandas with
- * `read_csv(file, sep='\t', comment='#')`.
+ * `read_csv(file, sep='\t', comment='#')`. If points have failed, there is a last column `failed`, and each of them has one line with 1 in it
+ * and NaN for seed and results.
  * @param comments what made it: lines that begin with `#`
  */
 export function writeTable({ experiment, points }: ExperimentResult, comments: readonly string[]): string {
   // Points with more servers have more results.
   const all = points.flatMap(({ runs }) => Object.keys(runs[0] ?? {}));
   const names = [...new Set(all)] as (keyof Results)[]; // of our own objects
-  const rows = points.flatMap(({ place, runs }) =>
-    runs.map((run, index) => [...place, index + 1, ...names.map((name) => run[name] ?? NaN)]),
+  const failures = points.flatMap(({ place, failure }) =>
+    failure === undefined ? [] : `${failedLabel}${place.join(', ')}: ${failure}`,
   );
-  const head = [...parametersOf(experiment).map(({ name }) => name), 'seed', ...names];
+  const ifFailed = <T>(cell: T): T[] => (failures.length > 0 ? [cell] : []);
+  const rows = points.flatMap(({ place, runs, failure }) =>
+    failure === undefined
+      ? runs.map((run, index) => [
+          ...place,
+          index + 1,
+          ...names.map((name) => run[name] ?? NaN),
+          ...ifFailed(0),
+        ])
+      : [[...place, NaN, ...names.map(() => NaN), 1]],
+  );
+  const head = [...parametersOf(experiment).map(({ name }) => name), 'seed', ...names, ...ifFailed('failed')];
   return [
-    ...comments.map((line) => `# ${line.replaceAll(/[\r\n]/g, ' ')}`),
+    ...[...comments, ...failures].map((line) => `# ${line.replaceAll(/[\r\n]/g, ' ')}`),
     ...[head, ...rows].map((row) => row.join('\t')),
     '',
   ].join('\n');
+}
+
+const failedLabel = 'failed at ';
+
+/** Whether a table lacks points since their runs have failed. */
+export function hasFailedPoints(table: string): boolean {
+  return commentsOf(table).some((comment) => comment.startsWith(failedLabel));
 }
 
 /** The lines of a table that say what made it. */

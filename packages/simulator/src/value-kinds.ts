@@ -78,7 +78,7 @@ export const perLan: Kind = {
 export const policyNames = Object.keys(policyValues) as (keyof typeof policyValues)[]; // of a constant
 
 export const policy: Kind = {
-  range: `a file (.mjs, .js) or one of ${policyNames.join(', ')}; with a workload also ${proxyRules.join(', ')}`,
+  range: `a file (.mjs, .js) or one of ${policyNames.join(', ')}; with a workload also ${proxyRules.join(', ')}; parameters follow a file as :NAME=VALUE:NAME=VALUE`,
   accepts: (value) =>
     isPolicyFile(value) ||
     isProxyRule(value) ||
@@ -177,6 +177,7 @@ function fieldsOf(value: unknown): Partial<Record<string, unknown>> {
 export function valueText(value: unknown): string {
   if (Array.isArray(value)) return value.length === 0 ? 'none' : value.map(valueText).join('+');
   if (typeof value !== 'object') return typeof value === 'string' ? value : shown(value);
+  if (policy.accepts(value)) return String(fieldsOf(value)['name']);
   const { path, kind, atMs, action, elements, lan = 0, ...numbers } = fieldsOf(value);
   if (typeof path === 'string') return path;
   const fields = capacityFieldsOf(kind)?.map((name) => numbers[name]);

@@ -1,36 +1,72 @@
 import { availableParallelism } from 'node:os';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { Worker } from 'node:worker_threads';
 import { toJson } from './campaign/task.ts';
-import type { Outcome, Runner, Task } from './campaign/task.ts';
+import type { Failure, Runner, Task } from './campaign/task.ts';
+import { isPolicyFile } from './scenario.ts';
+import { SimulationThread } from './simulation-thread.ts';
 
-/** Beside this file, also in bundles. */
-export const workerFile = fileURLToPath(new URL('./simulation-worker.js', import.meta.url));
+/** What becomes of a run whose virtual time stands still. */
+export interface StallOptions {
+  /** After this time a run of a custom policy fails. Other runs are only slow. */
+  readonly stallTimeoutMs?: number;
+  /** Called once for a run that has stood still for {@link stallNoticeMs}. */
+  readonly onStall?: (task: Task) => void;
+}
 
-/** Saves a sixth of the time. */
-export const youngGenerationMb = 192;
+export const stallNoticeMs = 10_000;
 
-export function inThreads(workers = availableParallelism()): Runner {
+/**
+ * Each run of a policy file gets a new thread: nothing else resets the variables of all files and packages that it imports. After a
+ * failure the scenario's other seeds fail without being run, since each could loop until the timeout.
+ */
+export function inThreads(
+  workers = availableParallelism(),
+  { stallTimeoutMs = Infinity, onStall }: StallOptions = {},
+): Runner {
   return async (tasks, onOutcome, signal) => {
-    const threads = Array.from({ length: Math.min(workers, tasks.length) }, () => new SimulationThread());
-    const endAll = () => Promise.all(threads.map((thread) => thread.end()));
+    const threads = new Set<SimulationThread>();
+    const failures = new Map<string, Failure>();
+    let isOver = false;
+    const end = (thread: SimulationThread): Promise<void> => {
+      threads.delete(thread);
+      return thread.end();
+    };
+    const endAll = (): Promise<unknown> => {
+      isOver = true;
+      return Promise.all([...threads].map(end));
+    };
     const onAbort = (): void => void endAll();
-    signal?.addEventListener('abort', onAbort, { once: true });
     const waiting = tasks.entries();
-    const work = async (thread: SimulationThread): Promise<void> => {
+    const work = async (): Promise<void> => {
+      let shared: SimulationThread | undefined;
       for (const [index, task] of waiting) {
-        signal?.throwIfAborted();
-        onOutcome(
-          index,
-          await thread.run(task).catch((cause: unknown) => Promise.reject(failure(task, cause))),
-        );
+        const point = toJson(task.scenario);
+        const known = failures.get(point);
+        if (known !== undefined) {
+          onOutcome(index, known);
+          continue;
+        }
+        if (hasEnded()) return;
+        const isCustom = isPolicyFile(task.scenario.policy);
+        const thread = isCustom ? new SimulationThread() : (shared ??= new SimulationThread());
+        threads.add(thread);
+        const ending = await thread.run(task, (forMs) => {
+          if (isCustom && forMs >= stallTimeoutMs) thread.fail(stallFailure(forMs));
+          else if (forMs === stallNoticeMs) onStall?.(task);
+        });
+        if (hasEnded()) return; // what an ended thread reports tells nobody anything
+        if ('failure' in ending) failures.set(point, ending);
+        onOutcome(index, ending);
+        if (!isCustom && !('failure' in ending)) continue;
+        if (thread === shared) shared = undefined;
+        await end(thread);
       }
     };
+    const hasEnded = (): boolean => isOver;
+    signal?.throwIfAborted();
+    signal?.addEventListener('abort', onAbort, { once: true });
     try {
-      await Promise.all(threads.map(work));
-    } catch (error) {
-      signal?.throwIfAborted(); // what the ended workers throw tells nobody anything
-      throw error;
+      await Promise.all(Array.from({ length: Math.min(workers, tasks.length) }, work));
+      signal?.throwIfAborted();
     } finally {
       signal?.removeEventListener('abort', onAbort);
       await endAll();
@@ -38,41 +74,7 @@ export function inThreads(workers = availableParallelism()): Runner {
   };
 }
 
-/** A thread that makes one run at a time. An exception in a run ends the thread. */
-class SimulationThread {
-  // A thread inherits the options of its process, and Node refuses to start one from a file under `--input-type`.
-  readonly #worker = new Worker(`import(${JSON.stringify(pathToFileURL(workerFile))})`, {
-    eval: true,
-    resourceLimits: { maxYoungGenerationSizeMb: youngGenerationMb },
-  });
-  #running: { resolve(outcome: Outcome): void; reject(error: Error): void } | undefined;
-  #ending: Error | undefined;
-
-  constructor() {
-    const onEnd = (error: Error): void => {
-      this.#ending ??= error;
-      this.#running?.reject(this.#ending);
-    };
-    this.#worker
-      .on('message', (outcome: Outcome) => this.#running?.resolve(outcome))
-      .on('error', onEnd)
-      .on('exit', (code) => onEnd(new Error(`the thread has ended with exit code ${code}`)));
-  }
-
-  run(task: Task): Promise<Outcome> {
-    return new Promise((resolve, reject) => {
-      if (this.#ending !== undefined) throw this.#ending;
-      this.#running = { resolve, reject };
-      this.#worker.postMessage(task);
-    });
-  }
-
-  end(): Promise<number> {
-    return this.#worker.terminate();
-  }
-}
-
-function failure({ scenario, seed }: Task, cause: unknown): Error {
-  const text = cause instanceof Error ? cause.message : String(cause);
-  return new Error(`${text}, in the run of ${toJson(scenario)} with seed ${seed}`, { cause });
+function stallFailure(forMs: number): Failure {
+  const advice = 'the policy loops for ever, or needs a longer --stall-timeout';
+  return { failure: `virtual time has stood still for ${forMs / 1_000} s: ${advice}`, stack: '' };
 }

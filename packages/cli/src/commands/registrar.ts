@@ -102,7 +102,10 @@ const settings = {
       minMs: 1,
       usualMs: 10,
     }),
-    policyModule: texts('<file>', 'JavaScript module with a custom selection policy'),
+    policyModule: texts(
+      '<file>',
+      'JavaScript module with a custom selection policy; parameters follow as in ./mine.mjs:choices=2',
+    ),
     takeoverSuggestions: flag('suggest and accept takeovers of single servers'),
   }),
 };

@@ -52,7 +52,10 @@ const settings = {
     'how clients choose among the servers of the pool (default: round-robin, for scripting least-used-degradation)',
     (text) => fromWirePolicy(parsePolicy(text)),
   ),
-  policyModule: text('<file>', 'JavaScript module with a custom policy, which the registrars have loaded'),
+  policyModule: text(
+    '<file>',
+    'JavaScript module with a custom policy, which the registrars have loaded; parameters follow as in ./mine.mjs:choices=2',
+  ),
   listen: text(
     '<address>',
     'address for clients (default: a free port at the addresses that the registrar can reach)',

@@ -27,7 +27,7 @@ const command = defineCommand({
   ],
   notes: [
     'The same version, figure and options give the same results on every machine. To continue after Ctrl+C, start the same line again.',
-    'The exit code is 1 if a run completes no request, and for "sim check" if a statement is false without an explanation that fits.',
+    'The exit code is 1 if a run fails or completes no request, and for "sim check" if a statement is false without an explanation that fits.',
   ],
   async run(context, values, operands) {
     const { runAction } = await import('../sim/sim-actions.ts'); // no other command waits for the simulator to load

@@ -2,14 +2,14 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runJobs, type RunJobsOptions } from '@rserpool/run';
-import { readOutcomes, type Runner, writeBatches } from '@rserpool/simulator';
+import { readBatch, type Runner, writeBatches } from '@rserpool/simulator';
 
 /** Hands batches of runs to the client of `rserpool run`, which repeats those of lost machines. */
-export function poolRunner(options: RunJobsOptions): Runner {
+export function poolRunner(options: RunJobsOptions, stallTimeoutMs: number): Runner {
   return async (tasks, onOutcome, signal) => {
     const directory = await mkdtemp(join(tmpdir(), 'rserpool-sim-'));
     try {
-      const { basefile, batches } = writeBatches(tasks, directory);
+      const { basefile, batches } = writeBatches(tasks, directory, stallTimeoutMs);
       const jobs = batches.map(({ command, input }, index) => ({
         seq: index + 1,
         values: [],
@@ -28,7 +28,7 @@ export function poolRunner(options: RunJobsOptions): Runner {
           if (outcome !== 'succeeded')
             throw new Error(`a batch on ${host} ${text}: ${(await stderr.text()).trim().slice(-2_000)}`);
           const first = batches[seq - 1]?.index ?? NaN;
-          for (const [index, each] of readOutcomes(await stdout.text()).entries())
+          for (const [index, each] of readBatch(await stdout.text()).entries())
             onOutcome(first + index, each);
         },
       });

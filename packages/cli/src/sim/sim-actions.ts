@@ -112,7 +112,8 @@ function hasFailed({ points, statements }: ExperimentResult, action: string): bo
     ({ verdict, explanation }) => verdict === 'false' && explanation === undefined,
   );
   return (
-    (action === 'check' && isRefuted) || points.some((point) => doubtOf(point) === 'no request completed')
+    (action === 'check' && isRefuted) ||
+    points.some((point) => point.failure !== undefined || doubtOf(point) === 'no request completed')
   );
 }
 
@@ -138,7 +139,13 @@ function runOptionsOf(
   values: SimValues,
   folder: string | undefined,
 ): RunOptions {
-  const { precision, workers, quick, repetitions = quick ? 1 : undefined } = values;
+  const {
+    precision,
+    workers,
+    quick,
+    stallTimeout: stallTimeoutMs = 30_000,
+    repetitions = quick ? 1 : undefined,
+  } = values;
   const {
     store = folder && join(folder, 'runs.jsonl'),
     pool = bringsMachines(values) ? scriptingPool : undefined,
@@ -146,6 +153,9 @@ function runOptionsOf(
   const inPool = pool === undefined ? undefined : simPoolOptions(values, pool);
   return {
     signal: interruption.signal,
+    stallTimeoutMs,
+    onWarning: warn,
+    onFailure: failurePrinter(),
     // bundle.js defines the commit.
     version: `${program.version()?.split(' (', 1)[0]}, commit ${process.env['RSERPOOL_BUILT_FROM'] ?? 'unknown'}`,
     ...(!values.quiet && process.stderr.isTTY && { onProgress: progressLine() }),
@@ -153,7 +163,9 @@ function runOptionsOf(
     ...(precision !== undefined && { precision: precision / 100 }),
     ...(repetitions !== undefined && { repetitions }),
     ...(workers !== undefined && { workers }),
-    ...(inPool && { runner: poolRunner({ ...inPool, client: { ...inPool.client, log }, tell: warn }) }),
+    ...(inPool && {
+      runner: poolRunner({ ...inPool, client: { ...inPool.client, log }, tell: warn }, stallTimeoutMs),
+    }),
   };
 }
 
@@ -170,6 +182,15 @@ async function asUsage<T>(act: () => T | Promise<T>): Promise<T> {
 
 function warn(text: string): void {
   process.stderr.write(`${process.stderr.isTTY ? '\r\x1b[K' : ''}rserpool: ${text}\n`);
+}
+
+/** One mistake can fail thousands of points, so each stack is printed once. */
+function failurePrinter(): (text: string, stack: string) => void {
+  const printed = new Set(['']);
+  return (text, stack) => {
+    warn(printed.has(stack) ? text : `${text}\n${stack}`);
+    printed.add(stack);
+  };
 }
 
 /** Shows the progress in one line of the terminal, which it overwrites. */

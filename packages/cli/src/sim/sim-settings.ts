@@ -1,6 +1,7 @@
 import { poolOptions, poolSettings } from '../run/pool-settings.ts';
 import {
   choice,
+  duration,
   flag,
   inGroup,
   integer,
@@ -44,6 +45,11 @@ export const simSettings = {
   ),
   dryRun: flag('count the runs that are missing, and make none'),
   workers: integer('<n>', 'threads (default: one per processor)', { min: 1 }),
+  stallTimeout: duration(
+    '<seconds>',
+    'a run of your own policy fails if its virtual time stands still for this long (default: 30s)',
+    { minMs: 1_000 },
+  ),
   json: flag('print JSON objects: one for each figure, and a summary'),
   quiet: flag('do not show the progress'),
   ...inGroup('Other machines', {

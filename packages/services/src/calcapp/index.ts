@@ -1,5 +1,6 @@
 // What the simulator shares with the service on real sockets.
 export { loadPolicyModule, reportedPolicy } from '../policy-module.ts';
+export { readPolicySource } from '../policy-parameters.ts';
 export type { ElementStatus, PolicyModule } from '../policy-module.ts';
 export type { Job, JobMessageType } from './job.ts';
 export { arrivalsOf, JobQueue } from './job-queue.ts';

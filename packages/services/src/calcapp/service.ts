@@ -32,7 +32,7 @@ export async function serveCalcApp(options: CalcAppServiceOptions = {}): Promise
     ...others
   } = options;
   const host = new NodeHost(options.log ?? silent);
-  const load = new SessionLoad(policyModule ?? policy, maxSessions, calculationsPerSecond);
+  const load = new SessionLoad(policyModule ?? policy, maxSessions, calculationsPerSecond, options.log);
   const processor = new SharedProcessor(host, calculationsPerSecond, (jobs) =>
     jobs > load.sessions ? load.sessionOpened() : load.sessionClosed(),
   );

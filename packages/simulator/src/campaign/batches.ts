@@ -1,11 +1,12 @@
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
+import { readPolicySource } from '@rserpool/services/calcapp';
 import { isPolicyFile } from '../scenario.ts';
 import type { PolicyFile, Workload } from '../scenario.ts';
-import { workerFile, youngGenerationMb } from '../worker-threads.ts';
+import { workerFile } from '../simulation-thread.ts';
 import { codeFiles } from './code-files.ts';
 import { fromJson, toJson } from './task.ts';
-import type { Outcome, Task } from './task.ts';
+import type { Failure, Outcome, Task } from './task.ts';
 
 /** Runs as jobs for other machines, which need nothing but Node: the code travels with them. */
 export interface Batches {
@@ -26,8 +27,11 @@ const largestBatch = 40;
 /** So that a small campaign still spreads over machines. */
 const fewestBatches = 32;
 
-/** Writes the simulator, custom policies, workloads and the tasks into an empty folder. Needs the bundled simulator. */
-export function writeBatches(tasks: readonly Task[], folder: string): Batches {
+/**
+ * Writes the simulator, custom policies, workloads and the tasks into an empty folder. Needs the bundled simulator.
+ * @param stallTimeoutMs a run of a custom policy fails if its virtual time stands still for this long
+ */
+export function writeBatches(tasks: readonly Task[], folder: string, stallTimeoutMs = Infinity): Batches {
   const basefile = 'code';
   const worker = copyCode(workerFile, folder, `${basefile}/simulator`);
   writeFileSync(join(folder, basefile, 'simulator/package.json'), '{ "type": "module" }');
@@ -38,9 +42,10 @@ export function writeBatches(tasks: readonly Task[], folder: string): Batches {
       : local;
     const { policy } = scenario;
     if (!isPolicyFile(policy)) return { scenario, seed };
-    const copy = copies.get(policy) ?? copyCode(resolve(policy), folder, `${basefile}/policy-${copies.size}`);
-    copies.set(policy, copy);
-    return { scenario: { ...scenario, policy: copy }, seed };
+    const { path } = readPolicySource(policy);
+    const copy = copies.get(path) ?? copyCode(resolve(path), folder, `${basefile}/policy-${copies.size}`);
+    copies.set(path, copy);
+    return { scenario: { ...scenario, policy: copy + policy.slice(path.length) }, seed };
   });
   // Machines from Slurm may have Node only where this one has it.
   const node = `"$(command -v node || echo '${process.execPath.replaceAll("'", `'\\''`)}')"`;
@@ -49,7 +54,7 @@ export function writeBatches(tasks: readonly Task[], folder: string): Batches {
     const [input, index] = [`tasks-${number + 1}.json`, number * size];
     writeFileSync(join(folder, input), toJson(portable.slice(index, index + size)));
     return {
-      command: `exec ${node} --max-semi-space-size=${youngGenerationMb / 3} ${worker} --batch < ${input}`,
+      command: `exec ${node} ${worker} --batch ${stallTimeoutMs} < ${input}`,
       input,
       index,
     };
@@ -57,9 +62,17 @@ export function writeBatches(tasks: readonly Task[], folder: string): Batches {
   return { basefile, batches };
 }
 
-/** @param stdout of a batch that has succeeded */
+/** What became of each run. @param stdout of a batch that has succeeded */
+export function readBatch(stdout: string): (Outcome | Failure)[] {
+  return fromJson(stdout.trimEnd().split('\n').at(-1) ?? '') as (Outcome | Failure)[]; // of the worker that was sent
+}
+
+/** The same as {@link readBatch}, for a caller that needs every run. @throws Error if one has failed */
 export function readOutcomes(stdout: string): Outcome[] {
-  return fromJson(stdout.trimEnd().split('\n').at(-1) ?? '') as Outcome[]; // of the worker that was sent
+  return readBatch(stdout).map((ending) => {
+    if ('failure' in ending) throw new Error(ending.failure);
+    return ending;
+  });
 }
 
 function copyWorkload(workload: Workload, folder: string, place: string): Workload {

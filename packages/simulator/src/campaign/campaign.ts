@@ -1,25 +1,28 @@
-import { existsSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { pointsOf } from '../experiment.ts';
+import { parametersOf, pointsOf } from '../experiment.ts';
 import type { Experiment, Point } from '../experiment.ts';
 import { resultOf } from '../experiment-result.ts';
 import type { ExperimentResult } from '../experiment-result.ts';
 import { checkScenario } from '../parameters.ts';
-import { fewestRuns, neededRuns } from '../repetitions.ts';
+import { fewestRuns, mostRepetitions, neededRuns } from '../repetitions.ts';
 import type { RepetitionOptions } from '../repetitions.ts';
 import { isPolicyFile, scenarioOf } from '../scenario.ts';
 import type { Scenario } from '../scenario.ts';
+import { workerFile } from '../simulation-thread.ts';
 import type { Results } from '../statistics.ts';
 import { shown } from '../value-kinds.ts';
-import { inThreads, workerFile } from '../worker-threads.ts';
+import { inThreads, stallNoticeMs } from '../worker-threads.ts';
 import { codeHash, hashOf } from './code-files.ts';
+import { PolicyChecks } from './policy-checks.ts';
+import { PolicyCodes } from './policy-codes.ts';
+import { repeatRuns } from './repeat-check.ts';
 import { RunStore } from './run-store.ts';
-import type { Outcome, Runner, Task } from './task.ts';
+import { toJson } from './task.ts';
+import type { Failure, Outcome, Runner, Task } from './task.ts';
 
 export interface RunOptions extends RepetitionOptions {
   /** Threads. Default: one for each processor. */
   readonly workers?: number;
-  /** Makes the runs, instead of threads. */
+  /** Makes the runs, instead of threads. Those that check a custom policy are still repeated in threads. */
   readonly runner?: Runner;
   /** A file that keeps every run. Those that it has are not made again. */
   readonly store?: string;
@@ -29,6 +32,12 @@ export interface RunOptions extends RepetitionOptions {
   readonly signal?: AbortSignal;
   /** Gets the share that is done, from 0 to 1. It can fall when results turn out to vary more than expected. */
   readonly onProgress?: (share: number) => void;
+  /** Is told of each point at which a run fails. The other points are finished, and the point gets a `failure`. Without this, the promise is rejected. */
+  readonly onFailure?: (text: string, stack: string) => void;
+  /** Is told of stored runs that are not used, of a policy whose runs cannot be repeated, and of a run that stands still. Default: `process.emitWarning`. */
+  readonly onWarning?: (text: string) => void;
+  /** A run of a custom policy in a thread fails if its virtual time stands still for this long. Default: never. */
+  readonly stallTimeoutMs?: number;
 }
 
 /** Points that get the same number of runs, so that their line has no steps from that. */
@@ -52,7 +61,11 @@ export class Campaign {
   readonly #experiments: readonly Experiment[];
   readonly #options: RunOptions;
   readonly #curves: readonly Curve[];
-  readonly #policyCodes = new Map<string, string>();
+  readonly #threads: Runner;
+  readonly #checks: PolicyChecks;
+  readonly #policyCodes = new PolicyCodes();
+  /** By the hash of the scenario. */
+  readonly #failures = new Map<string | undefined, string>();
   readonly #scenarioHashes = new Map<Partial<Scenario>, string>();
 
   /** @throws RangeError for a point that cannot be simulated, before anything runs */
@@ -64,6 +77,20 @@ export class Campaign {
       throw new RangeError(`expected at most ${mostRuns} runs in a campaign, got ${this.neededRuns}`);
     for (const { points } of this.#curves) for (const { scenario } of points) this.#admit(scenario);
     this.store = new RunStore(options.store);
+    const {
+      workers,
+      signal,
+      stallTimeoutMs = Infinity,
+      onWarning = (text) => process.emitWarning(text),
+    } = options;
+    const onStall = (task: Task): void =>
+      onWarning(`${this.#nameOf(task)} has stood still for ${stallNoticeMs / 1_000} s`);
+    this.#threads = inThreads(workers, { stallTimeoutMs, onStall });
+    this.#checks = new PolicyChecks(
+      (task) => this.store.entriesOf(this.#keyOf(task)),
+      (runs) => repeatRuns(runs, this.#threads, signal),
+      onWarning,
+    );
   }
 
   /** As far as is known: `precision` may ask for more. */
@@ -78,31 +105,44 @@ export class Campaign {
       this.#raiseRuns(curve);
       for (const { scenario } of curve.points)
         for (let seed = 1; seed <= curve.runs; seed++) {
-          const key = this.#keyOf({ scenario, seed });
-          if (this.store.get(key) === undefined) tasks.set(key, { scenario, seed });
+          const task = { scenario, seed };
+          if ((this.#failureAt(scenario) ?? this.#checks.trusted(task)) === undefined)
+            tasks.set(this.#keyOf(task), task);
         }
     }
     return [...tasks.values()].sort((one, other) => one.seed - other.seed);
   }
 
   async run(): Promise<ExperimentResult[]> {
-    const { workers, runner = inThreads(workers), signal, onProgress } = this.#options;
+    const { runner = this.#threads, signal, onProgress } = this.#options;
     signal?.throwIfAborted();
+    await this.#checks.checkStored(this.#possibleTasks());
+    // `missingTasks` may have raised them by runs that have just been discarded.
+    for (const curve of this.#curves) if (curve.precision !== undefined) curve.runs = fewestRuns;
+    let ended = 0;
     for (let tasks = this.missingTasks(); tasks.length > 0; tasks = this.missingTasks()) {
-      const total = this.madeRuns + tasks.length;
-      const onOutcome = (index: number, outcome: Outcome): void => {
+      const total = ended + tasks.length;
+      const onOutcome = (index: number, outcome: Outcome | Failure): void => {
         const task = tasks[index];
-        if (task !== undefined) this.#keep(task, outcome);
-        onProgress?.(this.madeRuns / total);
+        if (task === undefined) return;
+        if ('failure' in outcome) this.#fail(task, outcome);
+        else this.#keep(task, outcome);
+        ended++;
+        onProgress?.(ended / total);
       };
       await runner(tasks, onOutcome, signal);
-      if (this.madeRuns < total) throw new Error(`${total - this.madeRuns} runs have no result`);
+      if (ended < total) throw new Error(`${total - ended} runs have no result`);
     }
+    const points = this.#curves.flatMap((curve) => curve.points);
+    for (const [policy, failure] of await this.#checks.checkMade())
+      for (const { scenario } of points)
+        if (scenario.policy === policy) this.#fail({ scenario, seed: 1 }, failure);
     return this.#experiments.map((experiment) => {
       const curves = this.#curves.filter((curve) => curve.experiment === experiment);
       return resultOf(
         experiment,
         curves.flatMap((curve) => this.#runsOf(curve)),
+        curves.flatMap((curve) => curve.points.map(({ scenario }) => this.#failureAt(scenario))),
       );
     });
   }
@@ -113,10 +153,7 @@ export class Campaign {
     const { policy } = whole;
     if (typeof policy !== 'string')
       throw new RangeError(`policy: expected the path of the file of ${policy.name}, which each run loads`);
-    if (isPolicyFile(policy) && !existsSync(policy)) throw new RangeError(`policy: ${policy}: no such file`);
-    if (isPolicyFile(policy) && !this.#policyCodes.has(policy))
-      this.#policyCodes.set(policy, codeHash(resolve(policy)));
-    const named = { ...whole, policy: this.#policyCodes.get(policy) ?? policy };
+    const named = { ...whole, policy: isPolicyFile(policy) ? this.#policyCodes.nameOf(policy) : policy };
     this.#scenarioHashes.set(scenario, hashOf([this.code, canonical(named)]));
   }
 
@@ -124,37 +161,72 @@ export class Campaign {
     return `${this.#scenarioHashes.get(scenario) ?? ''}-${seed}`;
   }
 
+  /** The runs of policy files that may be needed, however `precision` decides. */
+  #possibleTasks(): Task[] {
+    return this.#curves.flatMap(({ points, precision, runs }) => {
+      const seeds = seedsUpTo(precision === undefined ? runs : mostRepetitions);
+      const custom = points.filter(({ scenario }) => isPolicyFile(scenario.policy));
+      return custom.flatMap(({ scenario }) => seeds.map((seed) => ({ scenario, seed })));
+    });
+  }
+
   #keep(task: Task, outcome: Outcome): void {
     const { policy } = task.scenario;
-    const policyCode = isPolicyFile(policy) ? codeHash(resolve(policy)) : undefined;
-    if (isPolicyFile(policy) && policyCode !== this.#policyCodes.get(policy))
-      throw new Error(`${policy} has changed while it was simulated: start again`);
-    const { version } = this.#options;
-    const endedAt = new Date().toISOString();
     this.store.add({
       key: this.#keyOf(task),
       ...task,
       ...outcome,
       code: this.code,
-      policyCode,
-      version,
-      endedAt,
+      policyCode: isPolicyFile(policy) ? this.#policyCodes.unchangedHash(policy) : undefined,
+      campaign: this.#checks.campaign,
+      version: this.#options.version,
+      endedAt: new Date().toISOString(),
     });
+    this.#checks.made({ task, results: outcome.results });
     this.madeRuns++;
   }
 
+  /** A failure is not stored, so the next campaign tries again. */
+  #fail(task: Task, { failure, stack }: Failure): void {
+    if (this.#failureAt(task.scenario) !== undefined) return;
+    const { onFailure } = this.#options;
+    if (onFailure === undefined) {
+      const error = new Error(`${failure}, in the run of ${toJson(task.scenario)} with seed ${task.seed}`);
+      throw stack === '' ? error : Object.assign(error, { stack: `${String(error)}\n${stack}` });
+    }
+    this.#failures.set(this.#scenarioHashes.get(task.scenario), failure);
+    onFailure(`${this.#nameOf(task)} has failed: ${failure}`, stack);
+  }
+
+  #failureAt(scenario: Partial<Scenario>): string | undefined {
+    return this.#failures.get(this.#scenarioHashes.get(scenario));
+  }
+
+  /** `study: the run of policy=./mine.mjs, users=10 with seed 1` */
+  #nameOf({ scenario, seed }: Task): string {
+    const [name = ''] = this.#curves.flatMap(({ experiment, points }) => {
+      const place = points.find((point) => point.scenario === scenario)?.place;
+      const values = place?.map((value, index) => `${parametersOf(experiment)[index]?.name}=${value}`);
+      return values === undefined ? [] : `${experiment.name}: the run of ${values.join(', ')}`;
+    });
+    return `${name} with seed ${seed}`;
+  }
+
+  /** A failed point has none: the seeds that happened to pass are no fair sample. */
   #runsOf({ points, runs }: Curve): Results[][] {
-    const seeds = Array.from({ length: runs }, (_, index) => index + 1);
     return points.map(({ scenario }) =>
-      seeds.flatMap((seed) => this.store.get(this.#keyOf({ scenario, seed })) ?? []),
+      this.#failureAt(scenario) === undefined
+        ? seedsUpTo(runs).flatMap((seed) => this.#checks.trusted({ scenario, seed })?.results ?? [])
+        : [],
     );
   }
 
   /** Decides only on whole rounds, so that an interruption changes nothing. */
   #raiseRuns(curve: Curve): void {
-    const { points, precision } = curve;
+    const { precision } = curve;
+    const points = curve.points.filter(({ scenario }) => this.#failureAt(scenario) === undefined);
     while (precision !== undefined) {
-      const runs = this.#runsOf(curve);
+      const runs = this.#runsOf({ ...curve, points });
       if (runs.some(({ length }) => length < curve.runs)) return;
       const needed = Math.max(
         ...points.map(({ scenario }, index) => neededRuns(runs[index] ?? [], scenario, precision)),
@@ -163,6 +235,10 @@ export class Campaign {
       curve.runs = needed;
     }
   }
+}
+
+function seedsUpTo(last: number): number[] {
+  return Array.from({ length: last }, (_, index) => index + 1);
 }
 
 function curvesOf(experiment: Experiment, options: RepetitionOptions): Curve[] {

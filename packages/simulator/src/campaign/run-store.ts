@@ -12,8 +12,18 @@ export interface StoredRun extends Task, Outcome {
   readonly code: string;
   /** Hash of a custom policy's code. */
   readonly policyCode: string | undefined;
+  /** Tells the runs of one start of a campaign from the others. Release 0.2 has none. */
+  readonly campaign?: string;
   readonly version: string | undefined;
   readonly endedAt: string;
+}
+
+/** What the store keeps in memory of a line. */
+export interface StoreEntry {
+  readonly results: Results;
+  readonly campaign: string | undefined;
+  /** Later lines have higher numbers. */
+  readonly position: number;
 }
 
 /** Runs that have been made: a file of JSON lines that is only appended to, so that a kill costs at most its last line. */
@@ -21,7 +31,8 @@ export class RunStore {
   /** Lines that are no runs. They stay in the file. */
   readonly damagedLines: number = 0;
   readonly #path: string | undefined;
-  readonly #results = new Map<string, Results>();
+  readonly #entries = new Map<string, StoreEntry[]>();
+  #count = 0;
   #isLineOpen = false;
 
   /**
@@ -35,32 +46,44 @@ export class RunStore {
     this.#isLineOpen = text !== '' && !text.endsWith('\n');
     for (const line of text.split('\n').map((each) => each.trim())) {
       const run = runOf(line);
-      if (run !== undefined) this.#results.set(run.key, run.results);
+      if (run !== undefined) this.#remember(run);
       else if (line !== '') this.damagedLines++;
     }
-    if (this.#results.size === 0 && !'{"key"'.startsWith(text.trim().slice(0, 6).trim()))
+    if (this.#count === 0 && !'{"key"'.startsWith(text.trim().slice(0, 6).trim()))
       throw new RangeError(`${path}: expected a store of runs, with a line of JSON for each`);
   }
 
   get(key: string): Results | undefined {
-    return this.#results.get(key);
+    return this.entriesOf(key).at(-1)?.results;
+  }
+
+  /** The oldest first. A run is there several times if its policy has read other inputs each time. */
+  entriesOf(key: string): readonly StoreEntry[] {
+    return this.#entries.get(key) ?? [];
   }
 
   add(run: StoredRun): void {
-    this.#results.set(run.key, run.results);
+    this.#remember(run);
     if (this.#path === undefined) return;
     mkdirSync(dirname(this.#path), { recursive: true });
     appendFileSync(this.#path, `${this.#isLineOpen ? '\n' : ''}${toJson(run)}\n`);
     this.#isLineOpen = false;
   }
+
+  #remember({ key, results, campaign }: Line): void {
+    this.#entries.set(key, [...this.entriesOf(key), { results, campaign, position: this.#count++ }]);
+  }
 }
 
-function runOf(line: string): Pick<StoredRun, 'key' | 'results'> | undefined {
+type Line = Pick<StoredRun, 'key' | 'results' | 'campaign'>;
+
+function runOf(line: string): Line | undefined {
   try {
-    const { key, results } = fromJson(line) as StoredRun; // checked below
+    const run = fromJson(line) as StoredRun; // checked below
+    const { key, results } = run;
     const isWhole =
       'requests' in results && Object.values(results).every((value) => typeof value === 'number');
-    return typeof key === 'string' && isWhole ? { key, results } : undefined;
+    return typeof key === 'string' && isWhole ? run : undefined;
   } catch {
     return undefined;
   }

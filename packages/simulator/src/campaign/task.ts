@@ -17,10 +17,18 @@ export interface Outcome {
   readonly requests?: Float64Array;
 }
 
+/** A run that has no results. */
+export interface Failure {
+  /** One line: the exception, with its file and line. */
+  readonly failure: string;
+  /** The lines of its stack; empty if there is none. */
+  readonly stack: string;
+}
+
 /** Makes runs somewhere, and reports each by its index as soon as it can. */
 export type Runner = (
   tasks: readonly Task[],
-  onOutcome: (index: number, outcome: Outcome) => void,
+  onOutcome: (index: number, outcome: Outcome | Failure) => void,
   signal: AbortSignal | undefined,
 ) => Promise<void>;
 

@@ -12,6 +12,7 @@ import {
   readTable,
   type ReportedFigure,
 } from '../index.ts';
+import { hasFailedPoints } from '../table.ts';
 
 const changesLabel = 'changes: ';
 
@@ -37,7 +38,7 @@ export interface TabledResult {
   readonly table: string;
 }
 
-/** The figure as its table in the folder has it, if there is one. */
+/** The figure as its table in the folder has it, if there is a whole one. */
 export async function earlierFigure(
   experiment: Experiment,
   folder: string,
@@ -45,6 +46,7 @@ export async function earlierFigure(
   const path = join(folder, `${experiment.name}.tsv`);
   if (!existsSync(path)) return undefined;
   const table = await readFile(path, 'utf8');
+  if (hasFailedPoints(table)) return undefined;
   try {
     return { result: readTable(changeExperiment(experiment, changesOf(table)), table), table };
   } catch (cause) {

@@ -73,7 +73,10 @@ async function requestsOf(
   let packed: Float64Array | undefined;
   await inThreads(1)(
     [{ scenario, seed: 1, logsRequests: true }],
-    (_, { requests }) => (packed = requests),
+    (_, ending) => {
+      if ('failure' in ending) throw new Error(`--requests: ${ending.failure}`);
+      packed = ending.requests;
+    },
     signal,
   );
   return unpackRequests(packed ?? new Float64Array());

@@ -1,8 +1,8 @@
-import { standardPolicies } from '@rserpool/core';
 import { Balancer } from '@rserpool/gateway/balancer';
 import type { Server } from '@rserpool/gateway/balancer';
 import { VirtualClock } from '@rserpool/world';
 import { drawCapacities } from '../capacities.ts';
+import { policiesOf } from '../element-policy.ts';
 import { SilentHost } from '../network.ts';
 import type { RequestLog } from '../request-log.ts';
 import { isProxyRule, sum } from '../scenario.ts';
@@ -45,7 +45,7 @@ export function sizesIn(scenario: Scenario, recording: Recording): Sizes {
 /** Recorded requests arrive at one proxy, whether earlier ones have ended or not. The proxy's own balancer selects their servers. */
 export class Replay {
   readonly #scenario: Scenario;
-  readonly #clock: VirtualClock;
+  readonly clock: VirtualClock;
   readonly #recording: Recording;
   readonly #sizesMs: Float64Array;
   readonly #balancer: Balancer;
@@ -59,35 +59,33 @@ export class Replay {
   constructor(scenario: Scenario, workload: Workload, seed: number, log?: RequestLog) {
     const { policy, capacities, elements } = scenario;
     this.#scenario = scenario;
-    this.#clock = new VirtualClock(seed);
+    this.clock = new VirtualClock(seed);
     this.#log = log;
     this.#recording = recordingOf(workload);
     const { sizesMs, speeds: recordedSpeeds } = sizesIn(scenario, this.#recording);
     this.#sizesMs = sizesMs;
     const { speeds = recordedSpeeds } = scenario;
-    const policies = standardPolicies();
-    if (typeof policy !== 'string') policies.register(policy);
-    const host = new SilentHost(this.#clock, 'proxy');
+    const host = new SilentHost(this.clock, 'proxy');
     this.#balancer = new Balancer(
       host,
-      policies,
+      policiesOf(scenario),
       undefined,
       isProxyRule(policy) ? 'least-connections' : 'policy',
     );
     this.#pool = new ReplayedPool(
-      new SilentHost(this.#clock, 'servers'),
+      new SilentHost(this.clock, 'servers'),
       scenario,
       this.#balancer,
       capacities.kind === 'equal'
         ? Array.from({ length: sum(elements) }, (_, index) => speeds[index] ?? 1)
-        : drawCapacities(capacities, sum(elements), this.#clock.randomStream('capacities')),
+        : drawCapacities(capacities, sum(elements), this.clock.randomStream('capacities')),
       (request, member) => this.#completed(request, member),
     );
   }
 
   /** Runs until the last request has ended. */
   run(): Results {
-    const [clock, counts] = [this.#clock, this.#counts];
+    const [clock, counts] = [this.clock, this.#counts];
     for (const event of this.#scenario.events.toSorted((one, other) => one.atMs - other.atMs))
       clock.setTimer(Math.max(0, event.atMs), () => {
         for (const request of this.#pool.happen(event)) this.#lost(request);
@@ -136,7 +134,7 @@ export class Replay {
     request.placed?.release();
     this.#pool.loadChanged(member);
     this.#counts.completedCalculations += request.sizeMs;
-    this.#counts.handlingTimesMs.push(this.#clock.nowMs - request.arrivalMs);
+    this.#counts.handlingTimesMs.push(this.clock.nowMs - request.arrivalMs);
     this.#counts.failovers += request.failovers;
     this.#served[member.number] = (this.#served[member.number] ?? 0) + 1;
     this.#end(request, member.number, 'completed');
@@ -159,7 +157,7 @@ export class Replay {
 
   #end(request: Request, server: number, outcome: 'completed' | 'failed' | 'refused'): void {
     this.#open--;
-    this.#log?.add({ ...request, server, endMs: this.#clock.nowMs, outcome });
+    this.#log?.add({ ...request, server, endMs: this.clock.nowMs, outcome });
   }
 
   #results(): Results {
@@ -178,7 +176,7 @@ export class Replay {
     ]);
     return {
       ...resultsOf(counts, 1_000, 1, 1),
-      utilization: counts.usedCalculations / capacityUntil(this.#clock.nowMs),
+      utilization: counts.usedCalculations / capacityUntil(this.clock.nowMs),
       offeredLoad: counts.offeredCalculations / capacityUntil(this.#scenario.measuredMs),
       startupDelayMs: 0,
       queueGrowth: 0,
