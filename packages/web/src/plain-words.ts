@@ -6,6 +6,7 @@ import type { ComponentView, PoolView } from './view.ts';
 
 type RemovalReason = Extract<RegistrarEvent, { type: 'removed' }>['reason'];
 
+const removal = 'is no longer in the pool: ';
 const removalReasons: Readonly<Record<RemovalReason, string>> = {
   deregistered: 'it has said goodbye',
   expired: 'it has not renewed its registration',
@@ -28,8 +29,6 @@ export function plainSentence(text: string): string {
     .replace(/^(took over \d+) element/, '$1 server')
     .replace(/^(killed .*), the home of /, '$1, while it watches ');
 }
-
-const removal = 'is no longer in the pool: ';
 
 const totalNames = new Map([
   ['elements', 'servers'],

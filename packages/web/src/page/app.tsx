@@ -63,12 +63,7 @@ export function App({ source, mode }: { readonly source: Source; readonly mode: 
 
   return (
     <>
-      <header>
-        <h1>{mode.title}</h1>
-        <strong role="status">{problem}</strong>
-        <Totals view={view} />
-        <p>{mode.introduction}</p>
-      </header>
+      <Header mode={mode} problem={problem} view={view} />
       <main class={player !== undefined ? '' : pictures === undefined ? 'watching' : 'painting'}>
         <section class="panel stage" aria-label="The pool">
           <Stories view={view} onDeeds={doDeeds} />
@@ -112,6 +107,23 @@ function Stories({ view, onDeeds }: StoriesProperties): JSX.Element | null {
         </button>
       ))}
     </div>
+  );
+}
+
+interface HeaderProperties {
+  readonly mode: Mode;
+  readonly problem: string | undefined;
+  readonly view: PoolView;
+}
+
+function Header({ mode, problem, view }: HeaderProperties): JSX.Element {
+  return (
+    <header>
+      <h1>{mode.title}</h1>
+      <strong role="status">{problem}</strong>
+      <Totals view={view} />
+      <p>{mode.introduction}</p>
+    </header>
   );
 }
 
