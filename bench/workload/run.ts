@@ -9,6 +9,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { Agent, get, type IncomingMessage } from 'node:http';
 import { loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { parseArgs, promisify } from 'node:util';
@@ -177,6 +178,8 @@ const pools = await Promise.all(
   })),
 );
 const requests = traffic(new RandomStream(Number(values.seed)));
+const pauses = monitorEventLoopDelay();
+pauses.enable();
 const logs = await Promise.all(
   pools.map(async ({ model, record, replays }) => {
     const log = await record(requests);
@@ -185,6 +188,10 @@ const logs = await Promise.all(
     return { model, log, replays: await Promise.all(replayed) };
   }),
 );
+pauses.disable();
 for (const { model, log, replays } of logs) await print(model, log, replays);
-console.log(`Load average: ${loadavg()[0] ?? 0}`);
+// A pause of the clients and servers makes a burst that the recording did not have.
+console.log(
+  `Longest pause of this process: ${Math.round(pauses.max / 1e6)} ms; load average: ${loadavg()[0] ?? 0}`,
+);
 process.exit();

@@ -28,15 +28,20 @@ export class WaitingServer {
     return this.#jobs.length;
   }
 
+  /** Catches up with the clock, job by job, so that a late timer delays an answer but costs no capacity. */
   #advance(): void {
     const nowMs = performance.now();
-    for (const job of this.#working()) job.leftMs -= (nowMs - this.#sinceMs) * this.#pace();
+    const nextMs = (): number => Math.min(...this.#working().map(({ leftMs }) => leftMs / this.#pace()));
+    for (let restMs = nowMs - this.#sinceMs; restMs > 0;) {
+      const stepMs = Math.min(restMs, nextMs());
+      for (const job of this.#working()) job.leftMs -= stepMs * this.#pace();
+      restMs -= stepMs;
+      for (const { leftMs, response } of this.#jobs) if (leftMs < 1e-6) response.end();
+      this.#jobs = this.#jobs.filter(({ leftMs }) => leftMs >= 1e-6);
+    }
     this.#sinceMs = nowMs;
-    for (const { leftMs, response } of this.#jobs) if (leftMs <= 0) response.end();
-    this.#jobs = this.#jobs.filter(({ leftMs }) => leftMs > 0);
     clearTimeout(this.#timer);
-    const nextMs = Math.min(...this.#working().map(({ leftMs }) => leftMs / this.#pace()));
-    if (nextMs < Infinity) this.#timer = setTimeout(() => this.#advance(), nextMs);
+    if (this.#jobs.length > 0) this.#timer = setTimeout(() => this.#advance(), nextMs());
   }
 
   #working(): { leftMs: number }[] {

@@ -11,7 +11,8 @@ import { fileOf, logLine } from './workload-file.ts';
 
 type Arrival = Pick<LoggedRequest, 'arrivalMs' | 'sizeMs'>;
 
-const tableOf = (...rows: string[]): Workload => openWorkload(fileOf(`arrival_ms,size_ms\n${rows.join('\n')}`));
+const tableOf = (...rows: string[]): Workload =>
+  openWorkload(fileOf(`arrival_ms,size_ms\n${rows.join('\n')}`));
 const logOf = (lines: string[]): Workload => openWorkload(fileOf(lines.join('\n')));
 
 function run(scenario: Partial<Scenario>): { results: Results; requests: LoggedRequest[] } {
@@ -24,7 +25,8 @@ function traffic(count: number, gapMs: number): Arrival[] {
   const random = new RandomStream(7);
   let arrivalMs = 0;
   return Array.from({ length: count }, (_, index) => ({
-    arrivalMs: index === 0 ? 0 : (arrivalMs += Math.ceil(random.nextExponential(index % 60 < 30 ? gapMs / 4 : gapMs))),
+    arrivalMs:
+      index === 0 ? 0 : (arrivalMs += Math.ceil(random.nextExponential(index % 60 < 30 ? gapMs / 4 : gapMs))),
     sizeMs: 10 * Math.exp(random.nextExponential(0.5)),
   }));
 }
@@ -33,11 +35,14 @@ function traffic(count: number, gapMs: number): Arrival[] {
 function endsOf(requests: readonly Arrival[], speed: number, workers: number, cores: number): number[] {
   const jobs = requests.map(({ arrivalMs, sizeMs }) => ({ arrivalMs, leftMs: sizeMs, endMs: NaN }));
   let present: typeof jobs = [];
-  for (let [nowMs, next] = [0, 0]; next < jobs.length || present.length > 0; ) {
+  for (let [nowMs, next] = [0, 0]; next < jobs.length || present.length > 0;) {
     const working = present.slice(0, workers);
     const pace = speed * Math.min(1, cores / working.length);
     const coming = jobs[next];
-    const untilMs = Math.min(coming?.arrivalMs ?? Infinity, ...working.map(({ leftMs }) => nowMs + leftMs / pace));
+    const untilMs = Math.min(
+      coming?.arrivalMs ?? Infinity,
+      ...working.map(({ leftMs }) => nowMs + leftMs / pace),
+    );
     for (const job of working) [job.leftMs, job.endMs] = [job.leftMs - pace * (untilMs - nowMs), untilMs];
     present = present.filter(({ leftMs }) => leftMs > 1e-9);
     nowMs = untilMs;
@@ -66,20 +71,25 @@ test.each<[Concurrency, number[]]>([
   expect(requests.map(({ endMs }) => Math.round(endMs))).toEqual(endsMs);
 });
 
-test.each(models)('with concurrency=%s, each server agrees with an independent model', (concurrency, ...limits) => {
-  const workload = tableOf(...traffic(200, 12).map(({ arrivalMs, sizeMs }) => `${arrivalMs},${sizeMs}`));
-  const speeds = [2, 1, 0.5];
-  const { results, requests } = run({ workload, concurrency, speeds, policy: 'random' });
-  const timesMs = speeds.flatMap((speed, index) => {
-    const own = requests.filter(({ server }) => server === index + 1);
-    const endsMs = endsOf(own, speed, ...limits);
-    expect(Math.max(...own.map(({ endMs }, at) => Math.abs(endMs - (endsMs[at] ?? NaN))))).toBeLessThan(1e-6);
-    expect(results[`serverShare${index + 1}`]).toBe(own.length / 200);
-    return own.map(({ arrivalMs }, at) => (endsMs[at] ?? NaN) - arrivalMs);
-  });
-  expect(results.handlingTimeMs).toBeCloseTo(timesMs.reduce((total, ms) => total + ms) / 200);
-  expect(results.handlingTimeP99Ms).toBeCloseTo(timesMs.sort((one, other) => other - one)[2] ?? NaN);
-});
+test.each(models)(
+  'with concurrency=%s, each server agrees with an independent model',
+  (concurrency, ...limits) => {
+    const workload = tableOf(...traffic(200, 12).map(({ arrivalMs, sizeMs }) => `${arrivalMs},${sizeMs}`));
+    const speeds = [2, 1, 0.5];
+    const { results, requests } = run({ workload, concurrency, speeds, policy: 'random' });
+    const timesMs = speeds.flatMap((speed, index) => {
+      const own = requests.filter(({ server }) => server === index + 1);
+      const endsMs = endsOf(own, speed, ...limits);
+      expect(Math.max(...own.map(({ endMs }, at) => Math.abs(endMs - (endsMs[at] ?? NaN))))).toBeLessThan(
+        1e-6,
+      );
+      expect(results[`serverShare${index + 1}`]).toBe(own.length / 200);
+      return own.map(({ arrivalMs }, at) => (endsMs[at] ?? NaN) - arrivalMs);
+    });
+    expect(results.handlingTimeMs).toBeCloseTo(timesMs.reduce((total, ms) => total + ms) / 200);
+    expect(results.handlingTimeP99Ms).toBeCloseTo(timesMs.sort((one, other) => other - one)[2] ?? NaN);
+  },
+);
 
 test.each<[Scenario['policy'], number]>([
   ['round-robin', 4],
@@ -134,17 +144,26 @@ function recorded(requests: readonly Arrival[], workers: number, cores: number):
     [1.5, 0.5].flatMap((speed, server) => {
       const own = requests.filter((_, index) => index % 2 === server);
       const endsMs = endsOf(own, speed, workers, cores);
-      return own.map(({ arrivalMs }, at) => logLine(arrivalMs, (endsMs[at] ?? NaN) - arrivalMs, { server: `s${server}` }));
+      return own.map(({ arrivalMs }, at) =>
+        logLine(arrivalMs, (endsMs[at] ?? NaN) - arrivalMs, { server: `s${server}` }),
+      );
     }),
   );
 }
 
-test.each(models)('the sizes are found again in a log of busy servers with concurrency=%s', (concurrency, ...limits) => {
-  const sent = traffic(200, 20);
-  const { requests } = run({ workload: recorded(sent, ...limits), concurrency, recordedSpeeds: [1.5, 0.5] });
-  const errorsMs = sent.map(({ sizeMs }, index) => Math.abs(sizeMs - (requests[index]?.sizeMs ?? NaN)));
-  expect(Math.max(...errorsMs)).toBeLessThan(1e-6);
-});
+test.each(models)(
+  'the sizes are found again in a log of busy servers with concurrency=%s',
+  (concurrency, ...limits) => {
+    const sent = traffic(200, 20);
+    const { requests } = run({
+      workload: recorded(sent, ...limits),
+      concurrency,
+      recordedSpeeds: [1.5, 0.5],
+    });
+    const errorsMs = sent.map(({ sizeMs }, index) => Math.abs(sizeMs - (requests[index]?.sizeMs ?? NaN)));
+    expect(Math.max(...errorsMs)).toBeLessThan(1e-6);
+  },
+);
 
 test('speeds are estimated from a log, and an assumption that it refutes gets a warning', () => {
   const workload = recorded(traffic(1_000, 20), 3, Infinity);
@@ -153,7 +172,9 @@ test('speeds are estimated from a log, and an assumption that it refutes gets a 
     assumptionsOf(studyOf('study', { scenario: { workload, concurrency } })).warnings;
   expect(warningsOf('workers:3')).toEqual([]);
   for (const wrong of ['shared', 'workers:1', 'unlimited'] as const)
-    expect(warningsOf(wrong)).toEqual([expect.stringMatching(`does not fit concurrency=${wrong},.*workers:3 fits`)]);
+    expect(warningsOf(wrong)).toEqual([
+      expect.stringMatching(`does not fit concurrency=${wrong},.*workers:3 fits`),
+    ]);
 });
 
 test('a failed request of a log arrives again, with the size of a served one', () => {
@@ -163,7 +184,10 @@ test('a failed request of a log arrives again, with the size of a served one', (
 
 test('the runs of a replay are averaged, not corrected to a target utilization', () => {
   const scenario = { workload: tableOf('0,10', '1,30', '2,50'), policy: 'random', elements: [2] } as const;
-  const runs = [1, 2, 3, 4, 5, 6].map((seed) => ({ ...simulate(scenario, seed), offeredLoad: 0.1 + seed * 1e-16 }));
+  const runs = [1, 2, 3, 4, 5, 6].map((seed) => ({
+    ...simulate(scenario, seed),
+    offeredLoad: 0.1 + seed * 1e-16,
+  }));
   const meanMs = runs.reduce((total, { handlingTimeMs }) => total + handlingTimeMs, 0) / 6;
   expect(estimateOf('handlingTime', { scenario, place: [], runs }).mean).toBeCloseTo(meanMs / 1_000, 9);
 });
@@ -178,9 +202,9 @@ test('parameters of the other model are refused', () => {
     [{ policy: 'least-connections' }, 'least-connections needs a workload'],
   ];
   for (const [scenario, message] of refusals) expect(() => simulate(scenario, 1)).toThrow(message);
-  expect(() => studyOf('study', { scenario: { workload }, vary: { concurrency: ['shared', 'unlimited'] } })).toThrow(
-    'set recordedConcurrency',
-  );
+  expect(() =>
+    studyOf('study', { scenario: { workload }, vary: { concurrency: ['shared', 'unlimited'] } }),
+  ).toThrow('set recordedConcurrency');
 });
 
 test('the log of generated requests changes no result, and adds up to the results', () => {
@@ -193,9 +217,15 @@ test('the log of generated requests changes no result, and adds up to the result
   const completed = requests.filter(({ outcome }) => outcome === 'completed');
   const totalMs = completed.reduce((total, { arrivalMs, endMs }) => total + endMs - arrivalMs, 0);
   expect(totalMs / results.requests).toBeCloseTo(results.handlingTimeMs);
-  expect(requests.filter(({ arrivalMs }) => arrivalMs > 0).length - completed.length).toBe(results.queueGrowth);
-  expect(new Set(completed.filter(({ endMs }) => endMs > 101_000).map(({ server }) => server))).toEqual(new Set([1]));
-  expect(requests.filter(({ failovers }) => failovers > 0).length).toBe(Math.round(results.failoversPerRequest * results.requests));
+  expect(requests.filter(({ arrivalMs }) => arrivalMs > 0).length - completed.length).toBe(
+    results.queueGrowth,
+  );
+  expect(new Set(completed.filter(({ endMs }) => endMs > 101_000).map(({ server }) => server))).toEqual(
+    new Set([1]),
+  );
+  expect(requests.filter(({ failovers }) => failovers > 0).length).toBe(
+    Math.round(results.failoversPerRequest * results.requests),
+  );
 });
 
 test('the steps of a run show the dip of an outage, and the recovery', () => {

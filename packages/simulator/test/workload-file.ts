@@ -18,5 +18,13 @@ export function fileOf(content: string | Buffer): string {
 export function logLine(arrivalMs: number, totalMs: number, others: object = {}): string {
   const time = new Date(Date.UTC(2026, 2, 1) + arrivalMs).toISOString();
   const served = { server: '10.0.0.1:80', method: 'GET', status: 200, outcome: 'ok', attempts: 1, waitMs: 0 };
-  return JSON.stringify({ time, pool: 'Web', mode: 'http', ...served, serverMs: totalMs, totalMs, ...others });
+  return JSON.stringify({
+    time,
+    pool: 'Web',
+    mode: 'http',
+    ...served,
+    serverMs: totalMs,
+    totalMs,
+    ...others,
+  });
 }

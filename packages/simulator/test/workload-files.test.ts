@@ -9,7 +9,9 @@ const read = (content: string | Buffer, ...columns: string[]): Recording =>
   recordingOf(openWorkload(fileOf(content), columns));
 
 const timesOf = ({ requests }: Recording): number[][] =>
-  requests.map(({ arrivalMs, durationMs }) => [arrivalMs, durationMs].map((ms) => Math.round(100 * ms) / 100));
+  requests.map(({ arrivalMs, durationMs }) =>
+    [arrivalMs, durationMs].map((ms) => Math.round(100 * ms) / 100),
+  );
 
 const plain = 'arrival_s,size_ms\n10,1200.5\n11.25,30\n';
 

@@ -44,17 +44,18 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
 function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
   const { requests, servers } = recording;
   const { concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds, measuredMs } = scenario;
-  const { speeds } = sizesIn(scenario, recording);
+  const { speeds, speedError } = sizesIn(scenario, recording);
   const served = requests.filter(({ wasServed }) => wasServed);
   const timesMs = Float64Array.from(served, ({ waitMs, durationMs }) => waitMs + durationMs).sort();
   const meanMs = timesMs.reduce((total, ms) => total + ms, 0) / served.length;
   const p99Ms = timesMs[Math.ceil(0.99 * served.length) - 1] ?? NaN;
   const failed = requests.length - served.length;
   const named = speeds.slice(0, 20).map((speed, index) => `${servers[index]} ${speed.toFixed(2)}`);
+  const error = `±${Math.ceil(100 * speedError)} %`;
   const notes = [
     `Recorded: mean ${seconds(meanMs)}, 99th percentile ${seconds(p99Ms)}, ${failed} failed.`,
     ...(failed > 0 ? ['The failed requests arrive again, with the sizes of served ones.'] : []),
-    `Speeds, ${recordedSpeeds ? 'as given' : 'estimated'} for concurrency=${recordedConcurrency}: ${named.join(', ')}${speeds.length > 20 ? ', …' : ''}.`,
+    `Speeds, ${recordedSpeeds ? 'as given' : `estimated within ${error}`} for concurrency=${recordedConcurrency}: ${named.join(', ')}${speeds.length > 20 ? ', …' : ''}.`,
   ];
   const groups = byServer(served);
   const rare = servers.filter((_, server) => (groups[server]?.length ?? 0) < fewestForSpeed);
@@ -67,6 +68,12 @@ function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
     misfitOf(requests, recordedConcurrency),
     recordedSpeeds === undefined && rare.length > 0 && servers.length > 1
       ? `${rare.length} of ${servers.length} servers served fewer than ${fewestForSpeed} requests, so their speed counts as 1: give recordedSpeeds`
+      : undefined,
+    speedError > 0.15
+      ? `the servers' speeds are known only within ${error}: record more requests, or give recordedSpeeds`
+      : undefined,
+    failed > 0.01 * requests.length
+      ? `${failed} of ${requests.length} recorded requests failed: if they did so because they were large, the replay has too little work`
       : undefined,
     brief.length > 0
       ? `${brief.length} of ${servers.length} servers served for only a part of the recording, but a replay has its servers all the time: choose them with elements or speeds`

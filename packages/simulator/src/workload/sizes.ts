@@ -1,6 +1,6 @@
 // A measured duration says as much about its server as about its request. This takes the server out of it.
 import { RandomStream } from '@rserpool/world';
-import { meanOf } from '../repetitions.ts';
+import { estimate, meanOf } from '../repetitions.ts';
 import type { Concurrency } from '../scenario.ts';
 import { limitsOf, paceOf } from './concurrency.ts';
 import type { RecordedRequest, Recording } from './recording.ts';
@@ -20,6 +20,8 @@ export interface Sizes {
   readonly sizesMs: Float64Array;
   /** Of the recorded servers. */
   readonly speeds: readonly number[];
+  /** Half of the widest 95 % confidence interval of an estimated speed, as a share of that speed. */
+  readonly speedError: number;
 }
 
 /** With fewer served requests, a server's speed cannot be told from chance, and counts as 1. */
@@ -93,28 +95,38 @@ export function sizesOf(
   givenSpeeds: readonly number[] | undefined,
 ): Sizes {
   if (servers.length === 0)
-    return { sizesMs: Float64Array.from(requests, ({ durationMs }) => durationMs), speeds: [] };
+    return {
+      sizesMs: Float64Array.from(requests, ({ durationMs }) => durationMs),
+      speeds: [],
+      speedError: 0,
+    };
   const { aloneMs } = serviceOf(requests, concurrency);
-  const speeds = givenSpeeds ?? estimateSpeeds(requests, aloneMs);
+  const { speeds, speedError } = givenSpeeds
+    ? { speeds: givenSpeeds, speedError: 0 }
+    : estimateSpeeds(requests, aloneMs);
   const sizesMs = aloneMs.map((ms, index) => ms * (speeds[requests[index]?.server ?? -1] ?? 0));
   // A failed request was demand, too. It gets the size of a served one, drawn without a run's seed, so that all runs have the same requests.
   const served = sizesMs.filter((_, index) => requests[index]?.wasServed);
   const random = new RandomStream(0, 'sizes');
   for (const [index, { wasServed }] of requests.entries())
     if (!wasServed) sizesMs[index] = served[random.nextUint32() % served.length] ?? 0;
-  return { sizesMs, speeds };
+  return { sizesMs, speeds, speedError };
 }
 
 /** Policies do not see a request's size, so all servers got the same mix, and a server that needs twice the time is half as fast. The mean is 1. */
-function estimateSpeeds(requests: readonly RecordedRequest[], aloneMs: Float64Array): number[] {
-  const rates = byServer(requests).map((indexes) => {
-    const served = indexes.filter((index) => requests[index]?.wasServed);
-    const sortedMs = Float64Array.from(served, (index) => aloneMs[index] ?? 0).sort();
+function estimateSpeeds(requests: readonly RecordedRequest[], aloneMs: Float64Array): Omit<Sizes, 'sizesMs'> {
+  const times = byServer(requests).map((indexes) => {
+    const timesMs = indexes.flatMap((index) => (requests[index]?.wasServed ? (aloneMs[index] ?? 0) : []));
     // The largest 1 % count less: a single giant must not make its server look slow.
-    const capMs = sortedMs[Math.floor(0.99 * (served.length - 1))] ?? 0;
-    const totalMs = sortedMs.reduce((total, ms) => total + Math.min(ms, capMs), 0);
-    return served.length >= fewestForSpeed && totalMs > 0 ? served.length / totalMs : undefined;
+    const capMs = Float64Array.from(timesMs).sort()[Math.floor(0.99 * (timesMs.length - 1))] ?? 0;
+    return timesMs.length >= fewestForSpeed && capMs > 0
+      ? estimate(timesMs.map((ms) => Math.min(ms, capMs)))
+      : undefined;
   });
-  const mean = meanOf(rates.filter((rate) => rate !== undefined));
-  return rates.map((rate) => (rate === undefined ? 1 : rate / mean));
+  const known = times.filter((time) => time !== undefined);
+  const meanRate = meanOf(known.map(({ mean }) => 1 / mean));
+  return {
+    speeds: times.map((time) => (time === undefined ? 1 : 1 / time.mean / meanRate)),
+    speedError: known.length < 2 ? 0 : Math.max(...known.map(({ mean, halfWidth }) => halfWidth / mean)),
+  };
 }

@@ -26,7 +26,10 @@ test('a replay writes its requests and their plot, and its stored runs belong to
   const path = fileOf(table);
   const [figure] = await replay(path, 'local', '--requests');
   expect(figure).toMatchObject(withMeanSeconds(0.115));
-  expect(figure).toHaveProperty('notes', expect.arrayContaining([expect.stringContaining('concurrency=workers:1')]));
+  expect(figure).toHaveProperty(
+    'notes',
+    expect.arrayContaining([expect.stringContaining('concurrency=workers:1')]),
+  );
   expect(readFileSync(join(folder, 'local/study-requests.tsv'), 'utf8').split('\n')).toEqual([
     'policy\telements\tarrivalMs\tsizeMs\tserver\tendMs\tfailovers\toutcome',
     'round-robin\t1\t0\t100\t1\t100\t0\tcompleted',
