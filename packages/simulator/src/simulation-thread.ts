@@ -12,7 +12,7 @@ const watchIntervalMs = 250;
 
 /** A thread that makes one run at a time. After a failure it is of no further use. */
 export class SimulationThread {
-  /** The thread counts here while virtual time advances: a run sends no message before it ends. */
+  /** The thread counts here while virtual time advances: a run sends no message before it ends. -1 while it reads a workload, which is no stall. */
   readonly #steps = new Int32Array(new SharedArrayBuffer(4));
   // A thread inherits the options of its process, and Node refuses to start one from a file under `--input-type`.
   readonly #worker = new Worker(`import(${JSON.stringify(pathToFileURL(workerFile))})`, {
@@ -38,7 +38,7 @@ export class SimulationThread {
     const watch = setInterval(() => {
       const before = steps;
       steps = Atomics.load(this.#steps, 0);
-      stalledMs = steps === before ? stalledMs + watchIntervalMs : 0;
+      stalledMs = steps === before && steps >= 0 ? stalledMs + watchIntervalMs : 0;
       if (stalledMs > 0) onStalled(stalledMs);
     }, watchIntervalMs);
     try {

@@ -9,18 +9,26 @@ import { failureOf } from './campaign/failure.ts';
 import { fromJson, toJson } from './campaign/task.ts';
 import type { Failure, Outcome, Task } from './campaign/task.ts';
 import { RequestLog } from './request-log.ts';
-import { isPolicyFile } from './scenario.ts';
+import { isPolicyFile, scenarioOf } from './scenario.ts';
 import { simulateInto } from './simulation.ts';
 import { inThreads } from './worker-threads.ts';
+import { sizesIn } from './workload/replay.ts';
+import { recordingOf } from './workload/workload.ts';
 
 // What a custom policy prints must not get among the results.
 globalThis.console = new Console(process.stderr);
 
 async function run({ scenario, seed, logsRequests = false }: Task): Promise<Outcome> {
   const loaded = isPolicyFile(scenario.policy) ? { policy: await loadPolicyModule(scenario.policy) } : {};
+  const steps = workerData as Int32Array; // see simulation-thread.ts
+  if (scenario.workload !== undefined) {
+    Atomics.store(steps, 0, -1);
+    sizesIn(scenarioOf(scenario), recordingOf(scenario.workload));
+    Atomics.store(steps, 0, 0);
+  }
   const startMs = performance.now();
   const log = logsRequests ? new RequestLog() : undefined;
-  const countStep = (): number => Atomics.add(workerData as Int32Array, 0, 1); // see simulation-thread.ts
+  const countStep = (): number => Atomics.add(steps, 0, 1);
   const results = simulateInto(log, { ...scenario, ...loaded }, seed, countStep);
   return {
     results,

@@ -6,6 +6,13 @@ import type { Scenario } from '../scenario.ts';
 // What the experiments have in common of T. Dreibholz, E. P. Rathgeb: "Overview and Evaluation of the Server Redundancy and Session Failover Mechanisms in the
 // Reliable Server Pooling Framework", IJAIT 2009. Most of them were published in "Reliable Server Pooling: A Novel IETF Architecture for
 // Availability-Sensitive Services", ICDS 2008, too.
+//
+// Where the authors' simulation scripts differ from the text of IJAIT 2009, the figures follow the scripts:
+// - The text has a state cookie after 1e6 calculations, the figures after 1e7. With the text's value, the published utilizations of 43.5, 45 and 47 %
+//   become about 40.5 %: `sim run session-monitoring --set calculationsPerCookie=1e6`.
+// - The text ignores failure reports. Except in element-monitoring, failure-reports and short-and-long, the first report removes a vanished element.
+// - The text has keep-alives and timeouts of 1 s, and so have the figures in which elements vanish. The defaults of a scenario are the scripts' 50 s.
+// short-and-long and failover-mechanisms illustrate conclusions that have no figure in the papers.
 
 export const policies = ['least-used', 'round-robin', 'random'] as const;
 export const policy = vary('policy', 'policy', policies, (name) => ({ policy: name }));

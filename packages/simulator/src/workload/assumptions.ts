@@ -21,11 +21,16 @@ export interface Assumptions {
 /** Empty for generated requests. */
 export function assumptionsOf(experiment: Experiment): Assumptions {
   const [notes, warnings] = [new Set<string>(), new Set<string>()];
+  let isResized = false;
   const seen = new Set<string>();
   for (const scenario of pointsOf(experiment).map((point) => scenarioOf(point.scenario))) {
     const { workload, concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds } = scenario;
     const key = JSON.stringify([workload, concurrency, recordedConcurrency, recordedSpeeds]);
-    if (workload === undefined || seen.has(key)) continue;
+    if (workload === undefined) continue;
+    const isEqual = scenario.capacities.kind === 'equal';
+    isResized ||=
+      isEqual && !scenario.speeds && workload.servers > 0 && scenario.elements[0] !== workload.servers;
+    if (seen.has(key)) continue;
     seen.add(key);
     const recording = recordingOf(workload);
     const measured = recording.servers.length === 0 ? undefined : aboutServers(scenario, recording);
@@ -38,6 +43,12 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
       notes.add(note);
     for (const warning of [...recording.warnings, ...(measured?.warnings ?? [])]) warnings.add(warning);
   }
+  if (isResized)
+    notes.add(
+      'A smaller pool has the first of the recorded servers, and a larger one adds servers of speed 1.',
+    );
+  if (notes.size > 0)
+    notes.add('The intervals cover chance in the selection of servers, not errors in these assumptions.');
   return { notes: [...notes], warnings: [...warnings] };
 }
 
