@@ -1,4 +1,5 @@
 // Drives examples/chat in Chromium behind nginx, through killed servers and gateways, a deploy, a reload and a second question. Text, history and bill must agree.
+// Then the same browser runs the recipe of docs/browser.md.
 // An argument names a file for a screenshot of the end.
 // No clock decides: billing books a word in the middle of each answer, and holds its reply back until the event has happened.
 import assert from 'node:assert/strict';
@@ -10,6 +11,7 @@ import { chromium } from 'playwright-core';
 import type { Page } from 'playwright-core';
 import type { ServerHook } from 'rserpool';
 import { startSite } from '../examples/chat/site.ts';
+import { checkBrowserRecipe } from './frameworks/browser-recipe.ts';
 
 /** Only ends what hangs. */
 const limitMs = 10 * 60_000;
@@ -167,5 +169,8 @@ assert.equal(await page.locator('h1').textContent(), '<b>Is</b> this <img src=x>
 assert.equal(await page.locator('b, img').count(), 0);
 console.log('text, history and bill agree');
 if (process.argv[2] !== undefined) await page.screenshot({ path: process.argv[2], fullPage: true });
+awaited = 'the recipe of docs/browser.md';
+await checkBrowserRecipe(await context.newPage());
+console.log('the recipe of docs/browser.md works');
 await browser.close();
 process.exit();

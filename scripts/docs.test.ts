@@ -7,9 +7,12 @@ import { expect, test } from 'vitest';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const read = (path: string): string => readFileSync(root + path, 'utf8');
 
-test('the first pool of the README is the example that CI runs', () => {
-  const shown = /```ts\n([\s\S]*?)```/.exec(read('README.md'))?.[1];
-  const [, ...code] = read('examples/01-first-pool/main.ts').split('\n'); // its first line says what it is
+test.each([
+  ['README.md', 'examples/01-first-pool/main.ts'],
+  ['docs/rfc-api.md', 'examples/02-failover/main.ts'],
+])('the first program of %s is %s, which CI runs', (page, example) => {
+  const shown = /```ts\n([\s\S]*?)```/.exec(read(page))?.[1];
+  const [, ...code] = read(example).split('\n'); // its first line says what it is
   expect(shown).toBe(code.join('\n'));
 });
 

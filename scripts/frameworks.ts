@@ -1,11 +1,13 @@
 // Installs the packed library beside the frameworks of frameworks/project, in a temporary folder, and runs that project's checks.
-// It only reads the build. Arguments choose checks: `npx tsx scripts/frameworks.ts nest vite`.
+// The files that docs/frameworks.md shows are added to the project. It only reads the build.
+// Arguments choose checks: `npx tsx scripts/frameworks.ts nest vite`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { filesOn, printingCommandsOn } from './frameworks/recipes.ts';
 
 /** Only ends what hangs. */
 const limitMs = 10 * 60_000;
@@ -26,6 +28,13 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 await run(root, process.execPath, '--import', 'tsx', 'scripts/npm-packages.ts', join(folder, 'npm'));
 await run(folder, 'npm', 'pack', '--silent', './npm/rserpool');
 cpSync(source, project, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
+for (const [name, code] of filesOn('frameworks.md')) {
+  const path = join(project, name);
+  const patient = `./${relative(dirname(path), join(project, 'lib/patient.js'))}`;
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, code.replace("from 'rserpool'", `from '${patient}'`));
+}
+writeFileSync(join(project, 'commands.json'), JSON.stringify(printingCommandsOn('frameworks.md')));
 await run(project, 'npm', 'ci', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund');
 // Not by npm, which might ask the registry for other versions than the locked ones.
 const installed = join(project, 'node_modules/rserpool');

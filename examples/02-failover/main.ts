@@ -1,37 +1,38 @@
-// A session that survives its server: a counter that keeps its state in cookies. Run it with
-// `npx tsx examples/02-failover/main.ts`.
+// A session of messages that survives its server. Run it with `npx tsx examples/02-failover/main.ts`.
 import { randomBytes } from 'node:crypto';
 import { PoolElement, PoolUser, Registrar } from 'rserpool';
 import type { ServedSession } from 'rserpool';
 
-const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
-const registrars = [registrar.asapAddress];
-const cookies = { keys: new Map([[1, randomBytes(32)]]), sealingKeyId: 1 }; // shared by the pool's servers
+type Order = Record<'id' | 'apples', number>;
+const encode = (order: Order) => Buffer.from(JSON.stringify(order));
+const decode = (bytes: Uint8Array) => JSON.parse(Buffer.from(bytes).toString()) as Order;
 
 async function serve(session: ServedSession): Promise<void> {
-  let count: number | undefined;
+  let total: Order = { id: 0, apples: 0 };
+  session.on('state', (saved) => (total = decode(saved)));
+  session.on('state-refused', () => session.reject());
   for await (const message of session) {
-    count ??= session.state?.[0] ?? 0; // continue from the previous server
-    count += 1;
-    session.saveState(Uint8Array.of(count)); // the client stores it for the next server
-    await session.send(`${message.text()} number ${count}`);
+    const { id, apples } = decode(message.data);
+    if (id > total.id) total = { id, apples: total.apples + apples };
+    session.saveState(encode(total));
+    await session.send(`${total.apples} apples`);
   }
 }
-const servers = [
-  await PoolElement.register({ registrars, pool: 'Counters', elementId: 1, cookies, serve }),
-  await PoolElement.register({ registrars, pool: 'Counters', elementId: 2, cookies, serve }),
-];
+
+const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+const registrars = [registrar.asapAddress];
+const cookies = { keys: new Map([[1, randomBytes(32)]]), sealingKeyId: 1 }; // the same at all servers
+const first = await PoolElement.register({ pool: 'apples', serve, cookies, registrars });
 
 const user = new PoolUser({ registrars });
-const session = await user.openSession('Counters');
-session.on('failover', ({ from, to, tookMs }) => {
-  console.log(`element ${from.elementId} is gone, ${to.elementId} continued after ${tookMs.toFixed(1)} ms`);
-});
-for (let request = 1; request <= 6; request++) {
-  if (request === 4) await servers.find(({ id }) => id === session.state.element?.elementId)?.abort(); // kill its server
-  const reply = await session.request('request');
-  console.log(reply.text());
-}
-await session.close();
-await Promise.all([user.close(), ...servers.map((server) => server.deregister())]);
+const session = await user.openSession('apples');
+session.on('failover', () => console.log('failover'));
+console.log((await session.request(encode({ id: 1, apples: 2 }))).text());
+
+const second = await PoolElement.register({ pool: 'apples', serve, cookies, registrars });
+await first.abort(); // as if its process had died
+console.log((await session.request(encode({ id: 2, apples: 3 }))).text());
+
+await user.close();
+await second.drain();
 await registrar.stop();

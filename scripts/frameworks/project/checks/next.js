@@ -1,10 +1,13 @@
-// Next.js builds, minified as by default, and runs a route handler and a server action. Its development server survives edits.
+// Next.js builds, minified as by default, and runs the recipe of docs/frameworks.md. Its development server survives edits.
 import assert from 'node:assert/strict';
+import { exec } from 'node:child_process';
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import { request } from 'node:http';
 import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
 import { serve } from 'rserpool';
-import { checkReloads, setVersion, start } from '../lib/checking.js';
+import { checkReloads, setVersion, shownCommands, start } from '../lib/checking.js';
 import { serverOptions } from '../lib/network.js';
 import { Order } from '../lib/order.js';
 
@@ -25,7 +28,8 @@ async function ask(url, type, body) {
 /** The token in the cookie carries one order through a route handler, a server action, and a change of the server. */
 async function orderApples(site) {
   cookie = '';
-  const first = await serve('orders', Order, serverOptions());
+  const first = start('order-server.mjs');
+  await first.printed(/serving orders/);
   assert.equal(await ask(`${site}/order`, 'application/json', '2'), '2');
   const form = new FormData();
   form.set(/\$ACTION_ID_\w+/.exec(await ask(site))[0], '');
@@ -33,8 +37,15 @@ async function orderApples(site) {
   const posted = new Response(form);
   await ask(site, posted.headers.get('content-type'), await posted.text());
   const second = await serve('orders', Order, serverOptions());
-  await first.drain();
+  first.child.kill('SIGTERM');
+  await first.ended;
   assert.equal(await ask(`${site}/order`, 'application/json', '5'), '10');
+  rmSync('jar', { force: true });
+  for (const { command, output } of shownCommands('curl')) {
+    const env = { ...process.env, no_proxy: '*' };
+    const { stdout } = await promisify(exec)(command.replace('localhost:3000', site), { env });
+    assert.equal(stdout, output);
+  }
   await second.drain();
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Registrar, serve } from 'rserpool';
@@ -11,6 +11,14 @@ import { Order } from './order.js';
 
 export const registrar = await Registrar.start(registrarOptions);
 process.env.RSERPOOL_REGISTRAR = registrar.asapAddress;
+
+/** The commands of docs/frameworks.md that begin like this, with what they print. */
+export function shownCommands(start) {
+  const all = JSON.parse(readFileSync('commands.json', 'utf8'));
+  const commands = all.filter(({ command }) => command.startsWith(start));
+  assert.notEqual(commands.length, 0, `the page has no command '${start}'`);
+  return commands;
+}
 
 /** The identifiers of a pool's servers. */
 export function membersOf(pool) {
