@@ -15,7 +15,8 @@ import type { Page } from 'playwright-core';
 import { Registrar } from 'rserpool';
 import { filesOn, printingCommandsOn, textOf } from './recipes.ts';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+/** From here 'rserpool' is the build. From the repository's root it would be the packed copy, which may be old or missing. */
+const scripts = fileURLToPath(new URL('..', import.meta.url));
 const shownGateway = '127.0.0.1:8500';
 
 export async function checkBrowserRecipe(page: Page): Promise<void> {
@@ -59,7 +60,7 @@ async function startServer(env: NodeJS.ProcessEnv): Promise<Subprocess> {
   const shown = filesOn('frameworks.md').get('order-server.mjs') ?? '';
   const code = shown.replace('methods:', 'timeoutMs: Infinity, methods:');
   const server = new Subprocess([process.execPath, '--input-type=module', '--eval', code], {
-    cwd: root,
+    cwd: scripts,
     env,
   });
   await server.stdout.find((line) => line === 'serving orders');
@@ -68,12 +69,12 @@ async function startServer(env: NodeJS.ProcessEnv): Promise<Subprocess> {
 
 /** @returns the process, and its address */
 async function startGateway(env: NodeJS.ProcessEnv, origin: string): Promise<[Subprocess, string]> {
-  const [, shown = ''] = /^npx rserpool (gateway .*)$/m.exec(textOf('browser.md')) ?? [];
+  const [, shown = ''] = / rserpool (gateway orders .*)$/m.exec(textOf('browser.md')) ?? [];
   const args = `${shown.replace('http://localhost:5173', origin)} --listen 127.0.0.1:0 --timeout 1h`.split(
     ' ',
   );
-  const gateway = new Subprocess([process.execPath, 'packages/cli/bin/rserpool.js', ...args], {
-    cwd: root,
+  const gateway = new Subprocess([process.execPath, '../packages/cli/bin/rserpool.js', ...args], {
+    cwd: scripts,
     env,
   });
   const address = /127\.0\.0\.1:\d+/;
@@ -85,7 +86,7 @@ function bundled(code: string, gatewayAddress: string): string {
     .replace(shownGateway, gatewayAddress)
     .replace("/orders')", "/orders', { timeoutMs: 3_600_000 })");
   const { outputFiles } = buildSync({
-    stdin: { contents, resolveDir: root },
+    stdin: { contents, resolveDir: scripts },
     bundle: true,
     format: 'esm',
     write: false,

@@ -11,7 +11,7 @@ buildSync({ entryPoints: ['src/main.ts'], outdir: 'src', tsconfigRaw });
 await serve('orders', Order, serverOptions());
 const { child, ended, printed } = start('src/main.js');
 await printed(/AppModule dependencies initialized/);
-for (const { command, output } of shownCommands('npx rserpool call')) {
+for (const { command, output } of shownCommands('rserpool call')) {
   const [pool, method, input] = command.split(' ').slice(3);
   assert.equal(JSON.stringify(await connect(pool, clientOptions())[method](JSON.parse(input))), output);
 }

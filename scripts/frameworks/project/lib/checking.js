@@ -12,11 +12,11 @@ import { Order } from './order.js';
 export const registrar = await Registrar.start(registrarOptions);
 process.env.RSERPOOL_REGISTRAR = registrar.asapAddress;
 
-/** The commands of docs/frameworks.md that begin like this, with what they print. */
-export function shownCommands(start) {
+/** The commands of docs/frameworks.md that contain this text, with what they print. */
+export function shownCommands(text) {
   const all = JSON.parse(readFileSync('commands.json', 'utf8'));
-  const commands = all.filter(({ command }) => command.startsWith(start));
-  assert.notEqual(commands.length, 0, `the page has no command '${start}'`);
+  const commands = all.filter(({ command }) => command.includes(text));
+  assert.notEqual(commands.length, 0, `the page has no command '${text}'`);
   return commands;
 }
 
