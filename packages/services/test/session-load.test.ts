@@ -32,6 +32,27 @@ test('a policy without a load is not updated', () => {
   expect(load.policy).toEqual({ name: 'weighted-round-robin', weight: 3 });
 });
 
+test('while the report of a custom policy fails, sessions go on and the last report stands', async () => {
+  const reports = [() => Uint8Array.of(0), () => Promise.reject(new Error('slip')), () => Uint8Array.of(2)];
+  const module = {
+    name: 'mine',
+    type: 0x80000001,
+    accepts: () => true,
+    createOrder: () => expect.unreachable(),
+    report: ({ sessions }: { sessions: number }) => reports[sessions]?.() as Uint8Array,
+  };
+  const texts: unknown[] = [];
+  const load = new SessionLoad(module, 4, 1, (_level, _event, fields) => texts.push(fields?.['text']));
+  const policies = [load.policy];
+  load.reportTo({ updatePolicy: (policy) => policies.push(policy) });
+  for (let session = 0; session < 3; session++) load.sessionOpened();
+  await Promise.resolve();
+  expect(policies.map((policy) => 'data' in policy && policy.data[0])).toEqual([0, 0, 2, 2]);
+  expect(texts).toEqual([
+    'mine, report(): expected a Uint8Array from report(), got a promise: this method cannot be async',
+  ]);
+});
+
 test('sessions that opened during the registration count', () => {
   const load = new SessionLoad({ name: 'least-used', load: 0 }, 2);
   const policies: Policy[] = [];
