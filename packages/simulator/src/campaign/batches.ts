@@ -5,6 +5,7 @@ import { isPolicyFile } from '../scenario.ts';
 import type { PolicyFile, Workload } from '../scenario.ts';
 import { workerFile } from '../simulation-thread.ts';
 import { codeFiles } from './code-files.ts';
+import { copyImportedPackages } from './imported-packages.ts';
 import { fromJson, toJson } from './task.ts';
 import type { Failure, Outcome, Task } from './task.ts';
 
@@ -43,7 +44,7 @@ export function writeBatches(tasks: readonly Task[], folder: string, stallTimeou
     const { policy } = scenario;
     if (!isPolicyFile(policy)) return { scenario, seed };
     const { path } = readPolicySource(policy);
-    const copy = copies.get(path) ?? copyCode(resolve(path), folder, `${basefile}/policy-${copies.size}`);
+    const copy = copies.get(path) ?? copyPolicy(resolve(path), folder, `${basefile}/policy-${copies.size}`);
     copies.set(path, copy);
     return { scenario: { ...scenario, policy: copy + policy.slice(path.length) }, seed };
   });
@@ -79,6 +80,11 @@ function copyWorkload(workload: Workload, folder: string, place: string): Worklo
   const path = `${place}/workload-${workload.sha256}`;
   if (!existsSync(join(folder, path))) copyFileSync(workload.path, join(folder, path));
   return { ...workload, path };
+}
+
+function copyPolicy(entry: string, folder: string, place: string): PolicyFile {
+  copyImportedPackages(codeFiles(entry), join(folder, place));
+  return copyCode(entry, folder, place);
 }
 
 /** Copies a module with what it imports, in the same layout. @returns its path from the folder */
