@@ -42,7 +42,13 @@ export function membersOf(typeName: string): Member[] {
         isRequired: (symbol.flags & ts.SymbolFlags.Optional) === 0,
         comment: commentOf(symbol),
       };
-    });
+    })
+    .sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1));
+}
+
+/** The compiler's own order of the members of a `Pick` depends on what it has read before. */
+function placeOf({ declaration }: Member): string {
+  return `${declaration.getSourceFile().fileName} ${String(declaration.pos).padStart(7)}`;
 }
 
 function isPublic(symbol: ts.Symbol, declaration: ts.Declaration): boolean {

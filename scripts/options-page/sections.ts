@@ -28,7 +28,8 @@ programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In e
 
 A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A
 wrong value or a misspelt name is an error with the code \`invalid-argument\`; any other unknown name gets a warning. An option that is an object, such as
-\`timing\`, has a section for its fields. The names say "element" for a server and "user" for a client, as the RFCs do.`;
+\`timing\`, has a section for its fields. The names say "element" for a server and "user" for a client, as the RFCs do.
+For all other types, run \`npm run docs:api\` in a clone, and open \`dist/api/index.html\`.`;
 
 export const sections: readonly Section[] = [
   {
@@ -101,7 +102,7 @@ export const sections: readonly Section[] = [
     introduction:
       '`Registrar.start(options)` runs a registrar inside your process. It also takes the options of [every process](#every-process) and [`probes`](#probes-and-metrics).',
     types: ['RegistrarOptions'],
-    first: 'asap enrp peers advertise timers limits',
+    first: 'asap enrp peers advertise timers limits announce checkAddresses httpNames policies',
   },
   {
     heading: '### `advertise` of a registrar',
@@ -140,6 +141,7 @@ export const sections: readonly Section[] = [
     heading: '## Finding a registrar',
     introduction: 'All servers and clients take these options.',
     types: [...servers, ...clients],
+    first: 'registrars announce signal',
   },
   {
     heading: '### `announce`',
@@ -189,6 +191,7 @@ export const sections: readonly Section[] = [
     introduction:
       '`user.openSession(pool, options)` takes these options. They do not apply to the sessions of `connect`.',
     types: ['SessionOptions'],
+    first: 'timeoutMs waitForPool deadlineMs silenceTimeoutMs resend signal',
   },
   {
     heading: '### `resolve`',
@@ -199,5 +202,6 @@ export const sections: readonly Section[] = [
     heading: '### `request`',
     introduction: '`session.request(data, options)` takes these options. `session.send` takes the last two.',
     types: ['RequestOptions'],
+    first: 'timeoutMs signal',
   },
 ];

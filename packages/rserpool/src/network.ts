@@ -39,14 +39,14 @@ import type { EndpointOptions } from './transports.ts';
 /** Options shared by registrars, pool elements and pool users. */
 export interface NetworkOptions extends TransportOptions, PathOptions {
   /**
-   * Receives all log entries. `level` is 'debug', 'info', 'warn' or 'error', `event` is a short fixed phrase, and `fields.text` explains
+   * Receives the log entries. `level` is 'debug', 'info', 'warn' or 'error', `event` is a short fixed phrase, and `fields.text` explains
    * it. The export {@link silent} discards everything. Default: warnings and errors go to the console.
    */
   readonly log?: Log;
   /**
    * The name of this installation (the RFCs' operation scope), such as 'production'. A registrar refuses servers, clients and other
-   * registrars that name another scope, so a test process cannot join production by mistake. Default: RSERPOOL_SCOPE, or none, which fits
-   * every name.
+   * registrars that name another scope, so a server of 'staging' cannot join production by mistake. Default: RSERPOOL_SCOPE, or none, which
+   * fits every name.
    */
   readonly scope?: string;
   /** Whether environment variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default: true. */
@@ -75,7 +75,7 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
    * third implementation. Default: each peer is answered in the format that it uses.
    */
   readonly profile?: Profile;
-  /** The heartbeats and timeouts of connections, which decide how soon a silent host counts as dead. Default: see each time. */
+  /** The heartbeats and timeouts of connections, which decide how soon a silent host counts as dead. Default: see each field. */
   readonly timing?: Partial<TransportTiming>;
   /**
    * The largest IP packet to send with `sctp-udp` and `sctp-raw`, from 1,280 to 65,535 bytes. TCP and the kernel's SCTP find the size
