@@ -2,7 +2,7 @@
 // The recorded arrivals are then sent again under other policies, and simulated. The simulator gets only the access log and the kind of
 // server: it has to find the requests' sizes and the servers' speeds itself. Takes two and a half minutes.
 //
-//   npx tsx bench/workload/run.ts [--seed N] [--short]
+//   npx tsx bench/workload/run.ts [--seed N] [--speeds 1.3,1,0.7] [--short]
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -20,12 +20,17 @@ import { host, listen, registrar, rserpool } from '../gateway/programs.ts';
 import { type Model, WaitingServer } from './waiting-server.ts';
 
 const { values } = parseArgs({
-  options: { seed: { type: 'string', default: '1' }, short: { type: 'boolean' } },
+  options: {
+    seed: { type: 'string', default: '1' },
+    speeds: { type: 'string', default: '1.3,1,0.7' },
+    short: { type: 'boolean' },
+  },
 });
 const isShort = values.short === true;
 const durationMs = isShort ? 500 : 70_000;
 const models: Model[] = isShort ? ['workers:4'] : ['workers:4', 'shared:4'];
-const speeds = [1.5, 1, 0.5];
+const speeds = values.speeds.split(',').map(Number);
+const speedsByPort = new Map<number, number>();
 const fullLoadRequests = 20;
 const folder = mkdtempSync(join(tmpdir(), 'bench-workload-'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
@@ -35,7 +40,7 @@ const policies = {
   random: () => ({ name: 'random' }),
   'round-robin': () => ({ name: 'round-robin' }),
   'least-connections': () => ({ name: 'round-robin' }),
-  'weighted-round-robin': (speed) => ({ name: 'weighted-round-robin', weight: 2 * speed }),
+  'weighted-round-robin': (speed) => ({ name: 'weighted-round-robin', weight: Math.round(100 * speed) }),
   'least-used': (speed, requests) => ({
     name: 'least-used',
     load: Math.min(1, requests / (speed * fullLoadRequests)),
@@ -72,7 +77,9 @@ async function startPool(
   const pool = `${model}-${policy}`.replace(':', '');
   for (const speed of speeds) {
     const server = new WaitingServer(model, speed);
-    const service = `tcp:${host}:${await listen(server.http)}`;
+    const serverPort = await listen(server.http);
+    speedsByPort.set(serverPort, speed);
+    const service = `tcp:${host}:${serverPort}`;
     const report = (): Policy => policies[policy](speed, server.requests);
     const registrars = [registrar.asapAddress];
     const element = await PoolElement.register({ pool, service, registrars, policy: report(), log: silent });
@@ -110,7 +117,7 @@ async function startPool(
   };
 }
 
-function linesOf(log: string): { time: string; target: string; totalMs: number }[] {
+function linesOf(log: string): { time: string; server: string; target: string; totalMs: number }[] {
   return JSON.parse(`[${readFileSync(log, 'utf8').trim().replaceAll('\n', ',')}]`) as ReturnType<
     typeof linesOf
   >;
@@ -122,7 +129,12 @@ function recorded(log: string): Request[] {
   return lines.map(({ time, target }) => ({ atMs: Date.parse(time) - firstMs, path: target }));
 }
 
-function timesOf(log: string): { meanMs: number; p99Ms: number } {
+interface Times {
+  readonly meanMs: number;
+  readonly p99Ms: number;
+}
+
+function timesOf(log: string): Times {
   const timesMs = Float64Array.from(linesOf(log), ({ totalMs }) => totalMs).sort();
   return {
     meanMs: timesMs.reduce((total, ms) => total + ms) / timesMs.length,
@@ -130,34 +142,47 @@ function timesOf(log: string): { meanMs: number; p99Ms: number } {
   };
 }
 
-async function simulate(model: Model, log: string): Promise<Summary> {
+async function simulate(model: Model, log: string, ...more: string[]): Promise<Summary['points']> {
   const { stdout, stderr } = await promisify(execFile)(process.execPath, [
     fileURLToPath(new URL('../../packages/cli/bin/rserpool.js', import.meta.url)),
     ...['sim', 'run', '--workload', log, '--vary', `policy=${compared.join()}`, '--json', '--output', folder],
-    ...['--set', `concurrency=${model}`, '--set', `fullLoadRequests=${fullLoadRequests}`],
+    ...['--set', `concurrency=${model}`, '--set', `fullLoadRequests=${fullLoadRequests}`, ...more],
   ]);
   if (!isShort) process.stderr.write(stderr);
-  return JSON.parse(stdout.split('\n', 1)[0] ?? '') as Summary;
+  return (JSON.parse(stdout.split('\n', 1)[0] ?? '') as Summary).points;
+}
+
+function simulatedTimes(point: Summary['points'][number] | undefined): Times {
+  const { handlingTime, p99 } = point?.estimates ?? {};
+  if (handlingTime === undefined || p99 === undefined) throw new Error('a point has no simulated result');
+  return { meanMs: 1_000 * handlingTime.mean, p99Ms: 1_000 * p99.mean };
 }
 
 async function print(model: Model, log: string, replays: readonly string[]): Promise<void> {
-  const { points } = await simulate(model, log);
-  const rows = compared.map((policy, index) => {
-    const { handlingTime, p99 } = points[index]?.estimates ?? {};
-    const simulated = { meanMs: 1_000 * (handlingTime?.mean ?? NaN), p99Ms: 1_000 * (p99?.mean ?? NaN) };
-    if (Number.isNaN(simulated.meanMs)) throw new Error(`no simulated result for ${policy}`);
-    return { policy, real: timesOf(replays[index] ?? ''), simulated };
-  });
-  const found = points[0]?.servers?.map(({ speed }) => speed).sort((one, other) => other - one) ?? [];
+  // The simulator has the servers in the order of their addresses.
+  const ports = [...new Set(linesOf(log).map(({ server }) => Number(server.split(':')[1])))];
+  const trueSpeeds = ports.sort((one, other) => one - other).map((port) => speedsByPort.get(port));
+  const estimated = await simulate(model, log);
+  const informed = isShort
+    ? estimated
+    : await simulate(model, log, '--set', `recordedSpeeds=${trueSpeeds.join('+')}`);
+  const rows = compared.map((policy, index) => ({
+    policy,
+    real: timesOf(replays[index] ?? ''),
+    simulated: simulatedTimes(estimated[index]),
+    informed: simulatedTimes(informed[index]),
+  }));
+  const found = estimated[0]?.servers?.map(({ speed }) => speed.toFixed(2)) ?? [];
   console.log(
-    `${model}, ${linesOf(log).length} requests, speeds ${speeds.join(', ')}, estimated as ${found.map((speed) => speed.toFixed(2)).join(', ')}`,
+    `${model}, ${linesOf(log).length} requests, speeds ${trueSpeeds.join(', ')}, estimated as ${found.join(', ')}`,
   );
-  for (const { policy, real, simulated } of rows) {
-    const text = (key: keyof typeof real): string =>
-      `${simulated[key].toFixed(0).padStart(5)} / ${real[key].toFixed(0).padStart(5)} ms = ${(simulated[key] / real[key]).toFixed(2)}`;
-    console.log(
-      `  ${policy.padEnd(21)} simulated / real: mean ${text('meanMs')}, 99th percentile ${text('p99Ms')}`,
-    );
+  console.log('  Real time, and simulated / real (in brackets: if the simulator is told the speeds)');
+  for (const row of rows) {
+    const text = (key: keyof Times): string => {
+      const ratio = (side: 'simulated' | 'informed'): string => (row[side][key] / row.real[key]).toFixed(2);
+      return `${row.real[key].toFixed(0).padStart(4)} ms ${ratio('simulated')} (${ratio('informed')})`;
+    };
+    console.log(`  ${row.policy.padEnd(21)} mean ${text('meanMs')}   99th percentile ${text('p99Ms')}`);
   }
   const [real, simulated] = (['real', 'simulated'] as const).map((side) =>
     rows
@@ -166,7 +191,7 @@ async function print(model: Model, log: string, replays: readonly string[]): Pro
       .join(' < '),
   );
   console.log(
-    `  order by the mean: ${real === simulated ? `the same, ${real}` : `really ${real}, simulated ${simulated}`}`,
+    `  Order by the mean: ${real === simulated ? `the same, ${real}` : `really ${real}, simulated ${simulated}`}`,
   );
 }
 
