@@ -1,7 +1,7 @@
 // Says what a replay rests on, and where the recording speaks against it.
 import { pointsOf } from '../experiment.ts';
 import type { Experiment } from '../experiment.ts';
-import { scenarioOf } from '../scenario.ts';
+import { scenarioDefaults, scenarioOf } from '../scenario.ts';
 import type { Scenario } from '../scenario.ts';
 import { concurrencyText } from './concurrency.ts';
 import { misfitOf } from './concurrency-fit.ts';
@@ -23,7 +23,8 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
   const [notes, warnings] = [new Set<string>(), new Set<string>()];
   let isResized = false;
   const seen = new Set<string>();
-  for (const scenario of pointsOf(experiment).map((point) => scenarioOf(point.scenario))) {
+  const given = pointsOf(experiment).map(({ scenario }) => scenario);
+  for (const scenario of given.map(scenarioOf)) {
     const { workload, concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds } = scenario;
     const key = JSON.stringify([workload, concurrency, recordedConcurrency, recordedSpeeds]);
     if (workload === undefined) continue;
@@ -43,6 +44,10 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
       notes.add(note);
     for (const warning of [...recording.warnings, ...(measured?.warnings ?? [])]) warnings.add(warning);
   }
+  if (given.some(({ workload, elements, speeds }) => workload?.servers === 0 && !elements && !speeds))
+    notes.add(
+      `Assumed: ${scenarioDefaults.elements.join()} servers, since the file names none: set elements or speeds.`,
+    );
   if (isResized)
     notes.add(
       'A smaller pool has the first of the recorded servers, and a larger one adds servers of speed 1.',

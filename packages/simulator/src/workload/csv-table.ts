@@ -119,7 +119,10 @@ function rowsOf(bytes: Buffer, layout: Layout, recorder: Recorder): Row[] {
     ...optionsOf(delimiter),
     record_delimiter: ['\r\n', '\n', '\r'],
     from_line: layout.line,
-    on_record: (cells, { lines }) => void take(cells, lines),
+    on_record: (cells, { lines }) => {
+      take(cells, lines);
+      return null; // the parser need not keep it
+    },
   });
   if (rows.length === 0) throw new Error('no requests below the header');
   return rows;
