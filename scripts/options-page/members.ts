@@ -65,17 +65,19 @@ function typeOf(symbol: ts.Symbol, declaration: ts.Declaration): string {
   const name = written?.replace(/ \| undefined$/, '');
   // A name such as `Log` says less than the function or the choices that it stands for.
   const isAlias = /^\w+$/.test(name ?? '') && (type.isUnion() || type.getCallSignatures().length > 0);
-  const flags = ts.TypeFormatFlags.NoTruncation | ts.TypeFormatFlags.UseSingleQuotesForStringLiteralType;
-  const spelt = checker.typeToString(type, undefined, flags | ts.TypeFormatFlags.InTypeAlias);
+  const spelt = textOf(type, ts.TypeFormatFlags.InTypeAlias);
   const text =
-    isAlias && spelt.length <= longestSpeltType
-      ? spelt
-      : (name ?? checker.typeToString(checker.getTypeOfSymbol(symbol), undefined, flags));
+    isAlias && spelt.length <= longestSpeltType ? spelt : (name ?? textOf(checker.getTypeOfSymbol(symbol)));
   return text
     .replace(/<ArrayBufferLike>|<unknown, object>|, undefined, any(?=>)/g, '')
     .replaceAll('readonly ', '')
     .replace(/^\((\(.*)\)$/, '$1')
     .replace(/\s+/g, ' ');
+}
+
+function textOf(type: ts.Type, flag = ts.TypeFormatFlags.None): string {
+  const { NoTruncation, UseSingleQuotesForStringLiteralType } = ts.TypeFormatFlags;
+  return checker.typeToString(type, undefined, flag | NoTruncation | UseSingleQuotesForStringLiteralType);
 }
 
 function commentOf(symbol: ts.Symbol): string {
