@@ -43,7 +43,9 @@ test('three registrars outlive a policy that throws, and its pool returns when t
     PoolElement.register({ ...network, pool: 'own', elementId: 2, policy: reported(2) }),
     PoolElement.register({ ...network, pool: 'other', elementId: 3 }),
   ]);
-  onTestFinished(async () => void (await Promise.all(servers.map((server) => server.deregister(100)))));
+  onTestFinished(async () => {
+    await Promise.all(servers.map((server) => server.deregister(100)));
+  });
   const resolve = async (asap: string, pool: string): Promise<string> => {
     const user = new PoolUser({ registrars: [asap], log: silent });
     const found = await user.resolve(pool).then((listed) => listed.map(({ elementId }) => elementId), String);

@@ -22,15 +22,15 @@ export interface PolicyModule extends PolicyDefinition {
 }
 
 /**
- * The policy that an element registers; undefined if the module has failed.
+ * The policy that an element registers, or what `onError` returns.
  * @param onError gets the module's exception, or a TypeError if it would not accept its own report
  */
-export function reportedPolicy(
+export function reportedPolicy<Fallback>(
   module: PolicyModule,
   status: ElementStatus,
-  onError: (error: unknown) => void,
-): Policy | undefined {
-  const check = (data: unknown): Policy | undefined => {
+  onError: (error: unknown) => Fallback,
+): Policy | Fallback {
+  const check = (data: unknown): Policy | Fallback => {
     if (!(data instanceof Uint8Array)) throw wrongResult('a Uint8Array', 'report', data);
     // A copy, as the network makes one: the module may reuse its buffer.
     const policy = { name: 'other', type: module.type, data: new Uint8Array(data) } as const;

@@ -81,8 +81,11 @@ export class SessionLoad {
   get policy(): Policy {
     if ('createOrder' in this.#policy) {
       const status = { sessions: this.#sessions, maxSessions: this.#maxSessions, capacity: this.#capacity };
-      const onError = (error: unknown): void => this.#logFailure(error, 'report');
-      this.#reported = reportedPolicy(this.#policy, status, onError) ?? this.#reported;
+      const onError = (error: unknown): Policy | undefined => {
+        this.#logFailure(error, 'report');
+        return this.#reported;
+      };
+      this.#reported = reportedPolicy(this.#policy, status, onError);
       if (this.#reported !== undefined) return this.#reported;
       throw new Error(`policy ${this.#policy.name}: its first report() has failed`);
     }

@@ -40,7 +40,7 @@ export function elementPolicy(
   if (typeof policy !== 'string')
     return {
       hasLoad: policy.report !== undefined,
-      at: (sessions) => reportedPolicy(policy, { sessions, maxSessions, capacity }, rethrow) as Policy, // or it throws
+      at: (sessions) => reportedPolicy(policy, { sessions, maxSessions, capacity }, rethrow),
     };
   const weight = Math.max(1, Math.round((100 * capacity) / calculationsPerSecond));
   const penalty = Math.round(loadPerDistanceMs * whole);

@@ -23,8 +23,11 @@ export class GuardedPolicy implements PolicyDefinition {
   }
 
   accepts(policy: Policy): boolean {
-    const onError = (error: unknown): void => this.#fail(error, 'accepts');
-    return callPolicy(() => this.#definition.accepts(policy), checkVerdict, onError) ?? false;
+    const onError = (error: unknown): boolean => {
+      this.#fail(error, 'accepts');
+      return false;
+    };
+    return callPolicy(() => this.#definition.accepts(policy), checkVerdict, onError);
   }
 
   createOrder<M extends PolicyMember>(host: Host): PolicyOrder<M> {
@@ -137,6 +140,7 @@ class GuardedOrder<M extends PolicyMember> implements PolicyOrder<M> {
     return callPolicy(call, check, (error) => {
       instance.hasFailed = true;
       this.#onFailure(error, method);
+      return undefined;
     });
   }
 }

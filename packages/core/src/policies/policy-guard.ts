@@ -43,20 +43,19 @@ export function describeThrown(thrown: unknown): { message: string; stack: strin
 /**
  * Calls a method of a custom policy. An exception, or a later rejection of a promise that it returns, goes to `onError`.
  * @param check throws if the result is wrong
- * @returns undefined if the method or the check has thrown
+ * @returns what `check` returns, or else `onError`
  */
-export function callPolicy<T>(
+export function callPolicy<T, Fallback>(
   call: () => unknown,
   check: (result: unknown) => T,
-  onError: (error: unknown) => void,
-): T | undefined {
+  onError: (error: unknown) => Fallback,
+): T | Fallback {
   try {
     const result = call();
     if (result instanceof Promise) result.catch(onError);
     return check(result);
   } catch (error) {
-    onError(error);
-    return undefined;
+    return onError(error);
   }
 }
 

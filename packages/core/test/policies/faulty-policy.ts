@@ -4,7 +4,9 @@ import { PolicyRegistry } from '../../src/policies/policy-registry.ts';
 import { policyDefinitions } from '../../src/policies/standard-policies.ts';
 import type { Host } from '../../src/port/host.ts';
 
-export type Method = 'accepts' | 'createOrder' | 'add' | 'update' | 'remove' | 'select' | 'timer';
+type Method = 'accepts' | 'createOrder' | 'add' | 'update' | 'remove' | 'select' | 'timer';
+
+type Faults = Partial<Record<Method, (() => unknown) | undefined>>;
 
 export const valued = (value: number): Policy => ({
   name: 'other',
@@ -17,8 +19,8 @@ export function slip(): never {
 }
 
 /** A custom policy that lists the lowest value first. A method that is in `faults` runs that function instead. */
-export function faultyPolicy(): { policies: PolicyRegistry; faults: Partial<Record<Method, () => unknown>> } {
-  const faults: Partial<Record<Method, () => unknown>> = {};
+export function faultyPolicy(): { policies: PolicyRegistry; faults: Faults } {
+  const faults: Faults = {};
   const run = <T>(method: Method, act: () => T): T => (faults[method] ?? act)() as T;
   const valueOf = ({ policy }: PolicyMember): number => ('data' in policy ? (policy.data[0] ?? 0) : 0);
   const definition: PolicyDefinition = {

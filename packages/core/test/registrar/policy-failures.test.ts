@@ -93,7 +93,7 @@ describe('a custom policy that fails', () => {
     await Promise.resolve();
     home.faults.add = undefined;
     expect(home.resolve()).toEqual([1, 2, 3]);
-    expect(logged().map(({ fields }) => fields?.['text'])).toEqual([
+    expect(logged().map(({ fields }) => fields['text'])).toEqual([
       'faulty, setTimer(): slip',
       'faulty, add(): late',
     ]);

@@ -81,7 +81,7 @@ export class Campaign {
       workers,
       signal,
       stallTimeoutMs = Infinity,
-      onWarning = (text) => process.emitWarning(text),
+      onWarning = (text: string) => process.emitWarning(text),
     } = options;
     const onStall = (task: Task): void =>
       onWarning(`${this.#nameOf(task)} has stood still for ${stallNoticeMs / 1_000} s`);
