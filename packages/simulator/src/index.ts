@@ -51,7 +51,7 @@ export type { Capacities } from './capacities.ts';
 export { simulate } from './simulation.ts';
 export type { Results } from './statistics.ts';
 export { changeExperiment, hintsOf, loadStudy, studyOf } from './study.ts';
-export type { Changes, Study } from './study.ts';
+export type { Changes, Study, StudyScenario } from './study.ts';
 export { estimateText, summaryOf } from './summary.ts';
 export type { Summary } from './summary.ts';
 export { commentsOf, readTable, writeTable } from './table.ts';

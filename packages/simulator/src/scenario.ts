@@ -109,7 +109,8 @@ export function isProxyRule(policy: unknown): policy is ProxyRule {
   return proxyRules.some((rule) => rule === policy);
 }
 
-export type PolicyFile = `${string}.${'js' | 'mjs' | 'cjs'}${'' | `:${string}=${string}`}`;
+/** Parameters may follow. Only `Study` says so in its type, since released programs read this one. */
+export type PolicyFile = `${string}.${'js' | 'mjs' | 'cjs'}`;
 
 /** Elements join or leave for good. Users keep their rate of requests. */
 export interface TimedEvent {

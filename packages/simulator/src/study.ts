@@ -12,12 +12,17 @@ import { isPolicyFile, scenarioOf } from './scenario.ts';
 import type { PolicyFile, Scenario, Workload } from './scenario.ts';
 import { shown, valueText } from './value-kinds.ts';
 
+/** A scenario whose policy may be a file with parameters: `./mine.mjs:choices=2`. */
+export interface StudyScenario extends Omit<Scenario, 'policy'> {
+  readonly policy: Scenario['policy'] | `${PolicyFile}:${string}=${string}`;
+}
+
 /** Your own question: the default export of a study file. An {@link Experiment} will do, too. */
 export interface Study {
   readonly title?: string;
-  readonly scenario?: Partial<Scenario>;
+  readonly scenario?: Partial<StudyScenario>;
   /** Every combination is run. */
-  readonly vary?: { readonly [Name in keyof Scenario]?: readonly Scenario[Name][] };
+  readonly vary?: { readonly [Name in keyof StudyScenario]?: readonly StudyScenario[Name][] };
   /** Default: speed, handlingTime, p95; with a workload handlingTime, p50, p99, failed. */
   readonly measures?: readonly Measure[];
   /** Default 10. */
@@ -64,12 +69,13 @@ function experimentOf(given: object): Experiment {
 export function studyOf(name: string, study: Study, changes = unchanged, folder = '.'): Experiment {
   const {
     title,
-    scenario: base = {},
+    scenario: given = {},
     vary = {},
     measures: shownMeasures,
     repetitions = 10,
     ...others
   } = study;
+  const base = given as Partial<Scenario>; // see PolicyFile
   const [unknown] = Object.keys(others);
   if (unknown !== undefined)
     throw new RangeError(
