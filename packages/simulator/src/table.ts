@@ -6,7 +6,7 @@ import type { Results } from './statistics.ts';
 
 /**
  * A table with a line for each run, tab-separated. R reads it with `read.delim(file, comment.char = '#')`, pandas with
- * `read_csv(file, sep='\t', comment='#')`. If points have failed, there is a last column `failed`, and each of them has one line with 1 in it
+ * `read_csv(file, sep='\t', comment='#')`. If points have failed, there is a last column `pointFailed`, and each of them has one line with 1 in it
  * and NaN for seed and results.
  * @param comments what made it: lines that begin with `#`
  */
@@ -28,7 +28,12 @@ export function writeTable({ experiment, points }: ExperimentResult, comments: r
         ])
       : [[...place, NaN, ...names.map(() => NaN), 1]],
   );
-  const head = [...parametersOf(experiment).map(({ name }) => name), 'seed', ...names, ...ifFailed('failed')];
+  const head = [
+    ...parametersOf(experiment).map(({ name }) => name),
+    'seed',
+    ...names,
+    ...ifFailed('pointFailed'),
+  ];
   return [
     ...[...comments, ...failures].map((line) => `# ${line.replaceAll(/[\r\n]/g, ' ')}`),
     ...[head, ...rows].map((row) => row.join('\t')),

@@ -96,7 +96,7 @@ test('a run that throws fails its own point, and is not stored', async () => {
   ]);
   expect(stderr).toContain('at Object.select (');
   expect(read('runs.jsonl')).not.toContain('.mjs');
-  expect(read('study.tsv').match(/\t\w+$/gm)).toEqual(['\tfailed', '\t1', '\t1', '\t0', '\t0']);
+  expect(read('study.tsv').match(/\t\w+$/gm)).toEqual(['\tpointFailed', '\t1', '\t1', '\t0', '\t0']);
   expect(read('study.svg')).toContain('FAILED');
 });
 
