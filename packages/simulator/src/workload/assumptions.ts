@@ -71,7 +71,7 @@ function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
   const notes = [
     `Recorded: mean ${seconds(meanMs)}, 99th percentile ${seconds(p99Ms)}, ${failed} failed.`,
     ...(failed > 0 ? ['The failed requests arrive again, with the sizes of served ones.'] : []),
-    `Speeds, ${recordedSpeeds ? 'as given' : `estimated within ${error}`} for concurrency=${recordedConcurrency}: ${named.join(', ')}${speeds.length > 20 ? ', …' : ''}.`,
+    `Speeds, ${recordedSpeeds ? 'as given' : `estimated${speedError > 0 ? ` within ${error}` : ''}`} for concurrency=${recordedConcurrency}: ${named.join(', ')}${speeds.length > 20 ? ', …' : ''}.`,
   ];
   const groups = byServer(served);
   const rare = servers.filter((_, server) => (groups[server]?.length ?? 0) < fewestForSpeed);

@@ -30,6 +30,7 @@ const mostTitleLines = 50;
 /** @param columns what the user says about them: `arrival=ts:s` @throws Error */
 export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recording {
   const layout = layoutOf(bytes, wishesOf(columns));
+  checkCount(countLines(bytes) - layout.line); // before the slow part
   const { time, size, server } = layout;
   const recorder = new Recorder();
   const rows = rowsOf(bytes, layout, recorder);
@@ -73,6 +74,12 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
   return recorder.finish();
 }
 
+function countLines(bytes: Buffer): number {
+  let lines = 0;
+  for (let at = bytes.indexOf(0x0a); at >= 0; at = bytes.indexOf(0x0a, at + 1)) lines++;
+  return lines;
+}
+
 function optionsOf(delimiter: string): Options {
   return { delimiter, bom: true, trim: true, relax_quotes: true, relax_column_count: true };
 }
@@ -113,7 +120,7 @@ function rowsOf(bytes: Buffer, layout: Layout, recorder: Recorder): Row[] {
     const name = server && (cells[server.index] ?? '');
     if (name === '') throw new Error(`line ${line}: expected a server in ${quoted(server?.name ?? '')}`);
     const [timeCell = '', sizeCell = ''] = [cells[time.index], cells[size.index]];
-    checkCount(rows.push({ line, time: timeCell, size: sizeCell, server: recorder.serverCalled(name) }));
+    rows.push({ line, time: timeCell, size: sizeCell, server: recorder.serverCalled(name) });
   };
   parse(bytes, {
     ...optionsOf(delimiter),

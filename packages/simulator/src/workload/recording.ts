@@ -1,5 +1,5 @@
-/** This many requests take about a gigabyte of memory in each thread. */
-export const mostRequests = 5_000_000;
+/** This many requests take up to a gigabyte of memory in each thread. */
+export const mostRequests = 2_000_000;
 
 /** A request as its file has it. */
 export interface RecordedRequest {
