@@ -7,7 +7,9 @@ import type { LoggedRequest } from '../src/request-log.ts';
 import { simulateInto } from '../src/simulation.ts';
 import { stepsOf } from '../src/timeline.ts';
 import { assumptionsOf } from '../src/workload/assumptions.ts';
-import { fileOf, logLine } from './workload-file.ts';
+import { logLine, scratchFolder } from './workload-file.ts';
+
+const { fileOf } = scratchFolder();
 
 type Arrival = Pick<LoggedRequest, 'arrivalMs' | 'sizeMs'>;
 

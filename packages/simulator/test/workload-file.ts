@@ -3,15 +3,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
 
-export const folder = mkdtempSync(join(tmpdir(), 'rserpool-workload-'));
-afterAll(() => rmSync(folder, { recursive: true }));
-let files = 0;
-
-/** @returns the path of a new file */
-export function fileOf(content: string | Buffer): string {
-  const path = join(folder, `workload-${++files}`);
-  writeFileSync(path, content);
-  return path;
+/** A folder that lasts for the calling test file. Files of tests share their modules, so each needs its own. */
+export function scratchFolder(): { folder: string; fileOf: (content: string | Buffer) => string } {
+  const folder = mkdtempSync(join(tmpdir(), 'rserpool-workload-'));
+  afterAll(() => rmSync(folder, { recursive: true }));
+  let files = 0;
+  const fileOf = (content: string | Buffer): string => {
+    const path = join(folder, `workload-${++files}`);
+    writeFileSync(path, content);
+    return path;
+  };
+  return { folder, fileOf };
 }
 
 /** A line of the proxy's access log: by default a GET that was served. */

@@ -3,7 +3,9 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import type { Recording } from '../src/workload/recording.ts';
 import { openWorkload, recordingOf } from '../src/workload/workload.ts';
-import { fileOf, folder, logLine } from './workload-file.ts';
+import { logLine, scratchFolder } from './workload-file.ts';
+
+const { fileOf, folder } = scratchFolder();
 
 const read = (content: string | Buffer, ...columns: string[]): Recording =>
   recordingOf(openWorkload(fileOf(content), columns));

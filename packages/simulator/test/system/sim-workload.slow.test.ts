@@ -2,7 +2,9 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { CliProcess, endAll, runCli, startRegistrar } from '@rserpool/testkit/cli-process';
-import { fileOf, folder } from '../workload-file.ts';
+import { scratchFolder } from '../workload-file.ts';
+
+const { fileOf, folder } = scratchFolder();
 
 afterEach(endAll);
 
