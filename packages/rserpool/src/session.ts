@@ -1,3 +1,4 @@
+// Longer than most files, because it is one public class with its options and events, whose comments are the API reference.
 import { EventEmitter } from 'node:events';
 import { SessionEngine } from '@rserpool/core';
 import type {
