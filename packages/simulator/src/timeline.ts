@@ -11,7 +11,7 @@ export interface Step {
   readonly completedPerSecond: number;
   /** The mean of the requests that arrived in it and were completed; NaN without any. */
   readonly handlingTimeMs: number;
-  /** At its end: arrived, and not yet ended. */
+  /** The most requests at one time that had arrived, and not yet ended. A sample would miss a backlog that is shorter than a step. */
   readonly open: number;
   /** Requests that ended in it as failed or refused, or after a failover. */
   readonly harmedPerSecond: number;
@@ -32,7 +32,7 @@ const stepsMs = [
   1, 2, 5, 10, 20, 50, 100, 200, 500, 1e3, 2e3, 5e3, 1e4, 2e4, 3e4, 6e4, 12e4, 3e5, 6e5, 18e5, 36e5,
 ];
 
-/** Steps that cover the time from 0 to `untilMs`. */
+/** Steps that cover the time from 0 to `untilMs`. @param requests in the order of their arrival */
 export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): Step[] {
   const shortestMs = untilMs / Math.max(1, Math.min(mostSteps, requests.length / requestsPerStep));
   const stepMs = stepsMs.find((ms) => ms >= shortestMs) ?? shortestMs;
@@ -40,6 +40,7 @@ export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): St
   const sums = Array.from({ length: count }, () => ({
     arrived: 0,
     ended: 0,
+    mostOpen: 0,
     completed: 0,
     harmed: 0,
     timed: 0,
@@ -47,11 +48,15 @@ export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): St
   }));
   const sumsAt = (ms: number) => sums[Math.min(count - 1, Math.floor(ms / stepMs))];
   let open = 0;
-  for (const { arrivalMs, endMs, outcome, failovers } of requests) {
+  const endsMs = Float64Array.from(requests, ({ endMs }) => endMs).sort(); // NaN comes last
+  let gone = 0;
+  for (const [index, { arrivalMs, endMs, outcome, failovers }] of requests.entries()) {
     const [first, last] = [sumsAt(arrivalMs), sumsAt(endMs)];
     if (first === undefined)
       open++; // it came in the warm-up
     else first.arrived++;
+    while ((endsMs[gone] ?? NaN) <= arrivalMs) gone++;
+    if (first !== undefined) first.mostOpen = Math.max(first.mostOpen, index + 1 - gone);
     if (last === undefined) continue;
     last.ended++;
     if (outcome !== 'completed' || failovers > 0) last.harmed++;
@@ -60,7 +65,9 @@ export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): St
     first.timed++;
     first.totalMs += endMs - arrivalMs;
   }
-  return sums.map(({ arrived, ended, completed, harmed, timed, totalMs }, index) => {
+  return sums.map(({ arrived, ended, mostOpen, completed, harmed, timed, totalMs }, index) => {
+    const inherited = open;
+    open += arrived - ended;
     const lengthMs = index < count - 1 ? stepMs : untilMs - index * stepMs;
     return {
       timeMs: index * stepMs + lengthMs / 2,
@@ -68,14 +75,14 @@ export function stepsOf(requests: readonly LoggedRequest[], untilMs: number): St
       completedPerSecond: (1_000 * completed) / lengthMs,
       harmedPerSecond: (1_000 * harmed) / lengthMs,
       handlingTimeMs: totalMs / timed,
-      open: (open += arrived - ended),
+      open: Math.max(inherited, mostOpen),
     };
   });
 }
 
 const panels = {
   completedPerSecond: 'completed per second',
-  open: 'waiting or in work',
+  open: ['waiting or in work,', 'at the peak'],
   handlingTime: ['mean handling time (s),', 'by arrival'],
   harmedPerSecond: ['failed, refused or moved,', 'per second'],
 };
@@ -138,7 +145,8 @@ export function drawTimelines(title: string, timelines: readonly Timeline[]): Pr
         ...(index === 0 ? [arrivals, labels] : []),
         { data: rules, mark: { type: 'rule', strokeDash: [4, 3] }, encoding: { x } },
         {
-          mark: { type: 'line', strokeWidth: 1.5 },
+          // A step between idle ones has no line.
+          mark: { type: 'line', strokeWidth: 1.5, point: { size: 10 } },
           encoding: { x, color, y: { field, type: 'quantitative', title: axisTitle } },
         },
       ],

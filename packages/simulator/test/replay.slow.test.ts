@@ -244,3 +244,8 @@ test('the steps of a run show the dip of an outage, and the recovery', () => {
     [25, 0, 10],
   ]);
 });
+
+test('the plot over time shows a backlog that is gone before its step ends', () => {
+  const workload = tableOf('0,100', '10,100', '20,100', '900,10');
+  expect(stepsOf(run({ workload, elements: [1] }).requests, 1_000)).toMatchObject([{ open: 3 }]);
+});
