@@ -28,6 +28,7 @@ test.each<[string, string | Buffer, ...string[]]>([
   ['time zones', 'time,size_s\n2026-03-01T00:59:59.5+01:00,1.2005\n2026-02-28 19:00:00.750 -0500,0.03\n'],
   ['dates with dots', 'Start;Size in ms\n28.02.2026 23:59:59,5;1200,5\n1.3.2026 0:00:00,75;30\n'],
   ['epoch times', 'timestamp_ns,size_ms\n1772323200000000000,1200.5\n1772323201250000000,30\n'],
+  ['units in two words', 'ArrivalMilliSeconds,size (uS)\n0,1200500\n1250,30000\n'],
   ['units in cells', 'arrival,size\n0 s,1.2005s\n1250 ms,30 ms\n'],
   ['times of the end', 'end_ms,size_ms\n1280,30\n1200.5,1200.5\n'],
   ['columns by name', 'ts,rt,size\n1.28,0.03,7\n1.2005,1.2005,7\n', 'end=ts:s', 'size=rt:s'],
@@ -49,6 +50,12 @@ test.each<[string | Buffer, string, ...string[]]>([
   ['arrival_s,size_ms\n1,2\n3,4,5\n', 'line 3: expected 2 cells'],
   ['arrival_s;size_ms\n1;1.200\n', "line 2: '1.200' could have decimals or thousands"],
   ['arrival_s,size_ms\n1,"1,200"\n', "line 2: '1,200' could have decimals or thousands"],
+  ['arrival;size\n1s;1.500s\n', "line 2: '1.500s' could have decimals or thousands"],
+  ['arrival_s\tsize_ms\n1\t120\n2\t1.200\n', "line 3: '1.200' could have decimals or thousands"],
+  [Buffer.from('arrival_s,took (µs)\n1,2\n', 'latin1'), "'2' has no unit", 'size=2'],
+  ['arrival_s,ticks (100 ns)\n1,2\n', "'2' has no unit", 'size=2'],
+  [plain, 'expected different columns', 'arrival=1', 'size=1'],
+  ['arrival_s,size_ms,host\n1,2,a\n', '--column server is for measured durations', 'server=host'],
   ['arrival_s;size_ms\n1;2,5\n2;2.5\n', 'line 3: expected a number from 0 such as 1,5'],
   ['start,size_ms\n01/02/2026 10:00,1\n', 'a time such as 2026-03-01T14:05:09.250Z'],
   ['start,size_ms\n2026-02-30T10:00Z,1\n', 'line 2: expected a number'],
@@ -114,6 +121,19 @@ test('an access log warns where its times are not work', () => {
   const connection = { mode: 'tcp', method: undefined, status: undefined };
   expect(read(logLine(0, 9, connection)).warnings).toEqual([expect.stringContaining('idle time as work')]);
   expect(read(logLine(0, 100, { serverMs: 10 })).warnings).toEqual([expect.stringMatching(/^90 % /)]);
+});
+
+test.each(['log', 'MESSAGE'])('an access log is read from the field %s of another log', (field) => {
+  expect(timesOf(read(JSON.stringify({ [field]: `${logLine(0, 5)}\n` })))).toEqual([[0, 5]]);
+});
+
+test('an access log warns of lines that are repeated or lost', () => {
+  const lines = `${logLine(0, 5)}\n${logLine(0, 6)}\n${logLine(1, 6)}\n`;
+  expect(read(lines).warnings).toEqual([]);
+  expect(read(lines + lines).warnings).toEqual([expect.stringMatching(/^3 requests are there twice/)]);
+  expect(read(`${lines}systemd-journald[3]: Suppressed 812 messages from proxy.service`).warnings).toEqual([
+    expect.stringContaining('journald has suppressed'),
+  ]);
 });
 
 test('a log may grow while it is replayed, but not change', () => {

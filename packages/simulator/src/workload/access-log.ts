@@ -31,10 +31,12 @@ export function readAccessLog(bytes: Buffer): Recording {
   const skipped = { 'other or damaged lines': 0, 'requests that the proxy refused': 0, WebSockets: 0 };
   let [atServersMs, inBodiesMs] = [0, 0];
   let first: LogLine | undefined;
+  let isSuppressed = false;
   for (const text of linesOf(bytes)) {
     const line = logLineOf(text);
     if (line === undefined) {
       if (text.trim() !== '') skipped['other or damaged lines']++;
+      isSuppressed ||= /Suppressed \d+ messages from/.test(text);
       continue;
     }
     first ??= line;
@@ -74,7 +76,29 @@ export function readAccessLog(bytes: Buffer): Recording {
     recorder.warnings.push(
       `${Math.round((100 * inBodiesMs) / atServersMs)} % of the recorded time came after servers had begun to answer: slow clients and quiet streams count as work`,
     );
-  return recorder.finish();
+  // By default, journald keeps 10,000 lines of a service in 30 s, so it drops the peaks.
+  if (isSuppressed)
+    recorder.warnings.push(
+      'journald has suppressed messages, so the busiest times lack requests: give --access-log a file',
+    );
+  const recording = recorder.finish();
+  const twins = twinsIn(recording);
+  if (twins <= 0.001 * recording.requests.length) return recording;
+  const overlap = `${twins} requests are there twice, with the same times: if logs were joined that overlap, remove repeated lines with sort -u`;
+  return { ...recording, warnings: [overlap, ...recording.warnings] };
+}
+
+/** Counts the served requests that equal an earlier one. Durations have microseconds, so chance makes few. */
+function twinsIn({ requests }: Recording): number {
+  const simultaneous = new Set<string>();
+  let twins = 0;
+  for (const [index, { arrivalMs, waitMs, durationMs, server, wasServed }] of requests.entries()) {
+    if (arrivalMs !== requests[index - 1]?.arrivalMs) simultaneous.clear();
+    const key = `${server} ${waitMs} ${durationMs}`;
+    if (wasServed && simultaneous.has(key)) twins++;
+    simultaneous.add(key);
+  }
+  return twins;
 }
 
 /** One at a time, since a day's log can be longer than a string. */
@@ -87,11 +111,13 @@ function* linesOf(bytes: Buffer): Generator<string> {
   }
 }
 
-/** Journals and container tools put a prefix before the line. */
+/** Journals and container tools put a prefix before the line, or wrap it into JSON of their own. */
 function logLineOf(text: string): LogLine | undefined {
-  if (!text.includes('"totalMs"')) return undefined;
+  if (!text.includes('"totalMs')) return undefined;
   try {
-    const line = JSON.parse(text.slice(text.indexOf('{'))) as LogLine; // checked below
+    const line = JSON.parse(text.slice(text.indexOf('{'))) as LogLine & { log?: unknown; MESSAGE?: unknown }; // checked below
+    const wrapped = line.log ?? line.MESSAGE;
+    if (typeof wrapped === 'string') return logLineOf(wrapped);
     const { time, pool, mode, outcome, server = '', totalMs, waitMs = 0, serverMs = 0 } = line;
     const isWhole =
       [time, pool, mode, outcome, server].every((value) => typeof value === 'string') &&

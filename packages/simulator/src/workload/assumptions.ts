@@ -48,6 +48,8 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
     notes.add(
       `Assumed: ${scenarioDefaults.elements.join()} servers, since the file names none: set elements or speeds.`,
     );
+  if (given.some(({ workload, maxRequests }) => workload !== undefined && maxRequests !== undefined))
+    notes.add('Assumed: a server is full at maxRequests times its speed.');
   if (isResized)
     notes.add(
       'A smaller pool has the first of the recorded servers, and a larger one adds servers of speed 1.',

@@ -69,8 +69,11 @@ function headingOf(cell: string): { readonly words: string; readonly unitMs: num
     cell
       .replace(/(\p{Ll})(\p{Lu})/gu, '$1 $2')
       .toLowerCase()
-      .match(/[\p{L}\d]+/gu) ?? [];
-  const unitMs = words.length > 1 ? unitsMs.get(words.at(-1) ?? '') : undefined;
+      // Neither `MilliSeconds`, `mS` nor a `µs` in another encoding may end in a word that means seconds.
+      .replace(/(?<!\p{L})(milli|micro|nano|[muµμn])[ _-](s|secs?|seconds?)(?!\p{L})/u, '$1$2')
+      .match(/[\p{L}\d\ufffd]+/gu) ?? [];
+  const isMultiple = /^10+$/.test(words.at(-2) ?? ''); // `ticks (100 ns)`
+  const unitMs = words.length > 1 && !isMultiple ? unitsMs.get(words.at(-1) ?? '') : undefined;
   return { words: (unitMs === undefined ? words : words.slice(0, -1)).join(' ').replace(/ in$/, ''), unitMs };
 }
 
@@ -111,6 +114,12 @@ export function columnsOf(row: readonly string[], wishes: Wishes): Columns | und
   if (one !== undefined && other !== undefined)
     throw new Error(
       `both ${quoted(one.name)} and ${quoted(other.name)} could be the ${one.role}: choose with --column ${one.role}=NAME, or by its number`,
+    );
+  if (time.index === size.index)
+    throw new Error(`--column: expected different columns for the ${time.role} and the ${size.role}`);
+  if (wishes.has('server') && size.role === 'size')
+    throw new Error(
+      `--column server is for measured durations, and ${quoted(size.name)} is read as a size: give --column duration=NAME`,
     );
   return { time, size, server: size.role === 'duration' ? server : undefined, isTimeVague };
 }

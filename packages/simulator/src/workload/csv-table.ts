@@ -137,13 +137,18 @@ function rowsOf(bytes: Buffer, layout: Layout, recorder: Recorder): Row[] {
 
 function markOf(rows: readonly Row[], delimiter: string): DecimalMark {
   const usual = delimiter === ';' ? ',' : '.';
-  const unusual = usual === '.' ? /^\d+,\d+$/ : /^\d+\.\d+$/;
+  const unusual = usual === '.' ? /^[-+]?\d+,\d{3}(?![\d,.])/ : /^[-+]?\d+\.\d{3}(?![\d,.])/;
   let doubt: string | undefined;
+  // A program that pads 1.2 to 1.200 would also pad 120, so beside a plain 120 the mark may separate thousands.
+  const hasWhole = (['size', 'time'] as const).map((column) =>
+    rows.some((row) => /^[1-9]\d*$/.test(row[column])),
+  );
   for (const { line, time, size } of rows)
-    for (const cell of [size, time]) {
+    for (const [column, cell] of [size, time].entries()) {
       const mark = decimalMarkOf(cell);
       if (mark !== undefined) return mark;
-      if (unusual.test(cell)) doubt ??= `line ${line}: ${quoted(cell)}`;
+      if (unusual.test(cell) || (hasWhole[column] && /^\d+[.,]\d\d0$/.test(cell)))
+        doubt ??= `line ${line}: ${quoted(cell)}`;
     }
   if (doubt === undefined) return usual;
   throw new Error(
