@@ -1,4 +1,5 @@
 // Makes runs: in a thread, or as a program on a machine of a pool (`node simulation-worker.js --batch STALL_TIMEOUT_MS < tasks.json`).
+import { createHook } from 'node:async_hooks';
 import { Console } from 'node:console';
 import { hostname } from 'node:os';
 import { text } from 'node:stream/consumers';
@@ -18,7 +19,16 @@ import { recordingOf } from './workload/workload.ts';
 // What a custom policy prints must not get among the results.
 globalThis.console = new Console(process.stderr);
 
+/** A run never yields, so a policy that waits for such a timer behaves otherwise than in a real pool. */
+let hasRealTimer = false;
+const timerHook = createHook({
+  init(_id, type) {
+    hasRealTimer ||= type === 'Timeout';
+  },
+});
+
 async function run({ scenario, seed, logsRequests = false }: Task): Promise<Outcome> {
+  if (isPolicyFile(scenario.policy)) timerHook.enable(); // this thread makes no other run
   const loaded = isPolicyFile(scenario.policy) ? { policy: await loadPolicyModule(scenario.policy) } : {};
   const steps = workerData as Int32Array; // see simulation-thread.ts
   if (scenario.workload !== undefined) {
@@ -35,6 +45,7 @@ async function run({ scenario, seed, logsRequests = false }: Task): Promise<Outc
     host: hostname(),
     tookMs: Math.round(performance.now() - startMs),
     ...(log && { requests: log.pack() }),
+    ...(hasRealTimer && { hasRealTimer }),
   };
 }
 

@@ -182,7 +182,7 @@ export class Campaign {
       version: this.#options.version,
       endedAt: new Date().toISOString(),
     });
-    this.#checks.made({ task, results: outcome.results });
+    this.#checks.made({ task, ...outcome });
     this.madeRuns++;
   }
 

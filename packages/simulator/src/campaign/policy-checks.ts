@@ -21,6 +21,7 @@ export class PolicyChecks {
   /** By {@link groupOf}. */
   readonly #verdicts = new Map<string, Repeatability>();
   readonly #randomPolicies = new Set<string>();
+  readonly #timedPolicies = new Set<string>();
   readonly #firstMade = new Map<string, MadeRun>();
 
   constructor(
@@ -61,6 +62,11 @@ export class PolicyChecks {
   made(run: MadeRun): void {
     const policy = policyOf(run.task);
     if (isPolicyFile(policy) && !this.#firstMade.has(policy)) this.#firstMade.set(policy, run);
+    if (run.hasRealTimer !== true || this.#timedPolicies.has(policy)) return;
+    this.#timedPolicies.add(policy);
+    this.#warn(
+      `${policy} calls setTimeout() or setInterval(), which never fire in a simulation: use host.setTimer(delayMs, callback)`,
+    );
   }
 
   /** Repeats the first new run of each policy. @returns the policies whose new runs may have had different inputs */

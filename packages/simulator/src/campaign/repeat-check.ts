@@ -6,6 +6,7 @@ import type { Runner, Task } from './task.ts';
 export interface MadeRun {
   readonly task: Task;
   readonly results: Results;
+  readonly hasRealTimer?: boolean;
 }
 
 /**

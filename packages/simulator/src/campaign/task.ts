@@ -15,6 +15,8 @@ export interface Outcome {
   readonly tookMs: number;
   /** See `unpackRequests`. */
   readonly requests?: Float64Array;
+  /** The policy has called `setTimeout` or `setInterval`. */
+  readonly hasRealTimer?: boolean;
 }
 
 /** A run that has no results. */

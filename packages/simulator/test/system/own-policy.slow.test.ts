@@ -100,6 +100,16 @@ test('a run that throws fails its own point, and is not stored', async () => {
   expect(read('study.svg')).toContain('FAILED');
 });
 
+test("a policy that sets one of Node's timers is named once", async () => {
+  const timed = variant(
+    'timed.mjs',
+    'const members =',
+    'setInterval(() => {}, 1000).unref(); const members =',
+  );
+  const { code, stderr } = await sim('timed', [timed], '--repetitions', '2');
+  expect([code, stderr.match(/timed.mjs calls setTimeout/g)?.length]).toEqual([0, 1]);
+});
+
 test('a run that loops for ever is named, and the other points finish', async () => {
   const looping = variant('looping.mjs', 'const drawn =', 'for (;;); const drawn =');
   const { code, stderr, summary } = await sim('looping', [looping, 'random'], '--stall-timeout', '1s');
