@@ -61,6 +61,8 @@ test.each<[string | Buffer, string, ...string[]]>([
   ['start,size_ms\n2026-02-30T10:00Z,1\n', 'line 2: expected a number'],
   ['start,size_ms\n2026-02-01T10:00Z,1\n2026-02-01T10:00,1\n', "line 3: 'start' mixes dates with"],
   ['time_s,timestamp_s,size_ms\n1,2,3\n', "both 'time_s' and 'timestamp_s' could be the arrival"],
+  ['time_s,size_ms\n20260301140559,1\n20260301140600,1\n', 'line 2: expected a time such as'],
+  ['end_s,duration_ms,server\n1,2,a\n2,2,NA\n', "line 3: expected a server in 'server', got 'NA'"],
   ['arrival_s,size_ms\n0,1\n1772323200,1\n', 'at most 366 days'],
   ['arrival_s,size_ms\n1,\x1b[2J\n', "got '?[2J'"],
   ['arrival_s,size_ms\n', 'no requests below the header'],
@@ -87,6 +89,9 @@ test('a table warns of what would mislead', () => {
     notes: [expect.any(String), expect.stringContaining("--column end='time_s'")],
     warnings: [expect.stringContaining('the durations include any waiting')],
   });
+  expect(read('0,1\n5,20\n', 'arrival=1:s', 'size=2:ms').warnings).toEqual([
+    expect.stringContaining('may only number the columns'),
+  ]);
   expect(read(`arrival_s,size_ms\n${'1,2\n2,2\n'.repeat(50)}`).warnings).toEqual([
     expect.stringContaining('100 requests have only 2 different times'),
   ]);

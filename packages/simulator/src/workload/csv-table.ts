@@ -26,6 +26,10 @@ interface Row {
 
 /** Titles and comments may stand above the header. */
 const mostTitleLines = 50;
+/** How logs, R, pandas and databases write that a cell has no value. */
+const missingValue = /^(|-|NA|N\/A|NaN|None|NULL|null|\\N)$/;
+/** A date without separators, such as 20260301140559. Read as a number, each of its minutes would have 100 seconds. */
+const compactDate = /^20\d\d(0[1-9]|1[0-2])[0-3]\d[0-2]\d([0-5]\d){2}(\d{3}|[.,]\d+)?$/;
 
 /** @param columns what the user says about them: `arrival=ts:s` @throws Error */
 export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recording {
@@ -59,6 +63,10 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
   if (layout.isTimeVague)
     recorder.notes.push(
       `Web servers log a request when it ends: then give --column end=${quoted(time.name)}.`,
+    );
+  if (layout.first.filter(Boolean).every((cell, index) => cell === String(index)))
+    recorder.warnings.push(
+      `line ${layout.line} is read as a request, but may only number the columns, as pandas does: if so, delete it`,
     );
   if (forms.has('dates without a time zone'))
     recorder.notes.push('The times have no zone, so a change to or from summer time is not seen.');
@@ -118,7 +126,10 @@ function rowsOf(bytes: Buffer, layout: Layout, recorder: Recorder): Row[] {
         `line ${line}: expected ${first.length} cells as in line ${layout.line}, got ${cells.length}`,
       );
     const name = server && (cells[server.index] ?? '');
-    if (name === '') throw new Error(`line ${line}: expected a server in ${quoted(server?.name ?? '')}`);
+    if (name !== undefined && missingValue.test(name))
+      throw new Error(
+        `line ${line}: expected a server in ${quoted(server?.name ?? '')}, got ${quoted(name)}`,
+      );
     const [timeCell = '', sizeCell = ''] = [cells[time.index], cells[size.index]];
     rows.push({ line, time: timeCell, size: sizeCell, server: recorder.serverCalled(name) });
   };
@@ -174,6 +185,8 @@ function millisecondsOf(line: number, cell: string, column: Column, mark: Decima
     throw new Error(
       `the column ${quoted(name)} has no unit of time: write it into the header, or give --column ${role}=${quoted(name)}:UNIT with s, ms, us or ns`,
     );
+  if (isTime && unitMs >= 1 && compactDate.test(cell))
+    throw new Error(`line ${line}: expected a time such as 2026-03-01T14:05:09.250Z, got ${quoted(cell)}`);
   const ms = number.value * unitMs;
   if (!isTime && ms > 1e10)
     throw new Error(`line ${line}: expected at most 1e10 ms in ${quoted(name)}, got ${quoted(cell)}`);
