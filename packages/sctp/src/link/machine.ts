@@ -106,7 +106,7 @@ class Machine implements Routes {
 
   #refresh(ageMs: number): void {
     const nowMs = performance.now();
-    if (nowMs - this.#readAtMs < ageMs) return;
+    if (Math.abs(nowMs - this.#readAtMs) < ageMs) return; // the clock goes back when a program's fake timers end
     this.#readAtMs = nowMs;
     this.#sources.clear();
     this.#neighbours.clear();

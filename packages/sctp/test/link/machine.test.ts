@@ -5,7 +5,10 @@ import { isOnNetwork } from '../../src/link/interfaces.ts';
 import { machine } from '../../src/link/machine.ts';
 
 test('without a free file descriptor, the last list of interfaces holds', async () => {
+  // A fake clock that was ahead must not keep the list from being read again.
+  const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now() + 60_000);
   const before = machine.addresses;
+  clock.mockRestore();
   const list = vi.spyOn(os, 'networkInterfaces').mockImplementation(() => {
     throw new Error('EMFILE');
   });
