@@ -9,9 +9,9 @@ const docs = new URL('../../../docs/', import.meta.url);
 const page = (name: string): string => readFileSync(new URL(name, docs), 'utf8');
 const program = buildProgram(() => undefined);
 
-test('cli.md lists the exit codes', () => {
+test('the reference lists the exit codes', () => {
   for (const [code, meaning] of exitCodeMeanings)
-    expect(page('cli.md').replace(/ +/g, ' ')).toContain(`| ${code} | ${meaning} |`);
+    expect(page('reference/commands.md').replace(/ +/g, ' ')).toContain(` ${code} ${meaning}\n`);
 });
 
 test('each command line of the manual has only options that its command takes', () => {
