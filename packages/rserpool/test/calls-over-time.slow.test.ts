@@ -59,9 +59,8 @@ test('rebalancing moves other sessions, and leaves one with a stream alone', asy
   expect(items).toEqual([0, 'busy']);
 });
 
-test('after large texts over TCP, an idle process keeps no large buffers', async () => {
-  const { newClient } = await servedPool({ echo: (text: string) => text }, { transport: 'tcp' });
-  const pool = newClient({ transport: 'tcp' });
+test('after large texts, an idle process keeps no large buffers', async () => {
+  const { pool } = await servedPool({ echo: (text: string) => text });
   setFlagsFromString('--expose-gc');
   const bufferBytes = (): number => (runInNewContext('gc()'), process.memoryUsage().arrayBuffers);
   await pool.echo('');
