@@ -1,4 +1,6 @@
+import { setTimeout } from 'node:timers/promises';
 import { JSONCodec, connect } from 'nats';
+import type { KV } from 'nats';
 
 interface Order {
   readonly apples: number;
@@ -12,7 +14,18 @@ interface Request {
 const json = JSONCodec();
 
 const connection = await connect({ servers: process.env['NATS_URL']?.split(',') ?? [] });
-const orders = await connection.jetstream().views.kv('orders', { replicas: 3, allow_direct: false });
+const orders = await openStore();
+
+/** A new cluster passes its health check before JetStream answers every request. */
+async function openStore(attempt = 1): Promise<KV> {
+  try {
+    return await connection.jetstream().views.kv('orders', { replicas: 3, allow_direct: false });
+  } catch (error) {
+    if (attempt === 5) throw error;
+    await setTimeout(500);
+    return openStore(attempt + 1);
+  }
+}
 
 async function add({ order, call, apples }: Request): Promise<number> {
   const entry = await orders.get(order);
