@@ -118,13 +118,12 @@ function optionOf(name: string, setting: Setting<unknown>): Option {
   const short = setting.short === undefined ? '' : `-${setting.short}, `;
   const flags = `${short}--${writtenName(name)}${setting.argument === undefined ? '' : ` ${setting.argument}`}`;
   const { initial } = setting;
-  const isShown = typeof initial === 'string' || typeof initial === 'number';
+  const isPlain = typeof initial === 'string' || typeof initial === 'number';
+  const hasInitial = initial !== undefined && !Array.isArray(initial);
+  const shown = (hasInitial ? setting.toText?.(initial) : undefined) ?? (isPlain ? initial : undefined);
   const unit = setting.bareTime === undefined ? '' : `; a bare number is ${unitNames[setting.bareTime.unit]}`;
   const description = setting.description.replace(/(?= \(default)|$/, unit);
-  const option = new Option(
-    flags,
-    description + (isShown ? ` (default: ${setting.toText?.(initial) ?? initial})` : ''),
-  );
+  const option = new Option(flags, description + (shown === undefined ? '' : ` (default: ${shown})`));
   option.negate = false; // --no-x is a setting of that name, also in the environment and in files
   if (setting.group !== undefined) option.helpGroup(`${setting.group}:`);
   if (setting.choices !== undefined) option.choices(setting.choices);

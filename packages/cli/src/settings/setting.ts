@@ -173,7 +173,7 @@ export function parsed<T>(
   argument: string,
   description: string,
   read: (text: string) => T,
-  toText: (value: T) => string = String,
+  toText?: (value: T) => string,
 ): Setting<T, undefined> {
   return {
     argument,
@@ -194,7 +194,7 @@ export function parsed<T>(
     ),
     fromText: last,
     initial: undefined,
-    toText,
+    ...(toText && { toText }),
   };
 }
 
