@@ -76,7 +76,8 @@ test('a stream ends with its token, or with its error', async () => {
 test('calls to an object are balanced, and have no token', async () => {
   const { post } = await gatewayTo({ who: () => 'a' }, { who: () => 'b' });
   const answers = [];
-  for (let count = 0; count < 6; count++) answers.push(await post('who'));
+  // The choice is random: all of 40 calls go to one server once in 2 ** 39 runs.
+  for (let count = 0; count < 40; count++) answers.push(await post('who'));
   expect(new Set(answers.flatMap(({ lines }) => lines))).toEqual(new Set('ab'));
   expect(answers[0]?.session).toEqual({ 'rserpool-session': '' });
 });
