@@ -7,7 +7,7 @@ import { report } from '../events.ts';
 import { Examiner } from '../traffic/examiner.ts';
 import type { Episode } from '../traffic/examiner.ts';
 import type { Folder, files } from '../traffic/file-service.ts';
-import { fileEpisodes } from '../traffic/file-episodes.ts';
+import { fileEpisodes, knockAt } from '../traffic/file-episodes.ts';
 import { httpEpisodes } from '../traffic/http-episodes.ts';
 import { shopEpisodes } from '../traffic/shop-episodes.ts';
 import { connect } from './observed.ts';
@@ -18,6 +18,7 @@ const laneBytesPerMs = 1_000;
 const operationBytes = 6_000;
 /** After an episode, a lane also rests for as long as that took, up to this time. So a busy machine gets less traffic. */
 const breatherMs = 5_000;
+const knockIntervalMs = 500;
 
 const [seed = '', name = '', withHttp] = process.argv.slice(2);
 const pools = {
@@ -62,6 +63,20 @@ async function play(lane: (typeof lanes)[number], signal: AbortSignal): Promise<
   }
 }
 
+/**
+ * Makes small calls to the pools of files while the lanes play, without waiting for their answers. On the crowded slow line, a megabyte can
+ * take longer than a pool may be silent. If the client asked nothing of the other servers meanwhile, the whole pool would seem to be out.
+ */
+async function knockWhile(lanesPlay: Promise<unknown>): Promise<void> {
+  const lanesEnd = lanesPlay.then(() => true);
+  const knocks: Promise<unknown>[] = [];
+  while (!(await Promise.race([lanesEnd, sleep(knockIntervalMs, false)]))) {
+    const title = `${name} knock ${knocks.length + 1}`;
+    knocks.push(examiner.run(title, knockAt(pools), new Draw(Number(seed), title)).then(() => undefined));
+  }
+  await Promise.all(knocks);
+}
+
 let rest = new AbortController();
 let playing: Promise<unknown> = Promise.resolve();
 report({ event: 'resting' });
@@ -71,7 +86,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   if (line === 'rest') report({ event: 'resting' });
   else {
     rest = new AbortController();
-    playing = Promise.all(lanes.map((lane) => play(lane, rest.signal)));
+    playing = knockWhile(Promise.all(lanes.map((lane) => play(lane, rest.signal))));
   }
 }
 await Promise.all(Object.values(pools).map((pool) => pool.close()));

@@ -57,6 +57,24 @@ function alike(
   return exam.atOnce(count, (index) => use({ ...file, name: `${file.name}-${index}` }, index));
 }
 
+/** One small call to each pool. */
+export function knockAt(pools: FilePools): Episode {
+  return (exam) =>
+    exam.atOnce(2, (index) =>
+      index === 0
+        ? exam.same(
+            { pool: 'files', text: "echo('')" },
+            () => pools.files.echo(''),
+            () => '',
+          )
+        : exam.same(
+            { pool: 'folders', text: 'state()' },
+            () => pools.folders.session().state(),
+            () => new Folder().state(),
+          ),
+    );
+}
+
 export function fileEpisodes(
   pools: FilePools,
 ): Record<'reads' | 'writes' | 'downloads' | 'uploads' | 'folders', Episode> {
