@@ -3,7 +3,7 @@ import tseslint from 'typescript-eslint';
 const engineGlobals = ['Date', 'setTimeout', 'setInterval', 'setImmediate', 'performance', 'crypto'];
 
 export default tseslint.config(
-  { ignores: ['**/dist/', '**/coverage/', 'lab/.work/', '.dependency-cruiser.cjs'] },
+  { ignores: ['**/dist/', '**/coverage/', '**/.work/', '.dependency-cruiser.cjs'] },
   {
     files: ['**/*.ts', '**/*.tsx'],
     extends: [...tseslint.configs.strictTypeChecked, ...tseslint.configs.stylisticTypeChecked],
@@ -42,12 +42,12 @@ export default tseslint.config(
     },
   },
   {
-    files: ['**/test/**/*.ts', 'bench/**/*.ts', 'lab/scenarios/*.ts'],
+    files: ['packages/*/test/**/*.ts', 'bench/**/*.ts', 'test/lab/scenarios/*.ts'],
     rules: { 'max-lines-per-function': 'off' },
   },
   {
     // What node:test's functions return is its own to wait for.
-    files: ['lab/scenarios/*.ts'],
+    files: ['test/lab/scenarios/*.ts'],
     rules: {
       '@typescript-eslint/no-floating-promises': [
         'error',

@@ -6,8 +6,8 @@ import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 
 /** `npm run test:slow` runs what would make `npm test` longer than two minutes. */
-const slowTests = ['packages/*/test/**/*.slow.test.ts', 'scripts/**/*.slow.test.ts'];
-const allTests = ['packages/*/test/**/*.test.ts', 'scripts/**/*.test.ts'];
+const slowTests = ['packages/*/test/**/*.slow.test.ts', 'test/**/*.slow.test.ts'];
+const allTests = ['packages/*/test/**/*.test.ts', 'test/**/*.test.ts'];
 
 /** The slow mode repeats the tests of these packages over TCP and over TLS: `npx vitest run --mode slow --project 'tls*'`. */
 const socketTests = 'packages/{rserpool,services,opentelemetry}/test/**/*';
@@ -27,7 +27,7 @@ function project(name: string, test: TestProjectInlineConfiguration['test']): Te
     resolve: { conditions: ['@rserpool/source'] },
     test: {
       name,
-      setupFiles: ['scripts/property-tests.ts'],
+      setupFiles: ['test/property-tests.ts'],
       isolate: false, // loading the sources anew for each file would take most of the time
       maxWorkers: 2 * availableParallelism(), // many tests wait for other processes
       testTimeout: 120_000, // only ends what hangs: a busy machine is slow, and CI draws more inputs

@@ -185,7 +185,7 @@ test('a plot shows whole intervals, and spreads values of several magnitudes', a
 });
 
 const oldTable = readFileSync(
-  new URL('../../../scripts/releases/6cb51ea1/files/planetlab.tsv', import.meta.url),
+  new URL('../../../test/releases/6cb51ea1/files/planetlab.tsv', import.meta.url),
   'utf8',
 );
 

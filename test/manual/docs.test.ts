@@ -1,0 +1,74 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+
+const root = fileURLToPath(new URL('../..', import.meta.url));
+const read = (path: string): string => readFileSync(root + path, 'utf8');
+
+test.each([
+  ['README.md', 'examples/01-first-pool/main.ts'],
+  ['docs/rfc-api.md', 'examples/02-failover/main.ts'],
+])('the first program of %s is %s, which CI runs', (page, example) => {
+  const shown = /```ts\n([\s\S]*?)```/.exec(read(page))?.[1];
+  const [, ...code] = read(example).split('\n'); // its first line says what it is
+  expect(shown).toBe(code.join('\n'));
+});
+
+const links = execFileSync('git', ['ls-files', '*.md'], { cwd: root, encoding: 'utf8' })
+  .trim()
+  .split('\n')
+  .flatMap((page) =>
+    Array.from(
+      read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g),
+      ([link, path = '', anchor]) => ({
+        text: `${page}: ${link}`,
+        anchor,
+        target: path === '' ? page : posix.join(posix.dirname(page), path),
+      }),
+    ),
+  );
+
+test('every link between pages leads to a file, and to a heading of it', () => {
+  const broken = links.filter(
+    ({ target, anchor }) =>
+      !existsSync(root + target) || (anchor !== undefined && !anchorsOf(target).includes(anchor)),
+  );
+  expect(broken).toEqual([]);
+});
+
+test('the README links to every page of the manual', () => {
+  const linked = links.filter(({ text }) => text.startsWith('README.md')).map(({ target }) => target);
+  const pages = readdirSync(`${root}docs`).filter((name) => name.endsWith('.md'));
+  expect(linked).toEqual(expect.arrayContaining(pages.map((name) => `docs/${name}`)));
+});
+
+// The name is not ours on npm, and npx runs whatever it finds there if a machine lacks the package.
+test('npx is never told to fetch rserpool, except on a page that has said how to install it', () => {
+  const fetching = /(npx|npm exec|npm x)( -y| --yes| --)* @?rserpool\b/;
+  const files = execFileSync('git', ['grep', '-lE', 'np[xm] ', '--', ':!*.test.ts'], {
+    cwd: root,
+    encoding: 'utf8',
+  });
+  const unguarded = files
+    .trim()
+    .split('\n')
+    .filter((path) => {
+      const text = read(path);
+      const first = text.search(fetching);
+      const install = /npm install(`| &&|\n| \S+\.tgz)|guide\.md#install/;
+      return first >= 0 && !(path.endsWith('.md') && install.test(text.slice(0, first)));
+    });
+  expect(unguarded).toEqual([]);
+});
+
+/** As GitHub makes them of headings. */
+function anchorsOf(page: string): string[] {
+  return [...read(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replace(/[^\w\- ]/g, '')
+      .replaceAll(' ', '-'),
+  );
+}

@@ -1,0 +1,41 @@
+// One round of the trial, on each transport: docs/testing.md.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { beforeAll, describe, test } from 'vitest';
+import type { TestContext } from 'vitest';
+import { whyNoNetworks } from '@rserpool/testkit/lan';
+import { install } from './install.ts';
+import { runTrial } from './run-trial.ts';
+import { transports } from './schedule.ts';
+import type { Transport } from './schedule.ts';
+
+describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('the trial', () => {
+  let project = '';
+
+  beforeAll(async () => {
+    const cwd = fileURLToPath(new URL('../..', import.meta.url));
+    execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts'], { cwd });
+    project = mkdtempSync(join(tmpdir(), 'rserpool-project-'));
+    await install(project);
+    return () => rmSync(project, { recursive: true });
+  });
+
+  async function passes(transport: Transport, { expect, signal }: TestContext): Promise<void> {
+    const { failure, counts } = await runTrial({ transport, minutes: 2, seed: 1, project, signal });
+    if (failure !== undefined) expect.fail(failure);
+    // Without these, the judge has seen nothing.
+    for (const name of ['operations', 'orders', 'gatewayOrders', 'proxied', 'failovers'])
+      expect(counts[name], name).toBeGreaterThan(0);
+    if (transport === 'tls') expect(counts['jobs']).toBeGreaterThan(0);
+  }
+
+  const title = 'nothing is wrong, lost or stuck on %s';
+  const options = { timeout: 900_000 };
+  test.concurrent.for(transports.filter((name) => name !== 'sctp-udp'))(title, options, passes);
+  // SCTP runs inside each process, so one that gets too little CPU time cannot even acknowledge, and its peers leave it.
+  test.for(['sctp-udp'] as const)(title, options, passes);
+});
