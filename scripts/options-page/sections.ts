@@ -112,7 +112,7 @@ export const sections: readonly Section[] = [
   {
     heading: '### Registrar timers',
     introduction:
-      'Set these with `timers: { name: ms }`, or with `rserpool registrar --timer name=ms`. A peer is another registrar. With the defaults, a registrar removes a crashed server after 0.5 seconds, and a silent server after at most 12.5 seconds. It takes over from a crashed peer after 2.5 seconds, and from a silent peer after 7.5 seconds.',
+      'Set these with `timers: { name: ms }`, or with `rserpool registrar --timer name=ms`. A peer is another registrar. With the defaults, a registrar removes a crashed server after 0.5 seconds, and a silent server after at most 12.5 seconds, or a minute later if it is drained. It takes over from a crashed peer after 2.5 seconds, and from a silent peer after 7.5 seconds.',
     types: ['RegistrarTimers'],
     first: 'keepAliveIntervalMs keepAliveTimeoutMs lostElementGraceMs refusedElementGraceMs',
     defaults: defaultTimers,

@@ -1,7 +1,6 @@
 // Carries out the faults of a schedule.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Machine } from '@rserpool/testkit/lan';
-import { idText } from '@rserpool/wire';
 import { nowMs } from './events.ts';
 import type { Journal } from './journal.ts';
 import { until } from './member.ts';
@@ -103,15 +102,12 @@ async function harmProcess(site: Site, member: Member, kind: ProcessFaultKind, l
   }
 }
 
-/**
- * Like an operator, it tries one registrar after the other, since other faults go on. An order reaches only the servers that the registrar
- * lists at that moment, so a resume is repeated until its output names all of them.
- */
-function steer(site: Site, { name, host, elementIds }: Member, ...options: readonly string[]): Promise<void> {
+/** Like an operator, it tries the next registrar if the command fails, since other faults go on. It trusts the exit code. */
+function steer(site: Site, { name, host }: Member, ...options: readonly string[]): Promise<void> {
   let tries = 0;
   return until(async () => {
     const { address } = site.machine(1 + ((host + tries++) % hosts.length));
-    const { code, stdout, stderr } = await site.run(
+    const { code, stderr } = await site.run(
       host,
       'operator',
       'drain',
@@ -120,10 +116,6 @@ function steer(site: Site, { name, host, elementIds }: Member, ...options: reado
       `name=${name}`,
       ...options,
     );
-    if (code !== 0) return `rserpool drain ${options.join(' ')} fails for ${name}: ${stderr}`;
-    const missed = elementIds.map(idText).filter((id) => !stdout.includes(id));
-    return options.includes('--resume') && missed.length > 0
-      ? `rserpool drain --resume misses ${missed.join(', ')} of ${name}`
-      : undefined;
+    return code === 0 ? undefined : `rserpool drain ${options.join(' ')} fails for ${name}: ${stderr}`;
   }, 1_000);
 }

@@ -48,7 +48,7 @@ export const drainCommand = defineCommand({
   notes: [
     "It needs the role 'operate'. Servers without an access file obey only if they were started with --allow-drain.",
     'A drained server keeps running and stays in `rserpool dump`. When it is restarted, it is in service again, unless it has --start-drained.',
-    'It reaches only the servers that the registrar lists at that moment, and prints a line for each. After an outage, check that none is missing.',
+    'It prints a line for each server that the registrar lists. A silent server is listed for some seconds, or for a further minute if it is drained.',
     'Each server gives its calls the time of its own drainTimeoutMs. The drain goes on after --timeout.',
   ],
   async run({ output, log, interruption: { signal } }, values, [address = '127.0.0.1']) {

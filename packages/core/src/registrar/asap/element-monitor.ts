@@ -1,3 +1,4 @@
+import { serverStateOf } from '@rserpool/wire';
 import type { IpAddress, PoolElementParameter } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
 import { Alarm, jittered } from '../alarm.ts';
@@ -20,6 +21,8 @@ export interface Standing {
 
 /** If two living elements share an identifier, their registrars contradict each other. This pause limits how often. */
 const releasePauseMs = 1_000;
+/** So much longer a silent element stays if it is drained. That outlasts a short outage, and ends before most reboots do. */
+const drainedGraceMs = 60_000;
 
 /** What is known about reaching one element. */
 class Contact {
@@ -64,6 +67,8 @@ interface Search {
   /** Reason for the removal if the element is not found. */
   readonly reason: RemovalReason;
   readonly onEnd: () => void;
+  /** No further search follows, even for a drained element. */
+  readonly isLast?: boolean;
 }
 
 /**
@@ -265,9 +270,21 @@ export class ElementMonitor {
     const { keepAliveTimeoutMs: timeoutMs } = this.#core.settings.timers;
     this.#core.asap.inquiries.ask(link, { ...nameOf(element), home, timeoutMs }, (answered) => {
       if (contact.round !== round || !link.up) return;
+      if (!answered && this.#searchLonger(element, { home, reason: 'keep-alive-unanswered' })) return;
       if (answered) this.#scheduleKeepAlive(contact);
       else this.#core.changes.remove(element, 'keep-alive-unanswered');
     });
+  }
+
+  /**
+   * Silent elements are removed to protect users, but nobody selects a drained one. It waits for an operator, who can resume only what is
+   * listed, and could not tell that it is missing.
+   * @returns false if the element is to be removed now
+   */
+  #searchLonger(element: Element, { home, reason, isLast = false }: Omit<Search, 'onEnd'>): boolean {
+    if (isLast || serverStateOf(element.description) !== 'drained') return false;
+    this.#search(element, { home, reason, onEnd: () => undefined, isLast: true }, drainedGraceMs);
+    return true;
   }
 
   #search(element: Element, search: Search, limitMs: number): void {
@@ -284,7 +301,7 @@ export class ElementMonitor {
     const { host, settings } = this.#core;
     const remainingMs = deadlineMs - host.nowMs();
     if (remainingMs <= 0) {
-      this.#core.changes.remove(element, search.reason);
+      if (!this.#searchLonger(element, search)) this.#core.changes.remove(element, search.reason);
       return;
     }
     const link =
@@ -302,11 +319,13 @@ export class ElementMonitor {
         this.#core.asap.links.closeIdle(link);
         if (contact.round !== round) return;
         const { reconnectMinMs, refusedElementGraceMs } = settings.timers;
-        const graceMs = link.channel.wasRefused === true ? refusedElementGraceMs : Infinity;
+        const wasRefused = link.channel.wasRefused === true;
+        const graceMs = wasRefused ? refusedElementGraceMs : Infinity;
+        const next = wasRefused ? { ...search, isLast: true } : search;
         const endMs = Math.min(deadlineMs, contact.searchedSinceMs + graceMs);
         // The answer may come after the deadline if the process was suspended.
         const pauseMs = Math.max(0, Math.min(reconnectMinMs, endMs - host.nowMs()));
-        contact.alarm.set(pauseMs, () => this.#call(contact, search, endMs));
+        contact.alarm.set(pauseMs, () => this.#call(contact, next, endMs));
       });
     }
   }

@@ -1,6 +1,6 @@
 import type { EndpointUnreachable } from '@rserpool/wire';
 import type { Element } from '../../handlespace/element.ts';
-import { isUnfit } from '../../handlespace/pool.ts';
+import { isInService } from '../../handlespace/pool.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
 
@@ -26,7 +26,7 @@ export class FailureReports {
   report(link: AsapLink, message: EndpointUnreachable): void {
     const { handlespace, settings, statistics } = this.#core;
     const element = handlespace.find(message.poolHandle, message.elementId);
-    if (element === undefined || isUnfit(element) || !link.failureReports.take()) {
+    if (element === undefined || !isInService(element) || !link.failureReports.take()) {
       statistics.failureReportsIgnored++;
       return;
     }
