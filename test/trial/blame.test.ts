@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { unexcused } from './blame.ts';
+import { armedShare, crowdedOut, unexcused } from './blame.ts';
 import type { History, Party } from './blame.ts';
 import type { Mishap, Proxied, TimedReport } from './events.ts';
 import type { Fault, LineFaultKind, ProcessFaultKind } from './schedule.ts';
@@ -24,6 +24,7 @@ const mishap = (more: Partial<Mishap>): TimedReport => ({
   event: 'mishap',
   episode: 'reads 1',
   kind: 'lost',
+  pool: 'files',
   text: 'read()',
   ...now,
   ...more,
@@ -36,6 +37,7 @@ function complaints(
   ...others: [Party, TimedReport][]
 ): readonly string[] {
   const history: History = {
+    transport: 'tls',
     faults: faults.map((fault) => ({ fault, fromMs: 10_000, toMs: 15_000 })),
     reports: [...others.map(([by, other]) => ({ by, report: other })), { by: client, report }],
     elements: new Map([
@@ -85,12 +87,96 @@ test('a server without a processor may be left', () => {
   expect(complaints(left(2), [], [near, starved])).toHaveLength(1);
 });
 
-test('no fault of registrars excuses a pool that does not answer', () => {
+const onClient = (member: string): Fault => ({ ...times, on: 'client', kind: 'stop', member });
+const crowd = (pool: string, atMs = 20_000): [Party, TimedReport] => [
+  { name: 'client-2', host: 2 },
+  { event: 'crowd', pool, atMs },
+];
+
+test.each<[boolean, string, number, Fault]>([
+  [true, 'carts', 14_000, server('stop', 'carts-2')],
+  [true, 'folders', 14_000, server('kill', 'files-2')],
+  [true, 'carts', 20_000, onClient('client-1')],
+  [true, 'carts', 20_000, line('cut', 3)],
+  [true, 'carts', 14_000, line('throttle', 3)],
+  [false, 'carts', 16_000, line('throttle', 3)],
+  [false, 'carts', 16_000, server('stop', 'carts-2')],
+  [false, 'carts', 14_000, server('drain', 'carts-2')],
+  [false, 'carts', 14_000, server('restart', 'carts-2')],
+  [false, 'carts', 14_000, server('stop', 'files-2')],
+  [false, 'carts', 14_000, server('stop', 'payments-2')],
+  [false, 'carts', 14_000, onClient('client-2')],
+  [false, 'carts', 14_000, outage],
+])('it is %s that %s may be silent from %i ms through %j', (isExcused, pool, sinceMs, fault) => {
+  expect(complaints({ event: 'outage', pool, sinceMs, atMs: sinceMs + 6_000 }, [fault])).toEqual(
+    isExcused ? [] : [`client-1: no answer from the healthy pool ${pool} for 6000 ms`],
+  );
+});
+
+test('neither a burst nor a starved stranger excuses a silent pool', () => {
   const silence: TimedReport = { event: 'outage', pool: 'carts', sinceMs: 14_000, atMs: 20_000 };
-  expect(complaints(silence, [outage])).toEqual([
-    'client-1: no answer from the healthy pool carts for 6000 ms',
-  ]);
-  expect(complaints(silence, [server('stop', 'carts-2')])).toEqual([]);
+  const starved: TimedReport = { event: 'starved', sinceMs: 14_000, atMs: 19_000 };
+  expect(complaints(silence, [], [far, starved], crowd('carts'))).toHaveLength(1);
+  expect(complaints(silence, [], [client, starved])).toEqual([]);
+});
+
+test("only on SCTP does a burst excuse a silent pool, and only the client's own", () => {
+  const problems = (transport: History['transport'], by: Party): number => {
+    const report: TimedReport = { event: 'outage', pool: 'files', sinceMs: 14_000, atMs: 20_000 };
+    const reports = [
+      { by, report: crowd('files')[1] },
+      { by: client, report },
+    ];
+    return unexcused({ transport, faults: [], reports, elements: new Map() }).length;
+  };
+  expect(problems('sctp-udp', client)).toBe(0);
+  expect(problems('sctp-udp', { name: 'client-2', host: 2 })).toBe(1);
+  expect(problems('tcp', client)).toBe(1);
+});
+
+test('the check for outages is armed for each client and pool that no fault touches', () => {
+  const share = (fault: Fault): number =>
+    armedShare({
+      transport: 'tls',
+      faults: [{ fault, fromMs: 0, toMs: 10_000 }],
+      reports: [],
+      elements: new Map(),
+    });
+  expect(share(outage)).toBe(1);
+  expect(share(server('stop', 'carts-1'))).toBe(2 / 3);
+  expect(share(onClient('client-1'))).toBe(1 / 2);
+  expect(share(line('cut', 1))).toBe(0);
+});
+
+test.each<[boolean, Partial<Mishap>, Fault]>([
+  [true, {}, server('slow', 'files-2')],
+  [true, { code: 'overloaded' }, line('throttle', 3)],
+  [true, {}, onClient('client-1')],
+  [true, { pool: 'gateway' }, server('stop', 'carts-2')],
+  [true, { pool: 'carts', isOrder: true }, server('stop', 'payments-2')],
+  [false, { pool: 'carts' }, server('stop', 'payments-2')],
+  [false, {}, server('stop', 'carts-2')],
+  [false, {}, onClient('client-2')],
+  [false, {}, outage],
+  [true, { isStream: true, text: 'its time was over before its turn came' }, server('stop', 'files-2')],
+  [false, { isStream: true }, server('stop', 'files-2')],
+  [false, { kind: 'wrong' }, server('stop', 'files-2')],
+])('it is %s that a call with %j may time out through %j', (isExcused, more, fault) => {
+  expect(complaints(mishap({ code: 'timeout', ...more }), [fault])).toHaveLength(isExcused ? 0 : 1);
+});
+
+test('a burst explains only what happens at its servers while it lasts, and that is counted', () => {
+  const late = mishap({ code: 'timeout' });
+  for (const report of [late, left(2, 'rejected')]) {
+    expect(complaints(report, [], crowd('folders'))).toEqual([]);
+    expect(complaints(report, [], crowd('carts'))).toHaveLength(1);
+    expect(complaints(report, [], crowd('files', 18_000))).toHaveLength(1);
+  }
+  expect(complaints(left(2), [], crowd('files'))).toHaveLength(1);
+  const reports = [crowd('files'), [client, late] as const].map(([by, report]) => ({ by, report }));
+  const faults = [{ fault: server('stop', 'files-2'), fromMs: 10_000, toMs: 15_000 }];
+  expect(crowdedOut({ transport: 'tls', faults: [], reports, elements: new Map() })).toBe(1);
+  expect(crowdedOut({ transport: 'tls', faults, reports, elements: new Map() })).toBe(0);
 });
 
 test('only the documented errors are excused, and only by their causes', () => {

@@ -1,11 +1,17 @@
-// Decides whether a fault accounts for what a process has reported. docs/testing.md has the rules.
-import type { Proxied, TimedReport } from './events.ts';
-import type { Fault } from './schedule.ts';
+// Decides whether a fault accounts for what a process has reported. README.md has the rules.
+import type { Mishap, Proxied, TimedReport } from './events.ts';
+import { clientHosts } from './schedule.ts';
+import type { Fault, Transport } from './schedule.ts';
+import { outageMs } from './traffic/examiner.ts';
 import { gatewayPool } from './traffic/http-episodes.ts';
 
 /** So long after a fault, a connection may still end through it: the heartbeat timeout, and the interval before it. */
 const aftermathMs = 12_000;
 const keptUploadBytes = 16 * 1_048_576;
+/** A client reports a crowd once in this time. */
+const crowdIntervalMs = 1_000;
+/** The pools whose silence is judged. Behind the gateway, a few calls can all wait at one busy server. */
+const watchedPools = ['carts', 'files', 'folders'];
 
 export interface Span {
   readonly fromMs: number;
@@ -21,6 +27,7 @@ export interface Party {
 
 /** What has happened in a run. */
 export interface History {
+  readonly transport: Transport;
   readonly faults: (Span & { readonly fault: Fault })[];
   readonly reports: { readonly by: Party; readonly report: TimedReport }[];
   /** By identifier. `toMs` is the time when its process was told to end, or Infinity. */
@@ -31,20 +38,21 @@ export interface Problem extends Span {
   readonly text: string;
 }
 
-export function overlaps(cause: Span, effect: Span): boolean {
-  return cause.fromMs <= effect.toMs && effect.fromMs <= cause.toMs + aftermathMs;
+export function overlaps(cause: Span, effect: Span, afterMs = aftermathMs): boolean {
+  return cause.fromMs <= effect.toMs && effect.fromMs <= cause.toMs + afterMs;
 }
 
 /** The reports that nothing accounts for. Of the like mishaps of an episode, only the first. */
 export function unexcused(history: History): readonly Problem[] {
   const seen = new Set<string>();
+  const causes = causesIn(history);
   const arrivals = new Map<string, Party[]>();
   for (const { by, report } of history.reports)
     if (report.event === 'arrived') arrivals.set(report.id, [...(arrivals.get(report.id) ?? []), by]);
   return history.reports.flatMap(({ by, report }) => {
     if (!('sinceMs' in report)) return [];
     const span = { fromMs: report.sinceMs, toMs: report.atMs };
-    const around = new Circumstances(history, span);
+    const around = new Circumstances(causes, span);
     const text =
       report.event === 'proxied'
         ? proxyComplaint(around, by, report, arrivals.get(report.id) ?? [])
@@ -57,6 +65,64 @@ export function unexcused(history: History): readonly Problem[] {
     seen.add(key);
     return { ...span, text: `${by.name}: ${text}` };
   });
+}
+
+/** How many calls have run out of time only through the trial's own bursts, without any fault. */
+export function crowdedOut(history: History): number {
+  const causes = causesIn(history);
+  return history.reports.filter(({ by, report }) => {
+    if (report.event !== 'mishap' || !isLate(report)) return false;
+    const around = new Circumstances(causes, { fromMs: report.sinceMs, toMs: report.atMs });
+    return !around.mayDelay(by, servicesOf(report)) && around.isCrowded(report.pool);
+  }).length;
+}
+
+/** The share of the time from the first fault to the end of the last in which nothing would have excused an outage, over all clients and pools. */
+export function armedShare(history: History): number {
+  const causes = causesIn(history);
+  const endMs = Math.max(...history.faults.map(({ fromMs, toMs }) => (toMs === Infinity ? fromMs : toMs)));
+  const armed: boolean[] = [];
+  for (let atMs = Math.min(...history.faults.map(({ fromMs }) => fromMs)); atMs < endMs; atMs += 1_000) {
+    const around = new Circumstances(causes, { fromMs: atMs, toMs: atMs + outageMs });
+    for (const host of clientHosts)
+      for (const pool of watchedPools) armed.push(!around.maySilence({ name: `client-${host}`, host }, pool));
+  }
+  return armed.filter(Boolean).length / Math.max(1, armed.length);
+}
+
+/** Leaves out the reports that excuse nothing, since each mishap searches the rest. */
+function causesIn(history: History): History {
+  const reports = history.reports.filter(
+    ({ report }) => report.event === 'starved' || report.event === 'crowd',
+  );
+  return { ...history, reports };
+}
+
+/** `files` for the server `files-2`. */
+function kindOf(name: string): string {
+  return name.replace(/-\d+$/, '');
+}
+
+/** The kind of process that serves a pool. */
+function serviceOf(pool: string): string {
+  return pool === 'folders' ? 'files' : pool === gatewayPool ? 'carts' : pool;
+}
+
+/** The kinds of process that a call passes through. */
+function servicesOf({ pool, isOrder }: Mishap): readonly string[] {
+  return [
+    serviceOf(pool),
+    ...(pool === gatewayPool ? ['gateway'] : []),
+    ...(isOrder === true ? ['payments'] : []),
+  ];
+}
+
+/** Whether a call has run out of time. A server says `overloaded` if it foresees that. */
+function isLate({ kind, code, isStream, text }: Mishap): boolean {
+  if (kind !== 'lost') return false;
+  // Streams have no timeout, but a server's queue takes one for a call until its handler runs.
+  if (isStream === true) return code === 'timeout' && text.endsWith('before its turn came');
+  return code === 'timeout' || code === 'overloaded';
 }
 
 /** @param servers those at which the request has arrived */
@@ -90,15 +156,14 @@ function complaint(around: Circumstances, client: Party, report: TimedReport): s
     if (element === undefined) return `left the unknown server ${elementId}`;
     const { server, toMs } = element;
     if (toMs <= report.atMs || around.mayPart(client, server)) return undefined;
+    // A server sends a session away if its calls would not be in time.
+    const service = kindOf(server.name);
+    if (reason === 'rejected' && (around.isCrowded(service) || around.mayFail(client, server)))
+      return undefined;
     return `left the healthy server ${server.name} (${elementId}) as '${reason}'`;
   }
   if (report.event === 'outage') {
-    const isExcused =
-      // Its few calls can all wait at one busy server.
-      report.pool === gatewayPool ||
-      around.faults.some(({ on }) => on === 'server' || on === 'client' || on === 'line') ||
-      around.hasStarved(({ name }) => !name.startsWith('registrar'));
-    return isExcused
+    return !watchedPools.includes(report.pool) || around.maySilence(client, report.pool)
       ? undefined
       : `no answer from the healthy pool ${report.pool} for ${report.atMs - report.sinceMs} ms`;
   }
@@ -113,6 +178,8 @@ function complaint(around: Circumstances, client: Party, report: TimedReport): s
   }
   if (report.event !== 'mishap') return undefined;
   const { kind, episode, code, uploadBytes = 0, text } = report;
+  if (isLate(report) && (around.mayDelay(client, servicesOf(report)) || around.isCrowded(report.pool)))
+    return undefined;
   const servers = [...around.history.elements.values()].map(({ server }) => server);
   const mayLoseServer = servers.some(
     (server) => server.name.startsWith('files') && around.mayPart(client, server),
@@ -138,12 +205,56 @@ class Circumstances {
     this.faults = history.faults.filter((fault) => overlaps(fault, span)).map(({ fault }) => fault);
   }
 
-  hasStarved(isWanted: (party: Party) => boolean): boolean {
+  hasStarved(isWanted: (party: Party) => boolean, afterMs?: number): boolean {
     return this.history.reports.some(
       ({ by, report }) =>
         report.event === 'starved' &&
         isWanted(by) &&
-        overlaps({ fromMs: report.sinceMs, toMs: report.atMs }, this.#span),
+        overlaps({ fromMs: report.sinceMs, toMs: report.atMs }, this.#span, afterMs),
+    );
+  }
+
+  /** Whether this client, or else any, has sent a burst to the servers of this pool. Only orders reach the payments. */
+  isCrowded(pool: string, client?: Party): boolean {
+    const service = pool === 'payments' ? 'carts' : serviceOf(pool);
+    return this.history.reports.some(
+      ({ by, report }) =>
+        report.event === 'crowd' &&
+        by.name === (client ?? by).name &&
+        serviceOf(report.pool) === service &&
+        overlaps({ fromMs: report.atMs, toMs: report.atMs }, this.#span, crowdIntervalMs),
+    );
+  }
+
+  /** Whether a call through these kinds of process may have been held up. Each line leads to a server of each kind. */
+  mayDelay(client: Party, services: readonly string[]): boolean {
+    const isOnWay = (name: string): boolean => name === client.name || services.includes(kindOf(name));
+    return (
+      this.faults.some((fault) => fault.on === 'line' || ('member' in fault && isOnWay(fault.member))) ||
+      this.hasStarved(({ name }) => isOnWay(name))
+    );
+  }
+
+  /**
+   * Whether the client may have heard nothing from a whole pool. One server that does not answer is enough, since the client may send all
+   * calls there. One that leaves in order is not. Only what breaks the client's connections unnoticed has an aftermath.
+   */
+  maySilence(client: Party, pool: string): boolean {
+    const isServer = (name: string): boolean => kindOf(name) === serviceOf(pool);
+    const silences = ({ fault, ...span }: History['faults'][number]): boolean => {
+      if (fault.on === 'line') return overlaps(span, this.#span, fault.kind === 'throttle' ? 0 : aftermathMs);
+      if (!('member' in fault)) return false;
+      if (fault.member === client.name) return overlaps(span, this.#span);
+      return (
+        isServer(fault.member) && !['restart', 'drain'].includes(fault.kind) && overlaps(span, this.#span, 0)
+      );
+    };
+    return (
+      this.history.faults.some(silences) ||
+      // On a busy host, SCTP carries so little that a burst fills the client's queues to all servers.
+      (this.history.transport === 'sctp-udp' && this.isCrowded(pool, client)) ||
+      this.hasStarved(({ name }) => name === client.name) ||
+      this.hasStarved(({ name }) => isServer(name), 0)
     );
   }
 

@@ -11,12 +11,16 @@ export interface Memory {
 /** An operation that did not end as it does on a local object. */
 export interface Mishap {
   readonly kind: 'wrong' | 'lost' | 'stuck';
+  readonly pool: string;
   /** Its arguments, and what happened. */
   readonly text: string;
   readonly sinceMs: number;
   /** Of the error. */
   readonly code?: string | undefined;
   readonly uploadBytes?: number | undefined;
+  readonly isStream?: boolean | undefined;
+  /** Its handler calls the payments. */
+  readonly isOrder?: boolean | undefined;
 }
 
 /** A request through the proxy. */
@@ -40,6 +44,8 @@ export type Report =
   | { readonly event: 'left'; readonly elementId: number; readonly reason: string; readonly sinceMs: number }
   /** A client has been waiting for a pool, and has had no answer at all from it. */
   | { readonly event: 'outage'; readonly pool: string; readonly sinceMs: number }
+  /** A client has so much open at a pool that calls queue. It says so at most once a second. */
+  | { readonly event: 'crowd'; readonly pool: string }
   /** The process had something to do, and got no processor. */
   | { readonly event: 'starved'; readonly sinceMs: number }
   | ({ readonly event: 'mishap'; readonly episode: string } & Mishap)

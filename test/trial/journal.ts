@@ -3,10 +3,11 @@ import { overlaps, unexcused } from './blame.ts';
 import type { History, Problem } from './blame.ts';
 import { nowMs } from './events.ts';
 import { faultText } from './schedule.ts';
+import type { Transport } from './schedule.ts';
 
 /** Everything that happens in a run. The output of all processes goes to one file, in the order of its arrival. */
 export class Journal {
-  readonly history: History = { faults: [], reports: [], elements: new Map() };
+  readonly history: History;
   readonly file: string;
   /** Of `rserpool run`. */
   succeededJobs = 0;
@@ -14,7 +15,8 @@ export class Journal {
   readonly #problems: Problem[] = [];
   readonly #startMs = nowMs();
 
-  constructor(file: string, progress: (line: string) => void) {
+  constructor(transport: Transport, file: string, progress: (line: string) => void) {
+    this.history = { transport, faults: [], reports: [], elements: new Map() };
     this.file = file;
     this.#progress = progress;
   }

@@ -1,5 +1,12 @@
 import { expect, test } from 'vitest';
-import { growthProblems, ledgerProblems, userProblems, viewProblem } from './judge.ts';
+import {
+  failedShareProblems,
+  maxFailedPercent,
+  growthProblems,
+  ledgerProblems,
+  userProblems,
+  viewProblem,
+} from './judge.ts';
 
 const user = {
   ...{ user: 'user 1', sent: 10, answered: 10, lost: 0, resent: 2, duplicated: 2, unknown: 0 },
@@ -22,6 +29,13 @@ test.each([
   [{ answered: 0 }, 'nothing was answered'],
 ])('finds what is wrong with a user: %j', (difference, text) => {
   expect(userProblems({ ...user, ...difference })).toEqual([expect.stringContaining(text)]);
+});
+
+test('only a stated share of the operations may fail', () => {
+  expect(failedShareProblems(10 * maxFailedPercent, 1_000)).toEqual([]);
+  expect(failedShareProblems(10 * maxFailedPercent + 1, 1_000)).toEqual([
+    expect.stringContaining('of 1000 operations have failed'),
+  ]);
 });
 
 const mebibyte = 1024 * 1024;

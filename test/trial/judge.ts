@@ -26,7 +26,17 @@ export function userProblems(result: DemoUserResult): readonly string[] {
   return checks.filter(([isWrong]) => isWrong).map(([, text]) => `${user}: ${text}`);
 }
 
-/** How much a process may grow until the end of the run. docs/testing.md explains the values. */
+/** Of all operations, whatever explains them. README.md explains the value. */
+export const maxFailedPercent = 15;
+
+/** Faults explain single failures, but a pool that loses so many calls to them has not done its job. */
+export function failedShareProblems(failed: number, operations: number): readonly string[] {
+  return 100 * failed > maxFailedPercent * operations
+    ? [`${failed} of ${operations} operations have failed, allowed ${maxFailedPercent} %`]
+    : [];
+}
+
+/** How much a process may grow until the end of the run. README.md explains the values. */
 const tolerances = {
   heapBytes: { part: 0.1, more: 4 * 1024 * 1024 },
   bufferBytes: { part: 0, more: 4 * 1024 * 1024 },

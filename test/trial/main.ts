@@ -8,7 +8,7 @@ import { install } from './install.ts';
 import { runTrial } from './run-trial.ts';
 import { transports } from './schedule.ts';
 
-const help = `The shop and a file service on three hosts, under seeded traffic and faults: docs/testing.md. It needs Linux and root.
+const help = `The shop and a file service on three hosts, under seeded traffic and faults: test/trial/README.md. It needs Linux and root.
 
   npm run trial -- [--minutes 10] [--transport NAME]... [--seed 1] [--package PATH]
 

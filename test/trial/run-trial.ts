@@ -3,13 +3,21 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { demoUserSummary } from '../../packages/demo/src/demo-result.ts';
+import { armedShare, crowdedOut } from './blame.ts';
 import type { History } from './blame.ts';
 import { nowMs } from './events.ts';
 import type { Memory, TimedReport } from './events.ts';
 import { runRound, slowLine } from './faults.ts';
 import { JobTraffic } from './job-traffic.ts';
 import { Journal } from './journal.ts';
-import { growthProblems, ledgerProblems, userProblems, viewProblem } from './judge.ts';
+import {
+  failedShareProblems,
+  growthProblems,
+  ledgerProblems,
+  maxFailedPercent,
+  userProblems,
+  viewProblem,
+} from './judge.ts';
 import { until } from './member.ts';
 import { calmMs, schedule, slowHost } from './schedule.ts';
 import type { Transport } from './schedule.ts';
@@ -42,11 +50,11 @@ const warmUpMs = 8_000;
 const workLimitMs = 90_000;
 const shownProblems = 12;
 
-/** Runs seeded traffic under seeded faults, and judges it: see docs/testing.md. */
+/** Runs seeded traffic under seeded faults, and judges it: see README.md. */
 export async function runTrial(options: TrialOptions): Promise<TrialResult> {
   const { transport, minutes, seed, project, progress = () => undefined } = options;
   const folder = mkdtempSync(join(tmpdir(), `rserpool-trial-${transport}-`));
-  const journal = new Journal(join(folder, 'all.log'), progress);
+  const journal = new Journal(transport, join(folder, 'all.log'), progress);
   const site = new Site({ transport, seed, project, folder, journal });
   const over = new AbortController();
   const signal = AbortSignal.any([over.signal, ...(options.signal ? [options.signal] : [])]);
@@ -143,10 +151,11 @@ async function conduct(
   for (const roles of [['front', 'client', 'ping'], ['server'], ['registrar']] as const)
     await Promise.all(roles.flatMap((role) => site.of(role)).map((member) => member.end()));
   const receipts = reportsOf(journal.history, 'receipt').map(({ key, cents }) => [key, cents] as const);
-  const unanswered = reportsOf(journal.history, 'ordering').length - receipts.length;
+  const { unknownOrders, failed, operations } = countsOf(journal.history);
   const problems = [
     ...site.of('ping').flatMap((ping) => userProblems(demoUserSummary(ping.name, ping.last('summary')))),
-    ...ledgerProblems(site.charges(), receipts, unanswered),
+    ...ledgerProblems(site.charges(), receipts, unknownOrders),
+    ...failedShareProblems(failed, operations),
   ];
   for (const problem of problems) journal.problem(problem);
   journal.note('all processes have ended');
@@ -210,20 +219,30 @@ function reportsOf<Name extends TimedReport['event']>(
 }
 
 /** In a run that passes, all failovers, outages and errors are excused ones. */
-function countsOf(history: History): TrialResult['counts'] {
+function countsOf(history: History) {
   const episodes = reportsOf(history, 'episode');
   const proxied = reportsOf(history, 'proxied');
+  const operations = episodes.reduce((sum, episode) => sum + episode.operations, 0);
+  const errors = reportsOf(history, 'mishap').length;
+  const proxyErrors = proxied.filter(({ outcome }) => outcome !== 'right').length;
+  const percent = (share: number): number => Math.round(1_000 * share) / 10;
   return {
     faults: history.faults.length,
-    operations: episodes.reduce((sum, { operations }) => sum + operations, 0),
+    operations,
+    failed: errors + proxyErrors,
+    failedPercent: percent((errors + proxyErrors) / Math.max(1, operations)),
+    maxFailedPercent,
+    crowdedOut: crowdedOut(history),
+    armedPercent: percent(armedShare(history)),
     megabytes: Math.round(episodes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) / 1e6),
     orders: reportsOf(history, 'receipt').length,
+    unknownOrders: reportsOf(history, 'ordering').length - reportsOf(history, 'receipt').length,
     gatewayOrders: reportsOf(history, 'receipt').filter(({ isThroughGateway }) => isThroughGateway).length,
     proxied: proxied.filter(({ outcome }) => outcome === 'right').length,
-    proxyErrors: proxied.filter(({ outcome }) => outcome !== 'right').length,
+    proxyErrors,
     failovers: reportsOf(history, 'left').length,
     outages: reportsOf(history, 'outage').length,
-    errors: reportsOf(history, 'mishap').length,
+    errors,
     starved: reportsOf(history, 'starved').length,
   };
 }

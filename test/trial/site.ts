@@ -1,4 +1,4 @@
-// The system on trial, set up as the guide says, with default timers.
+// The system on trial, set up as the guide says, with default timers. README.md names the exceptions.
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -74,10 +74,9 @@ export class Site {
       for (const service of services)
         this.#add('server', service, host, () => (service === 'ping-pong' ? pingPong : ['server.js']));
     }
-    // A stop of a server is shorter than the proxy's timeout. The examiner judges calls by their progress.
     const fronts = {
-      proxy: ['Web', '--mode', 'http', '--timeout', '20s'],
-      gateway: ['carts', '--timeout', '10m'],
+      proxy: ['Web', '--mode', 'http'],
+      gateway: ['carts'],
     };
     for (const kind of ['proxy', 'gateway'] as const)
       this.#add('front', kind, frontHost, () => [

@@ -1,4 +1,4 @@
-// One round of the trial, on each transport: docs/testing.md.
+// One round of the trial, on each transport: README.md.
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -35,7 +35,6 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
 
   const title = 'nothing is wrong, lost or stuck on %s';
   const options = { timeout: 900_000 };
-  test.concurrent.for(transports.filter((name) => name !== 'sctp-udp'))(title, options, passes);
-  // SCTP runs inside each process, so one that gets too little CPU time cannot even acknowledge, and its peers leave it.
-  test.for(['sctp-udp'] as const)(title, options, passes);
+  // One at a time: calls have real timeouts, and two trials saturate a small machine.
+  test.for(transports)(title, options, passes);
 });

@@ -31,6 +31,8 @@ void Promise.allSettled([pools.carts.session().save(), pools.files.echo(''), poo
 const shop = shopEpisodes(pools.carts, Cart, report);
 const file = fileEpisodes(pools);
 const http = httpEpisodes(report);
+const knock: Episode = (exam, draw) =>
+  exam.atOnce(2, (index) => (index === 0 ? knockAt(pools) : shop.glance)(exam, draw));
 const examiner = new Examiner(report);
 
 /** Lanes run side by side. Each plays its episodes one after the other, in shuffled rounds. Another kind of traffic is another lane. */
@@ -64,7 +66,7 @@ async function play(lane: (typeof lanes)[number], signal: AbortSignal): Promise<
 }
 
 /**
- * Makes small calls to the pools of files while the lanes play, without waiting for their answers. On the crowded slow line, a megabyte can
+ * Makes small calls to each pool while the lanes play, without waiting for their answers. On the crowded slow line, a megabyte can
  * take longer than a pool may be silent. If the client asked nothing of the other servers meanwhile, the whole pool would seem to be out.
  */
 async function knockWhile(lanesPlay: Promise<unknown>): Promise<void> {
@@ -72,7 +74,10 @@ async function knockWhile(lanesPlay: Promise<unknown>): Promise<void> {
   const knocks: Promise<unknown>[] = [];
   while (!(await Promise.race([lanesEnd, sleep(knockIntervalMs, false)]))) {
     const title = `${name} knock ${knocks.length + 1}`;
-    knocks.push(examiner.run(title, knockAt(pools), new Draw(Number(seed), title)).then(() => undefined));
+    const exam = examiner.run(title, knock, new Draw(Number(seed), title));
+    knocks.push(
+      exam.then(({ operations }) => report({ event: 'episode', name: 'knock', operations, sizeBytes: 0 })),
+    );
   }
   await Promise.all(knocks);
 }

@@ -1,6 +1,6 @@
 // `serve` and `connect` with observers. The bundler gives examples/shop this module for 'rserpool', so the shop runs unchanged.
 import * as library from 'rserpool';
-import type { Log, Pool, ServeOptions } from 'rserpool';
+import type { Log, Pool, ServeOptions, Sessions } from 'rserpool';
 import { nowMs, report } from '../events.ts';
 import { patienceMs } from '../traffic/examiner.ts';
 
@@ -58,10 +58,19 @@ export async function register(pool: string, service: string, until: AbortSignal
 }
 
 export function connect<H extends object>(pool: string): Pool<H> {
-  return library.connect<H>(pool, {
+  const connected = library.connect<H>(pool, {
     log,
-    timeoutMs: 10 * patienceMs, // the examiner judges by progress, which depends less on the machine
     // A server that sheds a session keeps its connection.
     onFailover: ({ from, reason }) => reason === 'rejected' && reportLeft(from.elementId, reason),
   });
+  // Without a registrar, a server of carts can only call the payments if it knows them. It may have had no order before the outage.
+  if (pool === 'payments' && process.env['TRIAL_POOLS'] === 'carts')
+    void getToKnow(connected as Sessions<object>);
+  return connected;
+}
+
+/** Asks until a server answers. One that serves an object refuses to save, and charges nothing. */
+async function getToKnow(pool: Sessions<object>): Promise<void> {
+  const isLate = (thrown: unknown): boolean => (thrown as library.CallError).code === 'timeout';
+  while ((await pool.session().save().catch(isLate)) === true);
 }

@@ -119,6 +119,57 @@ test('a call that waits its turn is not stuck, but each long silence of its pool
   expect(reports.map(({ event }) => event)).toEqual(['outage', 'outage', 'outage']);
 });
 
+const read = { pool: 'files', text: 'read()' };
+const timeout = (done?: boolean): Error =>
+  Object.assign(new Error('late'), { code: 'timeout', done: Promise.resolve(done) });
+const kindsOf = (reports: readonly Report[]): readonly string[] =>
+  reports.map((report) => (report.event === 'mishap' ? report.kind : report.event));
+
+test('a timeout is no answer, so it does not end the silence of a pool', async () => {
+  const failAfter = (ms: number) => () => new Promise((_, reject) => setTimeout(reject, ms, timeout()));
+  const reports = await reportsOf((exam) =>
+    exam.atOnce(3, (index) => exam.answer(read, failAfter(4_000 * (index + 1)))),
+  );
+  expect(kindsOf(reports)).toEqual(['lost', 'lost', 'outage', 'lost']);
+});
+
+test.each([
+  [true, true, ['lost']],
+  [false, false, ['lost']],
+  [false, undefined, ['lost']],
+  [true, false, ['lost', 'wrong']],
+  [true, undefined, ['lost', 'wrong']],
+  [false, true, ['lost', 'wrong']],
+])(
+  'after a timeout, where the call has counted: %s, and `done` is %s: %j',
+  async (hasCounted, done, kinds) => {
+    let count = 0;
+    const reports = await reportsOf((exam) =>
+      exam.inOrder([
+        [read, () => Promise.reject(timeout(done)), () => ++count],
+        [read, () => Promise.resolve(hasCounted ? 2 : 1), () => ++count],
+      ]),
+    );
+    expect(kindsOf(reports)).toEqual(kinds);
+  },
+);
+
+test('each try of a repeated call that fails is reported', async () => {
+  const reports = await reportsOf((exam) => exam.insist(read, () => Promise.reject(timeout()), 3));
+  expect(kindsOf(reports)).toEqual(['lost', 'lost', 'lost']);
+});
+
+test.each([
+  [49, 1, []],
+  [50, 1, ['crowd']],
+  [4, 1_048_576, ['crowd']],
+])('%i calls of %i bytes at once: %j', async (count, sizeBytes, kinds) => {
+  const reports = await reportsOf((exam) =>
+    exam.atOnce(count, () => exam.answer({ ...read, sizeBytes }, () => Promise.resolve())),
+  );
+  expect(kindsOf(reports)).toEqual(kinds);
+});
+
 test('an error is right only if the local object throws one with the same code', async () => {
   const fail = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }));
   const kinds = async (remote: () => Promise<unknown>): Promise<readonly unknown[]> => {

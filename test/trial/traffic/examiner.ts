@@ -7,7 +7,9 @@ import type { Mishap, Report } from '../events.ts';
 /** What makes no progress for so long is stuck. It is several times the longest fault. */
 export const patienceMs = 60_000;
 /** A pool that answers nothing for so long is out of service. A machine that is merely busy still answers something. */
-const outageMs = 5_000;
+export const outageMs = 5_000;
+/** From here on, calls queue. A client lets 4 MiB wait at a server. Without its bursts, it has a few calls open, or 20 after a timeout's silence. */
+const crowd = { calls: 50, sizeBytes: 4 * 1_048_576 };
 
 /** A piece of traffic, all drawn from `draw`. */
 export type Episode = (exam: Exam, draw: Draw) => Promise<unknown>;
@@ -20,7 +22,13 @@ export interface Operation {
   /** What it moves, about. */
   readonly sizeBytes?: number;
   readonly isUpload?: boolean;
+  readonly isStream?: boolean;
+  /** Its handler calls the payments. */
+  readonly isOrder?: boolean;
 }
+
+/** A call that changes a session, and what does the same to its local object. */
+export type Change = readonly [operation: Operation, remote: () => Promise<unknown>, local: () => unknown];
 
 /** Ends a strand of an episode whose mishap has been reported, since its local object is of no use after it. */
 class Reported extends Error {}
@@ -31,7 +39,10 @@ export class Examiner {
   /** When an episode last made progress after it had run for long. On a busy machine, others wait behind it on their connection. */
   crowdedAtMs = -Infinity;
   /** By pool: operations that wait for it, and since when none of them has had an answer. */
-  readonly #waits = new Map<string, { count: number; sinceMs: number }>();
+  readonly #waits = new Map<
+    string,
+    { count: number; sizeBytes: number; sinceMs: number; crowdReportedMs: number }
+  >();
 
   constructor(report: (what: Report) => void) {
     this.report = report;
@@ -44,14 +55,24 @@ export class Examiner {
     return exam;
   }
 
-  /** @returns a function to call when the wait is over */
-  beginWait(pool: string): () => void {
-    const wait = this.#waits.get(pool) ?? { count: 0, sinceMs: 0 };
+  /** @returns a function to call when the wait is over. A call that has failed is no answer, so the silence goes on. */
+  beginWait({ pool, sizeBytes = 0 }: Operation): (isAnswered: boolean) => void {
+    const wait = this.#waits.get(pool) ?? { count: 0, sizeBytes: 0, sinceMs: 0, crowdReportedMs: -Infinity };
     this.#waits.set(pool, wait);
+    const reportCrowd = (): void => {
+      const isCrowded = wait.count >= crowd.calls || wait.sizeBytes >= crowd.sizeBytes;
+      if (!isCrowded || nowMs() - wait.crowdReportedMs < 1_000) return;
+      wait.crowdReportedMs = nowMs();
+      this.report({ event: 'crowd', pool });
+    };
     if (wait.count++ === 0) wait.sinceMs = nowMs();
-    return () => {
+    wait.sizeBytes += sizeBytes;
+    reportCrowd();
+    return (isAnswered) => {
+      reportCrowd();
+      wait.sizeBytes -= sizeBytes;
+      if (--wait.count > 0 && !isAnswered) return;
       if (nowMs() - wait.sinceMs > outageMs) this.report({ event: 'outage', pool, sinceMs: wait.sinceMs });
-      wait.count--;
       wait.sinceMs = nowMs();
     };
   }
@@ -100,11 +121,43 @@ export class Exam {
     this.#compare(operation, sinceMs, got, expected);
   }
 
-  /** For a result that no local object can know, such as a token. */
-  async answer<T>(operation: Operation, remote: () => Promise<T>): Promise<T> {
+  /**
+   * Makes calls of one session at once, which must run in order. One that fails may have counted or not: the local object follows the
+   * error's `done`, so each later result is still judged, and shows whether `done` was true.
+   */
+  async inOrder(changes: readonly Change[]): Promise<void> {
+    const calls = changes.map(([operation, remote, local]) => {
+      const sinceMs = this.#begin(operation);
+      const ended = this.#wait(operation, sinceMs, remote);
+      // Those after a stuck call are never awaited.
+      ended.catch(() => undefined);
+      return { operation, local, sinceMs, ended };
+    });
+    for (const { operation, local, sinceMs, ended } of calls) {
+      const got = await ended;
+      if ('value' in got || !isFailure(got.thrown)) {
+        this.#compare(operation, sinceMs, got, await outcomeOf(local));
+        continue;
+      }
+      this.#report(operation, lossOf(operation, sinceMs, got.thrown));
+      const done = await this.#watch(operation, sinceMs, () => (got.thrown as { done?: unknown }).done);
+      if ('value' in done && done.value === true) await outcomeOf(local);
+    }
+  }
+
+  /** As `answer`, for a call that may be repeated. Each try that fails is reported. */
+  async insist<T>(operation: Operation, remote: () => Promise<T>, tries: number): Promise<T> {
     const sinceMs = this.#begin(operation);
     const got = await this.#wait(operation, sinceMs, remote);
-    return 'value' in got ? got.value : this.#lost(operation, sinceMs, got.thrown);
+    if ('value' in got) return got.value;
+    if (tries === 1 || !isFailure(got.thrown)) this.#fail(operation, lossOf(operation, sinceMs, got.thrown));
+    this.#report(operation, lossOf(operation, sinceMs, got.thrown));
+    return this.insist(operation, remote, tries - 1);
+  }
+
+  /** For a result that no local object can know, such as a token. */
+  answer<T>(operation: Operation, remote: () => Promise<T>): Promise<T> {
+    return this.insist(operation, remote, 1);
   }
 
   /** The remote stream must have the items of the local one, and end with it. @param afterItem resolves to false to leave both */
@@ -122,7 +175,7 @@ export class Exam {
     };
     let count = 0;
     const expectNext = async (value: unknown): Promise<void> => {
-      const step = { ...operation, text: `${operation.text}, item ${count++}` };
+      const step = { ...operation, isStream: true, text: `${operation.text}, item ${count++}` };
       this.#compare(step, sinceMs, await this.#wait(step, sinceMs, next), { value });
     };
     for await (const item of local) {
@@ -157,21 +210,31 @@ export class Exam {
     sinceMs: number,
     remote: (onProgress: () => void) => Promise<T>,
   ): Promise<Outcome<T>> {
-    let onStuck = (): void => undefined;
-    const stuck = new Promise<undefined>((resolve) => (onStuck = () => resolve(undefined)));
-    let endWait: (() => void) | undefined = this.#examiner.beginWait(operation.pool);
+    let endWait: ((isAnswered: boolean) => void) | undefined = this.#examiner.beginWait(operation);
     const onProgress = (): void => {
       if (endWait === undefined) return;
       this.#onProgress();
-      endWait();
-      endWait = this.#examiner.beginWait(operation.pool);
+      endWait(true);
+      endWait = this.#examiner.beginWait(operation);
     };
+    let isAnswered = false;
+    try {
+      const outcome = await this.#watch(operation, sinceMs, () => remote(onProgress));
+      isAnswered = 'value' in outcome || !isFailure(outcome.thrown);
+      return outcome;
+    } finally {
+      endWait(isAnswered);
+      endWait = undefined;
+    }
+  }
+
+  async #watch<T>(operation: Operation, sinceMs: number, run: () => T): Promise<Outcome<Awaited<T>>> {
+    let onStuck = (): void => undefined;
+    const stuck = new Promise<undefined>((resolve) => (onStuck = () => resolve(undefined)));
     this.#waiting.add(onStuck);
-    const outcome = await Promise.race([outcomeOf(() => remote(onProgress)), stuck]);
+    const outcome = await Promise.race([outcomeOf(run), stuck]);
     this.#waiting.delete(onStuck);
     if (outcome !== undefined) this.#onProgress();
-    endWait();
-    endWait = undefined;
     return (
       outcome ?? this.#fail(operation, { kind: 'stuck', sinceMs, text: `no progress for ${patienceMs} ms` })
     );
@@ -180,7 +243,7 @@ export class Exam {
   #compare(operation: Operation, sinceMs: number, got: Outcome<unknown>, expected: Outcome<unknown>): void {
     if ('thrown' in got) {
       if (!('thrown' in expected) || codeOf(got.thrown) !== codeOf(expected.thrown))
-        this.#lost(operation, sinceMs, got.thrown);
+        this.#fail(operation, lossOf(operation, sinceMs, got.thrown));
     } else if (!isDeepStrictEqual(got, expected))
       this.#fail(operation, {
         kind: 'wrong',
@@ -189,31 +252,26 @@ export class Exam {
       });
   }
 
-  #lost(operation: Operation, sinceMs: number, thrown: unknown): never {
-    const code = codeOf(thrown);
-    const uploadBytes = operation.isUpload === true ? operation.sizeBytes : undefined;
-    return this.#fail(operation, {
-      kind: 'lost',
-      sinceMs,
-      code,
-      uploadBytes,
-      text: `[${code}] ${String(thrown)}`,
-    });
+  #fail(operation: Operation, mishap: Finding): never {
+    this.#report(operation, mishap);
+    throw new Reported();
   }
 
-  #fail({ pool, text }: Operation, mishap: Mishap): never {
+  #report({ pool, text }: Operation, mishap: Finding): void {
     const where = `${pool}.${text}, one of ${this.#strands} at once`;
     this.#examiner.report({
       event: 'mishap',
       ...mishap,
+      pool,
       episode: this.#title,
       text: `${where}: ${mishap.text}`,
     });
-    throw new Reported();
   }
 }
 
 type Outcome<T> = { readonly value: T } | { readonly thrown: unknown };
+
+type Finding = Omit<Mishap, 'pool'>;
 
 const endOfStream = Symbol('the end of the stream');
 
@@ -223,6 +281,21 @@ async function outcomeOf<T>(run: () => T): Promise<Outcome<Awaited<T>>> {
   } catch (thrown) {
     return { thrown };
   }
+}
+
+function lossOf(
+  { isUpload, isStream, isOrder, sizeBytes }: Operation,
+  sinceMs: number,
+  thrown: unknown,
+): Finding {
+  const code = codeOf(thrown);
+  const uploadBytes = isUpload === true ? sizeBytes : undefined;
+  return { kind: 'lost', sinceMs, code, uploadBytes, isStream, isOrder, text: `[${code}] ${String(thrown)}` };
+}
+
+/** Whether the error comes in place of the handler's answer, for a reason that faults can bring about. */
+function isFailure(thrown: unknown): boolean {
+  return ['timeout', 'overloaded', 'gave-up'].includes(codeOf(thrown) ?? '');
 }
 
 function codeOf(thrown: unknown): string | undefined {

@@ -163,18 +163,16 @@ async function useFolder(
         () => twin.setCover(bytes, local),
       );
     } else if (step === 'append') {
-      // The calls are all on their way at once, and must run in order.
-      let last: Promise<unknown> = Promise.resolve();
-      const calls = Array.from({ length: parts }, (_, part) => {
-        const bytes = bytesOf(`${name}/${part}`, partBytes);
-        const expected = (last = last.then(() => twin.append(bytes, local)));
-        return exam.same(
-          { ...operation, sizeBytes: partBytes },
-          () => folder.append(bytes),
-          () => expected,
-        );
-      });
-      await Promise.all(calls);
+      await exam.inOrder(
+        Array.from({ length: parts }, (_, part) => {
+          const bytes = bytesOf(`${name}/${part}`, partBytes);
+          return [
+            { ...operation, sizeBytes: partBytes },
+            () => folder.append(bytes),
+            () => twin.append(bytes, local),
+          ];
+        }),
+      );
     } else if (step === 'put')
       await exam.same(
         { ...operation, isUpload: true },

@@ -14,7 +14,7 @@ export const gatewayPool = 'gateway';
 const usualMaxBytes = 8_000;
 /** More than the proxy holds back of a response. */
 const largeBytes = 300_000;
-/** Longer than the proxy's three attempts, each with its connects and its `--timeout`, and a stop of the client. */
+/** Longer than the proxy's two timeouts of 60 s, its connects, and a stop of the client. */
 const proxyLimitMs = 2.5 * patienceMs;
 
 /** Each request has a connection of its own, since an idle one may be closed just when it is used again. */
@@ -72,7 +72,9 @@ export function httpEpisodes(report: (what: Report) => void): Record<'requests' 
           () => [['tea', count]],
         );
       report({ event: 'ordering' });
-      const key = await exam.answer({ pool: gatewayPool, text: 'checkOut()' }, () => call('checkOut', ''));
+      const key = await exam.answer({ pool: gatewayPool, text: 'checkOut()', isOrder: true }, () =>
+        call('checkOut', ''),
+      );
       report({ event: 'receipt', key: String(key), cents: 450 * teas - couponCents, isThroughGateway: true });
     }
   }

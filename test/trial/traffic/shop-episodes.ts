@@ -2,7 +2,7 @@
 import type { Sessions } from 'rserpool';
 import type { Cart } from '../../../examples/shop/carts.ts';
 import type { Report } from '../events.ts';
-import type { Episode, Exam } from './examiner.ts';
+import type { Change, Episode, Exam } from './examiner.ts';
 import { maxAtOnce } from './file-episodes.ts';
 
 const pool = 'carts';
@@ -10,6 +10,8 @@ const prices = new Map([
   ['tea', 450n],
   ['mug', 900n],
 ]);
+/** Each order without a receipt could hide a double charge in the ledger, so a visitor repeats it with the same token. */
+const orderTries = 4;
 /** The call of a local cart. Its receipt is the amount that it would charge. */
 const local = {
   context: { prices, payments: { charge: (cents: bigint) => Promise.resolve(String(cents)) } },
@@ -22,17 +24,20 @@ export function shopEpisodes(
 ): Record<'visitors' | 'bigCart' | 'glance', Episode> {
   type Remote = ReturnType<typeof carts.session>;
 
-  const add = (exam: Exam, cart: Remote, twin: Cart, sku: string): Promise<void> =>
-    exam.same(
-      { pool, text: `add('${sku}')` },
-      () => cart.add(sku),
-      () => new Map(twin.add(sku, local)),
-    );
+  const add = (cart: Remote, twin: Cart, sku: string): Change => [
+    { pool, text: `add('${sku}')` },
+    () => cart.add(sku),
+    () => new Map(twin.add(sku, local)),
+  ];
 
-  async function checkOut(exam: Exam, cart: Remote, twin: Cart): Promise<string> {
+  async function checkOut(exam: Exam, nextCart: () => Remote, twin: Cart, tries: number): Promise<string> {
     const cents = Number(await twin.checkOut(undefined, local));
     report({ event: 'ordering' });
-    const key = await exam.answer({ pool, text: 'checkOut()' }, () => cart.checkOut());
+    const key = await exam.insist(
+      { pool, text: 'checkOut()', isOrder: true },
+      () => nextCart().checkOut(),
+      tries,
+    );
     report({ event: 'receipt', key, cents });
     return key;
   }
@@ -40,23 +45,23 @@ export function shopEpisodes(
   async function visit(exam: Exam, orders: readonly (readonly string[])[], retries: boolean): Promise<void> {
     const twin = new LocalCart();
     let from: string | undefined;
-    const request = async (use: (cart: Remote) => Promise<unknown>): Promise<void> => {
-      const cart = carts.session({ from });
-      await use(cart);
-      from = await exam.answer({ pool, text: 'save()' }, () => cart.save());
-    };
+    const save = (cart: Remote): Promise<string> => exam.answer({ pool, text: 'save()' }, () => cart.save());
     for (const skus of orders) {
-      for (const sku of skus) await request((cart) => add(exam, cart, twin, sku));
-      await request(async (cart) => {
-        const key = await checkOut(exam, cart, twin);
-        // The browser has missed the answer, and sends the same token again.
-        if (retries)
-          await exam.same(
-            { pool, text: 'checkOut() again' },
-            () => carts.session({ from }).checkOut(),
-            () => key,
-          );
-      });
+      for (const sku of skus) {
+        const cart = carts.session({ from });
+        await exam.same(...add(cart, twin, sku));
+        from = await save(cart);
+      }
+      let cart!: Remote;
+      const key = await checkOut(exam, () => (cart = carts.session({ from })), twin, orderTries);
+      // The browser has missed the answer, and sends the same token again.
+      if (retries)
+        await exam.same(
+          { pool, text: 'checkOut() again', isOrder: true },
+          () => carts.session({ from }).checkOut(),
+          () => key,
+        );
+      from = await save(cart);
     }
   }
 
@@ -77,10 +82,11 @@ export function shopEpisodes(
         'mug',
         ...Array.from({ length: draw.magnitude(maxAtOnce) - 1 }, () => draw.oneOf(['tea', 'mug', 'unsold'])),
       ];
-      await Promise.all(skus.map((sku) => add(exam, cart, twin, sku)));
-      await checkOut(exam, cart, twin);
+      await exam.inOrder(skus.map((sku) => add(cart, twin, sku)));
+      // Without a token, a second try would be another order.
+      if (twin.items.size > 0) await checkOut(exam, () => cart, twin, 1);
     },
 
-    glance: (exam) => add(exam, carts.session(), new LocalCart(), 'tea'),
+    glance: (exam) => exam.same(...add(carts.session(), new LocalCart(), 'tea')),
   };
 }
