@@ -3,51 +3,61 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
-import type { TestProjectInlineConfiguration } from 'vitest/config';
+import type { TestProjectInlineConfiguration as Project } from 'vitest/config';
 
-/** `npm run test:slow` runs what would make `npm test` longer than two minutes. */
-const slowTests = ['packages/*/test/**/*.slow.test.ts', 'test/**/*.slow.test.ts'];
-const allTests = ['packages/*/test/**/*.test.ts', 'test/**/*.test.ts'];
+/** A file's name gives its kind, as in `calls.heavy.test.ts`; a name without one is quick. test/README.md says which to choose. */
+const namedKinds = ['heavy', 'system', 'slow'] as const;
+type Kind = 'quick' | (typeof namedKinds)[number];
 
-/** The slow mode repeats the tests of these packages over TCP and over TLS: `npx vitest run --mode slow --project 'tls*'`. */
-const socketTests = 'packages/{rserpool,services,opentelemetry}/test/**/*';
-/** They choose their transports themselves, or expect the default's addresses. */
-const testsOfOneTransport = [
-  'packages/rserpool/test/{address,advertise,announce,bad-input,http-server,mistakes,probes}.test.ts',
-  'packages/rserpool/test/{idle-connections,send-queue-limit,server-metrics,several-transports,transport-choice}.test.ts',
-  'packages/rserpool/test/{call-source,calls-types}.slow.test.ts', // they use none
-  'packages/rserpool/test/probes.slow.test.ts',
-  'packages/rserpool/test/system/**',
-  'packages/rserpool/test/*-versions.slow.test.ts', // release 6cb51ea1 reads no such variables
-];
+const workers: Record<Kind, number> = {
+  quick: availableParallelism() + 1, // some wait for sockets
+  heavy: availableParallelism() + 1,
+  system: availableParallelism(), // each starts processes of its own
+  slow: 1, // they watch frames and takeovers within a third of a second
+};
 
-function project(name: string, test: TestProjectInlineConfiguration['test']): TestProjectInlineConfiguration {
+interface Selection {
+  readonly folders: readonly string[];
+  readonly exclude?: readonly string[];
+  /** The library reads it, and so do the processes that a test starts. */
+  readonly env?: Record<string, string>;
+}
+
+const everything: Selection = { folders: ['packages/*/test', 'test'] };
+
+/** The modes `tcp` and `tls` repeat these tests over that transport. */
+const socketTests: Selection = {
+  folders: ['packages/{rserpool,services,opentelemetry}/test'],
+  exclude: [
+    // They choose their transports themselves, or expect the default's addresses.
+    'packages/rserpool/test/{address,advertise,announce,bad-input,http-server,mistakes,probes}.*',
+    'packages/rserpool/test/{idle-connections,send-queue-limit,server-metrics,several-transports,transport-choice}.*',
+    'packages/rserpool/test/each-transport.*',
+    'packages/rserpool/test/system/**',
+    'packages/rserpool/test/{call-source,calls-types}.*', // they use none
+    'packages/rserpool/test/*-versions.*', // release 6cb51ea1 reads no such variables
+  ],
+};
+
+function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Project {
+  const otherKinds = kind === 'quick' ? namedKinds.map((name) => `**/*.${name}.test.ts`) : [];
   return {
     ssr: { resolve: { conditions: ['@rserpool/source'] } },
     resolve: { conditions: ['@rserpool/source'] },
     test: {
-      name,
+      name: kind,
+      include: folders.map((folder) => `${folder}/**/*${kind === 'quick' ? '' : `.${kind}`}.test.ts`),
+      exclude: [...exclude, ...otherKinds, '**/node_modules/**'],
+      env,
       setupFiles: ['test/property-tests.ts'],
       isolate: false, // loading the sources anew for each file would take most of the time
-      maxWorkers: 2 * availableParallelism(), // many tests wait for other processes
-      testTimeout: 120_000, // only ends what hangs: a busy machine is slow, and CI draws more inputs
+      maxWorkers: workers[kind],
+      sequence: { groupOrder: Object.keys(workers).indexOf(kind) }, // kinds never run side by side
+      testTimeout: 120_000, // only ends what hangs
       hookTimeout: 120_000, // removing a few node_modules can take over the default 10 s
       experimental: { fsModuleCache: true }, // compiled sources stay between runs
-      ...test,
     },
   };
-}
-
-/** Slow tests run one at a time: they watch frames and takeovers within a third of a second. */
-const oneAtATime = { fileParallelism: false, sequence: { groupOrder: 1 } };
-
-/** @param env the library reads it, and so do the processes that a test starts */
-function repeatedOver(transport: string, env: Record<string, string>): TestProjectInlineConfiguration[] {
-  const exclude = [...testsOfOneTransport, '**/node_modules/**'];
-  return [
-    project(transport, { env, include: [`${socketTests}.test.ts`], exclude: [...exclude, ...slowTests] }),
-    project(`${transport}-slow`, { env, include: [`${socketTests}.slow.test.ts`], exclude, ...oneAtATime }),
-  ];
 }
 
 function newKeyFile(): string {
@@ -58,15 +68,13 @@ function newKeyFile(): string {
   return path;
 }
 
-export default defineConfig(({ mode }) => {
-  const coverage = { include: ['packages/*/src/**/*.ts'] };
-  const projects =
-    mode === 'slow'
-      ? [
-          project('slow', { include: slowTests, ...oneAtATime }),
-          ...repeatedOver('tcp', { RSERPOOL_TRANSPORT: 'tcp' }),
-          ...repeatedOver('tls', { RSERPOOL_TLS_PSK_FILE: newKeyFile() }),
-        ]
-      : [project('fast', { include: allTests, exclude: [...slowTests, '**/node_modules/**'] })];
-  return { test: { projects, coverage } };
-});
+function projectsOf(mode: string): Project[] {
+  if (mode === 'system' || mode === 'slow') return [project(mode, everything)];
+  if (mode !== 'tcp' && mode !== 'tls') return [project('quick', everything), project('heavy', everything)];
+  const env = mode === 'tcp' ? { RSERPOOL_TRANSPORT: 'tcp' } : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
+  return (['quick', ...namedKinds] as const).map((kind) => project(kind, { ...socketTests, env }));
+}
+
+export default defineConfig(({ mode }) => ({
+  test: { projects: projectsOf(mode), coverage: { include: ['packages/*/src/**/*.ts'] } },
+}));

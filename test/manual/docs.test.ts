@@ -1,4 +1,3 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,6 +5,16 @@ import { expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path: string): string => readFileSync(root + path, 'utf8');
+
+/** The paths of the project's own files. A downloaded archive has no git that could list them. */
+function filesBelow(folder: string): string[] {
+  return readdirSync(root + folder, { withFileTypes: true }).flatMap((entry) => {
+    if (['.git', '.work', 'coverage', 'dist', 'node_modules'].includes(entry.name)) return [];
+    if (entry.isDirectory()) return filesBelow(`${folder}${entry.name}/`);
+    return entry.isFile() && !entry.name.endsWith('.log') ? folder + entry.name : [];
+  });
+}
+const files = filesBelow('');
 
 test.each([
   ['README.md', 'examples/01-first-pool/main.ts'],
@@ -16,9 +25,8 @@ test.each([
   expect(shown).toBe(code.join('\n'));
 });
 
-const links = execFileSync('git', ['ls-files', '*.md'], { cwd: root, encoding: 'utf8' })
-  .trim()
-  .split('\n')
+const links = files
+  .filter((path) => path.endsWith('.md'))
   .flatMap((page) =>
     Array.from(
       read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)\s]+))?\)/g),
@@ -47,13 +55,8 @@ test('the README links to every page of the manual', () => {
 // The name is not ours on npm, and npx runs whatever it finds there if a machine lacks the package.
 test('npx is never told to fetch rserpool, except on a page that has said how to install it', () => {
   const fetching = /(npx|npm exec|npm x)( -y| --yes| --)* @?rserpool\b/;
-  const files = execFileSync('git', ['grep', '-lE', 'np[xm] ', '--', ':!*.test.ts'], {
-    cwd: root,
-    encoding: 'utf8',
-  });
   const unguarded = files
-    .trim()
-    .split('\n')
+    .filter((path) => !path.endsWith('.test.ts'))
     .filter((path) => {
       const text = read(path);
       const first = text.search(fetching);

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { AccessLogFile } from '../src/index.ts';
-import { eventually } from './pools.ts';
 
 function newPath(): string {
   const folder = mkdtempSync(join(tmpdir(), 'access-log-'));
@@ -21,12 +21,12 @@ test('lines go on in a new file when the old one is renamed, deleted or emptied'
   const rotations = [() => renameSync(path, `${path}.1`), () => rmSync(path), () => truncateSync(path)];
   for (const [index, rotate] of rotations.entries()) {
     file.write(`line ${index}`);
-    await eventually(() => expect(readFileSync(path, 'utf8')).toBe(`line ${index}\n`));
+    await until(() => expect(readFileSync(path, 'utf8')).toBe(`line ${index}\n`));
     rotate();
   }
   file.write('last');
   await file.close();
-  await eventually(() => expect(readFileSync(path, 'utf8')).toBe('last\n'));
+  await until(() => expect(readFileSync(path, 'utf8')).toBe('last\n'));
   expect(readFileSync(`${path}.1`, 'utf8')).toBe('line 0\n');
 });
 
@@ -40,7 +40,7 @@ test.skipIf(lacks(missingLinux('/dev/full')))(
     const log = vi.fn();
     const file = await AccessLogFile.open('/dev/full', log);
     file.write('one');
-    await eventually(() => expect(JSON.stringify(log.mock.calls)).toContain('ENOSPC'));
+    await until(() => expect(JSON.stringify(log.mock.calls)).toContain('ENOSPC'));
     await file.close();
     expect(log.mock.calls.slice(1)).toEqual([['warn', 'access log lines dropped', { count: 1 }]]);
   },
@@ -56,11 +56,9 @@ test.skipIf(lacks(missingLinux('mkfifo')))(
     const line = 'x'.repeat(999);
     for (let count = 0; count < 200; count++) file.write(line);
     file.write('x'.repeat(2 ** 23));
-    await eventually(() => expect(JSON.stringify(log.mock.calls)).toContain('EAGAIN'));
+    await until(() => expect(JSON.stringify(log.mock.calls)).toContain('EAGAIN'));
     const read = text(new Socket({ fd, writable: false }));
-    await eventually(() =>
-      expect(log).toHaveBeenCalledWith('warn', 'access log lines dropped', { count: 1 }),
-    );
+    await until(() => expect(log).toHaveBeenCalledWith('warn', 'access log lines dropped', { count: 1 }));
     await file.close();
     expect(await read).toBe(`${line}\n`.repeat(200));
   },

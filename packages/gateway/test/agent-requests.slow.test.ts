@@ -4,6 +4,7 @@ import { type ClientRequest, createServer, get, type IncomingMessage, request } 
 import { createServer as createHttpsServer } from 'node:https';
 import { createServer as createTcpServer, type Socket } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
+import { until } from '@rserpool/testkit/until';
 import { Agent, buildConnector, request as undiciRequest } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { testCertificate as cert, testKey as key } from '../../transport/test/support/test-certificate.ts';
@@ -11,7 +12,7 @@ import { PoolAgent, poolConnector } from '../src/agent.ts';
 import { FollowedPool } from '../src/index.ts';
 import { ask, logIn } from './http-client.ts';
 import { named, ntlm, serving } from './http-proxies.ts';
-import { eventually, host, listen, poolOf, stopClock } from './pools.ts';
+import { host, listen, poolOf, stopClock } from './pools.ts';
 
 /** The certificate has the second name, and the servers' address. */
 const pools = { 'web.pool': 'Web', 'registrar.test': 'Web', '192.0.2.1': 'Web' };
@@ -62,7 +63,7 @@ test('no further server is tried for a request that has ended', async () => {
     await ended;
     throw new Error('silent');
   });
-  await eventually(() => expect(failed).toHaveBeenCalled());
+  await until(() => expect(failed).toHaveBeenCalled());
   expect(connects).toHaveBeenCalledTimes(1);
 });
 

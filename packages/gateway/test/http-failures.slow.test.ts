@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { Agent, ClientRequest, createServer, type RequestListener, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ask, logIn } from './http-client.ts';
 import { named, ntlm, proxyTo, serving } from './http-proxies.ts';
-import { eventually, listen, open, stopClock } from './pools.ts';
+import { listen, open, stopClock } from './pools.ts';
 
 const head = 'HTTP/1.1\r\nHost: web\r\n';
 const unavailable: RequestListener = (_, response) => response.writeHead(503).end('busy');
@@ -75,12 +76,10 @@ test('clients that give up before the timeout also expose a hung server', async 
   const pass = stopClock();
   const clients = [1, 2, 3, 4, 5].map(() => open(port));
   for (const client of clients) client.write(`GET / ${head}\r\n`);
-  await eventually(() => expect(counted).toHaveBeenCalledTimes(5));
+  await until(() => expect(counted).toHaveBeenCalledTimes(5));
   pass(1_000);
   for (const client of clients) client.destroy();
-  await eventually(() =>
-    expect(entries().map(({ outcome }) => outcome)).toEqual(Array(5).fill('client-left')),
-  );
+  await until(() => expect(entries().map(({ outcome }) => outcome)).toEqual(Array(5).fill('client-left')));
   expect(pool.balancer.isAvoided(String(entries()[0]?.['server']))).toBe(true);
 });
 
@@ -95,7 +94,7 @@ test.each([{ 'Content-Length': 9 }, {}])(
     const { url, entries, options } = await proxyTo([stalling], { bodyTimeoutMs: 100 });
     await expect(fetch(url).then((response) => response.text())).rejects.toThrow();
     await closed;
-    await eventually(() =>
+    await until(() =>
       expect(entries()).toMatchObject([{ status: 200, outcome: 'server-timeout', responseBytes: 4 }]),
     );
     expect(await options.metrics.registry.metrics()).toContain('reason="timeout"} 1');
@@ -114,7 +113,7 @@ test('a client that stops reading or sending is cut off, and its server is not b
     .on('error', () => undefined)
     .write(`GET / ${head}\r\n`);
   expect(await raw(`POST / ${head}Content-Length: 9\r\n\r\nhalf`)).toMatch(/^HTTP\/1.1 408/);
-  await eventually(() =>
+  await until(() =>
     expect(entries().map(({ outcome }) => outcome)).toEqual(['client-timeout', 'client-timeout']),
   );
   expect(await options.metrics.registry.metrics()).not.toContain('server_failures_total{');
@@ -166,10 +165,10 @@ test('a login keeps its connection for its client alone, however long that waits
     'bob',
   ]);
   expect(await bodies(url, 6, 'GET')).toEqual(Array(6).fill('nobody'));
-  await eventually(() => expect([...sockets].filter(({ destroyed }) => !destroyed)).toHaveLength(2));
+  await until(() => expect([...sockets].filter(({ destroyed }) => !destroyed)).toHaveLength(2));
   for (const { name, agent } of users) expect((await ask(url, { agent })).body).toBe(name);
   for (const { agent } of users) agent.destroy();
-  await eventually(() => expect([...sockets].every(({ destroyed }) => destroyed)).toBe(true));
+  await until(() => expect([...sockets].every(({ destroyed }) => destroyed)).toBe(true));
 });
 
 test.each([
@@ -192,9 +191,9 @@ test('a request under way outlasts the membership of its server, whose series th
   await bodies(url, 1);
   const client = open(port);
   client.write(`POST / ${head}Connection: close\r\n\r\n`);
-  await eventually(() => expect(slow).toHaveBeenCalledTimes(2));
+  await until(() => expect(slow).toHaveBeenCalledTimes(2));
   await elements[0]?.deregister();
-  await eventually(() => expect(pool.balancer.servers).toEqual([]));
+  await until(() => expect(pool.balancer.servers).toEqual([]));
   const metrics = await options.metrics.registry.metrics();
   for (const series of [
     'active{.*} 1',
@@ -205,5 +204,5 @@ test('a request under way outlasts the membership of its server, whose series th
     expect(metrics).toMatch(new RegExp(`^rserpool_gateway_server_${series}$`, 'm'));
   slow.mock.calls[1]?.[1].end('done');
   expect(await text(client)).toMatch(/done$/);
-  await eventually(async () => expect(await options.metrics.registry.metrics()).not.toContain('server="'));
+  await until(async () => expect(await options.metrics.registry.metrics()).not.toContain('server="'));
 });

@@ -3,12 +3,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { builtRelease } from '@rserpool/testkit/releases';
+import { until } from '@rserpool/testkit/until';
 import fc from 'fast-check';
 import { type Call, CallError, connect as connectLibrary, serve } from 'rserpool';
 import { type ConnectOptions, CallError as PageError, connect, type Methods } from 'rserpool/browser';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { shopOf } from './front-door.ts';
-import { eventually } from './pools.ts';
 
 const { library: oldLibrary } = await builtRelease('1cb8fd47');
 
@@ -248,7 +248,7 @@ test('a call whose page is reloaded before its answer has the same key when it i
     cutting(() => (requests++ === 0 ? undefined : 0)),
   ).session({ storage });
   const paying = lost.pay().catch((error: unknown) => error);
-  await eventually(() => expect(ledger.size).toBe(1));
+  await until(() => expect(ledger.size).toBe(1));
   await lost.close();
   expect(await paying).toMatchObject({ code: 'closed' });
   const cart = carts.session({ storage });
@@ -365,10 +365,10 @@ test('a call that is given up cancels its handler, changes nothing, and lets the
     ['aborted', false],
     ['timeout', false],
   ]);
-  await eventually(() => expect(ledger).toContain('waiting'));
+  await until(() => expect(ledger).toContain('waiting'));
   leaving.abort();
   expect([await waiting, await last]).toEqual([['aborted', undefined], 2]);
-  await eventually(() => expect(ledger).toContain('aborted'));
+  await until(() => expect(ledger).toContain('aborted'));
 });
 
 test('a gateway that falls silent is replaced, and a refusal is not repeated', async () => {

@@ -1,15 +1,12 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { freePorts } from '@rserpool/testkit';
 import { PoolElement, Registrar, silent } from 'rserpool';
 import { onTestFinished, vi } from 'vitest';
 import { FollowedPool, GatewayMetrics } from '../src/index.ts';
 import type { FollowOptions, Listener } from '../src/index.ts';
 
 export const host = '127.0.0.1';
-
-export function eventually(check: () => unknown): Promise<unknown> {
-  return vi.waitFor(check, { timeout: 20_000, interval: 5 });
-}
 
 /** Listens until the test ends. @returns the port */
 export async function listen(server: Server): Promise<number> {
@@ -27,7 +24,9 @@ export async function closedPort(): Promise<number> {
   return socket.localPort ?? 0;
 }
 
-export async function startRegistrar(asap = `${host}:0`): Promise<Registrar> {
+/** @param asap by default a port that stays free for a successor */
+export async function startRegistrar(asap?: string): Promise<Registrar> {
+  asap ??= `${host}:${String(await freePorts(1))}`;
   const timers = { subscriptionIntervalMs: 5 };
   const registrar = await Registrar.start({ asap, enrp: `${host}:0`, transport: 'tcp', timers, log: silent });
   onTestFinished(() => registrar.stop());

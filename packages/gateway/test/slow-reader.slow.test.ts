@@ -1,10 +1,11 @@
 import { EventEmitter, once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { sendQueueOf } from '../src/proxy/send-queue.ts';
 import { watchResponse } from '../src/proxy/stalled-body.ts';
-import { eventually, listen, open } from './pools.ts';
+import { listen, open } from './pools.ts';
 
 test.skipIf(lacks(missingLinux('/proc/net/tcp')))(
   "a client that reads only from the system's buffer has not stalled",
@@ -14,7 +15,7 @@ test.skipIf(lacks(missingLinux('/proc/net/tcp')))(
     const [socket] = (await once(server, 'connection')) as [Socket];
     onTestFinished(() => void socket.destroy());
     socket.write(Buffer.alloc(32_000_000));
-    await eventually(async () => expect(await sendQueueOf(socket)).toMatch(/[1-9A-F]/));
+    await until(async () => expect(await sendQueueOf(socket)).toMatch(/[1-9A-F]/));
 
     // A response that never drains, and whose timers only the test fires.
     const answer = Object.assign(new EventEmitter(), { headers: {} });
@@ -33,13 +34,13 @@ test.skipIf(lacks(missingLinux('/proc/net/tcp')))(
     halfway?.();
     await sendQueueOf(socket);
     client.resume();
-    await eventually(() => expect(client.bytesRead).toBe(32_000_000));
-    await eventually(async () => expect(await sendQueueOf(socket)).toMatch(/^0+$/));
+    await until(() => expect(client.bytesRead).toBe(32_000_000));
+    await until(async () => expect(await sendQueueOf(socket)).toMatch(/^0+$/));
     limit?.();
-    await eventually(() => expect(restarted).toHaveBeenCalled());
+    await until(() => expect(restarted).toHaveBeenCalled());
     expect(onStalled).not.toHaveBeenCalled();
 
-    await eventually(() => {
+    await until(() => {
       // The system's table can skip a row while it changes, which costs a further round.
       if (restarted.mock.calls.length > 0) {
         restarted.mockClear();

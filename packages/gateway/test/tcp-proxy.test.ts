@@ -6,9 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { lacks, missingPosix } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { startTcpProxy } from '../src/index.ts';
-import { closedPort, eventually, listen, open, poolOf, portOf, startRegistrar } from './pools.ts';
+import { closedPort, listen, open, poolOf, portOf, startRegistrar } from './pools.ts';
 
 const serving = (onConnection: (socket: Socket) => unknown): Promise<number> =>
   listen(createServer({ allowHalfOpen: true }, onConnection));
@@ -68,10 +69,10 @@ test('it works without a registrar, and with one that has forgotten the pool', a
   const { port, registrar, pool, elements } = await proxyTo([await echo()]);
   await registrar.stop();
   await elements[0]?.deregister(0);
-  await eventually(() => expect(pool.isStale).toBe(true));
+  await until(() => expect(pool.isStale).toBe(true));
   expect(await text(open(port).end('alone'))).toBe('alone');
   await startRegistrar(registrar.asapAddress);
-  await eventually(() =>
+  await until(() =>
     expect(pool.balancer.servers.map((each) => pool.balancer.isUnconfirmed(each))).toEqual([true]),
   );
   expect(await text(open(port).end('still'))).toBe('still');
@@ -121,7 +122,7 @@ test('a client address sticks to one server, and each connection is logged', asy
   const { port } = await proxyTo([await hello(), await hello()], more);
   for (const count of [1, 2]) {
     await text(open(port).end('abc'));
-    await eventually(() => expect(lines).toHaveLength(count));
+    await until(() => expect(lines).toHaveLength(count));
   }
   const [first, second] = lines.map((line) => JSON.parse(line) as { server: string });
   expect(second).toMatchObject({

@@ -1,8 +1,9 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { startUdpProxy } from '../src/index.ts';
-import { eventually, host, poolOf, portOf } from './pools.ts';
+import { host, poolOf, portOf } from './pools.ts';
 
 async function bound(): Promise<Socket> {
   const socket = createSocket('udp4').bind(0, host);
@@ -41,7 +42,7 @@ test('flows are limited, and an idle one makes room', async () => {
   const { pool, options } = await poolOf([await named('a')], {}, 'udp');
   const port = await portOf(startUdpProxy(pool, { ...options, maxConnections: 1, timeoutMs: 100 }));
   for (const client of [await bound(), await bound()]) client.send('', port, host);
-  await eventually(async () =>
+  await until(async () =>
     expect(await options.metrics.registry.metrics()).toMatch(/open_connections 0.*reason="limit"} 1/s),
   );
 });

@@ -1,7 +1,9 @@
 import { connect, createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
+import { freePorts } from '@rserpool/testkit';
+import { until } from '@rserpool/testkit/until';
 import { afterEach, expect, test } from 'vitest';
-import { ask, echo, newUser, quickTiming, startElement, startRegistrar, until } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
 const endings: (() => void)[] = [];
 
@@ -41,26 +43,21 @@ async function forwardPort(target: string): Promise<ForwardedPort> {
   return forwarded;
 }
 
-async function freePort(): Promise<string> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const { port } = server.address() as AddressInfo;
-  await new Promise((resolve) => server.close(resolve));
-  return `127.0.0.1:${port}`;
+async function freeAddress(): Promise<string> {
+  return `127.0.0.1:${String(await freePorts(1))}`;
 }
 
 test('an element behind port forwarding is reached where it says, by users and by a registrar that takes over', async () => {
-  const first = await startRegistrar({ transport: 'tcp', registrarId: 1, timing: quickTiming });
+  const first = await startRegistrar({ transport: 'tcp', registrarId: 1 });
   const second = await startRegistrar({
     transport: 'tcp',
     registrarId: 2,
-    timing: quickTiming,
     peers: [first.enrpAddress],
     advertise: { asap: '127.0.0.1:1' }, // nobody is there: the element hears of this registrar, but has to be called
   });
   await until(() => second.state.ready && first.state.peers.length === 1);
-  const listen = await freePort();
-  const asapListen = await freePort();
+  const listen = await freeAddress();
+  const asapListen = await freeAddress();
   const users = await forwardPort(listen);
   const registrars = await forwardPort(asapListen);
   const element = await startElement([first], {
@@ -69,7 +66,6 @@ test('an element behind port forwarding is reached where it says, by users and b
     listen,
     asapListen,
     advertise: { users: users.address, registrars: registrars.address },
-    timing: quickTiming,
     serve: echo('x'),
   });
   expect(element.address).toBe(`tcp://${users.address}`);
@@ -86,7 +82,7 @@ test('an element behind port forwarding is reached where it says, by users and b
 });
 
 test('registrars behind port forwarding tell each other how they are reached', async () => {
-  const inside = await freePort();
+  const inside = await freeAddress();
   const forwarded = await forwardPort(inside);
   const transport = 'tcp';
   const hidden = await startRegistrar({

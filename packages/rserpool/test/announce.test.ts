@@ -1,17 +1,20 @@
+import { freePorts } from '@rserpool/testkit';
+import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { PoolElement, PoolUser, Registrar, addressText } from '../src/index.ts';
-import { echo, quickTimers, until } from './world.ts';
+import { echo, patientTimers } from './world.ts';
 
+const [asapPort = 0, enrpPort = 0] = await freePorts(2);
 const loopback = {
   interfaces: ['127.0.0.1'],
-  asapGroup: '224.0.1.185:38630',
-  enrpGroup: '224.0.1.184:39901',
+  asapGroup: `224.0.1.185:${asapPort}`,
+  enrpGroup: `224.0.1.184:${enrpPort}`,
   ttl: 1,
 };
 
 test('with multicast, registrars, elements and users find each other without configuration', async () => {
   const ports = { asap: '127.0.0.1:0', enrp: '127.0.0.1:0', announce: loopback };
-  const timers = { ...quickTimers, mentorDiscoveryMs: 400, serverAnnounceMs: 100 };
+  const timers = { ...patientTimers, mentorDiscoveryMs: 400, serverAnnounceMs: 100 };
   const one = await Registrar.start({ ...ports, timers, registrarId: 1 });
   const two = await Registrar.start({ ...ports, timers, registrarId: 2 });
   await until(() => one.state.peers.length === 1 && two.state.peers.length === 1);

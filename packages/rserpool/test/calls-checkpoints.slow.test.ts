@@ -1,8 +1,8 @@
+import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
-import { until } from './world.ts';
 
 const never = new Promise<never>(() => undefined);
 

@@ -1,13 +1,13 @@
 import { EventEmitter } from 'node:events';
 import { format, inspect } from 'node:util';
 import { runInThisContext } from 'node:vm';
+import { until } from '@rserpool/testkit/until';
 import { transformSync } from 'esbuild';
 import { expect, test, vi } from 'vitest';
 import { Handlers } from '../src/calls/handlers.ts';
 import { silent } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
 import { failureOf, servedPool } from './calls-world.ts';
-import { until } from './world.ts';
 
 class Order extends EventEmitter {
   count = 0;

@@ -1,7 +1,8 @@
+import { until } from '@rserpool/testkit/until';
 import { onTestFinished, expect, test } from 'vitest';
 import { connect } from '../src/index.ts';
 import { TestProcess } from './process.ts';
-import { startRegistrar, until } from './world.ts';
+import { startRegistrar } from './world.ts';
 
 interface Sum {
   readonly apples: number;

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { until } from '@rserpool/testkit/until';
 import { expect, test, vi } from 'vitest';
 import type { Call } from '../src/index.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
-import { until } from './world.ts';
 
 class Counter {
   count = 0;

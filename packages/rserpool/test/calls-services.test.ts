@@ -1,11 +1,11 @@
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
 import { failureOf, servedPool } from './calls-world.ts';
-import { until } from './world.ts';
 
 test('a handler that runs again makes its calls with the same keys, in whichever order', async () => {
   const keys: string[] = [];

@@ -1,10 +1,11 @@
 // Keys, tokens and states between this code and release 1cb8fd47, which speaks version 2 of the format of calls.
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import * as current from '../src/index.ts';
 import type { Call, Pool, PoolElement, ServeOptions } from '../src/index.ts';
 import { all, failureOf } from './calls-world.ts';
 import { oldLibrary } from './old-library.ts';
-import { startRegistrar, until } from './world.ts';
+import { startRegistrar } from './world.ts';
 
 const libraries = { first: await oldLibrary(), old: await oldLibrary('1cb8fd47'), new: current };
 type Version = keyof typeof libraries;

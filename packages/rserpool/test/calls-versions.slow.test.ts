@@ -1,10 +1,11 @@
 // Calls between this code and release 6cb51ea1, which speaks version 1 of their format.
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../src/index.ts';
 import type { Call, PoolElement } from '../src/index.ts';
 import { all, failureOf } from './calls-world.ts';
 import { oldLibrary } from './old-library.ts';
-import { startRegistrar, until } from './world.ts';
+import { startRegistrar } from './world.ts';
 
 const old = await oldLibrary();
 const libraries = { old, current };

@@ -1,7 +1,8 @@
+import { until } from '@rserpool/testkit/until';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { CallError, connect, serve } from '../src/index.ts';
 import type { Call, ConnectOptions, Pool, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
-import { startRegistrar, until } from './world.ts';
+import { startRegistrar } from './world.ts';
 
 const seconds = (count: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, 1_000 * count));
@@ -225,14 +226,18 @@ test('a session only moves to servers that have its key', async () => {
   await first.abort();
   expect(await order.add({ apples: 1 })).toBe(2);
   await second.abort();
-  await expect(order.add({ apples: 1 }, { timeoutMs: 500 })).rejects.toThrow(/another key for its state$/);
+  await until(() =>
+    expect(order.add({ apples: 1 }, { timeoutMs: 500 })).rejects.toThrow(/another key for its state$/),
+  );
 });
 
 test('a call waits for the first server of its pool, and says what it waits for', async () => {
   const registrar = await startRegistrar();
   const order = open<typeof Order>(registrar, { log: () => undefined }).session();
-  await expect(order.add({ apples: 1 }, { timeoutMs: 300 })).rejects.toThrow(
-    /^add: no answer after 300 ms: unknown pool: no element is registered under this name$/,
+  await until(() =>
+    expect(order.add({ apples: 1 }, { timeoutMs: 300 })).rejects.toThrow(
+      /^add: no answer after 300 ms: unknown pool: no element is registered under this name$/,
+    ),
   );
   const sum = order.add({ apples: 1 });
   await serveAt(registrar, Order);

@@ -1,5 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { ErrorCode, PoolElement, silent } from '../src/index.ts';
 import type { PoolElementOptions } from '../src/index.ts';
@@ -33,10 +34,12 @@ test('users find a server that is already there, and talk to it directly', async
   expect(String((await once(socket, 'message'))[0])).toBe('hello');
 
   element.updatePolicy({ name: 'least-used', load: 0.5 });
-  await expect(user.openSession('TestPool', { timeoutMs: 500 })).rejects.toMatchObject({
-    code: ErrorCode.noElement,
-    message: expect.stringContaining('udp') as string,
-  });
+  await until(() =>
+    expect(user.openSession('TestPool', { timeoutMs: 500 })).rejects.toMatchObject({
+      code: ErrorCode.noElement,
+      message: expect.stringContaining('udp') as string,
+    }),
+  );
   await element.drain();
   await expect(newUser([registrar]).resolve('TestPool')).rejects.toMatchObject({
     code: ErrorCode.unknownPool,

@@ -1,18 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { lacks, missingPosix } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import type { PoolElement, ServedSession, Session } from '../src/index.ts';
 import { TestProcess } from './process.ts';
-import {
-  ask,
-  echo,
-  newUser,
-  quickTimers,
-  quickTiming,
-  startElement,
-  startRegistrar,
-  until,
-} from './world.ts';
+import { ask, echo, newUser, patientTimers, startElement, startRegistrar } from './world.ts';
+
+/** These tests wait for silence to be noticed. */
+const quickTimers = {
+  ...patientTimers,
+  maxTimeLastHeardMs: 600,
+  keepAliveTimeoutMs: 600,
+  initializationLimitMs: 1_000,
+};
+const quickTiming = { heartbeatIntervalMs: 150, heartbeatTimeoutMs: 600 };
 import type { ElementOptions } from './world.ts';
 
 /** Counts messages; the count is the session's state. */
@@ -96,6 +97,7 @@ test.skipIf(lacks(missingPosix('SIGSTOP'))).each(['SIGKILL', 'SIGSTOP'] as const
     const victim = new TestProcess('registrar', { registrarId: 1, timers: quickTimers, timing: quickTiming });
     const { asapAddress, enrpAddress } = await victim.report();
     const survivor = await startRegistrar({
+      timers: quickTimers,
       registrarId: 2,
       peers: [String(enrpAddress)],
       timing: quickTiming,
@@ -121,7 +123,7 @@ test.skipIf(lacks(missingPosix('SIGSTOP'))).each(['SIGKILL', 'SIGSTOP'] as const
 );
 
 test('in a worker thread the ASAP side stays alive while the application blocks its event loop', async () => {
-  const registrar = await startRegistrar({ timing: quickTiming });
+  const registrar = await startRegistrar({ timers: quickTimers, timing: quickTiming });
   const options = { pool: 'TestPool', registrars: [registrar.asapAddress], timing: quickTiming };
   const patient = new TestProcess('busy-element', { ...options, elementId: 1, asapIn: 'worker' });
   const careless = new TestProcess('busy-element', { ...options, elementId: 2, asapIn: 'main' });
@@ -135,7 +137,7 @@ test('in a worker thread the ASAP side stays alive while the application blocks 
 });
 
 test('the worker thread does not keep an element registered whose event loop is stuck', async () => {
-  const registrar = await startRegistrar({ timing: quickTiming });
+  const registrar = await startRegistrar({ timers: quickTimers, timing: quickTiming });
   const element = new TestProcess('busy-element', {
     pool: 'TestPool',
     registrars: [registrar.asapAddress],

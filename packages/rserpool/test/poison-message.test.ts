@@ -1,10 +1,10 @@
 import { SessionEngine } from '@rserpool/core';
 import type { AssociationHandler, ElementSelector, FailoverStarted } from '@rserpool/core';
+import { until } from '@rserpool/testkit/until';
 import { poolHandle, textBytes } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { Network } from '../src/network.ts';
-import { until } from './world.ts';
 
 const deaf: AssociationHandler = {
   onUp: () => undefined,

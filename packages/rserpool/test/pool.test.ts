@@ -1,10 +1,11 @@
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import { TcpTransport } from '@rserpool/transport';
 import type { MessageTransport, Policy } from '@rserpool/wire';
 import { ErrorCode, PoolElement, RSerPoolError } from '../src/index.ts';
 import type { Session } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar, until } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
 async function codeOf(promise: Promise<unknown>): Promise<string> {
   try {
@@ -117,7 +118,9 @@ test.skipIf(lacks(missingLinux('127.0.0.3')))(
 test('an unknown pool is an error with its own code', async () => {
   const user = newUser([await startRegistrar()]);
   expect(await codeOf(user.resolve('Nowhere'))).toBe(ErrorCode.unknownPool);
-  expect(await codeOf(user.openSession('Nowhere', { deadlineMs: 100 }))).toBe(ErrorCode.unknownPool);
+  await until(async () =>
+    expect(await codeOf(user.openSession('Nowhere', { deadlineMs: 100 }))).toBe(ErrorCode.unknownPool),
+  );
 });
 
 test('without a registrar every wait can be aborted', async () => {

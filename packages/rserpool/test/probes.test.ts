@@ -1,12 +1,12 @@
 import { createServer } from 'node:net';
 import { once } from 'node:events';
 import { freePorts } from '@rserpool/testkit';
+import { until } from '@rserpool/testkit/until';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { connect, PoolElement, Registrar, serve, silent } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
 import { echo, startElement, startRegistrar } from './world.ts';
 
-const waiting = { timeout: 20_000 };
 const anyPort = '127.0.0.1:0';
 const element = { serve: echo(''), log: silent, transport: 'tcp' } as const;
 
@@ -34,7 +34,7 @@ test('a server is ready from its first registration until it leaves, with or wit
   const [begun, end] = [deferred(), deferred()];
   const handlers = { work: () => (begun.resolve(), end.promise) };
   const starting = serve('orders', handlers, options);
-  await expect.poll(() => get(probes, '/readyz'), waiting).toBe('503 joining');
+  await until(async () => expect(await get(probes, '/readyz')).toBe('503 joining'));
   expect(await get(probes, '/healthz')).toBe('200 ok');
 
   const registrar = await startRegistrar({ asap: `tcp://${asap}`, timers: {} });
@@ -46,7 +46,7 @@ test('a server is ready from its first registration until it leaves, with or wit
   const call = orders.work();
   await begun.promise;
   await registrar.stop();
-  await expect.poll(() => server.state.home, waiting).toBeUndefined();
+  await until(() => expect(server.state.home).toBeUndefined());
   expect(await get(probes, '/readyz')).toBe('200 serving');
   expect(await get(probes, '/metrics')).toMatch(/registrar_connected{.*} 0/);
 
@@ -64,7 +64,7 @@ test('a server that is sick from its start is not ready, and one that falls sick
   let isHealthy = false;
   const healthy = vi.fn(() => isHealthy);
   const starting = startElement([registrar], { ...element, probes, healthy, healthCheckIntervalMs: 10 });
-  await expect.poll(() => healthy.mock.calls.length, waiting).toBeGreaterThan(2);
+  await until(() => expect(healthy.mock.calls.length).toBeGreaterThan(2));
   expect(await get(probes, '/readyz')).toBe('503 sick');
   isHealthy = true;
   const server = await starting;
@@ -75,7 +75,7 @@ test('a server that is sick from its start is not ready, and one that falls sick
     expect.stringContaining('state="sick"'),
   ]);
   const counted = () => get(registrar.probesAddress, '/metrics');
-  await expect.poll(counted, waiting).toMatch(/pool_servers{pool="TestPool",state="sick".*} 1/);
+  await until(async () => expect(await counted()).toMatch(/pool_servers{pool="TestPool",state="sick".*} 1/));
   expect(await counted()).not.toMatch(/pool_elements{.*} 1/); // a sum still counts only servers that work
   expect(await counted()).toMatch(/pool_elements{pool="TestPool",state="serving".*} 0/);
 });
@@ -93,7 +93,7 @@ test('a registrar and two servers share the variable, and the last one closes th
   const servers = await Promise.all(
     ['a', 'b'].map((pool) => startElement([registrar], { ...element, pool })),
   );
-  await expect.poll(() => get(probes, '/readyz'), waiting).toBe('200 serving\nserving\nserving');
+  await until(async () => expect(await get(probes, '/readyz')).toBe('200 serving\nserving\nserving'));
   expect(await get(probes, '/state')).toMatch(/^200 .*"poolHandle":"a".*"poolHandle":"b"/);
   const metrics = await get(probes, '/metrics');
   expect(metrics.match(/^# TYPE rserpool_server_ready/gm)).toHaveLength(1);

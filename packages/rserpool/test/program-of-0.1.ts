@@ -113,7 +113,7 @@ export async function seeState(client: Side, server: Side): Promise<unknown[]> {
       );
       return { note: this.note, kinds, isShared: this.kept['home'] === this.kept['again'] };
     }
-    // eslint-disable-next-line @typescript-eslint/require-await -- a stream
+    // oxlint-disable-next-line typescript/require-await -- a stream
     async *copy(): AsyncGenerator {
       yield this.look();
     }
@@ -128,7 +128,7 @@ export async function seeState(client: Side, server: Side): Promise<unknown[]> {
 
 export async function seeStreams(client: Side, server: Side): Promise<Record<string, unknown>> {
   const [begun, gate] = [deferred(), deferred()];
-  /* eslint-disable @typescript-eslint/require-await -- streams */
+  /* oxlint-disable typescript/require-await -- streams */
   class Inbox {
     mails = [4, 1, 3, 2];
     async *each(): AsyncGenerator {
@@ -153,7 +153,7 @@ export async function seeStreams(client: Side, server: Side): Promise<Record<str
       return (this.mails = this.mails.filter((other) => other !== mail));
     }
   }
-  /* eslint-enable @typescript-eslint/require-await */
+  /* oxlint-enable typescript/require-await */
   const { pool } = await poolOf(client, server, Inbox);
   const [read, sorted, taken, busy] = [pool.session(), pool.session(), pool.session(), pool.session()];
   const archived = [];

@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
 import type { Call, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
 import { fromLoad, surplus, toLoad } from '../src/calls/balance.ts';
-import { newUser, startRegistrar, until } from './world.ts';
+import { newUser, startRegistrar } from './world.ts';
 
 class Counter {
   count = 0;

@@ -1,7 +1,8 @@
 import { once } from 'node:events';
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, it } from 'vitest';
 import type { CookieKeys, DeriveState, ServedSession, StateParts } from '../src/index.ts';
-import { ask, newUser, startElement, startRegistrar, until } from './world.ts';
+import { ask, newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

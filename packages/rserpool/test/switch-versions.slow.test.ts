@@ -49,7 +49,7 @@ class Ledger {
     this.last = { at: new Date(0), rate: NaN, note: undefined, price: new Money(5) };
     return this.entries.push([entry, entry, this.last]);
   }
-  // eslint-disable-next-line @typescript-eslint/require-await -- a stream
+  // oxlint-disable-next-line typescript/require-await -- a stream
   async *list(): AsyncGenerator {
     yield* this.entries;
   }

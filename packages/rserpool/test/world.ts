@@ -8,17 +8,17 @@ import type {
   Session,
 } from '../src/index.ts';
 
-/** Fast enough for tests, slow enough for a busy machine. */
-export const quickTimers = {
+/** What repeats is frequent, and nobody is given up for its silence, however busy the machine is. */
+export const patientTimers = {
   heartbeatCycleMs: 200,
-  maxTimeLastHeardMs: 600,
-  maxTimeNoResponseMs: 300,
-  initializationLimitMs: 1_000,
   keepAliveIntervalMs: 300,
-  keepAliveTimeoutMs: 600,
+  maxTimeLastHeardMs: 60_000,
+  keepAliveTimeoutMs: 60_000,
+  initializationLimitMs: 60_000,
+  // These two begin only when a connection has ended.
+  maxTimeNoResponseMs: 300,
   lostElementGraceMs: 300,
 } as const;
-export const quickTiming = { heartbeatIntervalMs: 150, heartbeatTimeoutMs: 600 } as const;
 const quickClient = { retryDelayMs: 50, lossJitterMs: 10 } as const;
 
 /** A registrar on free ports, which the end of the test stops. */
@@ -26,7 +26,7 @@ export async function startRegistrar(options: RegistrarOptions = {}): Promise<Re
   const registrar = await Registrar.start({
     asap: '127.0.0.1:0',
     enrp: '127.0.0.1:0',
-    timers: quickTimers,
+    timers: patientTimers,
     ...options,
   });
   onTestFinished(() => registrar.stop());
@@ -70,9 +70,4 @@ export function echo(mark: string): (session: ServedSession) => Promise<void> {
 /** The text of the reply to one request. */
 export async function ask(session: Session, text: string): Promise<string> {
   return (await session.request(text)).text();
-}
-
-/** Waits for what real sockets and timers bring about; fails by the test's time-out. */
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }

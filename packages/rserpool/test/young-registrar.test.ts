@@ -1,9 +1,11 @@
+import { freePorts } from '@rserpool/testkit';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar, until } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
 test('calls, sessions and watch keep their servers when a registrar returns without them', async () => {
-  const first = await startRegistrar();
+  const first = await startRegistrar({ asap: `127.0.0.1:${String(await freePorts(1))}` });
   // These servers never look for a registrar again.
   const stranded = {
     deregistrationTimeoutMs: 1,

@@ -3,6 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { freePorts } from '@rserpool/testkit';
 import { PoolElement, PoolUser, Registrar } from 'rserpool';
 import { afterAll, beforeAll, onTestFinished } from 'vitest';
 import { JobReporter } from '../src/client/job-reporter.ts';
@@ -20,7 +21,8 @@ let root: string;
 export function useJobPool(): string {
   root = mkdtempSync(join(tmpdir(), 'rserpool-run-test-'));
   beforeAll(async () => {
-    registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+    const [port = 0] = await freePorts(1); // it stays ours during a restart
+    registrar = await Registrar.start({ asap: `127.0.0.1:${port}`, enrp: '127.0.0.1:0' });
   });
   afterAll(async () => {
     await registrar.stop();

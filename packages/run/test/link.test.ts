@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import type { Association, AssociationHandler } from '@rserpool/core';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { maxKeepMs } from '../src/conversation.ts';
 import { Link } from '../src/private-pool/link.ts';
@@ -36,7 +37,6 @@ const message = (sizeBytes: number) => ({
   streamId: 0,
   data: Buffer.alloc(sizeBytes, 7),
 });
-const soon = <T>(look: () => T) => expect.poll(look, { interval: 1, timeout: 30_000 });
 
 test('messages arrive whole, however the stream is cut, and before the end', async () => {
   const { run, accepted } = linked((chunk) => Array.from(chunk, (byte) => Buffer.of(byte)));
@@ -44,7 +44,7 @@ test('messages arrive whole, however the stream is cut, and before the end', asy
   const association = run.connect(handler);
   for (const size of [1, 300]) association.send(message(size));
   association.close();
-  await soon(() => [accepted[0]?.seen, handler.seen]).toEqual([[1, 300, 'closed'], ['closed']]);
+  await until(() => expect([accepted[0]?.seen, handler.seen]).toEqual([[1, 300, 'closed'], ['closed']]));
   expect(run.sessions).toBe(0);
 });
 
@@ -52,15 +52,15 @@ test('a session that does not read slows its sender, and no other session', asyn
   const { run, accepted } = linked();
   const handler = recorder();
   const [stuck, other] = [run.connect(handler), run.connect(recorder())];
-  await soon(() => accepted.length).toBe(2);
+  await until(() => expect(accepted.length).toBe(2));
   accepted[0]?.association.pause();
   let sent = 1;
   while (stuck.send(message(60_000))) sent++;
   other.send(message(5));
-  await soon(() => accepted[1]?.seen).toEqual([5]);
+  await until(() => expect(accepted[1]?.seen).toEqual([5]));
   expect([accepted[0]?.seen, handler.seen]).toEqual([[], []]);
   accepted[0]?.association.resume();
-  await soon(() => handler.seen).toEqual(['writable']);
+  await until(() => expect(handler.seen).toEqual(['writable']));
   expect(accepted[0]?.seen).toHaveLength(sent);
 });
 
@@ -71,7 +71,7 @@ test('a message into which another program has written is never delivered', asyn
       : [chunk.subarray(0, 50), Buffer.from('You have mail\n'), chunk.subarray(50)],
   );
   run.connect(recorder()).send(message(100));
-  await soon(() => accepted[0]?.seen).toEqual(['lost']);
+  await until(() => expect(accepted[0]?.seen).toEqual(['lost']));
 });
 
 test('a silent link keeps its sessions for ten minutes', async () => {
@@ -83,5 +83,5 @@ test('a silent link keeps its sessions for ten minutes', async () => {
   vi.advanceTimersByTime(maxKeepMs);
   expect([link.isOverdue, link.sessions]).toEqual([true, 1]);
   vi.advanceTimersByTime(2_000);
-  await soon(() => handler.seen).toEqual(['lost']);
+  await until(() => expect(handler.seen).toEqual(['lost']));
 });

@@ -56,7 +56,8 @@ function pool(size: number, { workdir, keepMs = 10_000 }: { workdir?: string; ke
     const likeSession: object = {
       ...{ elementId, host, giveUp: abort, session: { abort } },
       get silentMs() {
-        return Date.now() - (state.silentSinceMs ?? Date.now());
+        const nowMs = Date.now(); // of the fake clock
+        return nowMs - (state.silentSinceMs ?? nowMs);
       },
     };
     const session = likeSession as ElementSession;

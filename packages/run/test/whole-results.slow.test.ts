@@ -3,6 +3,7 @@ import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { finished } from 'node:stream/promises';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { CommandLine } from '../src/client/command-line.ts';
 import { readEnvironment } from '../src/client/environment.ts';
@@ -83,7 +84,7 @@ describe.skipIf(isSkipped)('success means that the results are whole', () => {
       inputs: ['same', 'changed'],
     });
     expect(stderr).toContain('discarded: changed, new. Name them with --return');
-    await expect.poll(() => sh(`test -e ${stdout.trim()} || echo gone`)).toBe('gone\n');
+    await until(() => expect(sh(`test -e ${stdout.trim()} || echo gone`)).toBe('gone\n'));
   });
 
   test('no job replaces the file of another, not even in a later run', async () => {

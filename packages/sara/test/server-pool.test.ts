@@ -1,5 +1,6 @@
+import { until } from '@rserpool/testkit/until';
 import { PoolElement, Registrar, silent } from 'rserpool';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { ServerPool } from '../src/availability/server-pool.ts';
 
 test.each(['pool', 'shell'] as const)(
@@ -27,10 +28,10 @@ test.each(['pool', 'shell'] as const)(
     const pool = new ServerPool({ pool: 'Sip', user, selection });
     onTestFinished(() => pool.close());
     const becomes = (ids: number[]): Promise<void> =>
-      vi.waitFor(async () => {
+      until(async () => {
         await pool.refresh();
         expect((await pool.select()).map(({ elementId }) => elementId)).toEqual(ids);
-      }, 20_000);
+      });
     await becomes([1]);
 
     await first.stop();

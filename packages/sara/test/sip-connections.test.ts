@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { SipConnections } from '../src/forwarding/relay/sip-connections.ts';
 import type { SipAddress } from '../src/sessions/address.ts';
 
 const host = '127.0.0.1';
 const options = 'OPTIONS sip:a SIP/2.0\r\n\r\n';
-const patience = { timeout: 20_000 };
 
 /** Connections that listen, and a client that has sent them a request. */
 async function start(isInUse = (): boolean => false) {
@@ -45,7 +45,7 @@ test('a client that has closed its sending half gets its response, and then the 
   let isInUse = true;
   const { connections, client, ends, peer } = await start(() => isInUse);
   client.end();
-  await expect.poll(() => ends, patience).toHaveLength(1);
+  await until(() => expect(ends).toHaveLength(1));
   connections.sendSip(Buffer.from('response'), peer);
   expect(await nextText(client)).toBe('response');
   isInUse = false;
@@ -56,5 +56,5 @@ test('a connection that is refused has delivered nothing', async () => {
   const { connections, ends, peer } = await start();
   // Nobody listens at the port of a client.
   const flow = connections.flowTo({ ...peer, connection: 'ended', listeningPort: peer.port });
-  await expect.poll(() => ends, patience).toEqual([[flow?.connection, false]]);
+  await until(() => expect(ends).toEqual([[flow?.connection, false]]));
 });

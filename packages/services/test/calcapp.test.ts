@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { until } from '@rserpool/testkit/until';
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import type { PoolElement, ServedSession } from 'rserpool';
 import { expect, test } from 'vitest';
@@ -6,7 +7,7 @@ import { RequestedJob, ServedJob, SharedProcessor } from '../src/calcapp/index.t
 import { jobCookie, readJobCookie } from '../src/calcapp/job.ts';
 import { runCalcAppUser, serveCalcApp, serveEcho } from '../src/index.ts';
 import type { CompletedJob } from '../src/index.ts';
-import { clientOf, newUser, started, startRegistrar, until } from './world.ts';
+import { clientOf, newUser, started, startRegistrar } from './world.ts';
 
 /** An element that does one calculation in a millisecond, for two jobs at most. */
 function virtualElement(calculationsPerCookie: number) {

@@ -40,8 +40,3 @@ export function newUser(registrar: Registrar): PoolUser {
   cleanUp(() => user.close());
   return user;
 }
-
-/** Waits for real sockets; the timeout of the test limits it. */
-export async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
-}

@@ -1,6 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { connect, createServer } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
+import { until } from '@rserpool/testkit/until';
 import { encodeControlFrame, FrameDecoder } from '@rserpool/wire';
 import { expect, onTestFinished, test } from 'vitest';
 import { RepeatedHandshake } from '../src/tcp/repeated-handshake.ts';
@@ -52,7 +53,7 @@ test.each([
     };
     const ends = { client: endOf('client', 'one'), server: endOf('server', connection) };
     ends[first].start();
-    await expect.poll(() => ended, { timeout: 20_000 }).toBe(2);
+    await until(() => expect(ended).toBe(2));
     expect(shown.sort()).toEqual(convinced);
   },
 );

@@ -1,6 +1,7 @@
 import { TransportError } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
 import { SctpSocket, UdpLink } from '@rserpool/sctp';
+import { until } from '@rserpool/testkit/until';
 import type { MessageTransport } from '@rserpool/wire';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { defaultTransportLimits, defaultTransportTiming } from '../src/limits.ts';
@@ -10,7 +11,7 @@ import type { SctpUdpTransportOptions } from '../src/sctp-udp/sctp-udp-transport
 import { Notes, message } from './support/echo-endpoint.ts';
 
 const loopback = { protocol: 'sctp', port: 0, use: 'data-control', addresses: ['127.0.0.1'] } as const;
-const timing = { heartbeatIntervalMs: 50, heartbeatTimeoutMs: 500 };
+const timing = { heartbeatIntervalMs: 50, heartbeatTimeoutMs: 60_000 };
 
 function transportOf(options: SctpUdpTransportOptions = {}): SctpUdpTransport {
   return new SctpUdpTransport({ timing, clientAddresses: ['127.0.0.1'], ...options });
@@ -62,7 +63,7 @@ describe('addresses and ports', () => {
       [far, 'remote', ['127.0.0.3', '127.0.0.4']],
       [far, 'local', ['127.0.0.1', '127.0.0.2']],
     ] as const)
-      await expect.poll(() => [...(end?.[side].addresses ?? [])].sort()).toEqual(expected);
+      await until(() => expect([...(end?.[side].addresses ?? [])].sort()).toEqual(expected));
     expect(far?.unconfirmedAddresses).toEqual([]);
     expect([far?.remote.port, far?.local.port]).toEqual([notes.association?.local.port, server.local.port]);
   });

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { EchoEndpoint, message } from './support/echo-endpoint.ts';
 import { RawPeer } from './support/raw-peer.ts';
 
@@ -63,10 +63,14 @@ describe('ASAP over TCP without framing', () => {
   });
 
   it('can be silent without being lost', async () => {
+    vi.useFakeTimers({
+      toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'performance'],
+    });
+    onTestFinished(() => void vi.useRealTimers());
     const echo = await EchoEndpoint.open({ acceptBareAsap: true });
     const user = new RawPeer(echo.local).bytes(keepAliveAck);
     await user.until(() => user.received.length > 0);
-    await new Promise((resolve) => setTimeout(resolve, 500)); // the heartbeat timeout is 200 ms
+    await vi.advanceTimersByTimeAsync(150_000); // the heartbeat timeout is a minute
     user.bytes(keepAliveAck);
     await user.until(() => user.received.length === 2 * keepAliveAck.length || user.over);
     expect(echo.accepted[0]?.down).toBeUndefined();

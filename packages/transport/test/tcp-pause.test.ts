@@ -1,3 +1,4 @@
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, it, vi } from 'vitest';
 import { EchoEndpoint, message } from './support/echo-endpoint.ts';
 import type { Notes } from './support/echo-endpoint.ts';
@@ -83,7 +84,7 @@ it('the last count is repeated while a message is arriving, which the sender tak
   association.send(large);
   await peer.until(() => peer.frames.some(({ type }) => type === 'data'));
   peer.bytes(dataFrame(large).subarray(500)).frame({ type: 'ack', count: 0 });
-  await vi.waitFor(() => expect(onProgress).toHaveBeenLastCalledWith('out'));
+  await until(() => expect(onProgress).toHaveBeenLastCalledWith('out'));
   peer.socket.destroy();
 });
 
@@ -94,6 +95,6 @@ it('a peer that may not read while paused is stalled from when it waits for room
   await peer.bytes(urgent('two')).until(has(peer, 'ack', 2));
   expect(association.isPeerStalled).toBe(true);
   peer.frame({ type: 'heartbeat-ack', count: 0, token: 1 });
-  await vi.waitFor(() => expect(association.isPeerStalled).toBe(false));
+  await until(() => expect(association.isPeerStalled).toBe(false));
   peer.socket.destroy();
 });

@@ -1,5 +1,6 @@
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
+import { until } from '@rserpool/testkit/until';
 import { expect, test } from 'vitest';
 import type { DownReason } from '@rserpool/core';
 import { encodeControlFrame } from '@rserpool/wire';
@@ -64,5 +65,5 @@ test('an association that is lost while its socket is shutting down leaves no so
   await closed;
   expect(reason).toBe('lost');
   close();
-  while (openSockets() > openBefore) await new Promise((resolve) => setTimeout(resolve, 5)); // a leaked socket would never close
+  await until(() => openSockets() <= openBefore); // a leaked socket would never close
 });

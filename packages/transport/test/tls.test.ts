@@ -1,5 +1,7 @@
+import { once } from 'node:events';
 import { connect as connectTls } from 'node:tls';
-import { describe, expect, it } from 'vitest';
+import { until } from '@rserpool/testkit/until';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TcpTransport } from '../src/tcp/tcp-transport.ts';
 import type { TlsTransportOptions } from '../src/tcp/tls-options.ts';
 import { preSharedKeyTls } from '../src/tcp/tls-options.ts';
@@ -21,7 +23,7 @@ async function attempt(
   client: TlsTransportOptions['client'],
   endpointTls: TlsTransportOptions,
 ): Promise<unknown> {
-  const echo = await EchoEndpoint.open({ tls: endpointTls, timing: {} }); // a busy machine needs time for a handshake
+  const echo = await EchoEndpoint.open({ tls: endpointTls });
   const log: string[] = [];
   const transport = new TcpTransport({
     ...(client === undefined ? {} : { tls: { client } }),
@@ -121,17 +123,23 @@ describe('TLS on one side only', () => {
   });
 
   it('a silent connection closes during the handshake', async () => {
-    const echo = await EchoEndpoint.open({ tls: { server } });
+    const echo = await EchoEndpoint.open({ tls: { server }, timing: { handshakeTimeoutMs: 200 } });
     const silent = new RawPeer(echo.local);
     await silent.ended();
     expect(echo.log).toMatchObject([{ event: 'connection refused' }]);
   });
 
   it('a silent connection closes after the handshake', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
+    onTestFinished(() => void vi.useRealTimers());
     const echo = await EchoEndpoint.open({ tls: { server } });
     const silent = connectTls({ port: echo.local.port, host: '127.0.0.1', ca: testCertificate });
-    await new Promise((resolve) => silent.once('close', resolve));
-    expect(echo.log).toMatchObject([{ text: 'no hello from the peer within 200 ms' }]);
+    await once(silent, 'secureConnect');
+    await until(() => {
+      vi.advanceTimersByTime(60_000);
+      return silent.closed;
+    });
+    expect(echo.log).toMatchObject([{ text: 'no hello from the peer within 60000 ms' }]);
   });
 
   it('closing an endpoint also ends connections during their handshake', async () => {

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { AxeBuilder } from '@axe-core/playwright';
+import { until } from '@rserpool/testkit/until';
 import { chromium } from 'playwright-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { lacks } from '@rserpool/testkit/needs';
@@ -139,9 +140,9 @@ describe.skipIf(isMissing)('the live page', () => {
   test('the slider goes back, and the past can be changed', async () => {
     const page = await open(moment);
     await page.getByLabel('Time in seconds').fill('5');
-    await expect
-      .poll(() => page.locator('.component', { hasText: 'Server B' }).textContent())
-      .toContain('session');
+    await until(async () =>
+      expect(await page.locator('.component', { hasText: 'Server B' }).textContent()).toContain('session'),
+    );
     await page.getByRole('button', { name: /^Kill the busiest/ }).click();
     await page.getByRole('button', { name: 'Link to this moment' }).click();
     expect(new URL(page.url()).hash).toMatch(/^#seed=1&at=5&do=kill-A-4,kill-[B-F]-5$/);
@@ -158,20 +159,24 @@ describe.skipIf(isMissing)('the live page', () => {
       .getByRole('button', { name: /:3863 → .* registration-response$/ })
       .first()
       .click();
-    await expect
-      .poll(() => page.locator('.message').textContent())
-      .toContain('poolHandle=FractalGeneratorPool');
+    await until(async () =>
+      expect(await page.locator('.message').textContent()).toContain('poolHandle=FractalGeneratorPool'),
+    );
     expect(await page.getByRole('alert').textContent()).toBe('');
     await page.evaluate(`{
       const dataTransfer = new DataTransfer();
       dataTransfer.items.add(new File(['Dear diary'], 'diary.txt'));
       document.body.dispatchEvent(new DragEvent('drop', { bubbles: true, cancelable: true, dataTransfer }));
     }`);
-    await expect
-      .poll(() => page.getByRole('alert').textContent())
-      .toBe('No messages found: not a capture file: expected pcapng or pcap.');
+    await until(async () =>
+      expect(await page.getByRole('alert').textContent()).toBe(
+        'No messages found: not a capture file: expected pcapng or pcap.',
+      ),
+    );
     await page.getByRole('button', { name: 'Close the capture' }).click();
-    await expect.poll(() => page.getByRole('heading', { name: 'Messages', exact: true }).count()).toBe(1);
+    await until(async () =>
+      expect(await page.getByRole('heading', { name: 'Messages', exact: true }).count()).toBe(1),
+    );
   });
 
   test('a world of "npm run worlds" with a fault in its registrars is shown up to the failure, and again', async () => {
@@ -187,9 +192,9 @@ describe.skipIf(isMissing)('the live page', () => {
     expect(await notes.textContent()).not.toContain('FAILURE');
     await page.keyboard.press(' ');
     await expect.poll(() => notes.textContent(), patient).toMatch(/FAILURE WorldViolation: updates-told: /);
-    await expect.poll(() => page.getByRole('button', { name: /^Play/ }).count()).toBe(1); // it has stopped
+    await until(async () => expect(await page.getByRole('button', { name: /^Play/ }).count()).toBe(1)); // it has stopped
     await page.getByLabel('Time in seconds').fill('1');
-    await expect.poll(() => notes.textContent()).not.toContain('FAILURE');
+    await until(async () => expect(await notes.textContent()).not.toContain('FAILURE'));
   });
 
   test('a command feeds the page, does what the visitor asks, and may come back', async () => {
@@ -237,13 +242,13 @@ describe.skipIf(isMissing)('the live page', () => {
     expect(await page.locator('button:not(.component)').count()).toBe(0);
     await page.keyboard.press('/');
     await page.keyboard.type('off, watched by r2');
-    await expect.poll(() => shown.allTextContents()).toHaveLength(10);
+    await until(async () => expect(await shown.allTextContents()).toHaveLength(10));
     await page.keyboard.press('ArrowDown');
     await page.keyboard.press('ArrowRight');
-    await expect.poll(() => page.locator('[aria-pressed=true]').textContent()).toBe('R2');
+    await until(async () => expect(await page.locator('[aria-pressed=true]').textContent()).toBe('R2'));
     expect(await page.locator('.owned').count()).toBe(10);
     await page.keyboard.press('ArrowDown');
-    await expect.poll(() => page.locator('.cells [aria-pressed=true]').count()).toBe(1);
+    await until(async () => expect(await page.locator('.cells [aria-pressed=true]').count()).toBe(1));
     expect(await page.locator('.map path').count()).toBe(1); // to its home registrar
   });
 

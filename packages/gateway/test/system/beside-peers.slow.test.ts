@@ -10,9 +10,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '@rserpool/testkit';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { expect, onTestFinished, test } from 'vitest';
-import { eventually, host, poolOf } from '../pools.ts';
+import { host, poolOf } from '../pools.ts';
 
 const launcher = fileURLToPath(new URL('../../../cli/bin/rserpool.js', import.meta.url));
 /** Far above what a server that works needs, even on a busy machine. */
@@ -120,9 +121,7 @@ async function behindEach<T>(
           );
         request({ host, port, method, path, headers, agent: false }, onAnswer).on('error', reject).end(body);
       }).catch(() => 'broken');
-    await eventually(async () =>
-      expect(await ask('GET', '/ready'), proxy.stderr.items.join('\n')).toBe('200'),
-    );
+    await until(async () => expect(await ask('GET', '/ready'), proxy.stderr.items.join('\n')).toBe('200'));
     return [name, await steps.run({ name, folder, servers, ports, ask })] as const;
   });
   return Object.fromEntries(await Promise.all(runs));
@@ -166,7 +165,7 @@ test.skipIf(isSkipped)('slow, stalling and failing requests end alike', async ()
         if (name === 'rserpool') {
           const logged = (): unknown[] =>
             readFileSync(join(folder, 'access.log'), 'utf8').match(/"POST"|two-hosts/g) ?? [];
-          await eventually(() => expect(logged()).toHaveLength(answers.length));
+          await until(() => expect(logged()).toHaveLength(answers.length));
         }
         expect(arrived.sort(), name).toEqual(paths.sort());
         return answers;
@@ -209,7 +208,7 @@ test.skipIf(isSkipped)('a hung server fails no GET, loses its share, and gets it
         const failures = (await get(18)).filter((answer) => !answer.startsWith('200'));
         isHung = false;
         for (const response of waiting) response.end(); // as after SIGCONT
-        await eventually(async () =>
+        await until(async () =>
           expect((await get(6)).filter((answer) => answer === '200 server 0')).toHaveLength(2),
         );
         return { failures, hasLostShare: waiting.filter(({ req }) => req.url === '/').length < 5 };
@@ -241,9 +240,9 @@ test.skipIf(isSkipped)('servers that restart in turn fail no GET, and no POST ar
         for (const [round, server] of servers.entries()) {
           const waiting: ServerResponse[] = (held = []);
           const asked = six('POST', round);
-          await eventually(() => expect(waiting).toHaveLength(6));
+          await until(() => expect(waiting).toHaveLength(6));
           asked.push(...six('GET', round));
-          await eventually(() => expect(waiting).toHaveLength(12));
+          await until(() => expect(waiting).toHaveLength(12));
           held = undefined;
           server.close().closeAllConnections();
           for (const response of waiting) response.end();

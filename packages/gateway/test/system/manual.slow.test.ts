@@ -6,9 +6,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import type { Subprocess } from '@rserpool/transport/subprocess';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { block, eventually, line, Shell } from './manual.ts';
+import { block, line, Shell } from './manual.ts';
 
 const postgres = '/usr/lib/postgresql';
 const isSkipped = lacks(
@@ -152,13 +153,13 @@ describe.skipIf(isSkipped)('docs/gateway.md', () => {
     clients.write('haproxy.cfg', block('haproxy', 'server-template'));
     await clients.start('haproxy -db -n 100 -f haproxy.cfg');
     await nginx(clients, 'front', block('nginx', 'resolver'));
-    await eventually(async () => {
+    await until(async () => {
       const answers = await answersAt(8001);
       expect(new Set(answers).size).toBe(5);
       expect(firstShare(answers)).toBeCloseTo(1 / 2, 1);
     });
     servers.write('load1', '15/16');
-    await eventually(async () => expect(firstShare(await answersAt(8001))).toBeCloseTo(1 / 17, 1));
+    await until(async () => expect(firstShare(await answersAt(8001))).toBeCloseTo(1 / 17, 1));
     expect(firstShare(await answersAt(8002))).toBe(1);
   });
 
@@ -173,7 +174,7 @@ describe.skipIf(isSkipped)('docs/gateway.md', () => {
         `rserpool proxy Behind --listen 8004 --accept-proxy --send-proxy ${version}`,
       );
       for (const target of ['127.0.0.1:8003', '--haproxy-protocol 127.0.0.1:8004'])
-        expect(await eventually(() => clients.run(`curl --interface 127.0.0.9 ${target}`))).toBe('127.0.0.9');
+        await until(async () => expect(await clients.run(`curl --interface 127.0.0.9 ${target}`)).toBe('127.0.0.9'));
       await proxy.stop('SIGTERM');
     }
   });
@@ -212,7 +213,7 @@ describe.skipIf(isSkipped)('docs/gateway.md', () => {
   test('curl selects a server, and Prometheus scrapes all', async () => {
     expect(await clients.run(line('curl --fail http://127.0.0.1:8500'))).toContain('"host":"10.9.0.1"');
     const query = `curl http://127.0.0.1:9090/api/v1/query -d 'query=sum(up{pool="Web"})'`;
-    await eventually(async () => expect(await clients.run(query)).toContain(',"5"]'));
+    await until(async () => expect(await clients.run(query)).toContain(',"5"]'));
   });
 
   test("Node's http and undici reach the pool, and the program ends", async () => {
@@ -237,9 +238,9 @@ describe.skipIf(isSkipped)('docs/gateway.md', () => {
 
   test('a dead server leaves DNS, and everything goes on without the registrar', async () => {
     second.kill('SIGKILL');
-    await eventually(async () => expect((await clients.run(line('dig'))).split('\n')).toHaveLength(4));
+    await until(async () => expect((await clients.run(line('dig'))).split('\n')).toHaveLength(4));
     registrar.kill('SIGKILL');
-    await eventually(async () =>
+    await until(async () =>
       expect(await clients.run('curl 127.0.0.1:9100/metrics')).toContain('stale{pool="Web"} 1'),
     );
     expect((await answersAt(8000)).join()).toMatch(/^(web808[1345] 1,?){400}$/);

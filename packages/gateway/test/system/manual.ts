@@ -4,17 +4,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Lan, type Machine } from '@rserpool/testkit/lan';
 import { Subprocess } from '@rserpool/transport/subprocess';
-import { onTestFinished, vi } from 'vitest';
+import { onTestFinished } from 'vitest';
 
 /** docs/gateway.md, and the page that continues it. */
 const page = ['gateway', 'browser']
   .map((name) => readFileSync(new URL(`../../../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('\n');
 const launcher = fileURLToPath(new URL('../../../cli/bin/rserpool.js', import.meta.url));
-
-export function eventually<T>(check: () => T | Promise<T>): Promise<T> {
-  return vi.waitFor(check, { timeout: 45_000, interval: 100 });
-}
 
 /** The line of docs/gateway.md that begins so. */
 export function line(start: string): string {

@@ -1,7 +1,8 @@
 import { runCli } from '@rserpool/testkit/cli-process';
+import { until } from '@rserpool/testkit/until';
 import { PoolElement } from 'rserpool';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { eventually, poolOf } from '../pools.ts';
+import { poolOf } from '../pools.ts';
 
 test('the balancer learns that a server was drained, and takes no sick or vanished one for that', async () => {
   const { client, pool, registrar } = await poolOf([]);
@@ -19,13 +20,13 @@ test('the balancer learns that a server was drained, and takes no sick or vanish
   onTestFinished(async () => {
     await Promise.all(elements.map((element) => element.deregister(0)));
   });
-  await eventually(() => expect(pool.balancer.servers).toHaveLength(3));
+  await until(() => expect(pool.balancer.servers).toHaveLength(3));
   const updates = vi.spyOn(pool.balancer, 'update');
   isSick = true;
   await elements[2]?.deregister();
-  await eventually(() => expect(pool.balancer.servers).toHaveLength(1));
+  await until(() => expect(pool.balancer.servers).toHaveLength(1));
   expect(await runCli(['drain', registrar.enrpAddress, '--server', '1', '--force'])).toMatchObject({
     code: 0,
   });
-  await eventually(() => expect(ids.filter((id) => updates.mock.lastCall?.[3]?.(id))).toEqual([1]));
+  await until(() => expect(ids.filter((id) => updates.mock.lastCall?.[3]?.(id))).toEqual([1]));
 });

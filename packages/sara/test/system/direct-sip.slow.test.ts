@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 
@@ -74,6 +75,6 @@ test.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'sipp')))(
     await sleep(1_500);
     people.kill('SIGINT');
     expect(await people.event('result')).toMatchObject({ records: Array(4).fill({ dialledAgain: 0 }) });
-    await expect.poll(() => readFileSync(records, 'utf8').match(/"client-bye"/g)).toHaveLength(5);
+    await until(() => expect(readFileSync(records, 'utf8').match(/"client-bye"/g)).toHaveLength(5));
   },
 );

@@ -1,5 +1,6 @@
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { isOnNetwork } from '../../src/link/interfaces.ts';
 import { machine } from '../../src/link/machine.ts';
@@ -17,10 +18,10 @@ test('without a free file descriptor, the last list of interfaces holds', async 
     list.mockRestore();
     syncBuiltinESMExports();
   });
-  await vi.waitFor(() => {
+  await until(() => {
     expect(machine.addresses).toEqual(before);
     expect(list.mock.results.at(-1)?.type).toBe('throw');
-  }, 10_000);
+  });
 });
 
 test.each([

@@ -1,4 +1,5 @@
 import { Socket } from 'node:dgram';
+import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { NodeHost } from '../../src/link/node-host.ts';
 import { UdpSocket } from '../../src/link/udp-socket.ts';
@@ -35,7 +36,7 @@ test.each([
   });
   sink.send(Uint8Array.of(1), socket);
   sink.send(Uint8Array.of(2), socket);
-  await vi.waitFor(() => expect(leftBefore).toEqual([0, left]));
+  await until(() => expect(leftBefore).toEqual([0, left]));
 });
 
 test('what timers without delay send leaves in their own round of the event loop', async () => {

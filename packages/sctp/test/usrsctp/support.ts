@@ -1,3 +1,4 @@
+import { freePorts } from '@rserpool/testkit';
 import { afterAll, onTestFinished } from 'vitest';
 import { UdpLink } from '../../src/link/udp-link.ts';
 import { SctpSocket } from '../../src/socket/sctp-socket.ts';
@@ -5,7 +6,6 @@ import type { BindOptions } from '../../src/socket/sctp-socket.ts';
 import type { SocketAssociation } from '../../src/socket/socket-association.ts';
 import { LossyRelay } from '../support/lossy-relay.ts';
 import type { Impairments } from '../support/lossy-relay.ts';
-import { freeUdpPorts } from './free-udp-ports.ts';
 import { parameters, usrsctpParameters } from './fault-parameters.ts';
 import { NumberedMessages, numberedMessage } from './numbered-messages.ts';
 import { UsrsctpPeer } from './usrsctp-peer.ts';
@@ -25,7 +25,7 @@ export interface UsrsctpAt {
 }
 
 export async function freePlace(): Promise<UsrsctpAt> {
-  const [udpPort = 0] = await freeUdpPorts(1);
+  const [udpPort = 0] = await freePorts(1);
   return { port: 5_001, udpPort };
 }
 

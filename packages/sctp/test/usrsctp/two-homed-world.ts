@@ -1,6 +1,6 @@
 /*
  * Ours and usrsctp with two addresses each, in the network of two-homed-network.ts, with a relay on each path. We send all the time and usrsctp echoes; path 1 is cut, then
- * healed. Prints one line of JSON, {@link TwoHomedReport}. usrsctp.test.ts runs it:
+ * healed. Prints one line of JSON, {@link TwoHomedReport}. usrsctp.slow.test.ts runs it:
  *
  *     two-homed-world.ts <compiled usrsctp-peer.c> <ours|usrsctp: who opens>
  */

@@ -2,7 +2,7 @@ import { StructLayout } from '../linux/struct-layout.ts';
 
 /*
  * Structures and constants of Linux's SCTP sockets (linux/sctp.h) for x86-64 and arm64. RFC 6458 explains them.
- * test/sctp-structures.test.ts compares them with those of a C compiler.
+ * test/sctp-structures.system.test.ts compares them with those of a C compiler.
  */
 
 /** For structures that the kernel declares with `__attribute__((packed, aligned(4)))`. */

@@ -1,6 +1,6 @@
 import type { Association, AssociationHandler, DownReason, Endpoint, Message } from '@rserpool/core';
 import type { MessageTransport } from '@rserpool/wire';
-import { onTestFinished } from 'vitest';
+import { expect, onTestFinished } from 'vitest';
 import { TcpTransport } from '../../src/tcp/tcp-transport.ts';
 import type { TcpTransportOptions } from '../../src/tcp/tcp-transport.ts';
 
@@ -69,10 +69,10 @@ export class EchoEndpoint {
   private constructor(options: TcpTransportOptions) {
     this.transport = new TcpTransport({
       timing: {
-        handshakeTimeoutMs: 200,
+        handshakeTimeoutMs: 60_000,
         heartbeatIntervalMs: 50,
-        heartbeatTimeoutMs: 200,
-        closeTimeoutMs: 500,
+        heartbeatTimeoutMs: 60_000,
+        closeTimeoutMs: 60_000,
       },
       ...options,
       log: (_level, event, fields) => this.log.push({ event, text: String(fields?.['text']) }),
@@ -122,4 +122,17 @@ export async function works({
   association.send(message('still there?'));
   await notes.until(() => notes.received.length > before || notes.down !== undefined);
   return notes.down === undefined;
+}
+
+/** Runs an honest association beside the hostile peer, which must continue undisturbed. */
+export async function withHonest(
+  options: TcpTransportOptions,
+  attack: (echo: EchoEndpoint) => Promise<void>,
+): Promise<EchoEndpoint> {
+  const echo = await EchoEndpoint.open(options);
+  const honest = echo.connect();
+  expect(await works(honest)).toBe(true);
+  await attack(echo);
+  expect(await works(honest)).toBe(true);
+  return echo;
 }

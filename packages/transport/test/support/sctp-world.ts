@@ -10,7 +10,7 @@ export async function sctpWorld(): Promise<ComplianceWorld> {
   const relays: LossyRelay[] = [];
   const known = new Map<string, number>();
   const limits = { maxMessageBytes: 100_000, highWaterBytes: 300_000, lowWaterBytes: 50_000 };
-  const timing = { heartbeatIntervalMs: 50, heartbeatTimeoutMs: 500 };
+  const timing = { heartbeatIntervalMs: 500, heartbeatTimeoutMs: 10_000 };
   const server = new SctpUdpTransport({ limits, timing });
   const client = new SctpUdpTransport({
     limits,

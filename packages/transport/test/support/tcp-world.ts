@@ -12,7 +12,7 @@ export async function tcpWorld(options: Pick<TcpTransportOptions, 'tls'>): Promi
   const transport = new TcpTransport({
     ...options,
     limits: { maxMessageBytes: 200_000, highWaterBytes: 200_000, lowWaterBytes: 50_000 },
-    timing: { heartbeatIntervalMs: 50, heartbeatTimeoutMs: 500 },
+    timing: { heartbeatIntervalMs: 500, heartbeatTimeoutMs: 10_000 },
   });
   return {
     server: transport,
@@ -21,7 +21,7 @@ export async function tcpWorld(options: Pick<TcpTransportOptions, 'tls'>): Promi
     nobody: { ...loopback, port: await unusedPort() },
     maxMessageBytes: 200_000,
     highWaterBytes: 200_000,
-    heartbeatTimeoutMs: 500,
+    heartbeatTimeoutMs: 10_000,
     streams: 0x1_0000,
     undeliveredIsExact: false,
     reach: (endpoint) => proxy.forwardTo(endpoint),

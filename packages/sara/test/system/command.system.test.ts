@@ -1,0 +1,95 @@
+import { AnsweringServer, Phone } from '@rserpool/sara';
+import { freePorts } from '@rserpool/testkit';
+import { until } from '@rserpool/testkit/until';
+import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
+import { runHere } from '../../../cli/test/run-here.ts';
+
+afterAll(endAll);
+
+const host = '127.0.0.1';
+
+test('a SIP server joins the pool, tells its load, and leaves when its calls are over', async () => {
+  const [sip = 0, port = 0] = await freePorts(2);
+  const { asap } = await startRegistrar();
+  const options = ['--registrar', asap, '--json'];
+  const dispatcher = new CliProcess([
+    ...[
+      'sara',
+      'dispatcher',
+      '--address',
+      `${host}:${sip}`,
+      '--http',
+      `${host}:0`,
+      '--admission',
+      'calls',
+      ...options,
+    ],
+  ]);
+  const http = String((await dispatcher.event('started'))['http']);
+  const server = await AnsweringServer.start({ host, port }, 'anna', () => undefined);
+  const service = ['--service', `udp:${host}:${port}`, '--dispatcher', http];
+  const node = new CliProcess(['sara', 'node', ...service, ...options]);
+  await node.event('registered');
+
+  const phone = new Phone(host, { host, port: sip });
+  onTestFinished(() => phone.close());
+  const status = async (): Promise<unknown> =>
+    JSON.parse((await runHere(['sara', 'status', http, '--json'])).stdout);
+  await until(async () =>
+    expect(await status()).toMatchObject({ role: 'active', servers: [{ port, state: 'works', talking: 0 }] }),
+  );
+  const call = await phone.dial();
+  expect(await status()).toMatchObject({ servers: [{ talking: 1, load: expect.any(Number) as number }] });
+  const { stdout } = await runHere(['sara', 'status', http, '--calls']);
+  expect(stdout).toContain(
+    `${http} takes calls for pool SipServers; calls: 1, of which ring: 0, streams: 1, load: `,
+  );
+  expect(stdout).toMatch(new RegExp(`^${call.callId} +established +${host}:\\d+ +${host}:${port} +`, 'm'));
+
+  node.kill('SIGTERM');
+  expect(await node.event('draining')).toMatchObject({ calls: 1 });
+  await call.hangUp();
+  expect((await node.end()).code).toBe(0);
+  expect((await runHere(['sara', 'status', http, '--ended'])).stdout).toMatch(
+    / in +sip:phone@.* client-bye +\d+\/\d+/,
+  );
+  server.close();
+});
+
+test('a SIP server leaves the pool while it does not answer', async () => {
+  const [port = 0] = await freePorts(1);
+  const { asap } = await startRegistrar();
+  const start = (): Promise<AnsweringServer> => AnsweringServer.start({ host, port }, 'ben', () => undefined);
+  const node = new CliProcess([
+    ...['sara', 'node', '--service', `udp:${host}:${port}`, '--registrar', asap, '--json'],
+  ]);
+  const server = await start();
+  await node.event('registered');
+  server.close();
+  await node.event('removed');
+  expect((await runHere(['resolve', 'SipServers', '--registrar', asap])).stderr).toContain('unknown pool');
+});
+
+test('a dispatcher that does not answer is part of the status', async () => {
+  const { code, stdout } = await runHere(['sara', 'status', `${host}:9`]);
+  expect(stdout).toContain('127.0.0.1:9 does not answer');
+  expect(code).toBe(1);
+});
+
+test.each([
+  ['--address 0.0.0.0', 'expected one IP address'],
+  ['--advertise pbx.example', 'expected an IP address'],
+  ['--allow 10.0.0.0/33', "got '10.0.0.0/33'"],
+  ['--admission sa2c --thresholds 0.8,0.9,0.95', 'three rising percentages'],
+  ['--dead-after 300ms', '--suspect-after'],
+  ['--rtsp --media-timeout 60', 'for SIP only'],
+  ['--data-plane direct --interface eth0 --media-timeout 60', 'not for direct server return'],
+  ['--source-header via', 'a name that SIP does not use'],
+  ['--source-limit-exempt 192.0.2.1', 'together with --source-limit'],
+  ['--sip-tls-certificate package.json', 'expected a PEM certificate'],
+])('a dispatcher does not start with %s', async (options, reason) => {
+  const { code, stderr } = await runHere(['sara', 'dispatcher', ...options.split(' ')]);
+  expect(stderr).toContain(reason);
+  expect(code).toBe(2);
+});
