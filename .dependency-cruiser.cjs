@@ -80,7 +80,7 @@ module.exports = {
     doNotFollow: { path: 'node_modules|dist' },
     exclude: { path: '/dist/|node_modules|examples/05-run' },
     tsPreCompilationDeps: true,
-    tsConfig: { fileName: 'tsconfig.tests.json' },
+    tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: {
       exportsFields: ['exports'],
       conditionNames: ['@rserpool/source', 'import', 'default'],

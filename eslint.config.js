@@ -1,29 +1,15 @@
 import tseslint from 'typescript-eslint';
 
 const engineGlobals = ['Date', 'setTimeout', 'setInterval', 'setImmediate', 'performance', 'crypto'];
+const waitWithUntil = 'Wait with `until` of @rserpool/testkit/until.';
 
 export default tseslint.config(
   { ignores: ['**/dist/', '**/coverage/', '**/.work/', '.dependency-cruiser.cjs'] },
   {
     files: ['**/*.ts', '**/*.tsx'],
-    extends: [...tseslint.configs.strictTypeChecked, ...tseslint.configs.stylisticTypeChecked],
-    languageOptions: {
-      parserOptions: {
-        project: ['./packages/*/tsconfig.json', './tsconfig.tests.json'],
-        tsconfigRootDir: import.meta.dirname,
-      },
-    },
+    extends: [...tseslint.configs.strict, ...tseslint.configs.stylistic], // .oxlintrc.json has the rules that need types
     rules: {
       '@typescript-eslint/explicit-module-boundary-types': 'error',
-      '@typescript-eslint/switch-exhaustiveness-check': [
-        'error',
-        { considerDefaultExhaustiveForUnions: true },
-      ],
-      '@typescript-eslint/restrict-template-expressions': ['error', { allowNumber: true }],
-      '@typescript-eslint/no-confusing-void-expression': [
-        'error',
-        { ignoreArrowShorthand: true, ignoreVoidReturningFunctions: true },
-      ],
       'max-lines': ['error', { max: 400, skipBlankLines: true, skipComments: true }],
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }],
     },
@@ -46,19 +32,28 @@ export default tseslint.config(
     rules: { 'max-lines-per-function': 'off' },
   },
   {
-    // What node:test's functions return is its own to wait for.
-    files: ['test/lab/scenarios/*.ts'],
+    // The tests of the gate must pass however slowly they run (test/README.md).
+    files: ['**/*.test.ts'],
+    ignores: ['**/*.slow.test.ts'],
     rules: {
-      '@typescript-eslint/no-floating-promises': [
+      'no-restricted-properties': [
+        'error',
+        ...['expect.poll', 'vi.waitFor', 'vi.waitUntil'].map((name) => {
+          const [object, property] = name.split('.');
+          return { object, property, message: waitWithUntil };
+        }),
+      ],
+      'no-restricted-syntax': [
         'error',
         {
-          allowForKnownSafeCalls: [
-            {
-              from: 'package',
-              package: 'node:test',
-              name: ['it', 'describe', 'before', 'after', 'afterEach'],
-            },
-          ],
+          selector:
+            ':matches(WhileStatement, DoWhileStatement) CallExpression[callee.name=/^(setTimeout|sleep)$/]',
+          message: waitWithUntil,
+        },
+        {
+          selector:
+            'BinaryExpression[operator="-"] > CallExpression.left[callee.property.name="now"][callee.object.name=/^(Date|performance)$/]',
+          message: 'Measure virtual time, or move the test to a *.slow.test.ts.',
         },
       ],
     },

@@ -126,7 +126,7 @@ export const registrarChecks: Checks<RegistrarOptions> = {
   defaultResolutionItems: number(1),
   distanceStepMs: number(1, ' of milliseconds'),
   takeoverSuggestions: flag,
-  // eslint-disable-next-line @typescript-eslint/no-deprecated -- old programs still pass it
+  // oxlint-disable-next-line typescript/no-deprecated -- old programs still pass it
   maxBadElementReports: (value, what) => retired(number(0)(value, what), what),
 };
 
@@ -169,7 +169,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
   #probes: HttpServer | undefined;
 
   private constructor(parts: Parts, options: Given<RegistrarOptions>) {
-    // eslint-disable-next-line @typescript-eslint/no-unnecessary-condition -- JavaScript may call it
+    // oxlint-disable-next-line typescript/no-unnecessary-condition -- JavaScript may call it
     if (!(parts?.network instanceof Network)) throw wrongConstructor('new Registrar', 'Registrar.start');
     super();
     const { network, asap, enrp, peers, registrarId } = parts;

@@ -49,7 +49,7 @@ const maxControlBytes = 16_777_216;
 export const relativePath = z
   .string()
   .min(1)
-  .refine((path) => isBelow(path), { message: 'expected a relative path without ..' });
+  .refine((path) => isBelow(path), { error: 'expected a relative path without ..' });
 
 export function isBelow(path: string): boolean {
   return !path.startsWith('/') && !path.includes('\0') && !path.split('/').includes('..');

@@ -52,7 +52,7 @@ export class ItemReader {
       this.#giveStream = giveStream;
       const fail = (thrown: unknown): void => {
         void handled.then(resolve); // never takes effect, but leads V8 from this function to those that await the answer
-        // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- a hook may throw anything
+        // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- a hook may throw anything
         reject(this.call === undefined ? thrown : retraced(thrown, fail)); // without a try, it has its caller already
       };
       const handled = result.then(resolve, fail);
