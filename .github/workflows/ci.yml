@@ -6,19 +6,26 @@ on:
     tags: ['v*']
   pull_request:
   workflow_dispatch:
+  schedule:
+    - cron: '17 2 * * *'
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   linux:
-    name: .ci/run on Debian
+    name: .ci/${{ matrix.script }} on Debian
+    strategy:
+      fail-fast: false
+      matrix:
+        # The long checks run each night, on request, and for a release's tag.
+        script: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag') && '["run", "long"]' || '["run"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: ${{ matrix.script == 'long' && 240 || 40 }}
     # .ci/packages names packages of Debian 12. The tests need root, and privileges for network namespaces and mounts.
     # --init reaps the processes that they kill, which would otherwise still seem to run.
     container:
@@ -40,14 +47,14 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
-      - name: Keep this Node for the smoke test of the installed package
+      - name: Keep this Node for the tests on the newest Node
         run: echo "NODE_LTS=$(command -v node)" >>"$GITHUB_ENV"
       - uses: actions/setup-node@v5
         with:
           node-version: 20
           package-manager-cache: false
-      # GitHub sets CI=true, so this installs the packages of .ci/packages, and skips nothing.
-      - run: bash .ci/run
+      # GitHub sets CI=true, so this installs the packages of .ci/packages. Its runners have cgroup v2, so the cluster counts as skipped.
+      - run: bash .ci/${{ matrix.script }}
 
   others:
     name: npm test on ${{ matrix.os }}
@@ -62,7 +69,6 @@ jobs:
         run: git config --global core.autocrlf false
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
