@@ -1,4 +1,4 @@
-import { freeUdpPorts } from '../../packages/sctp/test/usrsctp/free-udp-ports.ts';
+import { freePorts } from '@rserpool/testkit';
 import { UsrsctpPeer } from '../../packages/sctp/test/usrsctp/usrsctp-peer.ts';
 import type { LoadAddress, Usage } from './load-peer.ts';
 import { LoadProcess, usageOf } from './peer-pair.ts';
@@ -53,7 +53,7 @@ export async function runUsrsctp(associations: number): Promise<AssociationsRun>
 async function usrsctpServerAndClient(): Promise<[{ peer: UsrsctpPeer; udpPort: number }, UsrsctpPeer]> {
   if (typeof usrsctp === 'string') throw new Error(usrsctp);
   const { program } = usrsctp;
-  const [udpPort = 0, clientUdpPort = 0] = await freeUdpPorts(2);
+  const [udpPort = 0, clientUdpPort = 0] = await freePorts(2);
   const start = (own: number): Promise<UsrsctpPeer> =>
     UsrsctpPeer.start(program, [
       ...['--port', `${port}`, '--udp-port', `${own}`, '--address', '127.0.0.1', '--listen'],

@@ -1,5 +1,5 @@
+import { freePorts } from '@rserpool/testkit';
 import { BenchProcess } from '../bench-process.ts';
-import { freeUdpPorts } from '../../packages/sctp/test/usrsctp/free-udp-ports.ts';
 import { UsrsctpPeer } from '../../packages/sctp/test/usrsctp/usrsctp-peer.ts';
 import type { LoadAddress, Usage } from './load-peer.ts';
 import type { Order } from './orders.ts';
@@ -63,7 +63,7 @@ export async function usrsctpPair(
   options: readonly string[] = [],
   detour = direct,
 ): Promise<PeerPair> {
-  const [receiverUdpPort = 0, senderUdpPort = 0] = await freeUdpPorts(2);
+  const [receiverUdpPort = 0, senderUdpPort = 0] = await freePorts(2);
   const port = 5_001;
   const start = (udpPort: number): Promise<UsrsctpPeer> =>
     UsrsctpPeer.start(program, [
