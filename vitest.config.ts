@@ -50,6 +50,10 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
       exclude: [...exclude, ...otherKinds, '**/node_modules/**'],
       env,
       setupFiles: ['test/property-tests.ts'],
+      // Files share a process, and a faked setImmediate would stall the sockets of all later ones.
+      fakeTimers: {
+        toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],
+      },
       isolate: false, // loading the sources anew for each file would take most of the time
       maxWorkers: workers[kind],
       sequence: { groupOrder: Object.keys(workers).indexOf(kind) }, // kinds never run side by side

@@ -32,40 +32,36 @@ const unexpected = {
 test.runIf(process.platform === 'linux').each([
   ['are not read', 'pipe' as const],
   ['are on a full disk', openSync('/dev/full', 'w')],
-])(
-  'a registrar continues to serve when its standard output and error %s',
-  async (_what, to) => {
-    const [port = 0] = await freePorts(1);
-    const args = [
-      '--log-level',
-      'debug',
-      '--json',
-      '--asap',
-      `tcp://127.0.0.1:${port}`,
-      '--enrp',
-      '127.0.0.1:0',
-    ];
-    const registrar = spawn(process.execPath, [launcher, 'registrar', ...args], {
-      stdio: ['ignore', to, to],
-    });
-    try {
-      const client = await connected(port);
-      const count = 5_000;
-      const messages = Array.from({ length: count }, () => [
-        encodeAsap(unexpected, 'rfc'),
-        encodeAsap(question, 'rfc'),
-      ]);
-      client.write(Buffer.concat(messages.flat()));
-      const answerBytes = 24;
-      for (let left = count * answerBytes; left > 0;) {
-        const [bytes] = (await once(client, 'data')) as [Buffer];
-        left -= bytes.length;
-      }
-      client.destroy();
-      expect(registrar.exitCode).toBeNull();
-    } finally {
-      registrar.kill('SIGKILL');
+])('a registrar continues to serve when its standard output and error %s', async (_what, to) => {
+  const [port = 0] = await freePorts(1);
+  const args = [
+    '--log-level',
+    'debug',
+    '--json',
+    '--asap',
+    `tcp://127.0.0.1:${port}`,
+    '--enrp',
+    '127.0.0.1:0',
+  ];
+  const registrar = spawn(process.execPath, [launcher, 'registrar', ...args], {
+    stdio: ['ignore', to, to],
+  });
+  try {
+    const client = await connected(port);
+    const count = 5_000;
+    const messages = Array.from({ length: count }, () => [
+      encodeAsap(unexpected, 'rfc'),
+      encodeAsap(question, 'rfc'),
+    ]);
+    client.write(Buffer.concat(messages.flat()));
+    const answerBytes = 24;
+    for (let left = count * answerBytes; left > 0;) {
+      const [bytes] = (await once(client, 'data')) as [Buffer];
+      left -= bytes.length;
     }
-  },
-  60_000,
-);
+    client.destroy();
+    expect(registrar.exitCode).toBeNull();
+  } finally {
+    registrar.kill('SIGKILL');
+  }
+});

@@ -1,9 +1,6 @@
-import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import type { Balancer } from '../src/engines/balancer.ts';
-import { balancerOf, server } from './servers.ts';
-
-beforeEach(() => void vi.useFakeTimers());
-afterEach(() => void vi.useRealTimers());
+import { balancerOf, clock, server } from './servers.ts';
 
 function shares(balancer: Balancer, count: number, between?: () => void): Record<number, number> {
   const counts: Record<number, number> = {};
@@ -28,7 +25,7 @@ test("a failed server's clients are spread evenly, and it gets another chance", 
   const balancer = balancerOf([server(1), server(2), server(3)]);
   balancer.failed(server(1));
   expect(shares(balancer, 6)).toEqual({ 2: 3, 3: 3 });
-  vi.advanceTimersByTime(1_010);
+  clock.runFor(1_010);
   expect(shares(balancer, 6)).toEqual({ 1: 2, 2: 2, 3: 2 });
 });
 
@@ -46,10 +43,10 @@ test('connections are cut after the drain time, unless their server is back unde
   for (const port of [1, 2]) balancer.attach(server(port), () => cut.push(port));
   balancer.update([]);
   expect(balancer.select()).toBeUndefined();
-  vi.advanceTimersByTime(29_000);
+  clock.runFor(29_000);
   balancer.update([{ ...server(2), elementId: 77 }]);
   expect(cut).toEqual([]);
-  vi.advanceTimersByTime(60_000);
+  clock.runFor(60_000);
   expect(cut).toEqual([1]);
 });
 
@@ -62,7 +59,7 @@ test('unconfirmed servers are the last resort, and keep their connections', () =
   balancer.update([server(2)], [server(1)]);
   expect(shares(balancer, 4)).toEqual({ 2: 4 });
   expect(balancer.servers).toEqual([server(2)]);
-  vi.advanceTimersByTime(60_000);
+  clock.runFor(60_000);
   expect(balancer.select(new Set([server(2).address]))?.port).toBe(1);
   expect(cut).not.toHaveBeenCalled();
 });
@@ -73,7 +70,7 @@ test('a server that a full list has no room for keeps its connections', () => {
   const cut = vi.fn();
   balancer.attach(server(1), cut);
   balancer.update(servers.slice(1));
-  vi.advanceTimersByTime(60_000);
+  clock.runFor(60_000);
   expect(cut).not.toHaveBeenCalled();
 });
 
@@ -88,11 +85,11 @@ test('without a drain time, only the connections of a drained server are cut, an
   const cut: number[] = [];
   const detach = [1, 2].map((port) => balancer.attach(server(port), () => cut.push(port)));
   balancer.update([]);
-  vi.advanceTimersByTime(3_600_000);
+  clock.runFor(3_600_000);
   balancer.update([], [], false, (elementId) => elementId === 2);
-  vi.advanceTimersByTime(29_000);
+  clock.runFor(29_000);
   expect(cut).toEqual([]);
-  vi.advanceTimersByTime(3_600_000);
+  clock.runFor(3_600_000);
   expect([cut, balancer.usages.size]).toEqual([[2], 2]);
   for (const each of detach) each();
   expect(balancer.usages.size).toBe(0);
@@ -125,9 +122,9 @@ test('a server that has failed gets one request at a time, and its share when it
   };
   for (const avoidedMs of [1_000, 2_000, 4_000]) {
     balancer.failed(server(1), 'timeout');
-    vi.advanceTimersByTime(avoidedMs - 10);
+    clock.runFor(avoidedMs - 10);
     expect(requests()).toBe(0);
-    vi.advanceTimersByTime(20);
+    clock.runFor(20);
     expect(requests()).toBe(1);
   }
   balancer.reached(server(1));

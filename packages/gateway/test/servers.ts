@@ -1,5 +1,6 @@
 import { standardPolicies } from '@rserpool/core';
-import { NodeHost, type Policy, silent } from 'rserpool';
+import { VirtualClock, VirtualHost } from '@rserpool/world';
+import type { Policy } from 'rserpool';
 import { type Balance, Balancer } from '../src/engines/balancer.ts';
 import { addressOf, type Server } from '../src/engines/server.ts';
 
@@ -23,8 +24,11 @@ export function server(
   };
 }
 
+/** The time of all balancers. */
+export const clock = new VirtualClock(1);
+
 export function balancerOf(servers: readonly Server[], drainMs?: number, balance?: Balance): Balancer {
-  const balancer = new Balancer(new NodeHost(silent), standardPolicies(), drainMs, balance);
+  const balancer = new Balancer(new VirtualHost(clock, 'proxy'), standardPolicies(), drainMs, balance);
   balancer.update(servers);
   return balancer;
 }

@@ -96,7 +96,7 @@ test('the trace of a call shows the server that was killed, the failover, and th
   await serveHere(registrars);
   spans.reset();
   const sum = order.add({ apples: 1, forMs: 60_000 });
-  await new Promise((resolve) => setTimeout(resolve, 50));
+  await doomed.report();
   doomed.kill('SIGKILL');
   expect(await sum).toEqual({ apples: 2 });
   expect(tree()).toEqual([

@@ -70,7 +70,7 @@ test('a server that is told to end finishes its call, and the session continues 
 
   const slow = order.add({ apples: 1, forMs: 300 });
   const next = order.add({ apples: 1 });
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await first.report();
   first.kill('SIGTERM');
   expect(await slow).toEqual({ apples: 2, pid: first.pid });
   expect(await next).toEqual({ apples: 3, pid: second.pid });

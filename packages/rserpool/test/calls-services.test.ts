@@ -6,6 +6,7 @@ import { CallError } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
 import { failureOf, servedPool } from './calls-world.ts';
+import { timeoutsByHand } from './world.ts';
 
 test('a handler that runs again makes its calls with the same keys, in whichever order', async () => {
   const keys: string[] = [];
@@ -64,10 +65,15 @@ test('a hook that turns errors into values does not keep half a change', async (
 });
 
 test('a hook that retries after a timeout gets the result of the try that was done', async () => {
-  const { newClient } = await servedPool(Counter);
+  let begun = 0;
+  const { newClient } = await servedPool(Counter, { around: (_, next) => (begun++, next()) });
   const counter = newClient({ around: (_, next) => next().catch(next) }).session();
   await counter.add('well');
-  expect(await Promise.all([counter.add('late', { timeoutMs: 300 }), counter.add('well')])).toEqual([2, 3]);
+  const expire = timeoutsByHand();
+  const counts = Promise.all([counter.add('late', { timeoutMs: 600_000 }), counter.add('well')]);
+  await until(() => begun === 2);
+  expire(600_000);
+  expect(await counts).toEqual([2, 3]);
 });
 
 test('a hook can call its own session', async () => {

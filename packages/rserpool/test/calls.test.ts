@@ -1,8 +1,9 @@
+import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { CallError, connect, serve } from '../src/index.ts';
 import type { Call, ConnectOptions, Pool, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar, timeoutsByHand } from './world.ts';
 
 const seconds = (count: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, 1_000 * count));
@@ -75,17 +76,29 @@ test('a call that fails changes nothing, and its caller gets the error', async (
 });
 
 test('after a timeout, the error tells whether the call was done all the same', async () => {
-  const order = open<typeof Order>(await serveHere(Order)).session();
+  let hasBegun = false;
+  class Stubborn extends Order {
+    async outlast(_: undefined, { signal }: Call): Promise<void> {
+      this.apples++;
+      hasBegun = true;
+      await once(signal, 'abort');
+    }
+  }
+  const order = open<typeof Stubborn>(await serveHere(Stubborn)).session();
   await order.add({ apples: 0 });
   const errorOf = async (call: Promise<unknown>): Promise<CallError> => {
     const error = await call.catch((thrown: unknown) => thrown);
     if (error instanceof CallError) return error;
     throw new Error('expected a CallError');
   };
-  const [late, withdrawn] = await Promise.all([
-    errorOf(order.slowly(undefined, { timeoutMs: 50 })),
-    errorOf(order.slowly(undefined, { signal: AbortSignal.timeout(50) })),
-  ]);
+  const expire = timeoutsByHand();
+  const abort = new AbortController();
+  const running = errorOf(order.outlast(undefined, { timeoutMs: 600_000 }));
+  const waiting = errorOf(order.outlast(undefined, { signal: abort.signal }));
+  await until(() => hasBegun);
+  abort.abort();
+  expire(600_000);
+  const [late, withdrawn] = await Promise.all([running, waiting]);
   expect(late).toMatchObject({ code: 'timeout' });
   expect(withdrawn).toMatchObject({ code: 'aborted' });
   expect([await late.done, await withdrawn.done]).toEqual([true, false]);

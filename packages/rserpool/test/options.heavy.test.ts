@@ -88,10 +88,10 @@ test('loads are fractions wherever applications see them, and a wrong update har
   expect(element.state).toMatchObject({ phase: 'registered', policy: { load: 1 } });
 });
 
-test('leaving ends in its time, also when no registrar is left', { timeout: 30_000 }, async () => {
+test('leaving ends in its time, also when no registrar is left', async () => {
   const registrar = await startRegistrar();
   const start = (): Promise<PoolElement> =>
-    startElement([registrar], { serve: echo('a'), deregistrationTimeoutMs: 60_000, log: silent });
+    startElement([registrar], { serve: echo('a'), deregistrationTimeoutMs: 600_000, log: silent });
   const [drained, deregistered, aborted] = [await start(), await start(), await start()];
   const user = newUser([registrar], { log: silent });
   await Promise.all([1, 2, 3].map(() => user.openSession('TestPool')));

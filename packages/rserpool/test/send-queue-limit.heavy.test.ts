@@ -36,7 +36,7 @@ test('a client that asks and does not read is aborted at maxBufferedBytes, and o
   deaf.destroy();
   expect(await newUser([registrar]).resolve('TestPool')).toHaveLength(1);
   await until(() => registrar.engine.handlespace.elementCount === 1);
-}, 60_000);
+});
 
 test.each(['tcp', 'sctp'] as const)(
   'many %s clients that ask and do not read share one budget: the worst of them are aborted, and others are served',
@@ -71,7 +71,6 @@ test.each(['tcp', 'sctp'] as const)(
     expect(await newUser([registrar]).resolve('TestPool')).toHaveLength(1);
     for (const client of deaf) client.abort();
   },
-  60_000,
 );
 
 test('a limit below what the transport needs is refused, and said which', async () => {

@@ -42,7 +42,7 @@ test('a server that joins gets its share of the sessions, and their states with 
       .join('');
     await sleep(50);
   }
-}, 20_000);
+});
 
 test('a server that does not work is out of its pool until it does', async () => {
   const registrar = await startRegistrar();
@@ -85,7 +85,7 @@ test('a server can leave for good while it comes back to its pool', async () => 
   health = 'well again';
   await until(() => left !== undefined);
   await left;
-}, 15_000);
+});
 
 test.each([
   [

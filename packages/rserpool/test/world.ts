@@ -1,4 +1,4 @@
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 import { PoolElement, PoolUser, Registrar } from '../src/index.ts';
 import type {
   PoolElementOptions,
@@ -70,4 +70,13 @@ export function echo(mark: string): (session: ServedSession) => Promise<void> {
 /** The text of the reply to one request. */
 export async function ask(session: Session, text: string): Promise<string> {
   return (await session.request(text)).text();
+}
+
+/** Lets the test say when a timeout is over. @returns a function that fires the timers that were set since, with exactly this delay */
+export function timeoutsByHand(): (delayMs: number) => void {
+  const spy = vi.spyOn(globalThis, 'setTimeout');
+  onTestFinished(() => spy.mockRestore());
+  return (delayMs) => {
+    for (const [onExpiry] of spy.mock.calls.filter(([, ms]) => ms === delayMs)) onExpiry();
+  };
 }

@@ -1,5 +1,5 @@
 // A server of the pool Orders, whose sessions count apples: options as JSON in the first argument. Prints a line of JSON when it serves, and
-// leaves on SIGTERM.
+// when a slow call begins. It leaves on SIGTERM.
 import { serve } from 'rserpool';
 
 class Order {
@@ -7,6 +7,7 @@ class Order {
 
   async add({ apples, forMs = 0 }) {
     this.apples += apples;
+    if (forMs > 0) console.log(JSON.stringify({ works: forMs }));
     await new Promise((resolve) => setTimeout(resolve, forMs));
     return { apples: this.apples, pid: process.pid };
   }

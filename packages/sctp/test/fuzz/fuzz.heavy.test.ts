@@ -12,7 +12,6 @@ describe('an endpoint that gets hostile packets (more of them: npm run sctp-fuzz
       expect(associations).toBeGreaterThan(2);
       expect(answers).toBeGreaterThan(50);
     },
-    60_000,
   );
 
   it('behaves in the same way when the same packets come', () => {

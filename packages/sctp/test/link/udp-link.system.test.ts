@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { networkInterfaces } from 'node:os';
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { PathAddress } from '../../src/port/packet-link.ts';
 import { openUdpLink } from '../../src/link/open-udp-link.ts';
@@ -281,8 +282,9 @@ describe('a UDP link', () => {
     while (performance.now() < untilMs);
     peer.send(other, to);
     expect((await arrivals.count(129)).some(({ packet }) => packet[4] === 0)).toBe(false);
-    await new Promise((resolve) => setTimeout(resolve, 50));
-    peer.send(init, to);
-    expect((await arrivals.count(130)).at(-1)?.packet[4]).toBe(0);
+    await until(() => {
+      peer.send(init, to);
+      return arrivals.all.at(-1)?.packet[4] === 0;
+    });
   });
 });

@@ -27,14 +27,14 @@ test('sim run writes a figure and its table, from which sim report makes a page'
   expect(report).toMatchObject({ code: ExitCode.ok, stderr: '' });
   expect(readdirSync(folder).sort()).toEqual(['planetlab.svg', 'planetlab.tsv', 'report.html', 'runs.jsonl']);
   expect(readFileSync(join(folder, 'planetlab.tsv'), 'utf8')).toBe(table);
-}, 60_000);
+});
 
 test('sim check fails if something is not true that should be: nobody is faster where there is no distance', async () => {
   const near = ['--set', 'wanDelayMs=0', '--set', 'lanDelayMs=0'];
   const { code, stdout } = await runCli(['sim', 'check', 'planetlab', ...aMinute, ...near]);
   expect(stdout).toContain('  FALSE  Requests are handled faster with the penalty');
   expect(code).toBe(ExitCode.failure);
-}, 60_000);
+});
 
 test.each([
   [['run', 'moon'], "unknown figure 'moon': expected one of wan-delay, "],

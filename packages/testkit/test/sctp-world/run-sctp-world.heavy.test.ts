@@ -20,7 +20,7 @@ describe('seeded worlds of SCTP (more of them: npm run sctp-worlds)', () => {
     expect(digests[0]).toMatch(/^[0-9a-f]{16}$/);
     expect(digests[1]).toBe(digests[0]);
     expect(digests[2]).not.toBe(digests[0]);
-  }, 60_000);
+  });
 
   it('are not changed by a trace of them, nor by the checkers', () => {
     const lines: string[] = [];
@@ -30,5 +30,5 @@ describe('seeded worlds of SCTP (more of them: npm run sctp-worlds)', () => {
     });
     expect(lines.some((line) => line.includes('COOKIE-ECHO'))).toBe(true);
     expect(runSctpWorld(3, { digest: true }).digest).toBe(traced.digest);
-  }, 60_000);
+  });
 });

@@ -1,4 +1,3 @@
-import { randomInt } from 'node:crypto';
 import { Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { Socket, connect, createServer } from 'node:net';
@@ -16,9 +15,8 @@ import type { SaraDispatcherOptions } from '../src/index.ts';
 import { recordedAnswer, recording } from './rtsp-recording.ts';
 
 const host = '127.0.0.1';
-/** Of our own: dispatchers of other tests would take the ports of calls while one dispatcher hands them to the other. */
-const firstMediaPort = 12_000 + 1_000 * randomInt(8);
-const mediaPorts = [firstMediaPort, firstMediaPort + 999] as const;
+/** Above the ports that the kernel hands out: other programs must not take the ports of calls while one dispatcher hands them to the other. */
+const mediaPorts = [61_000, 61_999] as const;
 
 /** Two SIP servers in a pool. @returns the registrars that know them */
 async function startServers(transport: 'udp' | 'tcp'): Promise<readonly string[]> {
