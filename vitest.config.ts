@@ -73,7 +73,9 @@ function newKeyFile(): string {
 }
 
 function projectsOf(mode: string): Project[] {
-  if (mode === 'system' || mode === 'slow') return [project(mode, everything)];
+  if (mode === 'system') return [project('system', everything)];
+  if (mode === 'slow') return [project('slow', { ...everything, exclude: ['test/trial/**'] })];
+  if (mode === 'trial') return [project('slow', { folders: ['test/trial'] })];
   if (mode !== 'tcp' && mode !== 'tls') return [project('quick', everything), project('heavy', everything)];
   const env = mode === 'tcp' ? { RSERPOOL_TRANSPORT: 'tcp' } : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
   return (['quick', ...namedKinds] as const).map((kind) => project(kind, { ...socketTests, env }));
