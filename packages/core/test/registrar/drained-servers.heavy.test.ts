@@ -46,6 +46,19 @@ test.each([
   }
 });
 
+test('a registrar that has taken a drained server over in vain leaves it to its home', () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { world, server, statesOf } = start(seed);
+    world.cut('r1', 'r2');
+    server.describe({ ...serving, unfit: 'sick' });
+    world.clock.runFor(12_000);
+    world.heal('r1', 'r2');
+    world.clock.runFor(30_000);
+    const differs = (): boolean => statesOf(1).some((state) => state !== 'sick');
+    expect(world.clock.runUntil(differs, 60_000), `seed ${seed}`).toBe(false);
+  }
+});
+
 test('a drained server stays listed while it is stopped, whatever clients report', () => {
   const { world, isMissedWithin } = start();
   const user = startUser(world, 'u', ['r2']);

@@ -44,6 +44,8 @@ class Contact {
   probedAtMs = -Infinity;
   /** Start of the current or last search. */
   searchedSinceMs = -Infinity;
+  /** The current search, if it goes on only because the element is drained. */
+  longerSearch: Search | undefined;
   /** Grows with each new start, so that results of earlier keep-alives are ignored. */
   round = 0;
   readonly alarm: Alarm;
@@ -128,6 +130,12 @@ export class ElementMonitor {
   adopt(element: Element, onEnd: () => void): void {
     const { keepAliveTimeoutMs } = this.#core.settings.timers;
     this.#search(element, { home: true, reason: 'adoption-failed', onEnd }, keepAliveTimeoutMs);
+  }
+
+  /** A peer lists an own element as its own. Two owners confuse all others, so a drained element now gets only the usual time to answer. */
+  contested(element: Element): void {
+    const search = this.#contacts.get(element)?.longerSearch;
+    if (search !== undefined) this.#search(element, search, this.#core.settings.timers.keepAliveTimeoutMs);
   }
 
   /** Sends a keep-alive at once because of a failure report, but not more often than the limit allows. */
@@ -283,7 +291,9 @@ export class ElementMonitor {
    */
   #searchLonger(element: Element, { home, reason, isLast = false }: Omit<Search, 'onEnd'>): boolean {
     if (isLast || serverStateOf(element.description) !== 'drained') return false;
-    this.#search(element, { home, reason, onEnd: () => undefined, isLast: true }, drainedGraceMs);
+    const search = { home, reason, onEnd: () => undefined, isLast: true };
+    this.#search(element, search, drainedGraceMs);
+    this.#contact(element).longerSearch = search;
     return true;
   }
 
@@ -339,6 +349,7 @@ export class ElementMonitor {
   #concludeSearch(contact: Contact): void {
     const { onSearchEnd } = contact;
     contact.round++;
+    contact.longerSearch = undefined;
     contact.onSearchEnd = undefined;
     onSearchEnd?.();
   }

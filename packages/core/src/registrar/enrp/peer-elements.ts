@@ -81,7 +81,7 @@ export class PeerElements {
     } else if (verdict === 'insist') {
       this.#core.changes.announce(element);
       this.#core.asap.monitor.recall(element);
-    }
+    } else this.#core.asap.monitor.contested(element);
   }
 
   /** Handles a page of the peer's handle table. Entries that the peer does not own are ignored. */
