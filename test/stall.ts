@@ -26,7 +26,9 @@ function attempt<T>(action: () => T): T | undefined {
 function descendantsOf(pid: number): number[] {
   const threads = attempt(() => readdirSync(`/proc/${pid}/task`)) ?? [];
   return threads
-    .flatMap((id) => attempt(() => readFileSync(`/proc/${pid}/task/${id}/children`, 'utf8').match(/\d+/g)) ?? [])
+    .flatMap(
+      (id) => attempt(() => readFileSync(`/proc/${pid}/task/${id}/children`, 'utf8').match(/\d+/g)) ?? [],
+    )
     .flatMap((child) => [Number(child), ...descendantsOf(Number(child))]);
 }
 

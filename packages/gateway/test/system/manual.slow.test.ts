@@ -174,7 +174,9 @@ describe.skipIf(isSkipped)('docs/gateway.md', () => {
         `rserpool proxy Behind --listen 8004 --accept-proxy --send-proxy ${version}`,
       );
       for (const target of ['127.0.0.1:8003', '--haproxy-protocol 127.0.0.1:8004'])
-        await until(async () => expect(await clients.run(`curl --interface 127.0.0.9 ${target}`)).toBe('127.0.0.9'));
+        await until(async () =>
+          expect(await clients.run(`curl --interface 127.0.0.9 ${target}`)).toBe('127.0.0.9'),
+        );
       await proxy.stop('SIGTERM');
     }
   });
