@@ -63,6 +63,7 @@ test('private methods, accessors and static fields hide no state', () => {
 });
 
 test('looking at a client or a session makes no call', async () => {
+  const empty = inspect(new Proxy({}, {})); // '{}', or 'Proxy({})' in newer versions of Node
   const around = vi.fn();
   const pool = (await servedPool(Order)).newClient({ around });
   for (const object of [pool, pool.session()]) {
@@ -72,7 +73,7 @@ test('looking at a client or a session makes no call', async () => {
       inspect(object),
       format('%s', object),
       [object as unknown].join(),
-    ]).toEqual(['{}', '{}', '{}', '[object Object]']);
+    ]).toEqual(['{}', empty, empty, '[object Object]']);
     expect(Reflect.get(object, 'getter')).toBeUndefined();
     expect({ object }).not.toEqual({ object: 1 });
   }
