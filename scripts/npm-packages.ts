@@ -56,7 +56,7 @@ await writePackage('rserpool', {
       default: './dist/simulator.js',
     },
   },
-  threads: { 'element-agent-worker': join(packages, 'rserpool/src/element-agent-worker.ts') },
+  threads: { 'element-agent-worker': join(packages, 'rserpool/src/server/element-agent-worker.ts') },
 });
 await bundleSimulator(join(packages, 'simulator'), join(rserpool, 'dist'), optionalPeers);
 cpSync(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });

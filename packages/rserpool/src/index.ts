@@ -7,37 +7,42 @@ export { silent } from './log.ts';
 export type { Log } from './log.ts';
 
 // Servers and clients that exchange messages, as RFC 5352 describes them.
-export { PoolElement } from './pool-element.ts';
-export type { PoolElementEvents } from './pool-element.ts';
-export type { AdvertisedAddresses, CookieKeys, PoolElementOptions } from './pool-element-options.ts';
-export { ServedSession } from './served-session.ts';
-export type { ServedSessionEvents } from './served-session.ts';
-export { PoolUser } from './pool-user.ts';
-export type { PoolUserEvents, PoolUserOptions, ResolveOptions } from './pool-user.ts';
-export { Session } from './session.ts';
-export type { RequestOptions, SessionEvents, SessionOptions } from './session.ts';
-export type { ApplicationMessage, SendOptions } from './application-message.ts';
-export type { DeriveState } from './state-parts.ts';
+export { PoolElement } from './server/pool-element.ts';
+export type { PoolElementEvents } from './server/pool-element.ts';
+export type { AdvertisedAddresses, CookieKeys, PoolElementOptions } from './server/pool-element-options.ts';
+export { ServedSession } from './server/served-session.ts';
+export type { ServedSessionEvents } from './server/served-session.ts';
+export { PoolUser } from './client/pool-user.ts';
+export type { PoolUserEvents, PoolUserOptions, ResolveOptions } from './client/pool-user.ts';
+export { Session } from './client/session.ts';
+export type { RequestOptions, SessionEvents, SessionOptions } from './client/session.ts';
+export type { ApplicationMessage, SendOptions } from './messages/application-message.ts';
+export type { DeriveState } from './messages/state-parts.ts';
 
 // A registrar inside the application.
-export { Registrar } from './registrar.ts';
-export type { RegistrarEvents, RegistrarOptions } from './registrar.ts';
-export type { AddressTexts, ServiceAddresses } from './registrar-service.ts';
-export type { HealthCheckOptions } from './health-check.ts';
-export type { ElementState, RegisteredServer, PoolState, RegistrarState } from './registrar-state.ts';
+export { Registrar } from './registrar/registrar.ts';
+export type { RegistrarEvents, RegistrarOptions } from './registrar/registrar.ts';
+export type { AddressTexts, ServiceAddresses } from './registrar/registrar-service.ts';
+export type { HealthCheckOptions } from './server/health-check.ts';
+export type {
+  ElementState,
+  RegisteredServer,
+  PoolState,
+  RegistrarState,
+} from './registrar/registrar-state.ts';
 export { rfcTimers } from '@rserpool/core';
 
 // Addresses, transports and security, for all of them.
-export { addressText, parseServiceAddress, WellKnownPort } from './address.ts';
-export type { ServiceAddress } from './address.ts';
-export type { AnnounceOptions } from './announcements.ts';
+export { addressText, parseServiceAddress, WellKnownPort } from './network/address.ts';
+export type { ServiceAddress } from './network/address.ts';
+export type { AnnounceOptions } from './network/announcements.ts';
 export type { ProbeOptions } from './http/probe-options.ts';
-export type { ClientOptions } from './client-options.ts';
-export type { NetworkOptions } from './network.ts';
+export type { ClientOptions } from './options/client-options.ts';
+export type { NetworkOptions } from './network/network.ts';
 export type { SecurityOptions } from './security/credential.ts';
 export type { TlsFiles } from './security/tls-files.ts';
-export { transportNames } from './transport-choice.ts';
-export type { TransportName } from './transport-choice.ts';
+export { transportNames } from './network/transport-choice.ts';
+export type { TransportName } from './network/transport-choice.ts';
 export { preSharedKeyTls } from '@rserpool/transport';
 export type { PreSharedKeyOptions } from '@rserpool/transport';
 
@@ -104,14 +109,14 @@ export type {
 export type { AnyIfCompared, PromisedStream, UnknownIfCompared } from './compatibility/hand-made-types.ts';
 
 // Plumbing, marked @internal where it is declared. Releases have exported it, so it stays. New plumbing goes into internal.ts.
-export { portWithoutBrackets } from './address.ts';
-export { parseLabels } from './labels.ts';
+export { portWithoutBrackets } from './network/address.ts';
+export { parseLabels } from './options/labels.ts';
 export { logLine } from './log.ts';
-export { Network } from './network.ts';
-export type { AddressUse } from './network.ts';
-export { nodeCookieCrypto } from './node-cookie-crypto.ts';
-export { NodeHost } from './node-host.ts';
-export { fromWirePolicy, toWirePolicy } from './policy.ts';
+export { Network } from './network/network.ts';
+export type { AddressUse } from './network/network.ts';
+export { nodeCookieCrypto } from './server/node-cookie-crypto.ts';
+export { NodeHost } from './network/node-host.ts';
+export { fromWirePolicy, toWirePolicy } from './options/policy.ts';
 export { credentialFiles, readAccessFile } from './security/credential.ts';
 export { keyFileForm, readKeyFile, readTextFile } from './security/text-file.ts';
 export { readTlsFiles } from './security/tls-files.ts';

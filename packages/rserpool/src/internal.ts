@@ -1,22 +1,37 @@
 // `rserpool/internal`: plumbing for the other packages of this repository. It is not packed, so it may change freely.
-export { portProblem } from './port-probe.ts';
-export type { ServerAddress } from './port-probe.ts';
-export { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from './variables.ts';
-export { type HostAndPort, hostAndPortText, parseHostAndPort } from './host-and-port.ts';
+export { portProblem } from './server/port-probe.ts';
+export type { ServerAddress } from './server/port-probe.ts';
+export {
+  emptyGuardText,
+  isEmptyGuard,
+  readVariable,
+  severalValues,
+  variableName,
+} from './options/variables.ts';
+export { type HostAndPort, hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
 export { callPolicy, describeThrown, policyFailureLog, wrongResult } from '@rserpool/core';
 export { consoleLog } from './log.ts';
-export { meantName } from './misspelling.ts';
-export { jsonText } from './json-text.ts';
+export { meantName } from './options/misspelling.ts';
+export { jsonText } from './http/json-text.ts';
 export { createHttpServer, listenHttp, sendAnswer, serveHttp, textAnswer } from './http/http-server.ts';
 export type { HttpAnswer, HttpRoute, HttpServer } from './http/http-server.ts';
 export { isOwnHost } from './http/own-host.ts';
 export { serveProbes } from './http/probe-endpoint.ts';
 export { registrarProbes } from './http/registrar-probes.ts';
-export { check, checkOptions, flag, integer, milliseconds, oneOf, poolName, text } from './check-options.ts';
-export type { Checks } from './check-options.ts';
-export { clientChecks, networkChecks } from './client-options.ts';
-export { withClientEnvironment } from './environment.ts';
-export { checkLabels } from './labels.ts';
+export {
+  check,
+  checkOptions,
+  flag,
+  integer,
+  milliseconds,
+  oneOf,
+  poolName,
+  text,
+} from './options/check-options.ts';
+export type { Checks } from './options/check-options.ts';
+export { clientChecks, networkChecks } from './options/client-options.ts';
+export { withClientEnvironment } from './options/environment.ts';
+export { checkLabels } from './options/labels.ts';
 export { isChosenFailure, originOf } from './calls/call-error.ts';
 export { wireKeyOf } from './calls/call-request.ts';
 export type { CallingPool } from './calls/calling-pool.ts';

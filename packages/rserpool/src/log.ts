@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { LogLevel } from '@rserpool/core';
-import { addressText } from './address.ts';
+import { addressText } from './network/address.ts';
 
 /**
  * Receives log entries. `event` is a short fixed phrase; details are in `fields`, with an explanation for people in

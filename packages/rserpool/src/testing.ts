@@ -5,10 +5,10 @@ import type { ConnectOptions, Pool } from './calls/connect.ts';
 import type { ServeOptions } from './calls/serve-options.ts';
 import type { Checked, CheckedOptions, ContextOf } from './calls/serve-types.ts';
 import { startServer } from './calls/serve.ts';
-import { flag } from './check-options.ts';
-import { compatibilityOf } from './environment.ts';
-import type { PoolElement } from './pool-element.ts';
-import { Registrar } from './registrar.ts';
+import { flag } from './options/check-options.ts';
+import { compatibilityOf } from './options/environment.ts';
+import type { PoolElement } from './server/pool-element.ts';
+import { Registrar } from './registrar/registrar.ts';
 
 /** Options of {@link testPool}: those of `serve`, and these. */
 export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { parseAddress } from '../src/address.ts';
-import type { Address } from '../src/address.ts';
+import { parseAddress } from '../src/network/address.ts';
+import type { Address } from '../src/network/address.ts';
 
 test.each<[string, Partial<Address>]>([
   ['example.org', { hosts: ['example.org'] }],

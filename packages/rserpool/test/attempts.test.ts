@@ -3,9 +3,9 @@ import { poolHandle } from '@rserpool/wire';
 import type { AsapMessage, MessageTransport } from '@rserpool/wire';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { denialCause } from '../../core/src/access/denial.ts';
-import { ElementAttempts } from '../src/element-attempts.ts';
-import { Network } from '../src/network.ts';
-import { RegistrarAttempts } from '../src/registrar-attempts.ts';
+import { ElementAttempts } from '../src/client/element-attempts.ts';
+import { Network } from '../src/network/network.ts';
+import { RegistrarAttempts } from '../src/network/registrar-attempts.ts';
 
 const pool = poolHandle('Orders');
 const udpAdvice = /nothing answers over UDP.*firewall.*'tcp'/;

@@ -1,10 +1,10 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { listenAddressFor } from '../src/element-addresses.ts';
+import { listenAddressFor } from '../src/server/element-addresses.ts';
 import { serve, silent } from '../src/index.ts';
-import { meantName } from '../src/misspelling.ts';
-import { poolElementChecks } from '../src/pool-element-options.ts';
-import { poolUserChecks } from '../src/pool-user.ts';
-import { registrarChecks } from '../src/registrar.ts';
+import { meantName } from '../src/options/misspelling.ts';
+import { poolElementChecks } from '../src/server/pool-element-options.ts';
+import { poolUserChecks } from '../src/client/pool-user.ts';
+import { registrarChecks } from '../src/registrar/registrar.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
 const warnings = () => vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined).mock.calls;

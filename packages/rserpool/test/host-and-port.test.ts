@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hostAndPortText, parseHostAndPort } from '../src/host-and-port.ts';
+import { hostAndPortText, parseHostAndPort } from '../src/network/host-and-port.ts';
 
 const defaults = { host: '127.0.0.1', port: 2960 };
 

@@ -1,6 +1,6 @@
 import { createHook } from 'node:async_hooks';
 import { expect, onTestFinished, test } from 'vitest';
-import { lookUpHost } from '../src/address.ts';
+import { lookUpHost } from '../src/network/address.ts';
 
 test('lookups of one name share a request while it is under way, and a later one asks again', async () => {
   let requests = 0;

@@ -4,7 +4,7 @@ import { until } from '@rserpool/testkit/until';
 import { poolHandle, textBytes } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';
 import { expect, test } from 'vitest';
-import { Network } from '../src/network.ts';
+import { Network } from '../src/network/network.ts';
 
 const deaf: AssociationHandler = {
   onUp: () => undefined,

@@ -1,7 +1,7 @@
 import { checkMessage } from '@rserpool/core';
 import type { Message, SendResult } from '@rserpool/core';
 import { expect, test } from 'vitest';
-import { SendQueue } from '../src/send-queue.ts';
+import { SendQueue } from '../src/messages/send-queue.ts';
 
 const message = (streamId: number): Message => ({ payloadProtocolId: 0, streamId, data: Uint8Array.of(1) });
 

@@ -2,7 +2,7 @@ import { SctpKernelTransport } from '@rserpool/transport';
 import { describe, expect, test } from 'vitest';
 import type { TlsTransportOptions } from '../src/index.ts';
 import { PoolElement, PoolUser, Registrar, RSerPoolError, preSharedKeyTls } from '../src/index.ts';
-import { chooseTransport, defaultScheme, unsupportedReason } from '../src/transport-choice.ts';
+import { chooseTransport, defaultScheme, unsupportedReason } from '../src/network/transport-choice.ts';
 import type { TransportName } from '../src/index.ts';
 import { echo, newUser, startElement, startRegistrar } from './world.ts';
 

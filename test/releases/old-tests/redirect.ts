@@ -1,5 +1,6 @@
 // Leads the old tests' imports of sources, which are not there, to today's code.
-import { dirname, join, relative } from 'node:path';
+import { existsSync, readdirSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
 import type { Plugin } from 'vitest/config';
 import { oldExitCodes, repository } from './install.ts';
 
@@ -26,6 +27,14 @@ const moved: Readonly<Record<string, string>> = {
     'packages/operations/src/registrar-view/read-registrar.ts',
 };
 
+/** Where a source is today. One that `moved` does not name may have gone into a folder beside it. */
+function todaysFile(path: string): string {
+  const file = join(repository, moved[path] ?? path);
+  if (existsSync(file) || !existsSync(dirname(file))) return file;
+  const below = readdirSync(dirname(file)).map((folder) => join(dirname(file), folder, basename(file)));
+  return below.find((candidate) => existsSync(candidate)) ?? file;
+}
+
 /** Inner sources, which no packed file exports, come from this work tree. They too get the packed library. */
 export function redirectSources(project: string, release: string): Plugin {
   return {
@@ -37,7 +46,7 @@ export function redirectSources(project: string, release: string): Plugin {
       const file = packed[path];
       if (file !== undefined) return join(project, 'node_modules', file);
       const isMissing = root !== repository && /^packages\/[^/]+\/src\//.test(path) && path !== oldExitCodes;
-      return isMissing ? join(repository, moved[path] ?? path) : undefined;
+      return isMissing ? todaysFile(path) : undefined;
     },
   };
 }

@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { CallScheduler } from '@rserpool/core';
 import { eventLoopMeter, processorMeter } from '@rserpool/transport';
 import type { Log } from '../log.ts';
-import type { PoolElement } from '../pool-element.ts';
-import type { PoolUser } from '../pool-user.ts';
+import type { PoolElement } from '../server/pool-element.ts';
+import type { PoolUser } from '../client/pool-user.ts';
 import { spread } from '../waiting.ts';
 
 const measureIntervalMs = 1_000;

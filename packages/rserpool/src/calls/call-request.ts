@@ -1,6 +1,6 @@
 import type { CallSession, EncodedValue } from '@rserpool/core';
-import { abortSignal, anObject, check, checkOptions, milliseconds, text } from '../check-options.ts';
-import type { Checks } from '../check-options.ts';
+import { abortSignal, anObject, check, checkOptions, milliseconds, text } from '../options/check-options.ts';
+import type { Checks } from '../options/check-options.ts';
 import type { CallOptions } from './call-types.ts';
 import type { CallingPool } from './calling-pool.ts';
 import { checkMeta } from './hooks.ts';

@@ -1,11 +1,18 @@
 import { callFailures } from '@rserpool/core';
 import type { FailoverCompleted } from '@rserpool/core';
-import { callback, check, checkOptions, milliseconds, poolName, wrongArgument } from '../check-options.ts';
-import type { Checks } from '../check-options.ts';
+import {
+  callback,
+  check,
+  checkOptions,
+  milliseconds,
+  poolName,
+  wrongArgument,
+} from '../options/check-options.ts';
+import type { Checks } from '../options/check-options.ts';
 import { callRulesOf } from '../compatibility/earlier-calls.ts';
 import type { AnyIfCompared, UnknownIfCompared } from '../compatibility/hand-made-types.ts';
-import { poolUserChecks } from '../pool-user.ts';
-import type { PoolUser, PoolUserOptions } from '../pool-user.ts';
+import { poolUserChecks } from '../client/pool-user.ts';
+import type { PoolUser, PoolUserOptions } from '../client/pool-user.ts';
 import { CallError } from './call-error.ts';
 import type { Methods } from './call-types.ts';
 import { CallingPool } from './calling-pool.ts';

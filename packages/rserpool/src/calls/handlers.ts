@@ -1,5 +1,5 @@
 import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/core';
-import { wrongArgument } from '../check-options.ts';
+import { wrongArgument } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
 import { currentRules } from './call-rules.ts';
 import { schemasOf } from './contracts.ts';

@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import type { CallAttempt, CallMeta, FailoverReason } from '@rserpool/core';
-import { callback, listOf, wrongArgument } from '../check-options.ts';
-import type { Check } from '../check-options.ts';
+import { callback, listOf, wrongArgument } from '../options/check-options.ts';
+import type { Check } from '../options/check-options.ts';
 import type { Call } from './call-types.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { TransportError } from '@rserpool/core';
-import { wrongArgument } from '../check-options.ts';
+import { wrongArgument } from '../options/check-options.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import { CallError, errorOfCall } from './call-error.ts';
 import { CallRequest, checkCallOptions } from './call-request.ts';

@@ -1,8 +1,8 @@
 import { constants } from 'node:os';
-import { anObject, callback, check, listOf, milliseconds, number, text } from '../check-options.ts';
-import type { Checks } from '../check-options.ts';
-import { poolElementChecks } from '../pool-element-options.ts';
-import type { PoolElementOptions } from '../pool-element-options.ts';
+import { anObject, callback, check, listOf, milliseconds, number, text } from '../options/check-options.ts';
+import type { Checks } from '../options/check-options.ts';
+import { poolElementChecks } from '../server/pool-element-options.ts';
+import type { PoolElementOptions } from '../server/pool-element-options.ts';
 import type { Inputs } from './contracts.ts';
 import { hookOrList } from './hooks.ts';
 import type { ItemMapper, ServerHook } from './hooks.ts';

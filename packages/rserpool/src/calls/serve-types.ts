@@ -1,6 +1,6 @@
 // What the compiler makes of the arguments of `serve`. Whatever this file exports must be public: an application's declaration files can
 // spell out a local type, but cannot name one of a module that the package hides.
-import type { PoolElement } from '../pool-element.ts';
+import type { PoolElement } from '../server/pool-element.ts';
 import type { ApiTag } from './api-tag.ts';
 
 type Served<H> = H extends new () => infer S ? S : H;

@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events';
-import { wrongArgument } from '../check-options.ts';
+import { wrongArgument } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { Call } from './call-types.ts';
 

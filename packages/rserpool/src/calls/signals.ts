@@ -1,7 +1,7 @@
 // Servers leave their pools when the process is told to end. Whether it then ends is up to the application, if that listens too.
 import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
-import type { PoolElement } from '../pool-element.ts';
+import type { PoolElement } from '../server/pool-element.ts';
 import { sourceOf } from './served-methods.ts';
 
 /** A server, or one that still waits for its pool. */

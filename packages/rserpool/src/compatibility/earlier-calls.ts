@@ -8,7 +8,7 @@ import { theCall } from '../calls/second-parameter.ts';
 import { sourceOf } from '../calls/served-methods.ts';
 import { checkStateClass, privateFieldsOf } from '../calls/state-class.ts';
 import type { SessionClass } from '../calls/state-class.ts';
-import { wrongArgument } from '../check-options.ts';
+import { wrongArgument } from '../options/check-options.ts';
 import { warnOnce } from './deprecations.ts';
 import { jsonCodec, receiveJson } from './json-values.ts';
 import { meansEarlier } from './switch.ts';

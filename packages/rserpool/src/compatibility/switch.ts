@@ -1,8 +1,8 @@
 // The option `compatibility: '0.1'`: where 0.1 and 0.2 give one program different meanings, it asks for the earlier one.
-import type { OrUndefined } from '../check-options.ts';
-import { compatibilityOf } from '../environment.ts';
-import type { NetworkOptions } from '../network.ts';
-import type { SessionOptions } from '../session.ts';
+import type { OrUndefined } from '../options/check-options.ts';
+import { compatibilityOf } from '../options/environment.ts';
+import type { NetworkOptions } from '../network/network.ts';
+import type { SessionOptions } from '../client/session.ts';
 import { defaultTimeoutMs } from '../waiting.ts';
 
 export type SwitchOptions = OrUndefined<Pick<NetworkOptions, 'compatibility' | 'environment'>>;

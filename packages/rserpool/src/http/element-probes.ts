@@ -1,6 +1,6 @@
 import { idText, serverStates } from '@rserpool/wire';
 import type { ServerState } from '@rserpool/wire';
-import type { PoolElement } from '../pool-element.ts';
+import type { PoolElement } from '../server/pool-element.ts';
 import type { Security } from '../security/security.ts';
 import { MetricRegistry } from './metric-registry.ts';
 import type { Probed } from './probe-endpoint.ts';

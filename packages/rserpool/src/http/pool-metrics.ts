@@ -1,6 +1,6 @@
 import type { Pool } from '@rserpool/core';
 import { type PoolHandle, poolHandleText, serverStates } from '@rserpool/wire';
-import type { Registrar } from '../registrar.ts';
+import type { Registrar } from '../registrar/registrar.ts';
 import type { MetricRegistry, Sample } from './metric-registry.ts';
 
 /** Pools with series of their own. Clients choose the names, so there must be a limit. */

@@ -1,9 +1,9 @@
 // Serves /healthz, /readyz and /metrics for the servers and registrars of a process.
-import type { OrUndefined } from '../check-options.ts';
+import type { OrUndefined } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
-import type { NetworkOptions } from '../network.ts';
+import type { NetworkOptions } from '../network/network.ts';
 import { RSerPoolError } from '../rserpool-error.ts';
-import { readVariable, variableName } from '../variables.ts';
+import { readVariable, variableName } from '../options/variables.ts';
 import { serveHttp, textAnswer } from './http-server.ts';
 import type { HttpAddress, HttpAnswer, HttpRoute, HttpServer } from './http-server.ts';
 import { metricsContentType, metricsText } from './metric-registry.ts';

@@ -1,6 +1,6 @@
-import { parseAddress, wrongAddress } from '../address.ts';
-import { wrongArgument } from '../check-options.ts';
-import type { Check } from '../check-options.ts';
+import { parseAddress, wrongAddress } from '../network/address.ts';
+import { wrongArgument } from '../options/check-options.ts';
+import type { Check } from '../options/check-options.ts';
 import type { HttpAddress } from './http-server.ts';
 
 /** The option that servers and registrars have for probes and metrics. */

@@ -1,6 +1,6 @@
 import { CauseCode, causeName, idText } from '@rserpool/wire';
 import type { RegistrarEvent, RegistrarStatistics } from '@rserpool/core';
-import type { Registrar } from '../registrar.ts';
+import type { Registrar } from '../registrar/registrar.ts';
 import { MetricRegistry } from './metric-registry.ts';
 import { addPoolMetrics } from './pool-metrics.ts';
 

@@ -1,4 +1,4 @@
-import type { Registrar } from '../registrar.ts';
+import type { Registrar } from '../registrar/registrar.ts';
 import { textAnswer } from './http-server.ts';
 import type { HttpRoute } from './http-server.ts';
 import type { Probed } from './probe-endpoint.ts';

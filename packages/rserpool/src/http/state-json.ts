@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { poolHandleText, serverStatus } from '@rserpool/wire';
-import { jsonText } from '../json-text.ts';
-import type { Registrar } from '../registrar.ts';
+import { jsonText } from './json-text.ts';
+import type { Registrar } from '../registrar/registrar.ts';
 
 /** The registrar pauses the text after this time, and serves its clients and peers first. */
 const turnMs = 5;

@@ -2,7 +2,7 @@ import { EventEmitter } from 'node:events';
 import type { AccessRules } from '@rserpool/core';
 import type { TlsTransportOptions } from '@rserpool/transport';
 import type { Log } from '../log.ts';
-import type { TransportOptions } from '../transport-choice.ts';
+import type { TransportOptions } from '../network/transport-choice.ts';
 import { readSecrets } from './credential.ts';
 import type { Secrets } from './credential.ts';
 import type { ReadFile } from './text-file.ts';

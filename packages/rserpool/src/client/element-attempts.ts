@@ -1,0 +1,165 @@
+import type {
+  Association,
+  ElementConnector,
+  ElementSelector,
+  SelectedElement,
+  SelectionFailure,
+} from '@rserpool/core';
+import type { LabelSelector, MessageTransport } from '@rserpool/wire';
+import { noLabelsText } from '../options/labels.ts';
+import type { RegistrarAttempts } from '../network/registrar-attempts.ts';
+import { ErrorCode } from '../rserpool-error.ts';
+import { denied, noRegistrar, unknownPoolBecause } from '../waiting.ts';
+import type { Obstacle } from '../waiting.ts';
+
+interface Parts {
+  /** The pool, as messages name it: `pool 'X'` */
+  readonly what: string;
+  readonly selector: ElementSelector;
+  readonly connect: ElementConnector;
+  readonly addressOf: (transport: MessageTransport) => string;
+  readonly registrars: RegistrarAttempts;
+  readonly labels: LabelSelector | undefined;
+  readonly onUnknownPool?: (obstacle: Obstacle) => void;
+  /** A registrar says that this identity may not use the pool. */
+  readonly onDenied?: (obstacle: Obstacle) => void;
+  /** To be tried before the selector is asked. */
+  readonly first?: SelectedElement | undefined;
+}
+
+/** One connection to an element. */
+interface Attempt {
+  readonly remote: MessageTransport;
+  readonly association: Association;
+  /** Of the attempt before it at the same address. */
+  readonly earlierDenial: string | undefined;
+  wasUp: boolean;
+  /** Infinity while it lasts. */
+  endedAtMs: number;
+}
+
+/** A search tries every element again within this time, by default. An attempt that ended earlier says nothing about the present. */
+const attemptLifeMs = 45_000;
+
+/** Watches a session's search for an element, and records what prevents it from finding one. */
+export class ElementAttempts {
+  readonly what: string;
+  readonly selector: ElementSelector;
+  readonly connect: ElementConnector;
+  readonly #registrars: RegistrarAttempts;
+  /** Elements that this search has tried to connect to. */
+  readonly #tried = new Map<string, Attempt>();
+  readonly #labels: LabelSelector | undefined;
+  #denial: string | undefined;
+  /** Why the registrar gives this machine none of the pool's servers. */
+  #withheld: string | undefined;
+  #lastFound: Attempt | undefined;
+  #failure: SelectionFailure = 'no-registrar';
+  /** What an element speaks that has no sessions, such as `udp`. */
+  #otherProtocol: string | undefined;
+
+  constructor({
+    what,
+    selector,
+    connect,
+    addressOf,
+    registrars,
+    labels,
+    onUnknownPool,
+    onDenied,
+    first,
+  }: Parts) {
+    this.#labels = labels;
+    this.what = what;
+    this.#registrars = registrars;
+    let next = first;
+    const select: ElementSelector['select'] = (pool, onResult, options) => {
+      const element = next;
+      next = undefined;
+      if (element === undefined) return selector.select(pool, onResult, options);
+      onResult({ ok: true, element });
+      return { cancel: () => undefined };
+    };
+    this.selector = {
+      ignoresRecommendations: labels !== undefined,
+      select: (pool, onResult, options) =>
+        select(
+          pool,
+          (selection) => {
+            this.#withheld = registrars.whyWithheld(pool);
+            this.#failure = selection.ok ? 'no-element' : selection.reason;
+            const protocol = selection.ok ? selection.element.userTransport.protocol : 'sctp';
+            if (protocol !== 'sctp' && protocol !== 'tcp') this.#otherProtocol = protocol;
+            if (this.#failure === 'unknown-pool') {
+              this.#forgetEndedBefore(Infinity);
+              onUnknownPool?.(unknownPoolBecause(this.#withheld));
+            }
+            this.#denial = selection.ok ? undefined : registrars.denialOf(pool);
+            if (this.#denial !== undefined) onDenied?.(denied(this.#denial));
+            onResult(selection);
+          },
+          options,
+        ),
+      ...(selector.listAll && { listAll: selector.listAll.bind(selector) }),
+      prepare: (pool) => selector.prepare(pool),
+      reportFailure: (pool, elementId) => selector.reportFailure(pool, elementId),
+    };
+    this.connect = (remote, handler) => {
+      const association = connect(remote, {
+        onUp: () => {
+          attempt.wasUp = true;
+          handler.onUp();
+        },
+        onMessage: (message) => handler.onMessage(message),
+        onWritable: () => handler.onWritable(),
+        onProgress: (direction) => handler.onProgress?.(direction),
+        onDown: (reason, undelivered) => {
+          attempt.endedAtMs = performance.now();
+          handler.onDown(reason, undelivered);
+        },
+      });
+      const address = addressOf(remote);
+      const earlierDenial = this.#tried.get(address)?.association.denial;
+      const attempt: Attempt = { remote, association, earlierDenial, wasUp: false, endedAtMs: Infinity };
+      this.#tried.set(address, attempt);
+      return association;
+    };
+  }
+
+  /** An element was found, so the next attempt belongs to a new search. */
+  found(): void {
+    // A server denies access only after its connection is up.
+    this.#lastFound = [...this.#tried.values()].at(-1) ?? this.#lastFound;
+    this.#tried.clear();
+  }
+
+  get obstacle(): Obstacle {
+    this.#forgetEndedBefore(performance.now() - attemptLifeMs);
+    const denial = this.#denial ?? this.#lastFound?.association.denial;
+    if (denial !== undefined) return denied(denial);
+    const tried = Array.from(this.#tried, ([address, { association, earlierDenial }]) => {
+      const cause = association.denial ?? earlierDenial;
+      return cause === undefined ? address : `${address} (${cause})`;
+    });
+    const unreached = [...this.#tried.values()].filter(({ wasUp }) => !wasUp).map(({ remote }) => remote);
+    if (tried.length > 0)
+      return {
+        code: ErrorCode.noElement,
+        event: 'no element answers',
+        text: `the registrar lists ${tried.join(', ')}${this.#registrars.adviceOn(unreached)}`,
+      };
+    if (this.#failure === 'unknown-pool') return unknownPoolBecause(this.#withheld);
+    if (this.#failure === 'no-registrar' && this.#withheld === undefined)
+      return noRegistrar(this.#registrars.text);
+    const text =
+      this.#otherProtocol === undefined
+        ? (this.#withheld ?? noLabelsText(this.#labels) ?? 'the pool has none that can be used')
+        : `its servers speak ${this.#otherProtocol}, which has no sessions: find them by 'resolve', and connect to them yourself`;
+    return { code: ErrorCode.noElement, event: 'no element', text };
+  }
+
+  #forgetEndedBefore(atMs: number): void {
+    for (const [address, { endedAtMs }] of this.#tried) if (endedAtMs < atMs) this.#tried.delete(address);
+    if (this.#lastFound !== undefined && this.#lastFound.endedAtMs < atMs) this.#lastFound = undefined;
+  }
+}

@@ -1,0 +1,429 @@
+// Longer than most files, because it is one public class with its options, whose comments are the API reference.
+import { EventEmitter } from 'node:events';
+import {
+  asapCodec,
+  denialIn,
+  policyDefinitions,
+  policyFailureIn,
+  PolicyRegistry,
+  PoolUserEngine,
+  unknownPoolReason,
+} from '@rserpool/core';
+import type {
+  PolicyDefinition,
+  PoolMember,
+  PoolUserEvent,
+  PoolUserEngineOptions,
+  PoolUserState,
+  Resolution,
+  SelectedElement,
+} from '@rserpool/core';
+import type { AnnounceGroup } from '@rserpool/transport';
+import { poolHandle } from '@rserpool/wire';
+import type { Labels, LabelSelector, PoolElementParameter, ServerState } from '@rserpool/wire';
+import { openAsapGroup } from '../network/announcements.ts';
+import {
+  abortSignal,
+  checkOptions,
+  flag,
+  identifier,
+  integer,
+  milliseconds,
+  number,
+  pick,
+  policies,
+  poolName,
+} from '../options/check-options.ts';
+import type { Checks, Given, OrUndefined } from '../options/check-options.ts';
+import { clientChecks, registrarPlaces } from '../options/client-options.ts';
+import type { ClientOptions } from '../options/client-options.ts';
+import { timeoutMsBeside, waitsForPool } from '../compatibility/switch.ts';
+import { userVariables, withClientEnvironment } from '../options/environment.ts';
+import { checkLabels, noLabelsText, selectorOf } from '../options/labels.ts';
+import { deferred, denied, noRegistrar, obstacleError, unknownPoolBecause, waitFor } from '../waiting.ts';
+import type { Obstacle } from '../waiting.ts';
+import { ElementAttempts } from './element-attempts.ts';
+import { Network } from '../network/network.ts';
+import { fromWirePolicy, withPolicy } from '../options/policy.ts';
+import { watchPool } from './pool-watch.ts';
+import { RegistrarAttempts } from '../network/registrar-attempts.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { Session, sessionChecks } from './session.ts';
+import type { SessionOptions } from './session.ts';
+import { chooseTransport } from '../network/transport-choice.ts';
+
+/** Options of a pool user; all are optional. */
+export interface PoolUserOptions
+  extends
+    OrUndefined<ClientOptions>,
+    OrUndefined<
+      Pick<
+        PoolUserEngineOptions,
+        | 'staleCacheMs'
+        | 'items'
+        | 'withLabels'
+        | 'subscribe'
+        | 'requestTimeoutMs'
+        | 'maxRequestRetransmissions'
+      >
+    > {
+  /**
+   * The client uses only servers that have all of these labels, such as `{ track: 'canary' }`. Default: RSERPOOL_REQUIRE_LABEL, or none.
+   */
+  readonly requireLabels?: Labels | undefined;
+  /**
+   * The client uses servers with all of these labels while any such server works, and otherwise the rest: `{ zone: 'a' }`. Default:
+   * RSERPOOL_PREFER_LABEL, or none.
+   */
+  readonly preferLabels?: Labels | undefined;
+  /**
+   * The definitions of your own policies, the same as at the registrars. The client needs them to select servers from its cache. Default:
+   * only the standard policies.
+   */
+  readonly policies?: readonly PolicyDefinition[] | undefined;
+  /** Stands in for `staleCacheMs`, but never at the cost of a pool's policy. @internal */
+  readonly defaultStaleCacheMs?: number | undefined;
+}
+
+/** Options of {@link PoolUser.resolve}. */
+export interface ResolveOptions {
+  /** The resolution fails if no registrar has answered after this time. Default: 5,000, or no limit if `signal` is set. */
+  readonly timeoutMs?: number | undefined;
+  /** Gives up waiting for the answer. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const poolUserChecks: Checks<PoolUserOptions> = {
+  ...clientChecks,
+  staleCacheMs: milliseconds,
+  defaultStaleCacheMs: milliseconds,
+  items: number(1),
+  subscribe: flag,
+  requireLabels: checkLabels,
+  preferLabels: checkLabels,
+  withLabels: flag,
+  requestTimeoutMs: milliseconds,
+  maxRequestRetransmissions: integer(0),
+  policies,
+};
+const resolveChecks: Checks<ResolveOptions> = { timeoutMs: milliseconds, signal: abortSignal };
+
+interface Search {
+  readonly first?: SelectedElement | undefined;
+  readonly onUnknownPool?: (obstacle: Obstacle) => void;
+  readonly onDenied?: (obstacle: Obstacle) => void;
+}
+
+interface Started {
+  readonly network: Network;
+  readonly engine: PoolUserEngine;
+  readonly attempts: RegistrarAttempts;
+}
+
+/**
+ * The RFC's 15 s (RFC 5352 section 7.1) is long when a registrar hangs. With 2 s, others are asked while the caller
+ * still waits.
+ */
+const requestTimeoutMs = 2_000;
+
+/** What happens to a pool user. */
+export interface PoolUserEvents {
+  /** It has found or lost its registrar, for example. */
+  event: [event: PoolUserEvent];
+}
+
+/**
+ * A client of pools: finds their elements and opens sessions. A process needs only one. `resolve` and `reportFailure` are the
+ * primitives of RFC 5352 sections 6.9.1 and 6.9.2.
+ *
+ * The file is long because it has the whole public interface with its options, and the start and end of the engine behind it.
+ */
+export class PoolUser extends EventEmitter<PoolUserEvents> {
+  readonly #options: Given<PoolUserOptions>;
+  readonly #selector: LabelSelector | undefined;
+  readonly #sessions = new Set<Session>();
+  #started: Promise<Started> | undefined;
+  #attempts: RegistrarAttempts | undefined;
+  #engine: PoolUserEngine | undefined;
+  #group: AnnounceGroup | undefined;
+  readonly #closing = new AbortController();
+
+  /** Connects to a registrar only when it first needs one. @throws RSerPoolError invalid-argument */
+  constructor(options: PoolUserOptions = {}) {
+    super();
+    this.#options = withClientEnvironment(checkOptions('PoolUser', options, poolUserChecks), userVariables);
+    this.#selector = selectorOf(this.#options.requireLabels, this.#options.preferLabels);
+    chooseTransport(this.#options);
+    this.#options.signal?.addEventListener('abort', () => void this.close(), { once: true });
+  }
+
+  /**
+   * Lists the servers of a pool, in the order in which its policy would use them.
+   * @throws RSerPoolError unknown-pool, no-element, no-registrar, access-denied, aborted, closed, invalid-argument, transport-unavailable
+   */
+  async resolve(pool: string, options: ResolveOptions = {}): Promise<readonly PoolElementParameter[]> {
+    const [resolution, { attempts }] = await this.#ask('resolve', pool, options);
+    if (resolution.ok) return resolution.elements.map((element) => withPolicy(element, fromWirePolicy));
+    throw resolutionError(pool, resolution, attempts.text, this.#selector);
+  }
+
+  /**
+   * Like {@link resolve}, for those who follow a whole pool: with the unconfirmed members, and empty for an unknown pool.
+   * @internal
+   */
+  async members(pool: string, options: ResolveOptions = {}): Promise<readonly PoolMember[]> {
+    const [resolution, { engine, attempts }] = await this.#ask('refresh', pool, options);
+    if (!resolution.ok && resolution.reason !== 'unknown-pool' && resolution.reason !== 'no-element')
+      throw resolutionError(pool, resolution, attempts.text, this.#selector);
+    return engine
+      .members(poolHandle(pool))
+      .map(({ element, standing }) => ({ element: withPolicy(element, fromWirePolicy), standing }));
+  }
+
+  /** The states of a pool's servers that are not serving, as of the newest answer. Needs the option `subscribe`. @internal */
+  outOfService(pool: string): ReadonlyMap<number, ServerState> {
+    return this.#engine?.outOfService(poolHandle(pool)) ?? new Map();
+  }
+
+  /**
+   * Follows a pool: yields all its servers, and yields them again whenever a server joins, leaves or changes its address. A change of load
+   * alone yields nothing. An unknown pool is an empty list. After a registrar's restart, servers that it has not heard from stay listed for
+   * up to 90 seconds. Each watch has its own connection to a registrar, and ends when you leave the loop or abort `options.signal`.
+   * @throws RSerPoolError invalid-argument, transport-unavailable
+   */
+  watch(
+    pool: string,
+    options: Pick<ResolveOptions, 'signal'> = {},
+  ): AsyncGenerator<readonly PoolElementParameter[], undefined> {
+    poolName(pool, 'pool');
+    const { signal } = checkOptions('watch', options, { signal: abortSignal });
+    const user = new PoolUser({ ...this.#options, subscribe: true, items: Infinity });
+    const signals = [this.#closing.signal, ...(signal === undefined ? [] : [signal])];
+    return watchPool(user, pool, AbortSignal.any(signals));
+  }
+
+  /**
+   * Opens a session with a pool, and resolves when a server is connected. An unknown pool is an error at once, unless `waitForPool`,
+   * `deadlineMs` or `signal` is set.
+   * @throws RSerPoolError as {@link resolve}
+   */
+  async openSession(pool: string, options: SessionOptions = {}): Promise<Session> {
+    poolName(pool, 'pool');
+    const {
+      timeoutMs,
+      waitForPool = waitsForPool(options, this.#options),
+      ...behaviour
+    } = checkOptions('openSession', options, sessionChecks);
+    const { network } = await this.#start();
+    const what = `pool '${pool}'`;
+    const unknown = deferred<never>();
+    unknown.promise.catch(() => undefined); // once the session is open, it waits for the pool to come back
+    const session = await this.newSession(pool, behaviour, {
+      onDenied: (obstacle) => unknown.reject(obstacleError(what, obstacle)),
+      onUnknownPool: (obstacle) => {
+        if (!waitForPool) unknown.reject(obstacleError(what, obstacle));
+      },
+    });
+    try {
+      await waitFor(network.host, Promise.race([session.opened, unknown.promise]), {
+        what,
+        timeoutMs: timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal, this.#options),
+        signal: behaviour.signal,
+        obstacle: () => session.obstacle,
+      });
+    } catch (thrown) {
+      session.abort();
+      throw thrown;
+    }
+    return session;
+  }
+
+  /** A session that is not open yet. @param search.first the element to try first @internal */
+  async newSession(
+    pool: string,
+    { signal, ...behaviour }: Given<Omit<SessionOptions, 'timeoutMs' | 'waitForPool'>>,
+    search: Search,
+  ): Promise<Session> {
+    const { network } = await this.#start();
+    const elements = await this.elementAttempts(pool, search);
+    const session = new Session(
+      {
+        host: network.host,
+        poolHandle: poolHandle(pool),
+        ...pick(this.#options, ['profile']),
+        ...behaviour,
+      },
+      elements,
+      signal,
+    );
+    this.#sessions.add(session);
+    session.once('close', () => this.#sessions.delete(session));
+    return session;
+  }
+
+  /** Selects elements of a pool and connects to them. @internal */
+  async elementAttempts(pool: string, search: Search = {}): Promise<ElementAttempts> {
+    const { engine, network, attempts } = await this.#start();
+    return new ElementAttempts({
+      what: `pool '${pool}'`,
+      selector: engine,
+      connect: network.guard.connector({ role: 'serve', pool: poolHandle(pool) }, (remote, handler) =>
+        network.transport.connect(remote, handler),
+      ),
+      labels: this.#selector,
+      addressOf: (remote) => network.addressOf(remote),
+      registrars: attempts,
+      ...search,
+    });
+  }
+
+  /** Why no registrar has answered yet. @internal */
+  get obstacle(): Obstacle {
+    return noRegistrar(this.#attempts?.text ?? 'not connected yet');
+  }
+
+  /** Selects an element by the pool's policy; undefined if the pool has none. Waits for a registrar. @internal */
+  async select(pool: string): Promise<SelectedElement | undefined> {
+    const { engine, network } = await this.#start();
+    const selected = deferred<SelectedElement | undefined>();
+    const known: (SelectedElement | undefined)[] = [];
+    engine.select(poolHandle(pool), (selection) => {
+      known.push(selection.ok ? selection.element : undefined);
+      selected.resolve(known[0]);
+    });
+    if (known.length > 0) return known[0]; // from the cache
+    return waitFor(network.host, selected.promise, {
+      what: `pool '${pool}'`,
+      timeoutMs: Infinity,
+      obstacle: () => this.obstacle,
+    });
+  }
+
+  /** Tells a registrar that a server could not be reached, so that the registrar checks it. Sessions do this themselves. */
+  async reportFailure(pool: string, elementId: number): Promise<void> {
+    poolName(pool, 'pool');
+    identifier(elementId, 'elementId');
+    (await this.#start()).engine.reportFailure(poolHandle(pool), elementId);
+  }
+
+  /** The sessions that are open or being opened. */
+  get sessions(): ReadonlySet<Session> {
+    return this.#sessions;
+  }
+
+  /** A snapshot of the connection to the registrar and of the cache; undefined before the first use. */
+  async state(): Promise<PoolUserState | undefined> {
+    return (await this.#started)?.engine.state;
+  }
+
+  /** Closes all sessions gracefully, and then the connection to the registrar. Sessions that take longer than 5 seconds are aborted. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await Promise.all([...this.#sessions].map((session) => session.close()));
+    const started = await this.#started?.catch(() => undefined); // the caller that started it has already got the error
+    started?.engine.stop();
+    started?.network.security.close();
+    this.#group?.close();
+  }
+
+  async #ask(
+    method: 'resolve' | 'refresh',
+    pool: string,
+    options: ResolveOptions,
+  ): Promise<[Resolution, Started]> {
+    poolName(pool, 'pool');
+    const { signal, timeoutMs = timeoutMsBeside(signal, this.#options) } = checkOptions(
+      'resolve',
+      options,
+      resolveChecks,
+    );
+    const started = await this.#start();
+    const answer = deferred<Resolution>();
+    const pending = started.engine[method](poolHandle(pool), (resolution) => answer.resolve(resolution));
+    const resolution = await waitFor(started.network.host, answer.promise, {
+      what: `pool '${pool}'`,
+      timeoutMs,
+      signal,
+      obstacle: () => noRegistrar(started.attempts.text),
+    }).finally(() => pending.cancel());
+    return [resolution, started];
+  }
+
+  #start(): Promise<Started> {
+    if (this.#closing.signal.aborted)
+      throw new RSerPoolError(ErrorCode.closed, 'pool user: used after it was closed');
+    this.#started ??= this.#startNow();
+    return this.#started;
+  }
+
+  async #startNow(): Promise<Started> {
+    const network = await Network.open(this.#options);
+    network.logChoice('pool user');
+    const registrars = registrarPlaces(this.#options, network);
+    const attempts = new RegistrarAttempts(network);
+    this.#attempts = attempts;
+    const host = Object.assign(network.host, {
+      connectRegistrar: attempts.connector(network.connector(asapCodec, [], { role: 'registrar' })),
+      lookUp: attempts.lookUp,
+    });
+    const { staleCacheMs, defaultStaleCacheMs = 0 } = this.#options;
+    const options = {
+      registrars,
+      requestTimeoutMs,
+      staleCacheMs: staleCacheMs ?? defaultStaleCacheMs,
+      unknownPolicyCacheMs: staleCacheMs ?? 0,
+      policies: new PolicyRegistry([...policyDefinitions, ...(this.#options.policies ?? [])]),
+      ...(this.#selector && { selector: this.#selector }),
+      ...pick(this.#options, [
+        'scope',
+        'withLabels',
+        'items',
+        'subscribe',
+        'requestTimeoutMs',
+        'maxRequestRetransmissions',
+        'huntTimeoutMs',
+        'retryDelayMs',
+        'maxRetryDelayMs',
+        'lossJitterMs',
+      ]),
+    };
+    const engine = new PoolUserEngine(host, options, (event) => this.emit('event', event));
+    if (this.#options.announce !== undefined) {
+      this.#group = await openAsapGroup(this.#options.announce, network, (announce, source) =>
+        engine.serverAnnounced(announce, source),
+      );
+    }
+    this.#engine = engine;
+    engine.start();
+    return { network, engine, attempts };
+  }
+}
+
+function resolutionError(
+  pool: string,
+  { reason, causes }: Resolution & { ok: false },
+  tried: string,
+  selector: LabelSelector | undefined,
+): RSerPoolError {
+  const what = `pool '${pool}'`;
+  const denial = denialIn(causes);
+  if (denial !== undefined) return obstacleError(what, denied(denial));
+  const failure = policyFailureIn(causes);
+  if (failure !== undefined) return new RSerPoolError(ErrorCode.noElement, `${what}: ${failure}`);
+  switch (reason) {
+    case 'unknown-pool':
+      return obstacleError(what, unknownPoolBecause(unknownPoolReason(causes)));
+    case 'no-element':
+      return new RSerPoolError(
+        ErrorCode.noElement,
+        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? 'has no element'}`,
+      );
+    case 'stopped':
+      return new RSerPoolError(ErrorCode.closed, `${what}: the pool user was closed while it resolved`);
+    case 'no-registrar':
+      return obstacleError(what, noRegistrar(tried));
+    case 'rejected':
+    case 'too-many-requests':
+      return new RSerPoolError(ErrorCode.noRegistrar, `${what}: the registrar did not answer: ${reason}`);
+  }
+}

@@ -1,0 +1,76 @@
+import type { Association, Message } from '@rserpool/core';
+import { IncomingQueue } from '@rserpool/transport';
+import { textBytes, textFromBytes } from '@rserpool/wire';
+import { check } from '../options/check-options.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+
+/** A message that was received. Messages keep their boundaries. */
+export interface ApplicationMessage {
+  /** The content. */
+  readonly data: Uint8Array;
+  /** SCTP payload protocol identifier, unsigned 32 bit; 0 when the sender set none. */
+  readonly payloadProtocolId: number;
+  /** Messages of one stream arrive in order. */
+  readonly streamId: number;
+  /** The data decoded as UTF-8. @throws RSerPoolError invalid-argument when it is not */
+  text(): string;
+}
+
+/** How to send a message; few applications need this. */
+export interface SendOptions {
+  /** The SCTP payload protocol identifier, an unsigned 32-bit number that the receiver sees. 11 is reserved for ASAP. Default: 0. */
+  readonly payloadProtocolId?: number;
+  /** The SCTP stream, an unsigned 16-bit number. Messages of one stream arrive in order. Default: 0. */
+  readonly streamId?: number;
+}
+
+/** Messages that wait for an application to read them. With more, their association is paused until half of them are left. */
+const incomingHighWater = 256;
+/** The same for their bytes; a single message may be larger. */
+const incomingHighWaterBytes = 1_048_576;
+
+/** Received messages that the application has not read yet. `flow` is paused while there are too many of them. */
+export function incomingMessages(
+  flow: Pick<Association, 'pause' | 'resume'>,
+): IncomingQueue<ApplicationMessage> {
+  return new IncomingQueue({
+    costOf: ({ data }) => Math.max(1 / incomingHighWater, data.length / incomingHighWaterBytes),
+    highWater: 1,
+    flow,
+  });
+}
+
+/** Converts a message from an engine. */
+export function applicationMessage({ data, payloadProtocolId, streamId }: Message): ApplicationMessage {
+  return {
+    data,
+    payloadProtocolId,
+    streamId,
+    text: () => {
+      const text = textFromBytes(data);
+      if (text !== undefined) return text;
+      throw new RSerPoolError(
+        ErrorCode.invalidArgument,
+        `message of ${data.length} bytes: expected UTF-8 text, got other bytes`,
+      );
+    },
+  };
+}
+
+const sendable = check(
+  'a text or Uint8Array that is not empty',
+  (value) => (typeof value === 'string' || value instanceof Uint8Array) && value.length > 0,
+);
+
+/**
+ * Converts a message for an engine. A text is sent as UTF-8.
+ * @throws RSerPoolError invalid-argument
+ */
+export function outgoingMessage(data: Uint8Array | string, options: SendOptions): Message {
+  sendable(data, 'send');
+  return {
+    payloadProtocolId: options.payloadProtocolId ?? 0,
+    streamId: options.streamId ?? 0,
+    data: typeof data === 'string' ? textBytes(data) : data,
+  };
+}

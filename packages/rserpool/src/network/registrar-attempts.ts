@@ -1,0 +1,159 @@
+import type { Channel, ChannelConnector, ChannelHandler, NameLookup } from '@rserpool/core';
+import { denialIn, onlyLoopbackText, policyFailureIn, unknownPoolReason } from '@rserpool/core';
+import { poolHandleText } from '@rserpool/wire';
+import type { AsapMessage, ErrorCause, MessageTransport, PoolHandle } from '@rserpool/wire';
+import type { Network } from './network.ts';
+import { invalidityText } from '../security/validity.ts';
+
+type Connector = ChannelConnector<AsapMessage, AsapMessage>;
+
+/** If a registrar has not answered after this time, probe whether something listens there with the other protocol. */
+const otherProtocolAfterMs = 500;
+
+const maxDeniedPools = 1_024;
+
+const noAnswer = 'no answer';
+const closedAtOnce =
+  'closes the connection when asked: is this its port for other registrars (ENRP, 9901) instead of the one for clients (ASAP, 3863)?';
+
+/** Records which registrars were tried since the last answer and what happened, to explain why none is available. */
+export class RegistrarAttempts {
+  readonly #network: Network;
+  readonly #onChange: (text: string) => void;
+  readonly #outcomes = new Map<string, string>();
+  /** Registrars that the last attempt has not reached, by address. */
+  readonly #unreached = new Map<string, MessageTransport>();
+  /** The pools that the registrar that answers has denied or withheld, with its causes. */
+  readonly #deniedPools = new Map<PoolHandle, readonly ErrorCause[]>();
+
+  /** @param onChange called whenever the text changes */
+  constructor(network: Network, onChange: (text: string) => void = () => undefined) {
+    this.#network = network;
+    this.#onChange = onChange;
+  }
+
+  /** `tried sctp://127.0.0.1:3863 (no answer)` */
+  get text(): string {
+    const tried = Array.from(this.#outcomes, ([address, outcome]) => `${address} (${outcome})`);
+    if (tried.length === 0) return "none is known: name some in 'registrars', or find them with 'announce'";
+    const invalidity = invalidityText(this.#network.security.validity);
+    if (invalidity !== undefined) return `${invalidity}; tried ${tried.join(', ')}`;
+    const isSilent = [...this.#outcomes.values()].every((outcome) => outcome === noAnswer);
+    const startAdvice = isSilent ? "; 'npx --no-install rserpool registrar' starts one" : '';
+    return `tried ${tried.join(', ')}${startAdvice}${this.adviceOn([...this.#unreached.values()])}`;
+  }
+
+  /** See {@link Network.adviceOn}. */
+  adviceOn(unreached: readonly MessageTransport[]): string {
+    return this.#network.adviceOn(unreached);
+  }
+
+  /** Why the last resolution of a pool was denied, if it was. */
+  denialOf(pool: PoolHandle): string | undefined {
+    return denialIn(this.#deniedPools.get(pool) ?? []);
+  }
+
+  /** Why the registrar has no server of a pool for this machine, if its last answer said so. */
+  whyWithheld(pool: PoolHandle): string | undefined {
+    const causes = this.#deniedPools.get(pool) ?? [];
+    return unknownPoolReason(causes) ?? policyFailureIn(causes);
+  }
+
+  /** Wraps `connect` to record what becomes of its associations. */
+  connector(connect: Connector): Connector {
+    return (remote, handler) => {
+      const channel: Channel<AsapMessage> = connect(
+        remote,
+        this.#watched(remote, handler, () => channel),
+      );
+      return channel;
+    };
+  }
+
+  /** Looks up names and records the unknown ones. */
+  readonly lookUp: NameLookup = (name, onResult) =>
+    this.#network.lookUp(name, (found) => {
+      if (found.length === 0) this.#note(name, 'unknown name');
+      else this.#outcomes.delete(name);
+      onResult(found);
+    });
+
+  #watched(
+    remote: MessageTransport,
+    handler: ChannelHandler<AsapMessage>,
+    channel: () => Channel<AsapMessage>,
+  ): ChannelHandler<AsapMessage> {
+    let denial: string | undefined;
+    const address = this.#network.addressOf(remote);
+    let phase: 'opening' | 'up' | 'answering' = 'opening';
+    const isFirst = !this.#outcomes.has(address);
+    // A registrar that was reached before counts as unreached only when this attempt has failed.
+    if (isFirst) this.#unreached.set(address, remote);
+    this.#note(address, this.#outcomes.get(address) ?? noAnswer);
+    const tryOtherProtocol = (): void => {
+      otherProtocolTimer.cancel();
+      if (isFirst && phase === 'opening') this.#tryOtherProtocol(remote, address);
+    };
+    const otherProtocolTimer = this.#network.host.setTimer(otherProtocolAfterMs, tryOtherProtocol);
+    return {
+      onUp: () => {
+        phase = 'up';
+        this.#unreached.delete(address);
+        otherProtocolTimer.cancel();
+        const outcome = this.#outcomes.get(address);
+        this.#note(address, outcome === closedAtOnce ? outcome : 'connected, but does not answer');
+        handler.onUp();
+      },
+      onMessage: (message) => {
+        if (phase !== 'answering') {
+          this.#outcomes.clear();
+          this.#unreached.clear();
+          this.#note(address, 'has answered before, but is silent');
+        }
+        phase = 'answering';
+        if (message.type === 'error') denial = denialIn(message.causes);
+        if (message.type === 'handle-resolution-response') this.#resolved(message.poolHandle, message.causes);
+        handler.onMessage(message);
+      },
+      onDown: (reason) => {
+        denial ??= channel().denial;
+        if (phase === 'opening') this.#unreached.set(address, remote);
+        if (phase === 'answering') this.#deniedPools.clear();
+        if (denial !== undefined) this.#note(address, denial);
+        else if (phase === 'up') this.#note(address, closedAtOnce);
+        else if (phase === 'answering') this.#note(address, `connection ${reason}`);
+        else if (reason === 'unreachable') tryOtherProtocol();
+        otherProtocolTimer.cancel();
+        handler.onDown(reason);
+      },
+    };
+  }
+
+  /** A registrar that only speaks TCP stays silent towards SCTP clients, and the other way round. */
+  #tryOtherProtocol(remote: MessageTransport, address: string): void {
+    const other: MessageTransport = { ...remote, protocol: remote.protocol === 'sctp' ? 'tcp' : 'sctp' };
+    const association = this.#network.transport.connect(other, {
+      onUp: () => {
+        this.#note(address, `no answer, but there is one at ${this.#network.addressOf(other)}`);
+        association.abort();
+      },
+      onMessage: () => undefined,
+      onWritable: () => undefined,
+      onDown: () => undefined,
+    });
+  }
+
+  #resolved(pool: PoolHandle, causes: readonly ErrorCause[]): void {
+    const text = unknownPoolReason(causes);
+    if (text === onlyLoopbackText && text !== this.whyWithheld(pool))
+      this.#network.host.log('warn', 'no server for this machine', { text, pool: poolHandleText(pool) });
+    if (this.#deniedPools.size >= maxDeniedPools) this.#deniedPools.clear();
+    if ((text ?? denialIn(causes) ?? policyFailureIn(causes)) === undefined) this.#deniedPools.delete(pool);
+    else this.#deniedPools.set(pool, causes);
+  }
+
+  #note(address: string, outcome: string): void {
+    this.#outcomes.set(address, outcome);
+    this.#onChange(this.text);
+  }
+}

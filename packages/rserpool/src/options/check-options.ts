@@ -1,0 +1,158 @@
+import { inspect } from 'node:util';
+import { parseAddress } from '../network/address.ts';
+import { ignoreSpare } from '../compatibility/deprecations.ts';
+import { meantName } from './misspelling.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+
+/**
+ * Checks one value that the application passed in.
+ * @param what names the value in the error message
+ * @returns the value, without entries that are undefined
+ * @throws RSerPoolError invalid-argument
+ */
+export type Check = (value: unknown, what: string) => unknown;
+
+/** One check for each option, so that the compiler finds a forgotten one. */
+export type Checks<Options extends object> = { readonly [Name in keyof Required<Options>]: Check };
+
+/** Allows `undefined` for every optional property; `exactOptionalPropertyTypes` forbids it otherwise. */
+export type OrUndefined<Options extends object> = { [Name in keyof Options]: Options[Name] | undefined };
+
+/** The options without `undefined` values. */
+export type Given<Options extends object> = { [Name in keyof Options]: Exclude<Options[Name], undefined> };
+
+/** @param expected completes the sentence "expected …" */
+export function wrongArgument(what: string, expected: string, value: unknown): RSerPoolError {
+  const text = value === undefined ? 'nothing' : inspect(value, { depth: 0, breakLength: Infinity });
+  const got = text.length > 80 ? `${text.slice(0, 80)}…` : text;
+  return new RSerPoolError(ErrorCode.invalidArgument, `${what}: expected ${expected}, got ${got}`);
+}
+
+/** JavaScript callers can call a constructor that TypeScript calls private. */
+export function wrongConstructor(got: string, expected: string): RSerPoolError {
+  return new RSerPoolError(ErrorCode.invalidArgument, `${got}: use 'await ${expected}(options)'`);
+}
+
+/**
+ * Checks a set of options. An undefined option counts as absent.
+ * @param owner whose options they are, for error messages
+ * @param prefix goes before option names in error messages, for options inside another option
+ * @returns a copy without undefined values
+ * @throws RSerPoolError invalid-argument
+ */
+export function checkOptions<Options extends object>(
+  owner: string,
+  options: Options,
+  checks: Checks<Options>,
+  required: readonly (keyof Options & string)[] = [],
+  prefix = '',
+): Given<Options> {
+  if (!isRecord(options)) throw wrongArgument(owner, 'an object', options);
+  const given = new Map(Object.entries(options).filter(([, value]) => value !== undefined));
+  const table = new Map<string, Check>(Object.entries(checks));
+  for (const [name, value] of given) {
+    const check = table.get(name);
+    if (check === undefined) unknownOption(owner, name, [...table.keys()]);
+    const checked = check?.(value, prefix + name);
+    if (checked === undefined) given.delete(name);
+    else given.set(name, checked);
+  }
+  for (const name of required) if (!given.has(name)) checks[name](undefined, prefix + name);
+  return Object.fromEntries(given) as Given<Options>; // the check of each option has validated its value
+}
+
+/** Picks the named options that are present, to pass them on to an engine. */
+export function pick<T extends object, K extends keyof T>(
+  options: T,
+  names: readonly K[],
+): Partial<Pick<T, K>> {
+  const picked: Partial<Pick<T, K>> = {};
+  for (const name of names) if (options[name] !== undefined) picked[name] = options[name];
+  return picked;
+}
+
+/** Checks an option that is itself a set of options. */
+export function optionSet<Options extends object>(
+  checks: Checks<Options>,
+  required: readonly (keyof Options & string)[] = [],
+): Check {
+  return (value, what) => checkOptions(what, value as Options, checks, required, `${what}.`);
+}
+
+/** Accepts the keys of `defaults`, each with a number of at least 0. */
+export function numbersLike(defaults: object): Check {
+  return optionSet(Object.fromEntries(Object.keys(defaults).map((name) => [name, number(0)])));
+}
+
+export function check(expected: string, accepts: (value: unknown) => boolean): Check {
+  return (value, what) => {
+    if (!accepts(value)) throw wrongArgument(what, expected, value);
+    return value;
+  };
+}
+
+export function oneOf(values: readonly string[]): Check {
+  return check(`one of ${values.join(', ')}`, (value) => values.some((known) => known === value));
+}
+
+/** Accepts Infinity, but not NaN. */
+export function number(least: number, unit = ''): Check {
+  return check(`a number${unit} from ${least} on`, (value) => typeof value === 'number' && value >= least);
+}
+
+export function integer(least: number, most = Number.MAX_SAFE_INTEGER): Check {
+  const range = most === Number.MAX_SAFE_INTEGER ? `from ${least} on` : `from ${least} to ${most}`;
+  return check(
+    `a whole number ${range}`,
+    (value) => Number.isInteger(value) && Number(value) >= least && Number(value) <= most,
+  );
+}
+
+export const uint32 = integer(0, 0xffffffff);
+export const identifier = integer(1, 0xffffffff);
+/** A duration; Infinity disables the limit. */
+export const milliseconds = number(0, ' of milliseconds');
+export const flag = check('true or false', (value) => typeof value === 'boolean');
+export const callback = check('a function', (value) => typeof value === 'function');
+export const anObject = check('an object', isRecord);
+export const text = check('a text that is not empty', (value) => typeof value === 'string' && value !== '');
+/** Short enough to fit into a registrar's answer. */
+export const poolName = check(
+  'a text of 1 to 60,000 characters',
+  (value) => typeof value === 'string' && value !== '' && value.length <= 60_000,
+);
+export const abortSignal = check('an AbortSignal', (value) => value instanceof AbortSignal);
+
+/** Checks every item of a list. */
+export function listOf(items: string, each: Check): Check {
+  return (value, what) => {
+    if (!Array.isArray(value)) throw wrongArgument(what, `a list of ${items}`, value);
+    return value.map((item) => each(item, what));
+  };
+}
+
+/** Custom policies. */
+export const policies = listOf('policy definitions', check('a policy definition', isRecord));
+
+export const address: Check = (value, what) => {
+  if (typeof value !== 'string') throw wrongArgument(what, "an address like '10.0.0.1:3863'", value);
+  parseAddress(value, what);
+  return value;
+};
+
+/** One address or a list of them. */
+export const addressOrList: Check = (value, what) =>
+  Array.isArray(value) ? addressList(value, what) : address(value, what);
+export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
+
+/** A misspelt option is an error, since its default would hold in its place. Any other name only warns. */
+function unknownOption(owner: string, name: string, known: readonly string[]): void {
+  const meant = meantName(name, known);
+  if (meant === undefined) return ignoreSpare(owner, name);
+  const text = `${owner}: there is no '${name}'; did you mean '${meant}'?`;
+  throw new RSerPoolError(ErrorCode.invalidArgument, text);
+}
+
+function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}

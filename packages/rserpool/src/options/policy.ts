@@ -1,0 +1,71 @@
+import { policyValues } from '@rserpool/wire';
+import type { Policy, PoolElementParameter } from '@rserpool/wire';
+import { check, checkOptions, integer, oneOf, pick, uint32, wrongArgument } from './check-options.ts';
+import type { Check } from './check-options.ts';
+import { asFraction } from '../compatibility/deprecations.ts';
+
+export { isSamePolicy } from '@rserpool/core';
+
+/** The fraction 1 on the wire (RFC 5356 section 3.1). */
+const whole = 0xffffffff;
+
+const fromZeroToOne = check(
+  'a fraction from 0 to 1 (0.5 is 50 %)',
+  (value) => typeof value === 'number' && value >= 0 && value <= 1,
+);
+const fraction: Check = (value, what) => fromZeroToOne(asFraction(value, what), what);
+const valueChecks: Readonly<Record<string, Check>> = {
+  ...{ weight: uint32, priority: uint32, distanceMs: uint32 },
+  ...{ load: fraction, degradation: fraction, loadDpf: fraction, weightDpf: fraction },
+  type: integer(1, whole),
+  data: check('a Uint8Array', (value) => value instanceof Uint8Array),
+};
+const fieldsByName = new Map<unknown, readonly string[]>([
+  ...Object.entries(policyValues),
+  ['other', ['type', 'data']],
+]);
+const policyName = oneOf([...fieldsByName.keys()].map(String));
+
+/** Accepts a policy that has the values that it needs. */
+export const policy: Check = (value, what) => {
+  if (typeof value !== 'object' || value === null)
+    throw wrongArgument(what, "a policy like { name: 'random' }", value);
+  const name = 'name' in value ? value.name : undefined;
+  const fields = fieldsByName.get(policyName(name, `${what}.name`)) ?? [];
+  const checks = { name: policyName, ...pick(valueChecks, fields) };
+  return checkOptions<Record<string, unknown>>(
+    `${what} '${String(name)}'`,
+    { ...value },
+    checks,
+    Object.keys(checks),
+    `${what}.`,
+  );
+};
+
+/** Converts fractions to the 32-bit integers that registrars exchange. @internal */
+export function toWirePolicy(given: Policy): Policy {
+  return withFractions(given, (value) => Math.round(value * whole));
+}
+
+/** Converts 32-bit integers, as registrars exchange them, to fractions. @internal */
+export function fromWirePolicy(given: Policy): Policy {
+  return withFractions(given, (value) => value / whole);
+}
+
+/** Returns the element with its policy converted by one of the functions above. */
+export function withPolicy(
+  element: PoolElementParameter,
+  convert: (policy: Policy) => Policy,
+): PoolElementParameter {
+  const converted = convert(element.policy);
+  return converted === element.policy ? element : { ...element, policy: converted };
+}
+
+function withFractions(given: Policy, convert: (value: number) => number): Policy {
+  let result = given;
+  if ('load' in result) result = { ...result, load: convert(result.load) };
+  if ('degradation' in result) result = { ...result, degradation: convert(result.degradation) };
+  if ('loadDpf' in result) result = { ...result, loadDpf: convert(result.loadDpf) };
+  if ('weightDpf' in result) result = { ...result, weightDpf: convert(result.weightDpf) };
+  return result;
+}

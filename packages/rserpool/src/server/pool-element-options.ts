@@ -1,0 +1,263 @@
+import { SealedCookies, plainCookies } from '@rserpool/core';
+import type { CookieSeal, PoolElementEngineOptions, SealedCookiesOptions } from '@rserpool/core';
+import type { Labels, Policy } from '@rserpool/wire';
+import { parseServiceAddress } from '../network/address.ts';
+import {
+  address,
+  callback,
+  check,
+  flag,
+  identifier,
+  integer,
+  milliseconds,
+  number,
+  oneOf,
+  optionSet,
+  poolName,
+  text,
+  wrongArgument,
+} from '../options/check-options.ts';
+import type { Checks, OrUndefined } from '../options/check-options.ts';
+import { clientChecks } from '../options/client-options.ts';
+import type { ClientOptions } from '../options/client-options.ts';
+import type { HealthCheckOptions } from './health-check.ts';
+import { probesCheck } from '../http/probe-options.ts';
+import type { ProbeOptions } from '../http/probe-options.ts';
+import { checkLabels } from '../options/labels.ts';
+import { nodeCookieCrypto } from './node-cookie-crypto.ts';
+import { policy } from '../options/policy.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import type { ServedSession } from './served-session.ts';
+
+/** Keys that protect state cookies. All elements of a pool need the same keys. */
+export type CookieKeys = Pick<SealedCookiesOptions, 'keys' | 'sealingKeyId' | 'encrypt' | 'maxAgeMs'>;
+
+/** Addresses of a pool element behind port forwarding. */
+export interface AdvertisedAddresses {
+  /** The address at which clients reach the server. Default: the address of `listen`. */
+  readonly users?: string | undefined;
+  /** The address at which registrars reach the server. Default: the address of `asapListen`. */
+  readonly registrars?: string | undefined;
+}
+
+/** Options of a pool element. Only `pool`, and either `serve` or `service`, are required. */
+export interface PoolElementOptions
+  extends
+    OrUndefined<ClientOptions>,
+    HealthCheckOptions,
+    ProbeOptions,
+    OrUndefined<
+      Pick<
+        PoolElementEngineOptions,
+        | 'registrationLifeMs'
+        | 'reregistrationIntervalMs'
+        | 'minimumReregistrationIntervalMs'
+        | 'registrationTimeoutMs'
+        | 'deregistrationTimeoutMs'
+      >
+    > {
+  /** The name of the pool that the server joins. */
+  readonly pool: string;
+  /**
+   * The start fails if no registrar has accepted the server after this time. Use Infinity for a server that may start before its registrar.
+   * Default: 5,000, or no limit if `signal` or `probes` is set.
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * How the pool selects a server, with this server's values: `{ name: 'weighted-random', weight: 3 }`. All servers of a pool must name the
+   * same policy; the registrar refuses a server that names another. Default: for `serve`, 'least-used-degradation' with a class and
+   * 'randomized-least-used' with an object; for `PoolElement.register`, 'round-robin'.
+   */
+  readonly policy?: Policy | undefined;
+  /**
+   * Names and texts that operators see, and by which clients can select servers: `{ zone: 'a', version: '1.4' }`, at most 512 bytes in all.
+   * Unless you set them, the label `host` is the host's name, and `version` is the version of this library. Default: RSERPOOL_LABEL.
+   */
+  readonly labels?: Labels | undefined;
+  /**
+   * Whether `rserpool drain` can take this server out of service. An access file limits that command to operators. Without an access file,
+   * true allows it to everybody who reaches a registrar or this server. Default: RSERPOOL_ALLOW_DRAIN, or else true with a credential or an
+   * access file, and false without.
+   */
+  readonly allowDrain?: boolean | undefined;
+  /**
+   * The server joins its pool but gets no work until `rserpool drain --resume`. This needs `allowDrain`. Default: RSERPOOL_START_DRAINED,
+   * or false.
+   */
+  readonly startDrained?: boolean | undefined;
+  /**
+   * The limit for a drain, whether `drain()`, an operator or a failed health check has caused it. Sessions that are still open after four
+   * fifths of this time are closed, and continue at another server. Default: 10,000, or 5,000 after a failed health check.
+   */
+  readonly drainTimeoutMs?: number | undefined;
+  /** The server's identifier, from 1 to 0xffffffff and unique in its pool. Default: a random number. */
+  readonly elementId?: number | undefined;
+  /**
+   * The address at which the server accepts clients, such as `'10.0.0.7:7000'`. Port 0 picks a free port, so set a port if a firewall must
+   * know it. With 0.0.0.0 or [::], clients are told the addresses at which the registrar reaches this host. All servers of a pool must use
+   * the same protocol, SCTP or TCP (RFC 5352 section 3.1). Default: 127.0.0.1 if all registrars have loopback addresses, and else 0.0.0.0;
+   * the port is RSERPOOL_LISTEN_PORT, or 0.
+   */
+  readonly listen?: string | undefined;
+  /**
+   * The address at which registrars connect to this server, for example after its home registrar has died. Over SCTP, the server's own
+   * connections to registrars also come from this address. Default: the addresses of `listen` with the protocol of the first registrar; the
+   * port is RSERPOOL_ASAP_LISTEN_PORT, or 0.
+   */
+  readonly asapListen?: string | undefined;
+  /**
+   * Behind port forwarding: the addresses to register in place of `listen` and `asapListen`. The ports may differ freely. A registrar
+   * accepts only IP addresses from which the server's own connection comes, unless its option `checkAddresses` is false or its access file
+   * gives the server the role `advertise`. Default: none.
+   */
+  readonly advertise?: AdvertisedAddresses | undefined;
+  /**
+   * Called for each new session. If the function throws or rejects, the error is logged, the session is aborted, and its client continues
+   * at another server. Default: none, which is allowed only with `service`.
+   */
+  readonly serve?: ((session: ServedSession) => void | Promise<void>) | undefined;
+  /**
+   * In place of `serve`: the address of another program to register, such as `udp:5060`, `tcp:10.0.0.7:8080` or `sctp:7000`. Clients find
+   * the program with `PoolUser.resolve`, and connect to it themselves. A program on another host needs the role `advertise`.
+   *
+   * If the address names no host, clients are told the address at which the registrar reaches this host; a program that listens only on
+   * loopback then stays out of its pool. If the registrar is known by a loopback address, clients are told a network address at which both
+   * registrar and program listen, or else the loopback address. Default: none.
+   */
+  readonly service?: string | undefined;
+  /**
+   * Tells whether this server works, for example whether its database answers. A check fails if the function returns false, throws, or
+   * takes longer than `healthCheckTimeoutMs`. After two failed checks in a row the server is sick: clients do not select it, and its
+   * sessions continue elsewhere until a check passes. Operators see the message of a thrown error. Default: no health check.
+   */
+  readonly healthy?: (() => boolean | Promise<boolean>) | undefined;
+  /**
+   * The state keys that sign, and optionally encrypt, the cookies of sessions, or a function that returns the current state keys. With
+   * 'plain', cookies have no protection: clients can read and forge them, and RSPLIB's servers can read them. Default: the state key of the
+   * credential, or else 'plain'.
+   */
+  readonly cookies?: 'plain' | CookieKeys | (() => CookieKeys) | undefined;
+  /**
+   * How many sessions the server holds; further clients try another server. For `serve`, a session counts until at most two seconds after
+   * its last call, and the same number limits the connections of clients. Default: 10,000.
+   */
+  readonly maxSessions?: number | undefined;
+  /**
+   * Whether one client address is limited to about 91 % of `maxSessions`, so that other clients still get in. Default: true, but false if
+   * `maxSessions` is below 10,000 and `compatibility` is not set, so that a single front end can use a small server fully.
+   */
+  readonly reserveSessions?: boolean | undefined;
+  /**
+   * The server closes a connection whose client has sent nothing within this time after it connected. Once the client has sent a message,
+   * the limit ends. Default: Infinity, since the clients of some services only listen.
+   */
+  readonly idleTimeoutMs?: number | undefined;
+  /**
+   * How many other servers to recommend to each new client, in case this server fails (RFC 5352 section 3.9). They are those that the
+   * policy would select next. This costs one more connection to a registrar. Default: 0.
+   */
+  readonly recommend?: number | undefined;
+  /**
+   * The thread that talks to registrars. With 'worker', the server stays registered while a handler blocks the event loop. Default: 'main'.
+   */
+  readonly asapIn?: 'main' | 'worker' | undefined;
+  /**
+   * With `asapIn: 'worker'`: if the event loop is blocked for longer, the worker stops answering registrars until the loop runs again, so
+   * that clients find other servers. Infinity keeps the server registered whatever happens. Default: 30,000.
+   */
+  readonly maxBlockedMs?: number | undefined;
+}
+
+/** Sessions of an element, unless `maxSessions` says otherwise. */
+export const defaultMaxSessions = 10_000;
+
+export const poolElementChecks: Checks<PoolElementOptions> = {
+  ...clientChecks,
+  pool: poolName,
+  timeoutMs: milliseconds,
+  policy,
+  elementId: identifier,
+  labels: checkLabels,
+  allowDrain: flag,
+  startDrained: flag,
+  drainTimeoutMs: milliseconds,
+  probes: probesCheck,
+  listen: address,
+  asapListen: address,
+  advertise: optionSet<AdvertisedAddresses>({ users: address, registrars: address }),
+  serve: callback,
+  service: (value, what) => {
+    parseServiceAddress(String(text(value, what)), what);
+    return value;
+  },
+  healthy: callback,
+  healthCheckIntervalMs: number(1, ' of milliseconds'),
+  healthCheckTimeoutMs: number(1, ' of milliseconds'),
+  healthCheckFailures: integer(1),
+  healthCheckSuccesses: integer(1),
+  cookies: (value, what) =>
+    value === 'plain' || typeof value === 'function' ? value : cookieKeys(value, what),
+  maxSessions: integer(1),
+  reserveSessions: flag,
+  idleTimeoutMs: milliseconds,
+  recommend: integer(0),
+  asapIn: oneOf(['main', 'worker']),
+  maxBlockedMs: milliseconds,
+  registrationLifeMs: number(100, ' of milliseconds'),
+  reregistrationIntervalMs: milliseconds,
+  minimumReregistrationIntervalMs: milliseconds,
+  registrationTimeoutMs: milliseconds,
+  deregistrationTimeoutMs: milliseconds,
+};
+
+/** Options that are for sessions, which an existing server does not have. */
+const sessionOptions = [
+  'serve',
+  'listen',
+  'cookies',
+  'maxSessions',
+  'idleTimeoutMs',
+  'recommend',
+] as const satisfies readonly (keyof PoolElementOptions)[];
+
+/** @throws RSerPoolError invalid-argument unless it is clear who serves users */
+export function checkServing(options: PoolElementOptions): void {
+  if (options.service === undefined) {
+    callback(options.serve, 'serve');
+    return;
+  }
+  if (options.advertise?.users !== undefined)
+    throw wrongArgument(
+      'advertise.users',
+      `nothing, since 'service' says where users connect`,
+      options.advertise.users,
+    );
+  const useless = sessionOptions.find((name) => options[name] !== undefined);
+  if (useless !== undefined)
+    throw wrongArgument(
+      useless,
+      `nothing, since 'service' names a server that is already there`,
+      options[useless],
+    );
+}
+
+const cookieKeys = optionSet<CookieKeys>(
+  {
+    keys: check('a Map of keys by their id', (value) => value instanceof Map),
+    sealingKeyId: integer(0, 255),
+    encrypt: flag,
+    maxAgeMs: milliseconds,
+  },
+  ['keys', 'sealingKeyId'],
+);
+
+/** @throws RSerPoolError invalid-argument for unusable keys */
+export function cookieSeal(cookies: 'plain' | CookieKeys = 'plain'): CookieSeal {
+  if (cookies === 'plain') return plainCookies;
+  try {
+    return new SealedCookies({ ...cookies, crypto: nodeCookieCrypto, wallClockMs: () => Date.now() });
+  } catch (cause) {
+    const reason = cause instanceof Error ? cause.message : String(cause);
+    throw new RSerPoolError(ErrorCode.invalidArgument, `cookies: ${reason}`, { cause });
+  }
+}

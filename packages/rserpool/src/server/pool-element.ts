@@ -1,0 +1,496 @@
+// Longer than most files, because it is one public class, and the order of its joining, draining and leaving has to be read in one place.
+import { EventEmitter } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { inspect } from 'node:util';
+import { CookieHistory, isLoopback, SharedPlaces } from '@rserpool/core';
+import type {
+  Association,
+  AssociationHandler,
+  Endpoint,
+  Place,
+  PoolElementEvent,
+  PoolElementState,
+  ServedSessionOptions,
+} from '@rserpool/core';
+import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
+import type { ElementDescription, Policy, ServerStatus, ServiceState } from '@rserpool/wire';
+import { addressText } from '../network/address.ts';
+import {
+  checkOptions,
+  milliseconds,
+  pick,
+  wrongArgument,
+  wrongConstructor,
+} from '../options/check-options.ts';
+import type { Given } from '../options/check-options.ts';
+import { registrarPlaces } from '../options/client-options.ts';
+import { isListenerArgument } from '../compatibility/deprecations.ts';
+import { meansEarlier, timeoutMsBeside } from '../compatibility/switch.ts';
+import { asapAddresses, listenAddressOf } from './element-addresses.ts';
+import { elementSeal } from './element-seal.ts';
+import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
+import { elementVariables, fixedPort, withClientEnvironment } from '../options/environment.ts';
+import { ExistingServer } from './existing-server.ts';
+import type { ServerCheck } from './existing-server.ts';
+import { Network, boundAt } from '../network/network.ts';
+import { sicknesses } from './health-check.ts';
+import { elementProbes } from '../http/element-probes.ts';
+import type { OnProbes } from '../http/element-probes.ts';
+import type { HttpServer } from '../http/http-server.ts';
+import { openProbes } from '../http/probe-endpoint.ts';
+import { fromWirePolicy, isSamePolicy, policy as policyCheck } from '../options/policy.ts';
+import { checkServing, defaultMaxSessions, poolElementChecks } from './pool-element-options.ts';
+import type { PoolElementOptions } from './pool-element-options.ts';
+import { Recommendations } from './recommendations.ts';
+import { Registration } from './registration.ts';
+import type { Whereabouts } from './registration.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { ServedSession } from './served-session.ts';
+import { drainSessions, sessionEnd } from './session-drain.ts';
+import { udpPortOf } from '../network/transports.ts';
+import { deferred, waitFor } from '../waiting.ts';
+import type { Deferred } from '../waiting.ts';
+
+/** What happens to a pool element. */
+export interface PoolElementEvents {
+  /** The registration has changed. `event.type` says how: 'registered', 'rejected' or 'home-lost', for example. */
+  event: [event: PoolElementEvent];
+  /** A client has connected. For `serve`, that connection carries all sessions of the client. */
+  session: [session: ServedSession];
+  /** The option `serve` of `PoolElement.register` has thrown. The error was logged, and the session was aborted. */
+  'serve-error': [error: unknown, session: ServedSession];
+  /** The server has left its pool because its health check fails (false), or is back in it (true). */
+  health: [isHealthy: boolean];
+  /**
+   * `rserpool drain` has taken the server out of service ('draining'), its last session has left ('drained'), or it was put back
+   * ('serving').
+   */
+  service: [state: ServiceState];
+  /** The server's `status` has changed. */
+  status: [status: ServerStatus];
+  /** The files of the credential have changed; this is the text of its keys for the state of sessions. @internal */
+  'state-key': [text: string];
+}
+
+type ListenGuard = (isOnlyHere: boolean) => void;
+
+/** Associations that have been told to try another element and have not ended yet; more are aborted. */
+const roomForRejections = 1_000;
+
+/** Default limit for deregistering and shutting down. */
+const leaveTimeoutMs = 5_000;
+
+/**
+ * A server of a pool. It stays registered until it leaves, and has a session for every pool user that connects. `register` and
+ * `deregister` are the primitives of RFC 5352 sections 6.1 and 6.2.
+ *
+ * The file is long because it has the whole public interface, and the start and end of what is behind it.
+ */
+export class PoolElement extends EventEmitter<PoolElementEvents> {
+  readonly #options: Given<PoolElementOptions>;
+  readonly #network: Network;
+  readonly #sessions = new Set<ServedSession>();
+  readonly #served: SharedPlaces;
+  readonly #rejected = new SharedPlaces(roomForRejections, 'rejections');
+  readonly #sessionOptions: ServedSessionOptions;
+  readonly #recommendations: Recommendations | undefined;
+  readonly #service: ElementService;
+  readonly #over = new AbortController();
+  readonly #registration: Registration;
+  #endpoint: Endpoint | undefined;
+  /** What the option `service` names. */
+  #server: ExistingServer | undefined;
+  /** What the last event 'health' has said. */
+  #isHealthy = true;
+  #probes: HttpServer | undefined;
+  /** One connection of `serve` carries many sessions. @internal */
+  countSessions = (connections: number): number => connections;
+  /** A handler of `serve` can outlive its connection. @internal */
+  isBusy = (): boolean => false;
+
+  private constructor(options: Given<PoolElementOptions>, network: Network) {
+    if (!(network instanceof Network)) throw wrongConstructor('new PoolElement', 'PoolElement.register');
+    super();
+    this.#options = options;
+    this.#network = network;
+    const { maxSessions = defaultMaxSessions } = options;
+    // A lower limit is the capacity of the application, which a single front end must be able to use.
+    const { reserveSessions = maxSessions >= defaultMaxSessions || meansEarlier(options) } = options;
+    this.#served = new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions);
+    this.#sessionOptions = {
+      host: network.host,
+      poolHandle: poolHandle(options.pool),
+      seal: elementSeal(options.cookies, network.security),
+      history: new CookieHistory(),
+      ...pick(options, ['profile', 'idleTimeoutMs']),
+    };
+    this.#service = new ElementService(options, {
+      network,
+      sessions: this.#sessions,
+      isBusy: () => this.isBusy(),
+      onChange: (now, before) => this.#described(now, before),
+    });
+    const { security } = network;
+    security.on('change', () => security.stateKey !== undefined && this.emit('state-key', security.stateKey));
+    this.#registration = new Registration(options, network, (event) => this.#take(event));
+    this.#registration.describe(this.#service.description);
+    const { recommend = 0 } = options;
+    if (recommend > 0) this.#recommendations = new Recommendations(options, recommend);
+  }
+
+  /**
+   * Starts listening and registers; resolves when a registrar has accepted the element. When it rejects, nothing is left running.
+   * @throws RSerPoolError no-registrar after `timeoutMs`, or timeout if `healthy` says no until then, listen-failed,
+   * registration-rejected, access-denied, aborted, invalid-argument, transport-unavailable, worker-failed
+   */
+  static register(options: PoolElementOptions): Promise<PoolElement> {
+    return PoolElement.registerGuarded(options, () => undefined);
+  }
+
+  /**
+   * @param guard may throw when it learns whether only this machine reaches the element, before anybody does
+   * @param check with `service`: replaces `healthy`, and gets the address that users are told
+   * @internal
+   */
+  static async registerGuarded(
+    given: PoolElementOptions,
+    guard: ListenGuard,
+    check?: ServerCheck,
+    onProbes?: OnProbes,
+  ): Promise<PoolElement> {
+    const checked = checkOptions('PoolElement.register', given, poolElementChecks, ['pool']);
+    const options = withClientEnvironment(checked, elementVariables);
+    const { service, listen, asapListen, asapIn = 'main' } = options;
+    checkServing(options);
+    const network = await Network.open(options, {
+      limits: { maxAssociationsPerEndpoint: (options.maxSessions ?? defaultMaxSessions) + roomForRejections },
+      ...udpPortOf(asapIn === 'main' ? { listen, asapListen } : { listen }),
+    });
+    network.logChoice('pool element');
+    const element = new PoolElement(options, network);
+    const registrars = registrarPlaces(options, network);
+    let hasJoined = false;
+    try {
+      const facts = { pool: options.pool, security: network.security, hasJoined: () => hasJoined, onProbes };
+      element.#probes = await openProbes(
+        options,
+        (...entry) => network.host.log(...entry),
+        () => elementProbes(element, facts),
+      );
+      if (service === undefined) {
+        const where = await element.#listen(registrars, guard);
+        await element.#join(() => where);
+      } else {
+        const server = await ExistingServer.find(service, options, registrars, network);
+        // A text from `healthy` is a yes, unlike one from `check`.
+        const healthy: () => unknown = options.healthy ?? (() => true);
+        const works = check ?? (() => Promise.resolve(healthy()).then(Boolean));
+        element.#server = server;
+        await element.#join(
+          () => server.publish(),
+          () => server.works(works, element.#registration.state?.userTransport),
+        );
+      }
+    } catch (thrown) {
+      element.#leave();
+      throw RSerPoolError.from(thrown);
+    }
+    hasJoined = true;
+    return element;
+  }
+
+  /** The server's identifier in its pool. */
+  get id(): number {
+    return this.state.elementId;
+  }
+
+  /** The registered address at which clients reach the server, for example `sctp://10.0.0.7:40123`. */
+  get address(): string {
+    const { userTransport } = this.state;
+    // Our TLS does not cover a server that was already there.
+    if (userTransport.protocol === 'tcp' && userTransport.use === 'data')
+      return `tcp://${addressText(userTransport)}`;
+    if (userTransport.protocol === 'sctp' || userTransport.protocol === 'tcp')
+      return this.#network.addressOf(userTransport);
+    return userTransport.protocol === 'udp' ? `udp://${addressText(userTransport)}` : '';
+  }
+
+  /** The address at which the option `probes` listens, for example `[::]:9090`. */
+  get probesAddress(): string | undefined {
+    return this.#probes?.address;
+  }
+
+  /**
+   * A snapshot of the registration (`phase`, `policy` and more) with two counters. `sessions` counts the open sessions, and for `serve` at
+   * least one for each connection. `denied` counts the connections that the access file has denied.
+   */
+  get state(): PoolElementState & {
+    /** Open sessions. For `serve`: those that the server holds, and at least one for each connection. */
+    readonly sessions: number;
+    /** Connections that the access file has denied. */
+    readonly denied: number;
+  } {
+    const { state: registered } = this.#registration;
+    if (registered === undefined) throw new RSerPoolError(ErrorCode.internal, 'pool element: not started');
+    const { policy, ...state } = registered;
+    return {
+      ...state,
+      policy: fromWirePolicy(policy),
+      sessions: this.countSessions(this.#sessions.size),
+      denied: this.#network.guard.deniedCount,
+    };
+  }
+
+  /**
+   * Whether the server gets work, and why not: `{ state, reason }`, where `state` is 'serving', 'sick', 'expired' (its certificate),
+   * 'drained' or 'leaving'. The status does not say whether a registrar can be reached.
+   */
+  get status(): ServerStatus {
+    return this.#service.status;
+  }
+
+  /** Aborted when the server begins to leave for good, so that background work can stop with it. */
+  get signal(): AbortSignal {
+    return this.#over.signal;
+  }
+
+  /** The sessions that are being served. For `serve`, each is the connection of one client. */
+  get sessions(): ReadonlySet<ServedSession> {
+    return this.#sessions;
+  }
+
+  /**
+   * Tells the registrar new values for the pool's policy, usually the load: `{ name: 'least-used', load: 0.4 }` (RFC 5352 section 6.5.2).
+   * @throws RSerPoolError invalid-argument for wrong values or another policy than the pool's; the element stays as it is
+   */
+  updatePolicy(given: Policy): void {
+    const policy = policyCheck(given, 'policy') as Policy;
+    const { phase, policy: current } = this.state;
+    // Registrars refuse a policy other than the pool's, and would drop the element.
+    if (phase !== 'rejected' && !isSamePolicy(current, policy))
+      throw wrongArgument('policy', `values for the pool's policy, '${current.name}'`, policy);
+    this.#registration.updatePolicy(policy);
+  }
+
+  /**
+   * Shuts the server down gracefully. The server leaves its pool and accepts no new sessions. Within a quarter of the time it emits 'drain'
+   * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from
+   * the state that was saved last.
+   * @param timeoutMs The limit for the whole shutdown, whether or not a registrar answers. Default: the option `drainTimeoutMs`.
+   * @throws RSerPoolError invalid-argument
+   */
+  async drain(timeoutMs = this.#options.drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
+    if (isListenerArgument(timeoutMs)) return this.drain();
+    milliseconds(timeoutMs, 'timeoutMs');
+    if (this.#sessions.size === 0) return this.deregister(timeoutMs);
+    const { host } = this.#network;
+    const endMs = host.nowMs() + timeoutMs;
+    this.#service.leave();
+    this.#over.abort();
+    await drainSessions(host, this.#sessions, timeoutMs);
+    await this.deregister(Math.max(0, endMs - host.nowMs()));
+  }
+
+  /**
+   * Leaves the pool, closes all sessions without waiting for their work, and stops the server.
+   * @param timeoutMs Sessions that have not closed after this time are aborted. Default: 5,000.
+   * @throws RSerPoolError invalid-argument
+   */
+  async deregister(timeoutMs = leaveTimeoutMs): Promise<void> {
+    if (isListenerArgument(timeoutMs)) return this.deregister();
+    milliseconds(timeoutMs, 'timeoutMs');
+    this.#stop(timeoutMs);
+    for (const session of this.#sessions) session.close();
+    const timer = this.#network.host.setTimer(timeoutMs, () => {
+      for (const session of this.#sessions) session.abort();
+    });
+    await Promise.all([...this.#sessions].map(sessionEnd));
+    await this.#registration.stopped.promise;
+    timer.cancel();
+    this.#network.security.close();
+    this.#endpoint?.close();
+    await this.#probes?.close();
+  }
+
+  /** `await using` drains it. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.drain();
+  }
+
+  /** Aborts all sessions, as if the process had died, and then deregisters, which takes at most 5 seconds. Use it to test failover. */
+  async abort(): Promise<void> {
+    this.#leave();
+    await this.#registration.stopped.promise;
+  }
+
+  #take(event: PoolElementEvent): void {
+    if (event.type === 'home-found') this.#server?.lookAgain();
+    if (event.type === 'ordered') this.#service.ordered(event);
+    this.emit('event', event);
+    if (event.type !== 'registered' || this.#isHealthy || this.#service.sickness !== undefined) return;
+    this.#isHealthy = true;
+    this.emit('health', true);
+  }
+
+  #described(now: ElementDescription, before: ElementDescription): void {
+    this.#registration.describe(now);
+    if (now.state !== undefined && now.state !== before.state) this.emit('service', now.state);
+    const [status, last] = [serverStatus(now), serverStatus(before)];
+    if (status.state !== last.state || status.reason !== last.reason) this.emit('status', status);
+  }
+
+  /** Resolves when the application works and a registrar knows it. Until it works, the element is listed as sick. */
+  async #join(where: () => Whereabouts, works = this.#options.healthy): Promise<void> {
+    const {
+      signal,
+      timeoutMs = this.#probes === undefined ? timeoutMsBeside(signal, this.#options) : Infinity,
+    } = this.#options;
+    if (works === undefined) await this.#registration.start(where());
+    else {
+      const healthy = deferred();
+      void this.#followHealth(works, where, healthy);
+      await waitFor(this.#network.host, healthy.promise, {
+        what: `element of pool '${this.#options.pool}'`,
+        timeoutMs,
+        signal,
+        obstacle: () => ({
+          code: ErrorCode.timeout,
+          event: 'not healthy',
+          text: reasonText(this.#service.sickness ?? 'its health check has not answered yet'),
+        }),
+      });
+    }
+    await this.#registration.join(timeoutMs);
+  }
+
+  /** @param healthy resolved when the application first works */
+  async #followHealth(
+    works: () => boolean | Promise<boolean>,
+    where: () => Whereabouts,
+    healthy: Deferred<void>,
+  ): Promise<void> {
+    const { host } = this.#network;
+    const whyNot = (): string => this.#server?.problem ?? "option 'healthy' says no";
+    for await (const sickness of sicknesses({ works, whyNot, host, signal: this.signal }, this.#options)) {
+      const isFirst = this.#registration.state === undefined;
+      const wasHealthy = !isFirst && this.#service.sickness === undefined;
+      // An existing server may come back at another address.
+      if (sickness === undefined)
+        this.#registration.describe(this.#service.description, where().userTransport);
+      this.#service.checked(sickness);
+      const starting = isFirst ? this.#registration.start(where()) : undefined;
+      if (sickness === undefined) healthy.resolve();
+      else this.#server?.withdrawn();
+      await starting?.catch((thrown: unknown) => healthy.reject(RSerPoolError.from(thrown)));
+      if (wasHealthy && sickness !== undefined) void this.#reportSickness(sickness);
+    }
+    healthy.reject(new RSerPoolError(ErrorCode.closed, 'element: ended before it was healthy'));
+  }
+
+  async #reportSickness(sickness: string): Promise<void> {
+    const text = 'the server leaves its pool until it works again';
+    this.#network.host.log('warn', 'not healthy', {
+      text,
+      pool: this.#options.pool,
+      reason: reasonText(sickness),
+    });
+    const noAnswer = sleep(leaveTimeoutMs, undefined, { ref: false });
+    await Promise.all([
+      this.#service.emptied,
+      Promise.race([this.#registration.withdrawn.promise, noAnswer]),
+    ]);
+    if (!this.#isHealthy || this.#service.sickness === undefined || this.signal.aborted) return;
+    this.#isHealthy = false;
+    this.emit('health', false);
+  }
+
+  async #listen(registrars: readonly Place[], guard: ListenGuard): Promise<Whereabouts> {
+    const network = this.#network;
+    const { listen, advertise } = this.#options;
+    const asked =
+      listen === undefined
+        ? network.transportAt(
+            [await listenAddressOf(this.#options, registrars, network)],
+            fixedPort('listen-port', this.#options),
+          )
+        : await network.resolve(listen, 'listen', 'any port');
+    guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
+    const need = { role: 'use', pool: this.#sessionOptions.poolHandle } as const;
+    this.#endpoint = await network.listen(asked, (association) => this.#accept(association), need);
+    const local = boundAt(this.#endpoint, asked);
+    if (local.protocol === 'tcp' && network.security.tls !== undefined) this.#service.listensWithTls();
+    const reachedAt =
+      advertise?.users === undefined
+        ? local
+        : await network.resolve(advertise.users, 'advertise.users', 'any port', local);
+    return {
+      userTransport: { ...reachedAt, use: 'data-control' },
+      asapAddresses: await asapAddresses(local, registrars),
+      registrars,
+    };
+  }
+
+  #accept(association: Association): AssociationHandler {
+    const session = new ServedSession(association, this.#sessionOptions);
+    this.#sessions.add(session);
+    const [address = ''] = association.remote.addresses;
+    const refusal = this.#service.acceptsSessions
+      ? this.#served.refusalOf(address)
+      : `the element is ${this.status.state}`;
+    const places = refusal === undefined ? this.#served : this.#rejected;
+    const isTooMany = places.refusalOf(address) !== undefined;
+    places.take(address);
+    session.once('end', () => {
+      places.giveBack(address);
+      this.#sessions.delete(session);
+    });
+    if (refusal === undefined) void this.#serve(session);
+    else {
+      const fields = { text: refusal, pool: this.#options.pool, user: session.peer };
+      this.#network.host.log('info', 'session rejected', fields);
+      if (isTooMany) session.abort();
+      else session.reject();
+    }
+    return session.handler;
+  }
+
+  async #serve(session: ServedSession): Promise<void> {
+    this.emit('session', session);
+    if (this.#registration.state !== undefined) void this.#recommendations?.tell(session, this.id);
+    try {
+      await this.#options.serve?.(session);
+    } catch (thrown) {
+      if (session.signal.aborted && isEndOfSession(thrown)) return;
+      session.abort();
+      this.#network.host.log('error', 'serve threw', {
+        text: inspect(thrown),
+        pool: this.#options.pool,
+        user: session.peer,
+      });
+      this.emit('serve-error', thrown, session);
+    }
+  }
+
+  #stop(timeoutMs: number): void {
+    this.#registration.stop(timeoutMs);
+    this.#service.leave();
+    this.#over.abort();
+    void this.#recommendations?.close();
+  }
+
+  #leave(): void {
+    this.#network.security.close();
+    this.#stop(leaveTimeoutMs);
+    this.#endpoint?.close();
+    void this.#probes?.close();
+  }
+}
+
+/**
+ * Whether the error only says that the session has ended: a send failed, or the session's signal stopped some work.
+ * That is nobody's mistake.
+ */
+function isEndOfSession(thrown: unknown): boolean {
+  if (thrown instanceof RSerPoolError) return thrown.code === ErrorCode.closed;
+  return thrown instanceof Error && thrown.name === 'AbortError';
+}

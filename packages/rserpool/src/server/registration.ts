@@ -1,0 +1,213 @@
+import { policyFailureIn } from '@rserpool/core';
+import type { Place, PoolElementEvent, PoolElementState } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import type { ElementDescription, IpAddress, Policy, Transport } from '@rserpool/wire';
+import { pick } from '../options/check-options.ts';
+import type { Given } from '../options/check-options.ts';
+import { networkOptionsOf } from '../options/client-options.ts';
+import { startElementAgent } from './element-agent.ts';
+import type { AgentObserver, AgentOptions, ElementAgent } from './element-agent.ts';
+import { refusal } from './element-addresses.ts';
+import { fixedPort } from '../options/environment.ts';
+import { protocolOf } from '../network/network.ts';
+import type { Network } from '../network/network.ts';
+import { toWirePolicy } from '../options/policy.ts';
+import type { PoolElementOptions } from './pool-element-options.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { udpPortOf } from '../network/transports.ts';
+import { deferred, noRegistrar, obstacleError, waitFor } from '../waiting.ts';
+import type { Deferred, Obstacle, Wait } from '../waiting.ts';
+import { startWorkerAgent } from './worker-agent.ts';
+
+/** Addresses of an element. */
+export interface Whereabouts {
+  /** Where users connect to. */
+  readonly userTransport: Transport;
+  /** Where registrars connect to, unless an option says otherwise. */
+  readonly asapAddresses: readonly IpAddress[];
+  readonly registrars: readonly Place[];
+}
+
+/** Keeps a pool element registered, and says why when it is not. @internal */
+export class Registration {
+  /** A registrar has confirmed that the element is out of its pool. Replaced when the element is back. */
+  withdrawn = deferred();
+  readonly stopped = deferred();
+  readonly #options: Given<PoolElementOptions>;
+  readonly #network: Network;
+  readonly #onEvent: (event: PoolElementEvent) => void;
+  /** A registrar has accepted the element as fit for work. */
+  readonly #joined = deferred();
+  #hasJoined = false;
+  /** Set while the element has lost its registrar. */
+  #found: Deferred<void> | undefined;
+  /** Why registrars keep refusing the registration. */
+  #refusal: Obstacle | undefined;
+  #starting: Promise<void> | undefined;
+  #agent: ElementAgent | undefined;
+  #description: ElementDescription | undefined;
+  /** Set if the element was stopped before there was an agent. */
+  #stopLimitMs: number | undefined;
+
+  constructor(
+    options: Given<PoolElementOptions>,
+    network: Network,
+    onEvent: (event: PoolElementEvent) => void,
+  ) {
+    this.#joined.promise.catch(() => undefined); // nobody waits for it while the element is sick
+    this.#options = options;
+    this.#network = network;
+    this.#onEvent = onEvent;
+  }
+
+  /** Undefined before the first start. */
+  get state(): PoolElementState | undefined {
+    return this.#agent?.state;
+  }
+
+  /** Begins to look for a registrar. To be called once. */
+  start(whereabouts: Whereabouts): Promise<void> {
+    return (this.#starting = this.#start(whereabouts));
+  }
+
+  async #start(whereabouts: Whereabouts): Promise<void> {
+    try {
+      const options = await this.#agentOptions(whereabouts);
+      this.#agent = await this.#startAgent(options, (event, state) => {
+        this.#take(event, state);
+        this.#onEvent(event);
+      });
+      if (this.#stopLimitMs !== undefined) this.#agent.stop(this.#stopLimitMs);
+      else if (this.#description && this.#description !== options.engine.description)
+        this.#agent.describe(this.#description);
+    } catch (thrown) {
+      this.stopped.resolve(); // there is nothing to stop
+      throw thrown;
+    }
+  }
+
+  /** Resolves when a registrar has accepted the element as fit for work. */
+  async join(timeoutMs: number): Promise<void> {
+    await this.#starting;
+    await this.#waitFor(this.#joined.promise, { signal: this.#options.signal, timeoutMs });
+    this.#hasJoined = true;
+  }
+
+  updatePolicy(policy: Policy): void {
+    this.#agent?.updatePolicy(toWirePolicy(policy));
+  }
+
+  describe(description: ElementDescription, userTransport?: Transport): void {
+    this.#description = description;
+    this.#agent?.describe(description, userTransport);
+  }
+
+  /** Deregisters and ends within this time. */
+  stop(limitMs: number): void {
+    this.#stopLimitMs = limitMs;
+    this.#agent?.stop(limitMs);
+  }
+
+  #waitFor(promise: Promise<void>, limits: Pick<Wait, 'signal' | 'timeoutMs'>): Promise<void> {
+    return waitFor(this.#network.host, promise, {
+      ...limits,
+      what: `element of pool '${this.#options.pool}'`,
+      obstacle: () => this.#refusal ?? noRegistrar(this.#agent?.tried ?? ''),
+    });
+  }
+
+  #take(event: PoolElementEvent, state: PoolElementState): void {
+    const { pool } = this.#options;
+    switch (event.type) {
+      case 'registered':
+        this.#answered();
+        this.#joined.resolve();
+        this.withdrawn.resolve();
+        this.withdrawn = deferred();
+        break;
+      case 'deregistered':
+        this.#answered();
+        this.withdrawn.resolve();
+        break;
+      case 'registration-failing':
+        if (event.causes.length > 0) this.#refusal = refusal(event.causes, state, pool);
+        if (this.#refusal?.code === ErrorCode.accessDenied || policyFailureIn(event.causes) !== undefined)
+          this.#network.host.log('error', 'registration refused', { text: this.#refusal?.text });
+        break;
+      case 'rejected': {
+        const obstacle = refusal(event.causes, state, pool);
+        // An element that is sick from its start tries again when it recovers.
+        if (this.#hasJoined || this.#description?.unfit !== undefined)
+          this.#network.host.log('error', 'registration refused', { text: obstacle.text, pool });
+        else this.#joined.reject(obstacleError(`element of pool '${pool}'`, obstacle));
+        break;
+      }
+      case 'home-lost':
+        if (!this.#hasJoined || this.#found !== undefined) break;
+        this.#found = deferred();
+        void this.#waitFor(this.#found.promise, { timeoutMs: Infinity }); // started only for its explanation in the log
+        break;
+      case 'stopped':
+        this.#answered();
+        this.#joined.reject(new RSerPoolError(ErrorCode.closed, 'element: ended before it was registered'));
+        this.stopped.resolve();
+        break;
+      default: // only the application needs these
+    }
+  }
+
+  #answered(): void {
+    this.#refusal = undefined;
+    this.#found?.resolve();
+    this.#found = undefined;
+  }
+
+  #startAgent(agent: AgentOptions, observe: AgentObserver): Promise<ElementAgent> {
+    const { asapIn = 'main', asapListen, maxBlockedMs = 30_000 } = this.#options;
+    if (asapIn === 'main') return startElementAgent(this.#network, agent, observe);
+    const network = networkOptionsOf(this.#options);
+    const { peerUdpPorts } = this.#network;
+    const endpoints = { ...udpPortOf({ asapListen }), peerUdpPorts };
+    return startWorkerAgent(network, endpoints, agent, maxBlockedMs, observe);
+  }
+
+  async #agentOptions({ userTransport, asapAddresses, registrars }: Whereabouts): Promise<AgentOptions> {
+    const network = this.#network;
+    const options = this.#options;
+    const { asapListen, advertise } = options;
+    const [likeRegistrars] = registrars.map(protocolOf);
+    const asap =
+      asapListen === undefined
+        ? network.transportAt(asapAddresses, fixedPort('asap-listen-port', options), likeRegistrars)
+        : await network.resolve(asapListen, 'asapListen', 'any port', likeRegistrars);
+    const asapReachedAt =
+      advertise?.registrars === undefined
+        ? undefined
+        : await network.resolve(advertise.registrars, 'advertise.registrars', 'any port', asap);
+    return {
+      asap,
+      announce: options.announce,
+      engine: {
+        poolHandle: poolHandle(options.pool),
+        policy: toWirePolicy(options.policy ?? { name: 'round-robin' }),
+        userTransport,
+        ...(asapReachedAt === undefined ? {} : { asapTransport: asapReachedAt }),
+        registrars,
+        ...(this.#description && { description: this.#description }),
+        ...pick(options, [
+          'scope',
+          'elementId',
+          'registrationLifeMs',
+          'reregistrationIntervalMs',
+          'minimumReregistrationIntervalMs',
+          'registrationTimeoutMs',
+          'deregistrationTimeoutMs',
+          'huntTimeoutMs',
+          'retryDelayMs',
+          'maxRetryDelayMs',
+          'lossJitterMs',
+        ]),
+      },
+    };
+  }
+}

@@ -1,0 +1,41 @@
+import type { Host } from '@rserpool/core';
+import type { ServedSession } from './served-session.ts';
+import { deferred, spread } from '../waiting.ts';
+
+/**
+ * Sends the users of sessions to other servers: emits 'drain' on the sessions within a quarter of the time, closes the remaining ones
+ * after four fifths of it, and aborts them at its end. Resolves when all have ended.
+ * @param signal leaves the remaining sessions alone, and resolves
+ */
+export async function drainSessions(
+  host: Host,
+  open: Iterable<ServedSession>,
+  timeoutMs: number,
+  signal?: AbortSignal,
+): Promise<void> {
+  const sessions = [...open];
+  const timers = [
+    host.setTimer(0.8 * timeoutMs, () => {
+      for (const session of sessions) session.close();
+    }),
+    host.setTimer(timeoutMs, () => {
+      for (const session of sessions) session.abort();
+    }),
+  ];
+  const calledOff = deferred();
+  signal?.addEventListener('abort', () => calledOff.resolve(), { once: true });
+  const ended = Promise.all(sessions.map(sessionEnd));
+  void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emit('drain'));
+  await Promise.race([ended, calledOff.promise]);
+  for (const timer of timers) timer.cancel();
+}
+
+/** A session can outlast many drains that are called off, and must not get a listener from each. */
+const ends = new WeakMap<ServedSession, Promise<void>>();
+
+export function sessionEnd(session: ServedSession): Promise<void> {
+  if (session.signal.aborted) return Promise.resolve();
+  const end = ends.get(session) ?? new Promise<void>((resolve) => session.once('end', () => resolve()));
+  ends.set(session, end);
+  return end;
+}
