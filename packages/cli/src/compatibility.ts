@@ -4,10 +4,11 @@ import { parsed, type Setting } from './settings/setting.ts';
 /** Every command takes it, so that one variable or configuration entry serves a whole installation. */
 export const compatibilitySetting = parsed(
   '<release>',
-  '0.1 asks for the meanings of that release, where later ones differ (docs/upgrading.md)',
+  '0.1 or 0.2 asks for the meanings of that release, where later ones differ (docs/upgrading.md)',
   (text) => {
-    if (text.trim() === '0.1') return '0.1' as const;
-    throw new Error(`expected 0.1, or no value for today's meanings, got '${text}'`);
+    const release = text.trim();
+    if (release === '0.1' || release === '0.2') return release;
+    throw new Error(`expected 0.1, 0.2, or no value for today's meanings, got '${text}'`);
   },
 );
 

@@ -40,3 +40,5 @@ export { callByName, saveParts } from './calls/remote-object.ts';
 export { cookieOf, tokenOf } from './calls/session-token.ts';
 export { frameType, requestType } from './browser/protocol.ts';
 export type { Frame, PageRequest } from './browser/protocol.ts';
+export { rulesOf } from './compatibility/switch.ts';
+export type { RuleTable, SwitchOptions } from './compatibility/switch.ts';

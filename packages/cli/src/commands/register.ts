@@ -123,7 +123,7 @@ export const registerCommand = defineCommand({
       log,
       signal: interruption.signal,
       healthCheckIntervalMs:
-        values.checkInterval ?? (check === undefined && values.compatibility === undefined ? 500 : 1_000),
+        values.checkInterval ?? (check === undefined && values.compatibility !== '0.1' ? 500 : 1_000),
       // The check ends itself, with a better reason than the library has. Finding the server's address may take time before it.
       healthCheckTimeoutMs: checkTimeout + 5_000,
       healthCheckFailures: values.checkFailures,

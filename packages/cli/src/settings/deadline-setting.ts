@@ -13,10 +13,10 @@ export function patience({
   compatibility,
 }: {
   readonly deadline: number | undefined;
-  readonly compatibility: '0.1' | undefined;
+  readonly compatibility: '0.1' | '0.2' | undefined;
 }): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
   return {
     deadlineMs: deadline ?? 30_000,
-    waitForPool: deadline !== undefined && compatibility === undefined,
+    waitForPool: deadline !== undefined && compatibility !== '0.1',
   };
 }

@@ -37,7 +37,7 @@ import {
 import type { Checks, Given, OrUndefined } from '../options/check-options.ts';
 import { clientChecks, registrarPlaces } from '../options/client-options.ts';
 import type { ClientOptions } from '../options/client-options.ts';
-import { timeoutMsBeside, waitsForPool } from '../compatibility/switch.ts';
+import { timeoutMsBeside, waitsForPool } from '../compatibility/pool-rules.ts';
 import { userVariables, withClientEnvironment } from '../options/environment.ts';
 import { checkLabels, noLabelsText, selectorOf } from '../options/labels.ts';
 import { deferred, denied, noRegistrar, obstacleError, unknownPoolBecause, waitFor } from '../waiting.ts';

@@ -11,11 +11,11 @@ import type { SessionClass } from '../calls/state-class.ts';
 import { wrongArgument } from '../options/check-options.ts';
 import { warnOnce } from './deprecations.ts';
 import { jsonCodec, receiveJson } from './json-values.ts';
-import { meansEarlier } from './switch.ts';
+import { rulesOf } from './switch.ts';
 import type { SwitchOptions } from './switch.ts';
 
 export function callRulesOf(options: SwitchOptions): CallRules {
-  return meansEarlier(options) ? earlierRules : currentRules;
+  return rulesOf({ '0.1': earlierRules, '0.2': currentRules, '0.3': currentRules }, options);
 }
 
 const earlierRules: CallRules = {

@@ -1,23 +1,14 @@
-// The option `compatibility: '0.1'`: where 0.1 and 0.2 give one program different meanings, it asks for the earlier one.
+// The option `compatibility`: where releases give one program different meanings, it chooses a row of each table of rules.
+import type { NetworkOptions } from '../network/network.ts';
 import type { OrUndefined } from '../options/check-options.ts';
 import { compatibilityOf } from '../options/environment.ts';
-import type { NetworkOptions } from '../network/network.ts';
-import type { SessionOptions } from '../client/session.ts';
-import { defaultTimeoutMs } from '../waiting.ts';
 
 export type SwitchOptions = OrUndefined<Pick<NetworkOptions, 'compatibility' | 'environment'>>;
 
+/** The rows are frozen, and '0.3' is the default for good: a new meaning gets an option of its own. */
+export type RuleTable<Rules> = Readonly<Record<'0.1' | '0.2' | '0.3', Rules>>;
+
 /** @throws RSerPoolError invalid-argument for a wrong variable */
-export function meansEarlier(options: SwitchOptions): boolean {
-  return compatibilityOf(options) === '0.1';
-}
-
-/** The default time to wait. Since 0.2, a caller with a signal of its own decides itself when to give up. */
-export function timeoutMsBeside(signal: AbortSignal | undefined, options: SwitchOptions): number {
-  return signal === undefined || meansEarlier(options) ? defaultTimeoutMs : Infinity;
-}
-
-/** Since 0.2, a session with a limit of its own waits for an unknown pool. */
-export function waitsForPool({ deadlineMs, signal }: SessionOptions, options: SwitchOptions): boolean {
-  return (deadlineMs !== undefined || signal !== undefined) && !meansEarlier(options);
+export function rulesOf<Rules>(table: RuleTable<Rules>, options: SwitchOptions): Rules {
+  return table[compatibilityOf(options) ?? '0.3'];
 }

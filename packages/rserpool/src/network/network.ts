@@ -69,7 +69,7 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
    *
    * Default: RSERPOOL_COMPATIBILITY, or none.
    */
-  readonly compatibility?: '0.1';
+  readonly compatibility?: '0.1' | '0.2';
   /**
    * Forces one message format on all peers: that of the RFCs, or the variant of RSPLIB, the implementation in C++. Set 'rfc' to work with a
    * third implementation. Default: each peer is answered in the format that it uses.

@@ -56,7 +56,7 @@ const guard = check('a text that is not empty', (value) => typeof value === 'str
 /** Checks for the options that every component has. */
 export const networkChecks: Checks<NetworkOptions> = {
   log: callback,
-  compatibility: oneOf(['0.1']),
+  compatibility: oneOf(['0.1', '0.2']),
   profile: oneOf(['rfc', 'rsplib']),
   timing: numbersLike(defaultTransportTiming),
   transport: oneOf(transportNames),

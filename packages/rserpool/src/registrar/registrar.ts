@@ -36,7 +36,7 @@ import {
 import type { Checks, Given, OrUndefined } from '../options/check-options.ts';
 import { announce, networkChecks } from '../options/client-options.ts';
 import { retired, type RetiredRegistrarOptions } from '../compatibility/deprecations.ts';
-import { meansEarlier } from '../compatibility/switch.ts';
+import { poolRulesOf } from '../compatibility/pool-rules.ts';
 import { registrarVariables, withEnvironment } from '../options/environment.ts';
 import type { HttpServer } from '../http/http-server.ts';
 import { openProbes } from '../http/probe-endpoint.ts';
@@ -96,7 +96,7 @@ export interface RegistrarOptions
   readonly peers?: readonly string[] | undefined;
   /**
    * Announces this registrar to servers and clients by multicast, and finds other registrars in the same way; `{}` uses the standard
-   * groups. Unless `compatibility` is set, `asap` and `enrp` then default to 0.0.0.0. Default: off, unless RSERPOOL_ANNOUNCE is `true`.
+   * groups. Unless `compatibility` is '0.1', `asap` and `enrp` then default to 0.0.0.0. Default: off, unless RSERPOOL_ANNOUNCE is `true`.
    */
   readonly announce?: AnnounceOptions | undefined;
   /**
@@ -220,7 +220,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       checkOptions('Registrar.start', given, registrarChecks),
       registrarVariables,
     );
-    const announced = meansEarlier(checked) ? undefined : checked.announce;
+    const announced = poolRulesOf(checked).announcerListensEverywhere ? checked.announce : undefined;
     const options = { ...checked, ...(announced && announcedAddresses(checked, announced)) };
     const limits = { ...defaultRegistrarLimits, ...options.limits };
     const { asapChannels, maxBufferedBytes, maxUnreadBytes } = limits;

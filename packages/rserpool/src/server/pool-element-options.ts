@@ -144,7 +144,7 @@ export interface PoolElementOptions
   readonly maxSessions?: number | undefined;
   /**
    * Whether one client address is limited to about 91 % of `maxSessions`, so that other clients still get in. Default: true, but false if
-   * `maxSessions` is below 10,000 and `compatibility` is not set, so that a single front end can use a small server fully.
+   * `maxSessions` is below 10,000 and `compatibility` is not '0.1', so that a single front end can use a small server fully.
    */
   readonly reserveSessions?: boolean | undefined;
   /**

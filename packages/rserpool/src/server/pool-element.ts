@@ -25,7 +25,7 @@ import {
 import type { Given } from '../options/check-options.ts';
 import { registrarPlaces } from '../options/client-options.ts';
 import { isListenerArgument } from '../compatibility/deprecations.ts';
-import { meansEarlier, timeoutMsBeside } from '../compatibility/switch.ts';
+import { poolRulesOf, timeoutMsBeside } from '../compatibility/pool-rules.ts';
 import { asapAddresses, listenAddressOf } from './element-addresses.ts';
 import { elementSeal } from './element-seal.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
@@ -115,7 +115,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#network = network;
     const { maxSessions = defaultMaxSessions } = options;
     // A lower limit is the capacity of the application, which a single front end must be able to use.
-    const { reserveSessions = maxSessions >= defaultMaxSessions || meansEarlier(options) } = options;
+    const {
+      reserveSessions = maxSessions >= defaultMaxSessions || poolRulesOf(options).alwaysReservesSessions,
+    } = options;
     this.#served = new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions);
     this.#sessionOptions = {
       host: network.host,

@@ -14,7 +14,7 @@ import { originOf } from './log-origin.ts';
 import type { Sweep } from './log-origin.ts';
 
 interface Context extends Omit<Sweep, 'jobLog'> {
-  readonly client?: { readonly compatibility?: '0.1' | undefined } | undefined;
+  readonly client?: { readonly compatibility?: '0.1' | '0.2' | undefined } | undefined;
   readonly jobLog?: string | undefined;
   readonly halt?: HaltRule | undefined;
   readonly splitsValues?: boolean | undefined;
