@@ -49,7 +49,7 @@ export const callMutations: readonly Mutation[] = [
     broken: 'a server that cannot read the state of a session begins it anew',
     file: 'calls/server/opened-state.ts',
     from: "if (typeof opened === 'string') return opened;",
-    to: "if (typeof opened === 'string')\n    return openState({ host, service, digest, sealing }, newState, {}, undefined, version);",
+    to: "if (typeof opened === 'string')\n    return openState({ host, service, digest, sealing }, newState, {}, undefined, hasHistory);",
   },
   {
     name: 'failed-calls-leave-traces',
@@ -152,7 +152,7 @@ export const callMutations: readonly Mutation[] = [
   {
     name: 'leaving-without-a-word',
     broken: 'a server that leaves does not say that it has not begun the calls that are left',
-    file: 'calls/server/version-1-client.ts',
+    file: 'calls/compatibility/version-1-client.ts',
     from: '    else this.#connection.reject();\n    return true;',
     to: '    else this.#connection.close();\n    return true;',
   },

@@ -4,9 +4,11 @@ import { transformSync } from 'esbuild';
 import type { TransformOptions } from 'esbuild';
 import ts from 'typescript';
 import { afterEach, expect, test, vi } from 'vitest';
-import { currentRules } from '../src/calls/call-rules.ts';
+import { callRulesOf } from '../src/compatibility/call-table.ts';
 import type { Method } from '../src/calls/served-methods.ts';
 import type { ServerHook } from '../src/index.ts';
+
+const currentRules = callRulesOf({ environment: false });
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -34,6 +36,22 @@ test('a hook whose own code iterates gets the stream, with one warning', () => {
   ])
     expect(iterationsOf(source), source).not.toContain(false);
   expect(warn.mock.calls).toEqual([[expect.stringContaining("'mapItems'"), 'DeprecationWarning']]);
+});
+
+test.each([
+  ['return isAsyncIterable(result) ? pass(result) : result', true],
+  ['if (!util.isReadableStream(result)) return result; return pass(result)', true],
+  ['if (is.asyncIterable(result)) result = pass(result); return result', true],
+  ['if (isStream(result) && !call.admin) throw new Error(); return result', true],
+  ['return result?.[asyncIterator] ? pass(result) : result', true],
+  ['pass(isStream(result)); return result', false],
+  ['if (!isStream(result)) pass(result); return result', false],
+  ['return isStream(result) ? result : [result]', false],
+  ['return [isStreamingMethod(call.method), isUpstream(result)]', false],
+  ['return isStreamEnd(result) ? undefined : pass(result)', false],
+])('a hook with `%s` gets the stream: %s', (text, getsStream) => {
+  const [written] = iterationsOf(`async (call, next) => { let result = await next(); ${text} }`);
+  expect(written).toBe(getsStream);
 });
 
 test.each([
@@ -85,7 +103,7 @@ test.each([
   ['(sku, options = { count: 1, key: "a" }) { return options.key + options.count }', 'refused'],
   ['(sku, { count } = { count: 1 }) { return count }', 'refused'],
   ['(sku, options = fake) { return { ...options } }', 'refused'],
-  ['(sku, call = fake) { return pass(call).key }', 'refused'],
+  ['(sku, given = fake) { return pass(given).key }', 'refused'],
 ])('the method add%s gives %s', async (rest, expected) => {
   for (const method of buildsOf<Method>(`({ async add${rest} }).add`)) {
     const { secondArgument } = currentRules.styleOf(method, true);

@@ -16,6 +16,12 @@ export const probeId = 0;
 /** No handler has this name. The call only gets a new cookie. */
 export const sealMethod = '';
 
+/** Whether the input of that call asks for a new history. */
+export function asksForFresh(input: EncodedValue): boolean {
+  const options = typeof input === 'string' ? decodeText(input) : undefined;
+  return isRecord(options) && options['fresh'] === true;
+}
+
 /** The credit of a stream: items that may be on their way or wait at the caller, until the application takes some. */
 export const streamWindow = 64;
 /** The same for the parts of an upload. */
@@ -134,7 +140,7 @@ export interface AnswerDetails {
   readonly history?: string | undefined;
   /** The server has seen the cancellation of a stream with a `key`, and the history has what it has done so far. */
   readonly cancelled?: boolean | undefined;
-  /** The key of an inner call depends on `sorted`, so the call must not run again at a server that does not know that. */
+  /** An inner call has a key that version 2 would not give it, so the call must not run again at such a server. */
   readonly sorted?: boolean | undefined;
   /** What the next server needs to know if the call runs again. Only servers read it. */
   readonly resume?: string | undefined;

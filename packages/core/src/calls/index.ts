@@ -13,6 +13,7 @@ export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
 export type { HeldSession } from './server/call-scheduler.ts';
 export { CallServer } from './server/call-server.ts';
 export { KeptState } from './server/kept-state.ts';
+export type { KeyOrder } from './server/key-scheme.ts';
 export { repeatsEffects } from './server/resume.ts';
 export type { CallKind, CallService, CheckpointEnd, RunningCall, ServedCall } from './server/served-call.ts';
 export type { CallMeter, CallServerOptions } from './server/server-options.ts';

@@ -4,7 +4,8 @@ import { readResume, resumeText } from '../../src/calls/server/resume.ts';
 
 const progressOf = (count: number, resume: object): CallProgress =>
   new CallProgress({
-    ...{ method: 'words', state: undefined, history: undefined, keepsOldKeys: false },
+    ...{ method: 'words', state: undefined, history: undefined, isTrusted: false },
+    placing: 'by-item',
     delivered: { count, checksum: undefined },
     resume,
   });

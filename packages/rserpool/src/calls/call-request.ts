@@ -1,4 +1,4 @@
-import type { CallSession, EncodedValue } from '@rserpool/core';
+import type { CallSession, EncodedValue, KeyOrder } from '@rserpool/core';
 import { abortSignal, anObject, check, checkOptions, milliseconds, text } from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';
 import type { CallOptions } from './call-types.ts';
@@ -44,7 +44,7 @@ export class CallRequest {
   readonly upload: Upload | undefined;
   readonly parent: ParentCall | undefined;
   readonly key: string | undefined;
-  readonly keepsOrder: boolean;
+  readonly keyOrder: KeyOrder | undefined;
   readonly reader = new ItemReader();
   /** It saves the session, whatever methods the servers have. */
   isSave = false;
@@ -64,10 +64,10 @@ export class CallRequest {
     this.parent = isParentCall(options.parent) ? options.parent : undefined;
     const pool = target.pool.name;
     // Also beside a given key: a parent whose key was read is known to have effects outside of its state.
-    const inherited = this.parent?.keyOfInner(pool, method, this.input);
+    const inherited = this.parent?.keyOfInner(pool, method, this.input, options.key !== undefined);
     const key = options.key ?? inherited;
     this.key = key && wireKeyOf(pool, key, target.gatewayKeyMark);
-    this.keepsOrder =
-      this.parent !== undefined && this.parent.innerOrder?.(options.key !== undefined) !== 'sorted';
+    this.keyOrder =
+      this.parent && (this.parent.innerOrder?.(options.key !== undefined, this.input) ?? 'kept');
   }
 }

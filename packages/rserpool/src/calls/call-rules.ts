@@ -1,16 +1,14 @@
-import { losslessCodec } from '@rserpool/core';
 import type { ValueCodec } from '@rserpool/core';
-import { countOuterHooks } from '../compatibility/iterating-hooks.ts';
+import type { CallError } from './call-error.ts';
 import type { RunStyle } from './handler-run.ts';
-import type { ServerHook } from './hooks.ts';
-import { secondArgumentOf } from './second-parameter.ts';
+import type { HookGuard, ServerHook } from './hooks.ts';
 import type { Method } from './served-methods.ts';
-import { usesThis } from './source-tokens.ts';
-import { checkStateClass } from './state-class.ts';
 import type { SessionClass } from './state-class.ts';
 
 /** What calls mean where releases differ. */
 export interface CallRules {
+  /** The newest version of the format that is spoken, which decides keys and tokens. Undefined for the newest there is. */
+  readonly maxVersion: number | undefined;
   readonly codec: ValueCodec;
   /** What the application gets for an input, a result, an item or the data of an error. @throws TransportError to refuse it */
   readonly receive: (value: unknown, name: string) => unknown;
@@ -20,6 +18,14 @@ export interface CallRules {
   readonly styleOf: (method: Method, mayPace: boolean) => RunStyle;
   /** For how many hooks, from the outermost, `next` ends with a stream. The others get the stream itself. */
   readonly countOuterHooks: (hooks: readonly ServerHook[]) => number;
+  /** Makes what stands between the former hooks of one server and the ends of its streams. */
+  readonly newGuard: () => HookGuard;
+  /** Whether the caller gets 'failed' in place of this error of an inner call. */
+  readonly hidesCode: (error: CallError, hasState: boolean) => boolean;
+  /** A stream that runs again may commit any state, and counts its equal inner calls from 1 again. */
+  readonly trustsReruns: boolean;
+  /** A signal that comes again during a drain can end the process. */
+  readonly heedsSecondSignal: boolean;
   /** A handler may take any time after its signal has fired. */
   readonly waitsForHandlers: boolean;
   /** A session stays at its server until it is closed. */
@@ -27,19 +33,3 @@ export interface CallRules {
   /** A client with hooks sends the calls of a session one at a time. */
   readonly queuesHookedCalls: boolean;
 }
-
-export const currentRules: CallRules = {
-  codec: losslessCodec,
-  receive: (value) => value,
-  checkClass: checkStateClass,
-  styleOf: (method, mayPace) => ({
-    kind: 'change', // whether a call is a stream shows only when its handler has returned
-    secondArgument: secondArgumentOf(method),
-    // Ahead of its reader, a stream would miss the reader's calls, and change the state for items that nobody takes.
-    isPaced: mayPace && usesThis(method),
-  }),
-  countOuterHooks,
-  waitsForHandlers: false,
-  holdsIdleSessions: false,
-  queuesHookedCalls: true,
-};

@@ -9,10 +9,10 @@ import { NodeHost } from '../network/node-host.ts';
 import { PoolUser } from '../client/pool-user.ts';
 import type { PoolUserOptions } from '../client/pool-user.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import { originOf } from './call-origin.ts';
+import { originOf } from '../compatibility/call-origin.ts';
 import type { CallRules } from './call-rules.ts';
 import { guarded, guardedLog } from './guarded.ts';
-import { addClient, removeClient } from './hot-reload.ts';
+import { addClient, removeClient } from '../compatibility/hot-reload.ts';
 import { noKey } from './state-keys.ts';
 
 export interface CallingPoolOptions {
@@ -72,6 +72,7 @@ export class CallingPool implements ElementSelector {
         return this.#attempts.connect(remote, handler);
       },
       silenceTimeoutMs,
+      maxVersion: rules.maxVersion,
       holdsIdleSessions: rules.holdsIdleSessions,
       wantsWholeCookies: sharedUser !== undefined,
       onFailover: onFailover && guarded('onFailover', onFailover, log),

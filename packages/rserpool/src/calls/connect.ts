@@ -9,7 +9,7 @@ import {
   wrongArgument,
 } from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';
-import { callRulesOf } from '../compatibility/earlier-calls.ts';
+import { callRulesOf } from '../compatibility/call-table.ts';
 import type { AnyIfCompared, UnknownIfCompared } from '../compatibility/hand-made-types.ts';
 import { poolUserChecks } from '../client/pool-user.ts';
 import type { PoolUser, PoolUserOptions } from '../client/pool-user.ts';
@@ -91,12 +91,23 @@ export interface ResumeOptions {
   readonly maxAgeMs?: number | undefined;
 }
 
+/** Options of {@link Savable.save}. */
+export interface SaveOptions {
+  /**
+   * Begins a new history: calls from this token get idempotency keys that no earlier token gives. Use it after a final refusal, such as a
+   * declined card, and for each person who gets a copy of a session. Default: false, so a repeated request repeats its keys.
+   */
+  readonly fresh?: boolean | undefined;
+}
+
 /** A session whose class has a `save` of its own is saved with {@link saveSession}. */
 export interface Savable {
   /**
    * Returns the state after all calls made so far, as an encrypted, URL-safe session token. Whoever has the token can continue from that
    * state, any number of times and in any process. If the class has a `save` of its own, use `saveSession(session)`.
    */
+  save(options: SaveOptions): Promise<string>;
+  /** The same, in the present history. */
   save(): Promise<string>;
 }
 

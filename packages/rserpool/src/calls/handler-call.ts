@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { canonicalForm, sortedForm } from '@rserpool/core';
-import type { CheckpointEnd, EncodedValue, RunningCall, ServedCall } from '@rserpool/core';
+import type { CheckpointEnd, EncodedValue, KeyOrder, RunningCall, ServedCall } from '@rserpool/core';
 import { warnOnce } from '../compatibility/deprecations.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import { CallError } from './call-error.ts';
@@ -118,17 +118,19 @@ export class HandlerCall implements RunningCall, ParentCall {
     );
   }
 
-  innerOrder(hasOwnKey: boolean): 'kept' | 'sorted' {
-    return this.#served.keepsOrder && (this.#served.hasKey || !hasOwnKey) ? 'kept' : 'sorted';
+  innerOrder(hasOwnKey: boolean, input?: EncodedValue): KeyOrder {
+    const order = this.#served.keyScheme.innerOrder[hasOwnKey ? 'own' : 'inherited'];
+    if (order === 'sorted' && sortedForm(input) !== canonicalForm(input)) this.#served.onNewerKey();
+    return order;
   }
 
-  keyOfInner(pool: string, method: string, input: EncodedValue): string {
+  keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey = false): string {
     const served = this.#served;
-    const form = served.keepsOrder ? input : sortedForm(input);
+    const form = served.keyScheme.innerFormOf(input);
     const name = digest(JSON.stringify([pool, method, digest(form ?? '')]));
-    if (!served.keepsOrder && form !== canonicalForm(input)) served.onSortedInput();
     if (this.#hasReadReceived) served.continues();
     const { key, place } = served.innerKey(name);
+    if (place !== '' && !hasOwnKey) served.onNewerKey();
     if (place !== '' && place !== this.#innerAt?.place) this.#innerAt = { place, counts: new Map() };
     const counts =
       (place === '' ? undefined : this.#innerAt?.counts) ?? (this.#inner ??= new Map<string, number>());
@@ -205,7 +207,10 @@ export class HandlerCall implements RunningCall, ParentCall {
     if (this.#hasReadReceived) served.continues();
     const end = await new Promise<CheckpointEnd>((resolve) => served.checkpoint(resolve));
     if (end === 'unsupported')
-      warnOnce("'call.checkpoint()' commits nothing for clients before 0.3: upgrade them", 'Warning');
+      warnOnce(
+        "'call.checkpoint()' commits nothing for clients before 0.3, or with compatibility '0.2'",
+        'Warning',
+      );
     else if (end === 'over' || this.#isCancelled)
       throw (this.#stop ??= Object.assign(new Error('nobody waits for the call any more'), {
         name: 'AbortError',

@@ -4,16 +4,15 @@ import type { CallFailure, CallKind, ServedCall } from '@rserpool/core';
 import type { Log } from '../log.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import { CallError, isChosenFailure, messageOf } from './call-error.ts';
+import type { CallRules } from './call-rules.ts';
 import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
 import type { HandlerCall } from './handler-call.ts';
-import { isStream } from './hooks.ts';
-import type { ItemMapper, ServerHook } from './hooks.ts';
-import { innerMessageOf, wouldMislead } from './inner-errors.ts';
-import type { SecondArgument } from './second-parameter.ts';
+import { isStream, streamEnd } from './hooks.ts';
+import type { HookGuard, ItemMapper, ServerHook } from './hooks.ts';
+import { innerMessageOf } from './inner-errors.ts';
+import type { SecondArgument } from '../compatibility/second-parameter.ts';
 import type { Method } from './served-methods.ts';
-import { streamEnd } from './stream-end.ts';
-import type { StreamGuard } from './stream-end.ts';
 
 /** How a method is run. */
 export interface RunStyle {
@@ -34,7 +33,8 @@ export interface Handler extends RunStyle {
   /** The hooks, whose `next` ends with the stream, and inside them those of earlier releases, which get the stream and return one. */
   readonly outerHook: ServerHook | undefined;
   readonly innerHook: ServerHook | undefined;
-  readonly guard: StreamGuard;
+  readonly guard: HookGuard;
+  readonly hidesCode: CallRules['hidesCode'];
   readonly mapItems: ItemMapper | undefined;
   readonly log: Log;
   /** Counts the runs of all methods that have neither ended nor begun a stream. */
@@ -189,7 +189,7 @@ export class HandlerRun {
     const isUnknown = this.#call.hasEffects || this.#running !== undefined || CallError.mayBeDone(thrown);
     const perhaps = isUnknown ? 'perhaps' : undefined;
     const done = this.#hasReturned ? 'yes' : perhaps;
-    if (thrown instanceof CallError && !wouldMislead(thrown, this.#handler.target === undefined)) {
+    if (thrown instanceof CallError && !this.#handler.hidesCode(thrown, this.#handler.target === undefined)) {
       const { code, message, data } = thrown;
       return { code, message, data, done, ...(isChosenFailure(thrown) && { chosen: true }) };
     }

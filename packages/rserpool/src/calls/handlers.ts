@@ -1,7 +1,8 @@
 import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/core';
 import { wrongArgument } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
-import { currentRules } from './call-rules.ts';
+import { isClass } from '../compatibility/source-text.ts';
+import { callRulesOf } from '../compatibility/call-table.ts';
 import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
@@ -9,8 +10,6 @@ import type { Handler } from './handler-run.ts';
 import { nested } from './hooks.ts';
 import type { ServiceOptions } from './serve-options.ts';
 import { ancestryOf, checkNames, servedMethods, wrongHandler } from './served-methods.ts';
-import { isClass } from './state-class.ts';
-import { StreamGuard } from './stream-end.ts';
 
 /** Runs the methods of an object, or of a class with an instance for each session. */
 export class Handlers implements CallService {
@@ -22,6 +21,7 @@ export class Handlers implements CallService {
   readonly migrate: CallService['migrate'];
   readonly codec: ValueCodec;
   readonly waitsForHandlers: boolean;
+  readonly trustsReruns: boolean;
   readonly busy = { runs: 0 };
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
@@ -35,7 +35,7 @@ export class Handlers implements CallService {
     handlers: unknown,
     options: ServiceOptions<object, unknown>,
     log: Log,
-    rules = currentRules,
+    rules = callRulesOf({ environment: false }),
   ) {
     const { inputs = {}, around = [], once = [], readAhead = [] } = options;
     const Session = isClass(handlers) ? handlers : undefined;
@@ -56,7 +56,7 @@ export class Handlers implements CallService {
       throw wrongHandler("option 'migrate' is for a class: an object has no state");
     const schemas = schemasOf(inputs, methods);
     const hooks = [around].flat();
-    const guard = new StreamGuard();
+    const guard = rules.newGuard();
     const outer = hooks.splice(0, rules.countOuterHooks(hooks)).map((hook) => guard.watch(hook));
     for (const [name, method] of methods)
       this.#handlers.set(name, {
@@ -68,6 +68,7 @@ export class Handlers implements CallService {
         outerHook: outer.length > 0 ? nested(outer) : undefined,
         innerHook: hooks.length > 0 ? nested(hooks) : undefined,
         guard,
+        hidesCode: rules.hidesCode,
         mapItems: options.mapItems,
         log,
         busy: this.busy,
@@ -81,6 +82,7 @@ export class Handlers implements CallService {
     this.migrate = options.migrate && synchronous(options.migrate);
     this.codec = rules.codec;
     this.waitsForHandlers = rules.waitsForHandlers;
+    this.trustsReruns = rules.trustsReruns;
     this.#pool = pool;
     this.#context = options.context;
     this.#warnsOfSessions = Session === undefined && ancestryOf(target).own.length > 1;

@@ -10,6 +10,17 @@ import type { Call } from './call-types.ts';
  */
 export type ServerHook = (call: Call, next: () => Promise<unknown>) => unknown;
 
+/** Stands for the end of a stream between hooks, and marks the object that a hook gets for it. Hooks of other packages look for it. */
+export const streamEnd = Symbol.for('rserpool.streamEnd');
+
+/** Decides what the hooks of one server see of the end of a stream. */
+export interface HookGuard {
+  /** @returns a hook that can take {@link streamEnd} from its `next` */
+  watch(hook: ServerHook): ServerHook;
+  /** @throws Error if no item may leave */
+  check(): void;
+}
+
 /** Gets each item of a stream, and returns what is sent in its place, or undefined to drop it. It may be async. If it throws, the call fails. */
 export type ItemMapper = (item: unknown, call: Call) => unknown;
 

@@ -1,7 +1,15 @@
 export { CallError } from './call-error.ts';
 export * from './call-types.ts'; // so that applications can add to Call
 export { connect } from './connect.ts';
-export type { Closable, ConnectOptions, Pool, ResumeOptions, Savable, Sessions } from './connect.ts';
+export type {
+  Closable,
+  ConnectOptions,
+  Pool,
+  ResumeOptions,
+  Savable,
+  SaveOptions,
+  Sessions,
+} from './connect.ts';
 export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './contracts.ts';
 export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook } from './hooks.ts';
 export { saveSession } from './remote-object.ts';

@@ -66,7 +66,7 @@ export class OutgoingCall implements CallObserver {
   /** @param earlier the try before this one @returns false if it has been given up already */
   begin(earlier?: OutgoingCall): boolean {
     if (this.#isSettled) return false;
-    const { target, method, isSave, input, options, key, keepsOrder, upload, reader } = this.#request;
+    const { target, method, isSave, input, options, key, keyOrder, upload, reader } = this.#request;
     const order = {
       method,
       isSave,
@@ -74,7 +74,7 @@ export class OutgoingCall implements CallObserver {
       input,
       meta: this.#hooked?.meta ?? options.meta,
       key,
-      keepsOrder,
+      keyOrder,
       deadlineMs: this.#deadlineMs,
       isDeadlineExplicit: this.#isDeadlineExplicit,
       upload: upload?.property,

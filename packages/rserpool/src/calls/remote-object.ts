@@ -1,10 +1,11 @@
 import { TransportError } from '@rserpool/core';
-import { wrongArgument } from '../options/check-options.ts';
+import { flag, wrongArgument } from '../options/check-options.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import { CallError, errorOfCall } from './call-error.ts';
 import { CallRequest, checkCallOptions } from './call-request.ts';
 import type { CallTarget } from './call-request.ts';
 import type { CallOptions } from './call-types.ts';
+import type { SaveOptions } from './connect.ts';
 import { HookedCalls } from './hooked-calls.ts';
 import type { ClientHook } from './hooks.ts';
 import { ItemReader } from './item-reader.ts';
@@ -119,9 +120,11 @@ export async function saveParts(parts: RemoteParts, options: CallOptions): Promi
  */
 export async function saveSession(
   session: object,
-  options?: Pick<CallOptions, 'timeoutMs' | 'signal'>,
+  options?: Pick<CallOptions, 'timeoutMs' | 'signal'> & SaveOptions,
 ): Promise<string> {
   const handler: unknown = Reflect.get(Object(session) as object, handlerOf);
   if (!(handler instanceof RemoteMethods)) throw wrongArgument('saveSession', 'a session', session);
-  return String(await handler.call('save', undefined, options, true));
+  const { fresh = false, ...rest } = options ?? {};
+  flag(fresh, 'fresh');
+  return String(await handler.call('save', fresh ? { fresh } : undefined, rest, true));
 }

@@ -2,7 +2,7 @@ import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
 import type { CallServerOptions } from '@rserpool/core';
 import { checkOptions, pick, poolName } from '../options/check-options.ts';
 import type { Given } from '../options/check-options.ts';
-import { callRulesOf } from '../compatibility/earlier-calls.ts';
+import { callRulesOf } from '../compatibility/call-table.ts';
 import { CallMetrics } from '../http/call-metrics.ts';
 import type { OnProbes } from '../http/element-probes.ts';
 import { consoleLog } from '../log.ts';
@@ -13,11 +13,11 @@ import type { PoolElementOptions } from '../server/pool-element-options.ts';
 import { userOfEquals } from '../server/recommendations.ts';
 import type { ServedSession } from '../server/served-session.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
-import { originOf } from './call-origin.ts';
-import type { Origin } from './call-origin.ts';
+import { originOf } from '../compatibility/call-origin.ts';
+import type { Origin } from '../compatibility/call-origin.ts';
 import { guarded, guardedLog } from './guarded.ts';
 import { Handlers } from './handlers.ts';
-import { replacingReloaded } from './hot-reload.ts';
+import { replacingReloaded } from '../compatibility/hot-reload.ts';
 import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
 import type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';
@@ -91,7 +91,7 @@ export async function startServer(
     serve: (connection) =>
       serveCalls(
         connection,
-        { host, service, digest, scheduler, sealing, movesSessions, meter },
+        { host, service, digest, scheduler, sealing, movesSessions, meter, maxVersion: rules.maxVersion },
         drainTimeoutMs,
       ),
   };
@@ -126,7 +126,7 @@ export async function startServer(
       intervalMs,
       log,
     });
-  for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs);
+  for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
   return element;
 }
 

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events';
+import { isNative } from '../compatibility/source-text.ts';
 import { wrongArgument } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { Call } from './call-types.ts';
@@ -61,13 +62,9 @@ export function ancestryOf(target: object): { readonly own: readonly object[]; r
 }
 
 function isBuiltIn(Class: object, name: string): boolean {
-  if (Class === EventEmitter || sourceOf(Class).endsWith('[native code] }')) return true;
+  if (Class === EventEmitter || isNative(Class)) return true;
   const homes = [globalThis, ...baseModules.map((module) => process.getBuiltinModule(module))];
   return homes.some((home) => home !== undefined && Reflect.get(home, name) === Class);
-}
-
-export function sourceOf(callable: unknown): string {
-  return typeof callable === 'function' ? Function.prototype.toString.call(callable) : '';
 }
 
 export function wrongHandler(text: string): RSerPoolError {

@@ -1,8 +1,8 @@
 // Servers leave their pools when the process is told to end. Whether it then ends is up to the application, if that listens too.
 import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
+import { isPolite } from '../compatibility/source-text.ts';
 import type { PoolElement } from '../server/pool-element.ts';
-import { sourceOf } from './served-methods.ts';
 
 /** A server, or one that still waits for its pool. */
 type Leaver = Pick<PoolElement, 'signal' | 'drain'>;
@@ -12,8 +12,16 @@ const watched = new Map<NodeJS.Signals, Map<Leaver, number>>();
 const draining = new Set<NodeJS.Signals>();
 /** Signals that came while the application did not listen. Each ends the process after the drain. */
 const fatal = new Set<NodeJS.Signals>();
+/** Signals that count for nothing while servers drain. */
+const heededOnce = new Set<NodeJS.Signals>();
 
-export function drainOn(signal: NodeJS.Signals, element: Leaver, timeoutMs: number): void {
+export function drainOn(
+  signal: NodeJS.Signals,
+  element: Leaver,
+  timeoutMs: number,
+  heedsSecond = true,
+): void {
+  if (!heedsSecond) heededOnce.add(signal);
   const elements = watched.get(signal) ?? new Map<Leaver, number>();
   // In front of the others, since Node removes a `once` listener before it calls it.
   if (!watched.has(signal)) process.prependListener(signal, onSignal);
@@ -30,6 +38,7 @@ export function drainOn(signal: NodeJS.Signals, element: Leaver, timeoutMs: numb
  * sends the signal again, as NestJS does. Its own code reads the listeners, so other copies of this package find it polite.
  */
 function onSignal(signal: NodeJS.Signals = 'SIGTERM'): void {
+  if (draining.has(signal) && heededOnce.has(signal)) return;
   if (process.listeners(signal).every(isPolite)) fatal.add(signal);
   if (!draining.has(signal)) void drainAll(signal);
 }
@@ -47,11 +56,6 @@ async function drainAll(signal: NodeJS.Signals): Promise<void> {
   if (endsProcess) raise(signal);
 }
 
-/** Libraries such as signal-exit count the listeners, and end the process only if they are alone. So does this one. */
-function isPolite(listener: unknown): boolean {
-  return /\.(?:listenerCount|listeners)\(/.test(sourceOf(listener));
-}
-
 function raise(signal: NodeJS.Signals): void {
   if (process.listenerCount(signal) > 0) {
     process.emit(signal, signal);
@@ -63,5 +67,6 @@ function raise(signal: NodeJS.Signals): void {
 
 function unwatch(signal: NodeJS.Signals): void {
   watched.delete(signal);
+  heededOnce.delete(signal);
   process.off(signal, onSignal);
 }

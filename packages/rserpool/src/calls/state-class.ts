@@ -1,8 +1,9 @@
 // Finds what a class would lose when a session moves to another server.
 import { EventEmitter } from 'node:events';
 import { KeptState } from '@rserpool/core';
+import { privateFieldsOf } from '../compatibility/source-text.ts';
 import { messageOf } from './call-error.ts';
-import { ancestryOf, sourceOf, wrongHandler } from './served-methods.ts';
+import { ancestryOf, wrongHandler } from './served-methods.ts';
 
 export type SessionClass = new () => object;
 
@@ -15,10 +16,6 @@ const bases = new Map<string, SessionClass>([
   ['EventTarget', EventTarget],
 ]);
 
-export function isClass(value: unknown): value is SessionClass {
-  return /^class\b/.test(sourceOf(value));
-}
-
 /**
  * @returns the properties of its instances that are no part of the state
  * @throws RSerPoolError invalid-argument
@@ -29,7 +26,7 @@ export function checkStateClass(Session: SessionClass): ReadonlySet<PropertyKey>
   const { own, base } = ancestryOf(Session.prototype as object);
   const Base = bases.get(base);
   if (Base === undefined) throw wrong(`what its base class ${base} holds ${lost}: keep it in a field`);
-  const [name] = own.flatMap(({ constructor }) => privateFieldsOf(sourceOf(constructor)));
+  const [name] = own.flatMap(({ constructor }) => privateFieldsOf(constructor));
   if (name !== undefined) throw wrong(`'#${name}' ${lost}: use 'private ${name}', and ${dependencies}`);
   const { instance, isInWeakMap } = construct(Session);
   if (isInWeakMap) throw wrong(`its #private fields, or what it keeps in a WeakMap, ${lost}: use 'private'`);
@@ -43,19 +40,6 @@ export function checkStateClass(Session: SessionClass): ReadonlySet<PropertyKey>
     throw wrong(`${messageOf(thrown)}: ${dependencies}`);
   }
   return outside;
-}
-
-/** No reflection shows them, so the source is searched. Methods, accessors and static fields hold nothing of a session. */
-export function privateFieldsOf(source: string): string[] {
-  const code = source.replaceAll(/^\s*(?:\/\/.*|\/\*[^]*?\*\/)/gm, '');
-  const namesOf = (before: string, after = ''): string[] =>
-    Array.from(
-      code.matchAll(new RegExp(String.raw`${before}#([\p{ID_Continue}$]+)${after}`, 'gu')),
-      ([, name = '']) => name,
-    );
-  const declared = namesOf(String.raw`[\s;{}/]`);
-  const harmless = [...namesOf(String.raw`(?<!\.)`, String.raw`\s*\(`), ...namesOf(String.raw`\bstatic\s*`)];
-  return namesOf(String.raw`\.`).filter((name) => declared.includes(name) && !harmless.includes(name));
 }
 
 /** For targets before ES2022, TypeScript, Babel, esbuild and SWC all keep a #private field in a WeakMap. Only watching it shows that. */

@@ -3,6 +3,7 @@ import type { SessionElement } from '../../session/element-connection.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta } from '../call-messages.ts';
+import type { KeyOrder } from '../server/key-scheme.ts';
 import type { EncodedValue } from '../values.ts';
 
 /** What is to be called. */
@@ -16,8 +17,8 @@ export interface CallOrder {
   readonly meta?: CallMeta | undefined;
   /** Calls with the same key, method and input have the same key at their servers. */
   readonly key?: string | undefined;
-  /** The key depends on the order of the input's properties, as in version 2. The inner calls of such a call need that too. */
-  readonly keepsOrder?: boolean | undefined;
+  /** As its parent demands it. Default: as its session's token or its first server does. */
+  readonly keyOrder?: KeyOrder | undefined;
   /** On the host's clock. It only informs the server: the application cancels the call. */
   readonly deadlineMs?: number;
   /** The application has set the deadline, so it also holds for a stream. */
@@ -37,6 +38,7 @@ export interface CallPosition {
   readonly checksum?: string | undefined;
   /** The last that a server has said of it. */
   readonly resume?: string | undefined;
+  /** Servers without checkpoints cannot continue it. An inner key that they would not make has the same effect. */
   readonly hasCheckpoint: boolean;
 }
 

@@ -15,7 +15,8 @@ import type { CallOwner } from './pending-call.ts';
 import type { ServerLink } from './server-link.ts';
 import { suspicious } from './server-links.ts';
 import { ServerSearch } from './server-search.ts';
-import { TokenKeys } from './token-keys.ts';
+import { keysOfToken } from './token-keys.ts';
+import type { TokenKeys } from './token-keys.ts';
 
 /** Beyond this many sessions on a connection, one is released as soon as it is idle. */
 const maxHeldSessions = 2_000;
@@ -225,11 +226,12 @@ export class CallSession implements CallOwner {
     const hasToken =
       before === undefined &&
       call.isSave &&
+      !call.isFresh &&
       options.host.nowMs() - (this.#freshAtMs ?? -Infinity) < tokenAlong.forMs;
     if (hasToken) this.#saved(call);
     else if (link === undefined) return this.#findServer();
     else if (!link.hasRoomFor(this)) return false;
-    else if (link.version < Math.max(call.minVersion, this.#keys === undefined ? 1 : versionWith.tokens)) {
+    else if (link.version < this.#minVersion(call, link)) {
       if (this.#calls.awaitsAnswer) return false;
       this.#leave('rejected', () => true, `version ${link.version}`, 'now');
     } else if (link.needsSoleLink && this.#isSession) {
@@ -240,6 +242,12 @@ export class CallSession implements CallOwner {
       return this.#seekMethod(call, link);
     else return this.#send(call, link);
     return true;
+  }
+
+  #minVersion(call: PendingCall, { dialect }: ServerLink): number {
+    // Without histories, each new token has new keys anyway.
+    if (call.isFresh && dialect?.movesHistory === true) return versionWith.freshHistories;
+    return Math.max(call.minVersion, this.#keys === undefined ? 1 : versionWith.tokens);
   }
 
   /** @returns false if that takes time */
@@ -277,9 +285,14 @@ export class CallSession implements CallOwner {
   #send(call: PendingCall, link: ServerLink): boolean {
     const keys = this.#keys;
     const isSeal = call.method === sealMethod;
-    const hasHistory = link.version >= versionWith.checkpoints;
+    const hasHistory = link.dialect?.movesHistory === true;
     const needsKey = keys !== undefined && !isSeal && call.key === undefined;
-    if (needsKey && keys.followsHistory && hasHistory && this.#calls.sent.some((sent) => sent.movesHistory))
+    if (
+      needsKey &&
+      keys.history !== undefined &&
+      hasHistory &&
+      this.#calls.sent.some((sent) => sent.movesHistory)
+    )
       return false;
     if (this.#phase === 'attached') this.#open(link);
     call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
@@ -292,7 +305,7 @@ export class CallSession implements CallOwner {
         link,
         session: this.#isSession ? this.#number : undefined,
         wantsWhole: isSeal || (keys !== undefined && keys.calls <= tokenAlong.calls),
-        keepsOrder: keys?.followsHistory === false,
+        keyOrder: keys?.order ?? link.dialect?.keyOrder,
         nowMs: this.#client.options.host.nowMs(),
       });
     } catch (thrown) {
@@ -312,14 +325,14 @@ export class CallSession implements CallOwner {
     if (head.resume !== undefined) call.onResume(head.resume);
     if (head.history !== undefined) {
       this.#history = head.history;
-      this.#keys?.onHistory(head.history);
+      this.#keys?.onHistory?.(head.history);
     }
     if (head.type !== 'result' && head.type !== 'error') {
       call.onProgress(answer);
       return;
     }
     const isFresh = cookie !== undefined && cookie === this.#state.whole;
-    const isRead = (this.#link?.version ?? 0) >= versionWith.checkpoints && head.effect !== true;
+    const isRead = head.effect !== true;
     this.#freshAtMs = isFresh ? this.#client.options.host.nowMs() : undefined;
     if (head.type === 'error') this.#onFailure(call, answer, isRead);
     else if (call.isSave) this.#saved(call);
@@ -345,7 +358,7 @@ export class CallSession implements CallOwner {
   }
 
   #onToken(cookie: Uint8Array): void {
-    this.#keys = new TokenKeys(cookie);
+    this.#keys = keysOfToken(cookie, this.#client.options.maxVersion);
     this.#history = this.#keys.history;
   }
 

@@ -7,6 +7,8 @@ export interface CallClientOptions extends Pick<
 > {
   /** A server that has calls to answer and sends nothing for this time is replaced. */
   readonly silenceTimeoutMs: number;
+  /** The newest version of the format that it speaks, at least 2. Default: the newest there is. */
+  readonly maxVersion?: number | undefined;
   /** A session stays at its server until it is closed. Default: an idle one is released. */
   readonly holdsIdleSessions?: boolean;
   /** Each cookie has the whole state and the name of its history, and so can serve as a token. Default: only changes travel. */

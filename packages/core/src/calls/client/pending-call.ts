@@ -1,12 +1,13 @@
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { sealMethod, streamWindow } from '../call-messages.ts';
+import { asksForFresh, sealMethod, streamWindow } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, CallHead, Received } from '../call-messages.ts';
-import { sessionKeyMark } from '../history-name.ts';
+import { hasSameKeyInVersion2 } from '../compatibility/version-2-server.ts';
 import { ItemChecksum } from '../item-checksum.ts';
-import { canonicalForm, needsNotes, sortedForm } from '../values.ts';
+import type { KeyOrder } from '../server/key-scheme.ts';
+import { needsNotes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallObserver, CallOrder, CallOutcome, CallPosition } from './call-order.ts';
 import type { LinkedSession, ServerLink } from './server-link.ts';
@@ -38,8 +39,8 @@ export interface Dispatch {
   /** The number of its session there. */
   readonly session: number | undefined;
   readonly wantsWhole: boolean;
-  /** The session has a token of version 2, and so have the keys of its calls. */
-  readonly keepsOrder: boolean;
+  /** What its session's token or that server asks for. */
+  readonly keyOrder: KeyOrder | undefined;
   readonly nowMs: number;
 }
 
@@ -68,9 +69,7 @@ export class PendingCall {
   // What makes its idempotency key. None of it changes once a server may have begun the call.
   readonly #firstId: number | undefined;
   #key: string | undefined;
-  #isSorted: boolean | undefined;
-  /** A server has said that this matters to an inner call. */
-  #hasSortedInner = false;
+  #keyOrder: KeyOrder | undefined;
 
   /** Servers that got it, without those that have said that they did not do it. */
   #attempts = 0;
@@ -83,7 +82,8 @@ export class PendingCall {
   // What the next server needs to continue it.
   #items: ItemChecksum | undefined;
   #resume: string | undefined;
-  #hasCheckpoint = false;
+  /** It has a checkpoint, or an inner call whose key version 2 would not make. */
+  #needsVersion3 = false;
 
   /** Items that the application has taken, and the last such number that the server was told. */
   #taken = 0;
@@ -111,12 +111,11 @@ export class PendingCall {
     if (repeats === undefined) return;
     this.#firstId = repeats.#firstId ?? repeats.id;
     this.#key = repeats.#key;
-    this.#isSorted = repeats.#isSorted;
-    this.#hasSortedInner = repeats.#hasSortedInner;
+    this.#keyOrder = repeats.#keyOrder;
     this.#attempts = repeats.#attempts;
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
-    this.#hasCheckpoint = repeats.#hasCheckpoint;
+    this.#needsVersion3 = repeats.#needsVersion3;
     this.#taken = repeats.#taken;
   }
 
@@ -133,6 +132,11 @@ export class PendingCall {
     return this.#isSave;
   }
 
+  /** It is a save that begins a new history. */
+  get isFresh(): boolean {
+    return this.#isSave && asksForFresh(this.#order.input);
+  }
+
   get isByName(): boolean {
     return this.#order.isByName === true;
   }
@@ -143,7 +147,7 @@ export class PendingCall {
       items: this.#items?.count ?? 0,
       checksum: this.#items?.text,
       resume: this.#resume,
-      hasCheckpoint: this.#hasCheckpoint,
+      hasCheckpoint: this.#needsVersion3,
     };
   }
 
@@ -182,12 +186,8 @@ export class PendingCall {
   /** Servers of an older version would get it wrong. */
   get minVersion(): number {
     const { input, upload } = this.#order;
-    const wouldGetOtherKey =
-      this.#isSorted === true &&
-      (this.#hasSortedInner ||
-        this.#key?.startsWith(sessionKeyMark) === true ||
-        sortedForm(input) !== canonicalForm(input));
-    if (this.#hasCheckpoint || wouldGetOtherKey) return versionWith.checkpoints;
+    const wouldGetOtherKey = this.#keyOrder === 'sorted' && !hasSameKeyInVersion2(this.#key, input);
+    if (this.#needsVersion3 || wouldGetOtherKey) return versionWith.checkpoints;
     const isPlain = (this.#key ?? upload) === undefined && this.method !== sealMethod && !needsNotes(input);
     return isPlain ? 1 : versionWith.tokens;
   }
@@ -261,15 +261,11 @@ export class PendingCall {
   }
 
   /** queued → sent. @throws TransportError message-size */
-  send({ link, session, wantsWhole, keepsOrder, nowMs }: Dispatch): void {
+  send({ link, session, wantsWhole, keyOrder, nowMs }: Dispatch): void {
     const { input, meta, isDeadlineExplicit, upload } = this.#order;
     const hasDeadline = this.#deadlineMs < Number.MAX_SAFE_INTEGER;
     // A call that an older server may have begun keeps the key that it had there.
-    this.#isSorted ??=
-      this.#key !== undefined &&
-      link.version >= versionWith.checkpoints &&
-      !keepsOrder &&
-      this.#order.keepsOrder !== true;
+    this.#keyOrder ??= this.#key === undefined || this.#order.keyOrder === 'kept' ? 'kept' : keyOrder;
     const head: CallHead = {
       type: 'call',
       id: this.id,
@@ -282,7 +278,7 @@ export class PendingCall {
       checksum: this.#items?.text,
       key: this.#key,
       repeats: this.#firstId,
-      sorted: this.#isSorted || undefined,
+      sorted: this.#keyOrder === 'sorted' || undefined,
       resume: this.#resume,
       at: hasDeadline ? Math.floor(nowMs) : undefined,
       left: hasDeadline ? Math.max(0, Math.ceil(this.#deadlineMs - nowMs)) : undefined,
@@ -316,7 +312,7 @@ export class PendingCall {
       if (head.commit === 'checkpoint') this.#onCheckpoint();
       if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
       if (head.commit !== undefined) this.observer.onCommit?.();
-      this.#hasSortedInner ||= head.sorted === true;
+      this.#needsVersion3 ||= head.sorted === true;
       this.#isCancelSeen ||= head.cancelled === true;
       if (head.cancelled === true) this.session.pump();
       return;
@@ -341,7 +337,7 @@ export class PendingCall {
 
   /** The last server that got it says that nothing has come of it there. */
   onNotDone(): void {
-    if (--this.#attempts === 0 && this.#firstId === undefined) this.#isSorted = undefined;
+    if (--this.#attempts === 0 && this.#firstId === undefined) this.#keyOrder = undefined;
   }
 
   /** It has been detached from a server that is lost. It fails unless the next one can get it. */
@@ -365,11 +361,11 @@ export class PendingCall {
     this.#items = items > 0 ? ItemChecksum.behind(items, checksum) : undefined;
     this.#taken = items;
     this.#resume = resume;
-    this.#hasCheckpoint = hasCheckpoint;
+    this.#needsVersion3 = hasCheckpoint;
   }
 
   #onCheckpoint(): void {
-    this.#hasCheckpoint = true;
+    this.#needsVersion3 = true;
     this.#checkpointsHere++;
     this.#paced &&= 'unchanged';
     if (this.hasProgressed) this.#losses = 0;

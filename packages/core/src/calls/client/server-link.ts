@@ -13,13 +13,13 @@ import { bulkBytes } from '../../session/silence-watchdog.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import type { BusyValues } from '../../structures/busy-map.ts';
 import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';
-import { callVersion, versionWith } from '../call-versions.ts';
+import { callVersion } from '../call-versions.ts';
 import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallClientOptions } from './client-options.ts';
 import { dialectOf } from './dialect.ts';
 import type { ServerDialect } from './dialect.ts';
-import { Version1Server } from './version-1-server.ts';
+import { Version1Server } from '../compatibility/version-1-server.ts';
 
 const longestWorkingMs = 60_000;
 /** A server holds a session for one to two such times after its last call, so that calls in a row need not bring the state. */
@@ -143,6 +143,10 @@ export class ServerLink implements AssociationHandler {
     return this.#dialect?.version ?? 0;
   }
 
+  get dialect(): ServerDialect | undefined {
+    return this.#dialect;
+  }
+
   get welcome(): Welcome | undefined {
     return this.#dialect?.welcome;
   }
@@ -175,12 +179,9 @@ export class ServerLink implements AssociationHandler {
     return this.version === 1 && this.#sole === undefined;
   }
 
-  /**
-   * The next call may find out that the server was killed. Not so if it might be one that must not run twice, which would fail then.
-   * Older servers do not say whether they have any.
-   */
+  /** The next call may find out that the server was killed. Not so if it might be one that must not run twice, which would fail then. */
   get #isIdle(): boolean {
-    const mayRepeat = this.version >= versionWith.checkpoints && this.welcome?.hasOnce !== true;
+    const mayRepeat = this.welcome !== undefined && this.welcome.hasOnce !== true;
     return this.isReady && this.#calls.size === 0 && mayRepeat;
   }
 
@@ -242,7 +243,7 @@ export class ServerLink implements AssociationHandler {
 
   onUp(): void {
     if (this.#phase === 'over') return;
-    const { host, silenceTimeoutMs, wantsWholeCookies } = this.#options;
+    const { host, silenceTimeoutMs, wantsWholeCookies, maxVersion = callVersion } = this.#options;
     const workingMs = Math.floor(Math.min(longestWorkingMs, silenceTimeoutMs / 3));
     const joins = wantsWholeCookies !== true;
     const hello = { type: 'hello', session: this.#clientName, workingMs, joins } as const;
@@ -251,7 +252,7 @@ export class ServerLink implements AssociationHandler {
     this.#timer?.cancel();
     this.#watch(silenceTimeoutMs);
     if (this.#sole === undefined) {
-      this.send({ ...hello, hasState: false, state: 0, version: callVersion });
+      this.send({ ...hello, hasState: false, state: 0, version: maxVersion });
       this.send({ type: 'call', id: probeId, method: sealMethod, attempt: 1, received: 0, taken: 0 });
       return;
     }

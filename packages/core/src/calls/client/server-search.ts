@@ -35,6 +35,10 @@ const refusals = new Map<string, Refusal>([
       text: 'the servers run rserpool 0.2, which cannot continue from a checkpoint, and would give this call another key',
     },
   ],
+  [
+    'version 3',
+    { code: callFailures.oldServer, text: 'the servers run rserpool 0.3, which cannot begin a new history' },
+  ],
   ['expired', { code: callFailures.tokenExpired, text: 'the token of the session has expired' }],
   ['no-state', { code: callFailures.noState, text: 'these servers serve an object, so they keep no state' }],
   ['unknown-key', { code: stateRefused, text: 'the servers of this session have another key for its state' }],

@@ -1,15 +1,16 @@
 import { textBytes } from '@rserpool/wire';
 import { concatenate } from '../../session/sealed-cookie-format.ts';
 import type { CallHead } from '../call-messages.ts';
-import { sessionKeyMark } from '../history-name.ts';
-import { bytesOf, canonicalForm, sortedForm } from '../values.ts';
+import { bytesOf, sortedForm } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
+import type { CallKeying, KeyScheme } from './key-scheme.ts';
 import type { Digest } from './server-options.ts';
 import type { SessionHistory } from './session-history.ts';
 
 export interface IdentityParts {
   readonly head: CallHead;
   readonly input: EncodedValue;
+  readonly keying: CallKeying;
   readonly clientName: string;
   readonly digest: Digest;
   readonly history: SessionHistory | undefined;
@@ -17,10 +18,8 @@ export interface IdentityParts {
 
 /** The idempotency key of a call, and its place in the history of its session. */
 export class CallIdentity {
-  /** The order of properties goes into its key, and into those of its inner calls. */
-  readonly keepsOrder: boolean;
+  readonly scheme: KeyScheme;
   readonly #parts: IdentityParts;
-  readonly #given: string | undefined;
   #key: string | undefined;
   /** The handler has read the key. */
   #isKeyRead = false;
@@ -30,12 +29,8 @@ export class CallIdentity {
   #uploadDigest = '';
 
   constructor(parts: IdentityParts) {
-    const { key, sorted } = parts.head;
-    const original = key === undefined ? undefined : parts.history?.originalOf(key);
     this.#parts = parts;
-    const isOfSession = sorted === true && key?.startsWith(sessionKeyMark) === true;
-    this.#given = original ?? (isOfSession ? parts.history?.fingerprint(key) : undefined) ?? key;
-    this.keepsOrder = sorted !== true || original !== undefined;
+    this.scheme = parts.keying.scheme;
   }
 
   /** Its key was made, for the handler or for an inner call. */
@@ -54,15 +49,14 @@ export class CallIdentity {
 
   /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */
   key(isForHandler: boolean): string {
-    const { head, input, clientName, digest } = this.#parts;
+    const { head, input, clientName, digest, keying } = this.#parts;
     const { id, repeats = id, method } = head;
     this.#isKeyRead ||= isForHandler;
     if (this.#key !== undefined) return this.#key;
     const name = JSON.stringify(
-      this.#given === undefined ? [clientName, repeats, method] : [this.#given, method],
+      keying.name === undefined ? [clientName, repeats, method] : [keying.name, method],
     );
-    const form = this.keepsOrder ? canonicalForm(input) : sortedForm(input);
-    return (this.#key = digest(concatenate(textBytes(name), bytesOf(form))));
+    return (this.#key = digest(concatenate(textBytes(name), bytesOf(this.scheme.formOf(input)))));
   }
 
   countInnerEffects(calls: number): void {

@@ -2,7 +2,8 @@ import { callFailures, diverged } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { Fields } from '../state-fields.ts';
 import type { EncodedValue } from '../values.ts';
-import { RerunCheck } from './rerun-check.ts';
+import { RerunCheck } from '../compatibility/rerun-check.ts';
+import type { Placing } from './key-scheme.ts';
 import { resumeText } from './resume.ts';
 import type { Resume } from './resume.ts';
 import type { SessionHistory } from './session-history.ts';
@@ -20,8 +21,9 @@ export interface ProgressParts {
   /** Undefined if the run commits no state. */
   readonly state: WorkingState | undefined;
   readonly history: SessionHistory | undefined;
-  /** An earlier try may have given its inner calls the keys of version 2. */
-  readonly keepsOldKeys: boolean;
+  /** Nothing but its items is compared with the last run. */
+  readonly isTrusted: boolean;
+  readonly placing: Placing;
 }
 
 /** How far one run of a stream or a long call has come: whether it agrees with the run before it, and what the run after it has to know. */
@@ -38,12 +40,12 @@ export class CallProgress {
   #lastLooked: Resume | undefined;
   #hasChanges = false;
 
-  constructor({ method, delivered, resume: last, state, history, keepsOldKeys }: ProgressParts) {
+  constructor({ method, delivered, resume: last, state, history, isTrusted, placing }: ProgressParts) {
     const { checkpoint, effect, entry, beside } = last;
     // If the reader has nothing beyond the checkpoint, this run does anew all that the last one has not committed.
-    const isAnew = delivered.count <= (checkpoint?.items ?? 0);
+    const isAnew = isTrusted || delivered.count <= (checkpoint?.items ?? 0);
     const resume = isAnew ? { checkpoint, effect, entry, beside } : last;
-    this.position = new StreamPosition(delivered, resume, keepsOldKeys);
+    this.position = new StreamPosition(delivered, resume, placing);
     this.#method = method;
     this.#state = state;
     this.#history = history;

@@ -14,7 +14,7 @@ import { IncomingCall } from './incoming-call.ts';
 import { openState } from './opened-state.ts';
 import type { OpenedState } from './opened-state.ts';
 import type { CallServerOptions } from './server-options.ts';
-import { Version1Client, soleSession } from './version-1-client.ts';
+import { Version1Client, soleSession } from '../compatibility/version-1-client.ts';
 
 /** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
 const lingerMs = 2_000;
@@ -145,7 +145,7 @@ export class CallServer implements ServedSessionHandler {
     if (service.newState === undefined)
       return cookie === undefined ? this.#host(link, open.session) : 'no-state';
     try {
-      const state = openState(this.#options, service.newState, open, cookie, link.version);
+      const state = openState(this.#options, service.newState, open, cookie, link.dialect.keepsProgress);
       if (typeof state !== 'string') {
         if (cookie !== undefined) this.#options.meter?.onResume();
         return this.#host(link, open.session, state);

@@ -1,6 +1,5 @@
 import { notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { versionWith } from '../call-versions.ts';
 import type { AnswerDetails } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
 import { CallIdentity } from './call-identity.ts';
@@ -34,7 +33,7 @@ export class CallWork {
   /** The history says that its reader has left. */
   #isLeft = false;
   /** An inner call has got another key than a server of version 2 would give it. */
-  #hasSortedInput = false;
+  #hasNewerKey = false;
   // Made when they are needed, which for most calls is never.
   #identity: CallIdentity | undefined;
   #progress: CallProgress | undefined;
@@ -57,10 +56,11 @@ export class CallWork {
   }
 
   get identity(): CallIdentity {
-    const { hello, options } = this.#link;
+    const { hello, options, dialect } = this.#link;
     return (this.#identity ??= new CallIdentity({
       head: this.#call.head,
       input: this.#input,
+      keying: dialect.keyingOf(this.#call.head, this.#session.history),
       clientName: hello.session,
       digest: options.digest,
       history: this.#session.history,
@@ -95,10 +95,6 @@ export class CallWork {
     return this.#identity?.hasOutsideEffect === true || this.#progress?.resume.effect === true;
   }
 
-  get #clientHasCheckpoints(): boolean {
-    return this.#link.version >= versionWith.checkpoints;
-  }
-
   /** Reads the state for the first run. @returns the handler's object @throws Error if the constructor does */
   begin(): object {
     const { received, resume } = this.#call.head;
@@ -119,9 +115,9 @@ export class CallWork {
 
   beginStream(isPaced: boolean): void {
     const { host } = this.#link.options;
-    const paces = isPaced && this.#link.version >= versionWith.tokens;
+    const paces = isPaced && this.#link.dialect.canPace;
     this.#items = new ItemSender(host, paces, (item, bringsCookie) => this.#sendItem(item, bringsCookie));
-    this.#owesStream = this.#clientHasCheckpoints;
+    this.#owesStream = this.#link.dialect.keepsProgress;
     // An item that comes at once says it too. The caller of a handler that fails at once gets the error, and no stream.
     if (this.#owesStream) host.setTimer(0, () => this.#tellStream(true));
   }
@@ -142,7 +138,7 @@ export class CallWork {
   }
 
   checkpoint(onEnd: (end: CheckpointEnd) => void): void {
-    if (!this.#clientHasCheckpoints) {
+    if (!this.#link.dialect.keepsProgress) {
       onEnd('unsupported');
       return;
     }
@@ -165,8 +161,7 @@ export class CallWork {
     // Before a session has a token, its keys need no history. But a stream may outlast the first save.
     const isRecorded = this.#call.head.key !== undefined || this.#items !== undefined || this.hasCheckpoint;
     const hasChanged = this.#changes > 0 || this.hasCheckpoint;
-    if (!isRecorded || !(hasChanged || this.#hasOutsideEffect) || !this.#clientHasCheckpoints)
-      return undefined;
+    if (!isRecorded || !(hasChanged || this.#hasOutsideEffect)) return undefined;
     // What a call that fails leaves behind is its last checkpoint.
     const checkpoints = type === 'error' ? this.#progress?.resume.checkpoint?.count : undefined;
     // A hook of the client may try it again, unless it has changed the state.
@@ -201,10 +196,10 @@ export class CallWork {
   }
 
   /** The client is told before the inner call is made, so it mostly knows even if this server dies. */
-  onSortedInput(): void {
-    if (!this.#hasSortedInput)
+  onNewerKey(): void {
+    if (!this.#hasNewerKey && this.#link.dialect.keepsProgress)
       this.#session.answer('progress', this.#call.head.id, undefined, { sorted: true });
-    this.#hasSortedInput = true;
+    this.#hasNewerKey = true;
   }
 
   onAck(): void {
@@ -236,14 +231,15 @@ export class CallWork {
     const { head, kind } = this.#call;
     const state = kind === 'snapshot' ? undefined : this.#state;
     const { history } = this.#session;
-    const keepsOldKeys = !this.#clientHasCheckpoints || (head.key !== undefined && this.identity.keepsOrder);
+    const isTrusted = this.#link.options.service.trustsReruns === true;
     return (this.#progress = new CallProgress({
       method: head.method,
       delivered,
       resume,
       state,
       history,
-      keepsOldKeys,
+      isTrusted,
+      placing: isTrusted ? 'never' : this.identity.scheme.placing,
     }));
   }
 
@@ -323,7 +319,7 @@ export class CallWork {
   }
 
   #tellProgress(): void {
-    const resume = this.#clientHasCheckpoints ? this.progress.news() : undefined;
+    const resume = this.progress.news();
     if (resume !== undefined)
       this.#session.answer('progress', this.#call.head.id, undefined, { resume }, false);
   }

@@ -1,15 +1,14 @@
 import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { sealMethod, uploadWindow } from '../call-messages.ts';
+import { asksForFresh, sealMethod, uploadWindow } from '../call-messages.ts';
 import type { CallHead, CallMeta, Received } from '../call-messages.ts';
-import { versionWith } from '../call-versions.ts';
-import { travelsAsText } from '../text-results.ts';
 import { losslessCodec } from '../value-codec.ts';
 import { decodeText } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import { CallWork } from './call-work.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
 import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
+import type { KeyScheme } from './key-scheme.ts';
 import type { CallKind, CheckpointEnd, RunningCall, ServedCall } from './served-call.ts';
 
 /** What a waiting call costs beside its input. */
@@ -117,12 +116,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.#work.identity.key(true);
   }
 
-  get hasKey(): boolean {
-    return this.head.key !== undefined;
-  }
-
-  get keepsOrder(): boolean {
-    return this.#work.identity.keepsOrder;
+  get keyScheme(): KeyScheme {
+    return this.#work.identity.scheme;
   }
 
   get received(): number {
@@ -226,8 +221,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return { key: identity.key(false), place: progress.position.placeOf(digest) };
   }
 
-  onSortedInput(): void {
-    if (!this.#isOver) this.#work.onSortedInput();
+  onNewerKey(): void {
+    if (!this.#isOver) this.#work.onNewerKey();
   }
 
   countInnerEffects(calls: number): void {
@@ -278,7 +273,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   done(result: unknown): void {
     if (this.#isOver) return;
-    const isText = this.#link.version >= versionWith.checkpoints && travelsAsText(result);
+    const isText = typeof result === 'string' && this.#link.dialect.takesAsText(result);
     let value: EncodedValue;
     try {
       value = isText ? result : this.#encode(result, 'result');
@@ -316,6 +311,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.fail({ code: callFailures.failed, message: `the constructor threw: ${String(thrown)}` });
       return;
     }
+    if (this.method === sealMethod && asksForFresh(this.#encoded))
+      this.#session.history?.renew(this.#link.options.host);
     if (this.method === sealMethod) this.done(undefined);
     else if (this.#session.kept === undefined || this.kind !== 'read' || this.beginStream(false))
       this.#handler = this.#link.options.service.run(this, state);

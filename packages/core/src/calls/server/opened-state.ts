@@ -1,5 +1,4 @@
 import type { CookieRefusal } from '../../session/cookie-seal.ts';
-import { versionWith } from '../call-versions.ts';
 import type { Open } from '../call-messages.ts';
 import { historyNameOf, tokenNameOf } from '../history-name.ts';
 import { KeptState } from './kept-state.ts';
@@ -30,7 +29,7 @@ export function openState(
   newState: () => object,
   { token, maxAgeMs = Infinity, history: name }: Open,
   cookie: Uint8Array | undefined,
-  version: number,
+  hasHistory: boolean,
 ): OpenedState | CookieRefusal {
   if (sealing === undefined) throw new TypeError("a service with a state needs the option 'sealing'");
   const cookies = new StateCookies(sealing, host);
@@ -38,8 +37,7 @@ export function openState(
   const opened = cookie === undefined ? [] : cookies.open(cookie, limitMs);
   if (typeof opened === 'string') return opened;
   const kept = new KeptState(newState, opened, service.outsideState, service.codec, service.migrate);
-  if (version < versionWith.checkpoints)
-    return { kept, cookies, history: undefined, hasRandomDefaults: false };
+  if (!hasHistory) return { kept, cookies, history: undefined, hasRandomDefaults: false };
   const isOldToken = token === true && cookie !== undefined && historyNameOf(cookie) === undefined;
   let history;
   if (isOldToken) history = SessionHistory.fromToken(digest, tokenNameOf(cookie), opened);

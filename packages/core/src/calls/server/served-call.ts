@@ -1,6 +1,7 @@
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta } from '../call-messages.ts';
 import type { ValueCodec } from '../value-codec.ts';
+import type { KeyScheme } from './key-scheme.ts';
 
 /** A call that a handler is running. It ends by `done` or `fail`, perhaps inside {@link CallService.run}. */
 export interface ServedCall {
@@ -11,10 +12,7 @@ export interface ServedCall {
   readonly attempt: number;
   /** Stays the same when the call runs again. Another input has another key. */
   readonly key: string;
-  /** The order of an input's properties goes into this key, and has to go into those of inner calls. */
-  readonly keepsOrder: boolean;
-  /** Its caller has chosen the key, or made it of a token or a parent. */
-  readonly hasKey: boolean;
+  readonly keyScheme: KeyScheme;
   /** Whether the caller has made it on a session. */
   readonly hasSession: boolean;
   /** What the transport has proven of the caller. */
@@ -47,8 +45,8 @@ export interface ServedCall {
    * @param digest tells that call from others
    */
   innerKey(digest: string): { readonly key: string; readonly place: string };
-  /** The input of such a call has its properties in another order than its key. */
-  onSortedInput(): void;
+  /** Such a call gets a key that a server of version 2 would not give it. */
+  onNewerKey(): void;
   /** Counts the calls to other services that are not known to be reads. */
   countInnerEffects(calls: number): void;
   /** The handler has taken this many parts of an upload, and wants more. */
@@ -102,5 +100,7 @@ export interface CallService {
   readonly codec?: ValueCodec;
   /** A handler may take any time after its call was cancelled. Default: it is abandoned after a grace period. */
   readonly waitsForHandlers?: boolean;
+  /** A stream that runs again may commit any state, and its inner calls have no places. Default: it is checked. */
+  readonly trustsReruns?: boolean;
   run(call: ServedCall, state: object): RunningCall;
 }

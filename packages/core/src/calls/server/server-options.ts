@@ -27,7 +27,7 @@ export interface CallServerOptions {
   /** Needed for a service with a state. The connection must have plain cookies. */
   readonly sealing?: StateSealing | undefined;
   readonly meter?: CallMeter | undefined;
-  /** For tests: the newest version of the format that it speaks. */
+  /** The newest version of the format that it speaks. Default: the newest there is. */
   readonly maxVersion?: number | undefined;
   /** For tests: sends each session away after each call. */
   readonly movesSessions?: boolean | undefined;

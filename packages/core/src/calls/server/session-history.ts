@@ -14,7 +14,7 @@ import type { Digest } from './server-options.ts';
  */
 export class SessionHistory {
   readonly #digest: Digest;
-  readonly #secret: string;
+  #secret: string;
   /** The name of the token of version 2 with which it began, if it did. Its first name is the start of that one. */
   readonly #origin: string | undefined;
   #name: string;
@@ -70,6 +70,12 @@ export class SessionHistory {
     this.#name = this.#hash(
       typeof input === 'object' ? concatenate(borrowUtf8(step), input) : borrowUtf8(step + (input ?? '')),
     );
+  }
+
+  /** No key from now on is one that an earlier token gives. */
+  renew(host: Host): void {
+    this.#name = randomName(host);
+    this.#secret = randomName(host);
   }
 
   /** Tells a value from others, and the client nothing about it. */

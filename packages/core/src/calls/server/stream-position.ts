@@ -1,5 +1,6 @@
 import { ItemChecksum } from '../item-checksum.ts';
 import type { EncodedValue } from '../values.ts';
+import type { Placing } from './key-scheme.ts';
 import type { Checkpoint, Resume } from './resume.ts';
 
 /** Of so many inner calls before the first item, a later run knows that they belong to none. */
@@ -36,12 +37,13 @@ export class StreamPosition {
   readonly #prologue: Set<string>;
   /** The last run has said that it follows `start`. A server of version 2 says nothing, and gives all inner calls the empty place. */
   readonly #didContinue: boolean;
-  /** A run from the start gives all its inner calls the empty place, as version 2 does. */
-  readonly #keepsOldKeys: boolean;
+  readonly #placing: Placing;
+  /** For `when-repeated`: by digest, the item for which this run has first made an inner call. */
+  #firstAt: Map<string, number> | undefined;
   /** No item has been yielded in this run. */
   #isAtStart = true;
 
-  constructor(delivered: Delivered, { checkpoint, own, prologue }: Resume, keepsOldKeys: boolean) {
+  constructor(delivered: Delivered, { checkpoint, own, prologue }: Resume, placing: Placing) {
     // After a single item, nothing tells what the first run did for that item from what it does once for all. So it begins again.
     const beginsAgain = delivered.count === 1 && (own !== undefined || (prologue?.length ?? 0) > 0);
     this.delivered = delivered;
@@ -52,7 +54,7 @@ export class StreamPosition {
     this.#step = checkpoint?.step ?? 0;
     this.#prologue = new Set(this.start === 0 ? [] : prologue);
     this.#didContinue = prologue !== undefined;
-    this.#keepsOldKeys = keepsOldKeys;
+    this.#placing = placing;
   }
 
   get count(): number {
@@ -134,14 +136,22 @@ export class StreamPosition {
   placeOf(digest: string): string {
     const name = digest.slice(0, nameLength);
     if (this.#hasCheckpoint) return `${this.count}.${this.#step}`;
-    if (!this.#isContinuing || (this.#keepsOldKeys && !this.#hasSkipped)) return '';
+    if (!this.#isContinuing || this.#placing === 'never') return '';
+    if (this.#placing === 'when-repeated') return this.#isRepeated(digest) ? `${this.count}.0` : '';
     const prologue = this.#prologue;
-    if (this.count === 0 || (this.#isAtStart && (!this.#didContinue || this.#keepsOldKeys))) {
+    if (this.count === 0 || (this.#isAtStart && !this.#didContinue)) {
       if (prologue.size < maxPrologue) prologue.add(name);
       return '';
     }
     if (this.#isAtStart && prologue.has(name)) return '';
     prologue.delete(name);
     return `${this.count}.0`;
+  }
+
+  #isRepeated(digest: string): boolean {
+    if (!this.#hasSkipped) return false;
+    const firstAt = (this.#firstAt ??= new Map<string, number>()).get(digest) ?? this.count;
+    this.#firstAt.set(digest, firstAt);
+    return firstAt < this.count;
   }
 }

@@ -1,6 +1,7 @@
 // Programs have both `add(sku, count = 1)`, which must keep its default, and `pay(input, call = fake)`, which must get the Call. No
 // reflection tells them apart, so the code must show what is meant. Where it does not, the call fails.
-import type { Method } from './served-methods.ts';
+import type { Method } from '../calls/served-methods.ts';
+import { sourceOf } from './source-text.ts';
 import { isDot, isOpening, listAt, tokensOf } from './source-tokens.ts';
 
 /** @returns what a method gets as its second argument @throws TypeError if that is unclear */
@@ -14,6 +15,12 @@ const empty = /^(?:undefined|void 0|\{ \})?$/;
 /** The first token of a value that cannot stand in for a Call. */
 const noCall = /^(?:[-\d.[!]|""|\/\/|true$|false$)/;
 
+/** As 0.2.0 has it: only a literal default is kept. */
+export function secondArgumentByText(method: Method): SecondArgument {
+  const hasLiteral = /^[^(]*\((?:[^(){},]|\{[^()]*?\})*,\s*[\w$]+\s*=\s*(?:[-\d'"`[!]|true\b|false\b)/;
+  return method.length > 1 || !hasLiteral.test(sourceOf(method).slice(0, 300)) ? theCall : theDefault;
+}
+
 export function secondArgumentOf(method: Method): SecondArgument {
   if (method.length > 1) return theCall;
   const tokens = tokensOf(method);
@@ -24,6 +31,8 @@ export function secondArgumentOf(method: Method): SecondArgument {
   const value = sign === '=' ? valueOf(given) : [];
   if (empty.test(value.join(' '))) return theCall;
   if (noCall.test(value[0] ?? '')) return theDefault;
+  // Only its name tells `call = null` from `coupon = null`, if the method does no more than test it.
+  if (/^_?(?:call\d* |ctx null$)/.test(`${parameter[0]} ${value[0]}`)) return theCall;
   const { members, isOpen } =
     pattern === undefined
       ? usesOf(parameter[0] ?? '', tokens.slice(end + 1))

@@ -1,6 +1,6 @@
 // Ends what a module has left behind when a development server evaluates it again. docs/frameworks.md states the rules.
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { warnOnce } from '../compatibility/deprecations.ts';
+import { warnOnce } from './deprecations.ts';
 import type { PoolElement } from '../server/pool-element.ts';
 import type { Origin } from './call-origin.ts';
 

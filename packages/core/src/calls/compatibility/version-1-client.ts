@@ -4,7 +4,8 @@ import { callMessage, sealMethod } from '../call-messages.ts';
 import type { Answer, Away, CallReply, CallRequest, Received } from '../call-messages.ts';
 import { forOldClient } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
-import type { ClientDialect } from './dialect.ts';
+import type { ClientDialect } from '../server/dialect.ts';
+import { version2Keying } from './version-2-client.ts';
 
 /** The number that the server gives to the one session of such a connection. */
 export const soleSession = 1;
@@ -16,6 +17,10 @@ export const soleSession = 1;
 export class Version1Client implements ClientDialect {
   readonly version = 1;
   readonly canMove = false;
+  readonly canPace = false;
+  readonly keepsProgress = false;
+  readonly keyingOf = version2Keying;
+  readonly takesAsText = (): boolean => false;
   readonly adapt = forOldClient;
   readonly #connection: ServedSession;
   readonly #isSession: boolean;
@@ -60,6 +65,7 @@ export class Version1Client implements ClientDialect {
   }
 
   #answer({ type, id, state }: Answer, value: EncodedValue): boolean {
+    if (type === 'progress') return true;
     if (type !== 'item') this.#methods.delete(id);
     return this.#connection.send(callMessage({ type, id, state }, value));
   }

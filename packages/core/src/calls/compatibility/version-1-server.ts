@@ -5,7 +5,8 @@ import type { Answer, CallHead, CallReply, CallRequest, Received } from '../call
 import { ItemChecksum } from '../item-checksum.ts';
 import { canonicalForm } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
-import type { ServerDialect } from './dialect.ts';
+import type { ServerDialect } from '../client/dialect.ts';
+import { withEffect } from './version-2-server.ts';
 
 /** A stream whose first items the caller has already. */
 interface Replay {
@@ -20,6 +21,8 @@ interface Replay {
 export class Version1Server implements ServerDialect {
   readonly version = 1;
   readonly welcome = undefined;
+  readonly keyOrder = 'kept';
+  readonly movesHistory = false;
   readonly #cancel: (id: number) => void;
   /** By the number of the call. */
   readonly #replays = new Map<number, Replay>();
@@ -37,6 +40,10 @@ export class Version1Server implements ServerDialect {
   }
 
   read(reply: Received<CallReply>): Received<CallReply> {
+    return withEffect(this.#compared(reply));
+  }
+
+  #compared(reply: Received<CallReply>): Received<CallReply> {
     const { head: answer } = reply;
     const replay = 'state' in answer ? this.#replays.get(answer.id) : undefined;
     if (replay === undefined || !('state' in answer)) return reply;

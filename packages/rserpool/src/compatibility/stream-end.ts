@@ -1,10 +1,8 @@
 // For a stream, the `next` of a server hook ends when the last item has been sent. A hook that then wants the items was meant to filter
 // them, and must not be bypassed in silence.
 import { Readable } from 'node:stream';
-import type { ServerHook } from './hooks.ts';
-
-/** Stands for the end of a stream between hooks, and marks the object that a hook gets for it. Hooks of other packages look for it. */
-export const streamEnd = Symbol.for('rserpool.streamEnd');
+import { streamEnd } from '../calls/hooks.ts';
+import type { HookGuard, ServerHook } from '../calls/hooks.ts';
 
 /** By these a hook takes the items of an iterator, a Node stream or a web stream. */
 const streamMethods: ReadonlySet<PropertyKey> = new Set([
@@ -68,8 +66,19 @@ class End {
   }
 }
 
+/** In 0.2, `next` gives undefined for a stream, and nothing is watched. */
+export const undefinedEnds: HookGuard = {
+  watch: (hook) => (call, next) =>
+    hook(call, () => {
+      const given = next().then((result) => (result === streamEnd ? undefined : result));
+      given.catch(() => undefined); // the hook may have stopped waiting
+      return given;
+    }),
+  check: () => undefined,
+};
+
 /** Watches the hooks of one server. */
-export class StreamGuard {
+export class StreamGuard implements HookGuard {
   #isClosed = false;
 
   /** @throws Error once a hook has taken the end of a stream for the stream */

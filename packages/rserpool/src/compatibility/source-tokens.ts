@@ -1,5 +1,5 @@
 // Reads the code of a function, without the texts in it.
-import { sourceOf } from './served-methods.ts';
+import { sourceOf } from './source-text.ts';
 
 const blank = /\s+|\/\/.*|\/\*[^]*?\*\//y;
 const quoted = /'(?:\\[^]|[^'\\])*'|"(?:\\[^]|[^"\\])*"/y;

@@ -1,0 +1,105 @@
+// Calls as each release has them. The rows are frozen.
+import { isDeepStrictEqual } from 'node:util';
+import { jsonOf, losslessCodec } from '@rserpool/core';
+import { messageOf } from '../calls/call-error.ts';
+import type { CallRules } from '../calls/call-rules.ts';
+import { wouldMislead } from '../calls/inner-errors.ts';
+import { checkStateClass } from '../calls/state-class.ts';
+import type { SessionClass } from '../calls/state-class.ts';
+import { wrongArgument } from '../options/check-options.ts';
+import { warnOnce } from './deprecations.ts';
+import { countOuterHooks, countOuterHooksByText } from './iterating-hooks.ts';
+import { jsonCodec, receiveJson } from './json-values.ts';
+import { secondArgumentByText, secondArgumentOf, theCall } from './second-parameter.ts';
+import { privateFieldsOf, sourceOf } from './source-text.ts';
+import { usesThis } from './source-tokens.ts';
+import { StreamGuard, undefinedEnds } from './stream-end.ts';
+import { rulesOf } from './switch.ts';
+import type { SwitchOptions } from './switch.ts';
+
+export function callRulesOf(options: SwitchOptions): CallRules {
+  return rulesOf({ '0.1': release01, '0.2': release02, '0.3': release03 }, options);
+}
+
+const release03: CallRules = {
+  maxVersion: undefined,
+  codec: losslessCodec,
+  receive: (value) => value,
+  checkClass: checkStateClass,
+  styleOf: (method, mayPace) => ({
+    kind: 'change', // whether a call is a stream shows only when its handler has returned
+    secondArgument: secondArgumentOf(method),
+    // Ahead of its reader, a stream would miss the reader's calls, and change the state for items that nobody takes.
+    isPaced: mayPace && usesThis(method),
+  }),
+  countOuterHooks,
+  newGuard: () => new StreamGuard(),
+  hidesCode: wouldMislead,
+  trustsReruns: false,
+  heedsSecondSignal: true,
+  waitsForHandlers: false,
+  holdsIdleSessions: false,
+  queuesHookedCalls: true,
+};
+
+const release02: CallRules = {
+  ...release03,
+  // So nothing leaves the process that 0.2.0 would read in another way, and an upgrade can be rolled back.
+  maxVersion: 2,
+  styleOf: (method, mayPace) => ({
+    kind: 'change',
+    secondArgument: secondArgumentByText(method),
+    isPaced: mayPace && /\b(?:this|super)\b/.test(sourceOf(method)),
+  }),
+  countOuterHooks: countOuterHooksByText,
+  newGuard: () => undefinedEnds,
+  hidesCode: () => false,
+  trustsReruns: true,
+  heedsSecondSignal: false,
+};
+
+const release01: CallRules = {
+  ...release03,
+  codec: jsonCodec,
+  receive: receiveJson,
+  checkClass,
+  styleOf: (method) => ({
+    kind:
+      Object.prototype.toString.call(method) === '[object AsyncGeneratorFunction]' ? 'snapshot' : 'exclusive',
+    secondArgument: theCall,
+    isPaced: false,
+  }),
+  countOuterHooks: () => 0,
+  waitsForHandlers: true,
+  // A Date or an instance that a handler stores keeps its class until the session moves, and programs rely on that.
+  holdsIdleSessions: true,
+  queuesHookedCalls: false, // or a stream would wait for the calls before it
+};
+
+/** Defaults must be JSON. What only 0.2 refuses, such as a dependency under a symbol, gets a warning. */
+function checkClass(Session: SessionClass): ReadonlySet<PropertyKey> | undefined {
+  let outside;
+  try {
+    outside = checkStateClass(Session);
+  } catch (thrown) {
+    if (privateFieldsOf(Session).length > 0) throw thrown;
+    warnOnce(messageOf(thrown), 'Warning');
+  }
+  for (const [name, value] of Object.entries(new Session())) {
+    if (value === undefined || outside?.has(name) === true || isJson(value)) continue;
+    throw wrongArgument(
+      `with compatibility '0.1': class ${Session.name}, field '${name}'`,
+      'data that JSON can express',
+      value,
+    );
+  }
+  return outside;
+}
+
+function isJson(value: unknown): boolean {
+  try {
+    return isDeepStrictEqual(value, JSON.parse(jsonOf(value) ?? 'null'));
+  } catch {
+    return false; // a BigInt, or a circular reference
+  }
+}
