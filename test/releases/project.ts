@@ -10,13 +10,19 @@ const projects: string[] = [];
 /** This work tree, in the shape of a built release. */
 export const current = { root, command: join(root, 'packages/cli/bin/rserpool.js') };
 
+/** An empty folder, which lasts until {@link cleanUp}. */
+export function temporaryFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'rserpool-project-'));
+  projects.push(folder);
+  return folder;
+}
+
 /**
  * A user's project, in which the packages of a work tree are installed. It lasts until {@link cleanUp}.
  * @param contents a folder, relative to this one, that is copied into it
  */
 export function project(installed: { readonly root: string }, contents: string): string {
-  const folder = mkdtempSync(join(tmpdir(), 'rserpool-project-'));
-  projects.push(folder);
+  const folder = temporaryFolder();
   cpSync(fileURLToPath(new URL(contents, import.meta.url)), folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   symlinkSync(join(installed.root, 'node_modules'), join(folder, 'node_modules'), 'junction');

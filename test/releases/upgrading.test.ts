@@ -1,0 +1,49 @@
+import { readFileSync } from 'node:fs';
+import { releases } from '@rserpool/testkit/releases';
+import { describe, expect, test } from 'vitest';
+import { programs } from './changes/programs.ts';
+import { versions } from './versions.ts';
+
+const sections = readFileSync(new URL('../../docs/upgrading.md', import.meta.url), 'utf8').split(/^## /m);
+
+/** A bullet with its further lines, or a row of a table's body. */
+const entryPattern = /^ *- .*(?:\n +(?!- )\S.*)*|^\|(?! :?-+:? \|).*$(?!\n\| :?-+:? \|)/gm;
+const namesIn = (text: string): string[] => text.match(/(?<=<!-- )[\w.-]+(?= -->)/g) ?? [];
+
+test('docs/upgrading.md has a section for each release, and no other', () => {
+  expect(sections.slice(1).map((section) => section.split('\n')[0])).toEqual(
+    releases.toReversed().map((release) => versions[release].heading),
+  );
+});
+
+for (const release of releases) {
+  const { heading, compatibility } = versions[release];
+  const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? '';
+  const names = namesIn(section);
+  // A program of an earlier release may show a wrong result of this one.
+  const usable = programs.filter(
+    (program) =>
+      program.release === release || program.comparisons.some(({ released }) => released.release === release),
+  );
+
+  describe(heading, () => {
+    test('each entry names a program, as <!-- name -->', () => {
+      expect(section.match(entryPattern)?.filter((entry) => namesIn(entry).length === 0) ?? []).toEqual([]);
+      expect(names.filter((name) => !usable.some((program) => program.name === name))).toEqual([]);
+    });
+
+    const corrections = usable.filter(({ comparisons }) =>
+      comparisons.some(({ released, isCorrected }) => isCorrected && released.release === release),
+    );
+
+    test('each program of the release, and each that corrects it, has an entry', () => {
+      const due = usable.filter((program) => program.release === release || corrections.includes(program));
+      expect(due.map(({ name }) => name).filter((name) => !names.includes(name))).toEqual([]);
+    });
+
+    if (compatibility === undefined)
+      test('the entries only correct wrong results', () => {
+        expect(names.filter((name) => !corrections.some((program) => program.name === name))).toEqual([]);
+      });
+  });
+}

@@ -1,0 +1,16 @@
+import type { Release } from '@rserpool/testkit/releases';
+
+interface Version {
+  readonly version: string;
+  /** The heading of its section in docs/upgrading.md. */
+  readonly heading: string;
+  /** What that section tells its users to put into RSERPOOL_COMPATIBILITY. No further release gets one. */
+  readonly compatibility?: '0.1' | '0.2';
+}
+
+export const versions: Readonly<Record<Release, Version>> = {
+  '98d3a0a': { version: '0.1.0', heading: 'From the early 0.1.0', compatibility: '0.1' },
+  '6cb51ea1': { version: '0.1.0', heading: 'From 0.1.0', compatibility: '0.1' },
+  '1cb8fd47': { version: '0.2.0', heading: 'From 0.2.0', compatibility: '0.2' },
+  '2e7a7749': { version: '0.3.0', heading: 'From 0.3.0' },
+};
