@@ -105,8 +105,9 @@ export type {
   UdpTransport,
 } from '@rserpool/wire';
 
-// The declaration files of applications name these, where they export a method of a pool.
+// The declaration files of applications name these, where they export a server or a method of a pool.
 export type { AnyIfCompared, PromisedStream, UnknownIfCompared } from './compatibility/hand-made-types.ts';
+export type { Nameless } from './compatibility/nameless.ts';
 
 // Plumbing, marked @internal where it is declared. Releases have exported it, so it stays. New plumbing goes into internal.ts.
 export { portWithoutBrackets } from './network/address.ts';

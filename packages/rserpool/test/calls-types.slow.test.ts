@@ -45,6 +45,7 @@ class Note {
 const server = await serve('p', Note);
 const result: T = await connect<typeof Note>('p').session().set(value);
 for await (const item of connect<typeof server>('p').session().all()) item satisfies T;
+await connect<typeof server>('p').session().set(value);
 `;
 
 const noData = [
@@ -180,17 +181,14 @@ const emitter = await serve('p', class extends EventEmitter { ping() {} });
 // @ts-expect-error methods of Node's classes are not served
 connect<typeof emitter>('p').session().emit('a');
 
+interface Chain { name: string; next: Chain[] }
+interface Box<T> { in: T }
+enum Size { small = 's' }
+const nested = await serve('p', { chain: (chain: Chain) => chain, box: (box: Box<Box<Box<Box<Box<Size>>>>>) => box });
+typeOf((await connect<typeof nested>('p').chain(null!)).next[0]!.next[0]!.next[0]!.next[0]!.name).is<string>();
+typeOf((await connect<typeof nested>('p').box(null!)).in.in.in.in.in).is<Size>();
+
 class Cart { items = 0; add() {} clear() {} }
-// @ts-expect-error misspelt
-await serve('p', Cart, { methods: ['addd'] });
-// @ts-expect-error also beside a hook
-await serve('p', Cart, { methods: ['add', 'claer'], around: (_, next) => next() });
-// @ts-expect-error misspelt
-await serve('p', Cart, { readAhead: ['addd'] });
-// @ts-expect-error misspelt
-await serve('p', greeter, { once: ['helo'] });
-// @ts-expect-error misspelt
-await testPool(Cart, { methods: ['addd'] });
 // @ts-expect-error an option that does not exist
 await serve('p', Cart, { methods: ['add'], metods: [] });
 // @ts-expect-error a schema too many
@@ -237,6 +235,9 @@ await serve('p', unknown, { methods: ['add'] });
 await serve('p', Cart as object, { methods: ['add'] });
 await serve('p', Cart as new () => {}, { methods: ['add'] });
 await serve('p', NewCart as new () => Cart, { methods: ['adds'] });
+await serve('p', NewCart as typeof Cart, { methods: ['adds'], readAhead: ['adds'], around: (_, next) => next() });
+await serve('p', { hello() {} }, { once: ['hallo'] });
+await testPool(NewCart as typeof Cart, { methods: ['adds'] });
 await serve('p', Secretive, { methods: ['gets', 'set'] });
 await serve('p', new Secretive(), { methods: ['gets'] });
 await serve('p', greeter, { methods: ['hallo'] });

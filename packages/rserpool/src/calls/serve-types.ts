@@ -1,5 +1,6 @@
 // What the compiler makes of the arguments of `serve`. Whatever this file exports must be public: an application's declaration files can
 // spell out a local type, but cannot name one of a module that the package hides.
+import type { Nameless } from '../compatibility/nameless.ts';
 import type { PoolElement } from '../server/pool-element.ts';
 import type { ApiTag } from './api-tag.ts';
 
@@ -113,7 +114,7 @@ type Offered<S, Names, Schemas> = {
   [
     K in keyof S as IsCallable<S[K]> extends true ? Exclude<K & (Names | 'save'), Inherited<S>> : never
   ]: S[K] extends (...args: infer A) => infer R
-    ? (input: K extends Names ? InputOf<Schemas, K, A[0]> : never) => R
+    ? (input: K extends Names ? Nameless<InputOf<Schemas, K, A[0]>> : never) => Nameless<R>
     : never;
 };
 /** In `add(sku: string, count: number)`, `count` would be the Call. */
@@ -129,41 +130,22 @@ type Listed<Options, Option extends string> =
   Options extends Readonly<Record<Option, readonly (infer Name)[]>> ? Name : string;
 
 /**
- * The `Declared` options without misspelt names of methods. `Options` and `Schemas` are inferred from the argument. They are apart because
+ * The `Declared` options, which suggest names of methods. `Options` and `Schemas` are inferred from the argument. They are apart because
  * callbacks delay `Options` until the handlers have been checked.
  */
 export type CheckedOptions<Declared, H, Options, Schemas> = Declared &
   Noted<Options> &
-  CheckedNames<H, Options> &
+  MethodNames<H> &
   Partial<Record<'inputs', Noted<Schemas>>>;
 /** Infers T and demands nothing. A plain T would let unknown properties pass. */
 type Noted<T> = [T] extends [never] ? T | object : unknown;
 
-/** The first choice makes the compiler keep literal names, and suggest one. In generic code the index stays open, and counts as 'any'. */
-type CheckedNames<H, Options> = {
-  readonly [Option in 'methods' | 'once' | 'readAhead']?:
-    | readonly NameIn<Served<H>>[]
-    | { any: readonly string[] }[true extends IsMisspelt<H, Listed<Options, Option>> ? never : 'any']
-    | undefined;
-};
-type NameIn<S> = keyof S & string;
-/** A subclass or a decorator may add methods that the type lacks. So a name is refused only if it is a letter away from a known one. */
-type IsMisspelt<H, Name> =
-  Name extends NameIn<Served<H>>
-    ? false
-    : [Shortened<Name> & Shortened<NameIn<Served<H>>>] extends ['']
-      ? false
-      : ShowsAll<H>;
-/** A name, and all that it becomes without one of its letters. */
-type Shortened<Name, Before extends string = '', Found = never> = Name extends `${infer Letter}${infer Rest}`
-  ? Shortened<Rest, `${Before}${Letter}`, Found | `${Before}${Rest}`>
-  : Found | Before;
-/** Private methods can be served, but `keyof` lacks them. An interface is meant to hide some. */
-type ShowsAll<H> = H extends { prototype: infer S } & (new () => unknown)
-  ? unknown extends S
-    ? false
-    : HasOnlyPublic<S>
-  : H extends Record<string, unknown>
-    ? true
-    : false;
-type HasOnlyPublic<S> = Pick<S, keyof S> extends S ? true : false;
+/** The first choice makes the compiler keep literal names, and suggest one. A subclass or a decorator may add any other name. */
+type MethodNames<H> = Readonly<
+  Partial<
+    Record<
+      'methods' | 'once' | 'readAhead',
+      readonly (keyof Served<H> & string)[] | readonly string[] | undefined
+    >
+  >
+>;
