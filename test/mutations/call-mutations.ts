@@ -27,8 +27,8 @@ export const callMutations: readonly Mutation[] = [
     name: 'withdrawn-without-asking',
     broken: 'a call that its server has counts as not done as soon as it is withdrawn',
     file: 'calls/client/pending-call.ts',
-    from: 'if (this.#link === undefined) this.fail(',
-    to: 'if (this.id > 0) this.fail(',
+    from: 'if (this.#link === undefined) this.#withdraw(',
+    to: 'if (this.id > 0) this.#withdraw(',
   },
   {
     name: 'no-call-given-up',
@@ -49,7 +49,7 @@ export const callMutations: readonly Mutation[] = [
     broken: 'a server that cannot read the state of a session begins it anew',
     file: 'calls/server/opened-state.ts',
     from: "if (typeof opened === 'string') return opened;",
-    to: "if (typeof opened === 'string')\n    return openState({ host, service, digest, sealing }, newState, {}, undefined, hasHistory);",
+    to: "if (typeof opened === 'string')\n    return openState({ host, service, digest, sealing }, newState, {}, undefined, dialect);",
   },
   {
     name: 'failed-calls-leave-traces',

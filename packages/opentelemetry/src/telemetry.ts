@@ -69,6 +69,7 @@ async function serveCall(call: Call, next: () => Promise<unknown>): Promise<unkn
     caller,
   );
   const inside = trace.setSpan(caller, span);
+  Object.defineProperty(call, aroundStep, { value: serveStep, configurable: true });
   const ended = (failure?: Failure): void => {
     measured(failure?.type);
     end(span, failure);
@@ -80,6 +81,22 @@ async function serveCall(call: Call, next: () => Promise<unknown>): Promise<unkn
     return result;
   } catch (thrown) {
     ended(failureOf(thrown));
+    throw thrown;
+  }
+}
+
+/** The library runs each step through the function that a Call has under this name. */
+const aroundStep = Symbol.for('rserpool.aroundStep');
+
+/** A step that is only replayed has no span. */
+async function serveStep(name: string, run: () => Promise<unknown>): Promise<unknown> {
+  const span = startSpan(`step ${name}`, { attributes: { 'rserpool.step': name } });
+  try {
+    const value = await context.with(trace.setSpan(context.active(), span), run);
+    end(span, undefined);
+    return value;
+  } catch (thrown) {
+    end(span, failureOf(thrown));
     throw thrown;
   }
 }

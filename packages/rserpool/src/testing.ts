@@ -30,6 +30,7 @@ const name = 'test';
 
 /**
  * Starts a registrar and two servers in this process, on free ports of loopback, and connects to them. `close` or `await using` ends all of it.
+ * Each call with steps is replayed from its journal before it ends, and fails if the replay differs at any point.
  * @throws RSerPoolError as `serve`
  */
 export async function testPool<H extends object, Options = unknown, Schemas = unknown>(
@@ -61,7 +62,7 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
     Promise.all(servers.splice(0, count).map((server) => server.abort()));
   const crashServers = async (): Promise<void> => {
     for (let count = 0; count < 2; count++)
-      servers.push(await startServer(name, handlers, options, moveAfterEachCall));
+      servers.push(await startServer(name, handlers, options, { movesSessions: moveAfterEachCall }));
     await abort(servers.length - 2);
   };
   let pool: Pool<H> | undefined;

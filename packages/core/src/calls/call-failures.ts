@@ -48,6 +48,8 @@ export const callFailures = {
   stateConflict: 'state-conflict',
   /** A stream has run again, and has yielded other items than before, or would commit another state. */
   streamDiverged: 'stream-diverged',
+  /** A call has stopped between its steps, and the same call continues it. Until then, no other one can change the state. */
+  unfinished: 'unfinished',
   /** A server was lost with more of an upload than its caller keeps. */
   uploadLost: 'upload-lost',
   /** The call needs a newer version of the format than any server speaks. */

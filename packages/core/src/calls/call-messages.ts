@@ -16,10 +16,23 @@ export const probeId = 0;
 /** No handler has this name. The call only gets a new cookie. */
 export const sealMethod = '';
 
-/** Whether the input of that call asks for a new history. */
-export function asksForFresh(input: EncodedValue): boolean {
+/** What the input of that call asks for: a new history, and with `abandon` also the end of an unfinished call. */
+export function renewalOf(input: EncodedValue): 'fresh' | 'abandon' | undefined {
   const options = typeof input === 'string' ? decodeText(input) : undefined;
-  return isRecord(options) && options['fresh'] === true;
+  return isRecord(options)
+    ? (['abandon', 'fresh'] as const).find((name) => options[name] === true)
+    : undefined;
+}
+
+/** Of all sealed segments of a call's journal. */
+export const maxJournalBytes = 16 * 1_048_576;
+
+/** Where a reader has left its stream. */
+export interface Departure {
+  /** Items that it has read. */
+  readonly items: number;
+  /** It had asked for the next one. */
+  readonly hasAsked: boolean;
 }
 
 /** The credit of a stream: items that may be on their way or wait at the caller, until the application takes some. */
@@ -78,6 +91,10 @@ export interface CallHead {
   readonly whole?: boolean | undefined;
   /** The property of the input that comes in parts; empty for the input itself. */
   readonly upload?: string | undefined;
+  /** The caller holds a journal of this call. With a state, the cookie decides whether the call continues one. */
+  readonly journal?: boolean | undefined;
+  /** The stream has steps, and runs again only to end where its reader has left. */
+  readonly departure?: Departure | undefined;
 }
 
 /** Brings a session to this server, under a number that is never used again. Carries its cookie, unless it is new. */
@@ -99,7 +116,11 @@ export type CallRequest =
   /** Credit for a stream: the application has taken this many items. */
   | { readonly type: 'take'; readonly id: number; readonly taken: number }
   /** The caller no longer wants the call. The reply to the call tells whether this came in time. */
-  | { readonly type: 'cancel'; readonly id: number }
+  | { readonly type: 'cancel'; readonly id: number; readonly departure?: Departure | undefined }
+  /** Carries the next segment of a journal that the server has asked for. */
+  | { readonly type: 'segment'; readonly id: number }
+  /** The caller holds this many segments of the call's journal. It also follows the last `segment`. */
+  | { readonly type: 'held'; readonly id: number; readonly segments: number }
   /** The caller holds the oldest checkpoint of this call that it has not acknowledged yet. */
   | { readonly type: 'ack'; readonly id: number }
   /** Carries the next part of an upload, or says that there are no more. */
@@ -124,7 +145,7 @@ export interface Welcome {
 /** What a server says of a call. It counts when the caller holds the state with that number. */
 export interface Answer extends AnswerDetails {
   /** `result` and `error` end the call. `stream` says that it is one, if no `item` has said so yet. */
-  readonly type: 'result' | 'error' | 'stream' | 'item' | 'progress';
+  readonly type: 'result' | 'error' | 'stream' | 'item' | 'progress' | 'journal';
   readonly id: number;
   readonly state: number;
 }
@@ -146,6 +167,14 @@ export interface AnswerDetails {
   readonly resume?: string | undefined;
   /** The handler waits for `ack`. A `checkpoint` has committed changes of the call; `defaults` only hands over those of a new state. */
   readonly commit?: 'checkpoint' | 'defaults' | undefined;
+  /** In `journal`, which may carry a segment: the caller begins an empty journal, or sends the one that it holds. */
+  readonly opens?: 'new' | 'held' | undefined;
+  /** With `opens`: the journal belongs to the session's state. */
+  readonly ofState?: boolean | undefined;
+  /** In `journal`: the handler waits for `held`, and for `take` with this many items. */
+  readonly awaits?: number | undefined;
+  /** At the end of a call: its journal is of no further use. */
+  readonly finished?: boolean | undefined;
 }
 
 /** Sends a session, or a call without one, to another server. Of its open calls, only `begun` have run here. */
@@ -189,6 +218,7 @@ const isFlag: Test = (value) => typeof value === 'boolean';
 const isMeta: Test = (value) => isRecord(value) && Object.values(value).every(isText);
 const isList = (value: unknown, each: Test): boolean => Array.isArray(value) && value.every(each);
 const isMaybe = (value: unknown, test: Test): boolean => value === undefined || test(value);
+const isDeparture: Test = (value) => isRecord(value) && isCount(value['items']) && isFlag(value['hasAsked']);
 
 function isRequest(head: Fields): head is Fields & CallRequest {
   const { type, id, session } = head;
@@ -205,10 +235,14 @@ function isRequest(head: Fields): head is Fields & CallRequest {
       );
     case 'take':
       return isCount(id) && isCount(head['taken']);
+    case 'cancel':
+      return isCount(id) && isMaybe(head['departure'], isDeparture);
+    case 'held':
+      return isCount(id) && isCount(head['segments']);
     case 'release':
       return isList(head['sessions'], isCount);
     default:
-      return (type === 'cancel' || type === 'ack' || type === 'part' || type === 'end') && isCount(id);
+      return (type === 'segment' || type === 'ack' || type === 'part' || type === 'end') && isCount(id);
   }
 }
 
@@ -218,7 +252,8 @@ function isCall(head: Fields): boolean {
   return (
     [id, attempt, received, taken, session, repeats, at, left].every(isCount) &&
     [method, checksum, key, upload, resume].every(isText) &&
-    isMaybe(meta, isMeta)
+    isMaybe(meta, isMeta) &&
+    isMaybe(head['departure'], isDeparture)
   );
 }
 
@@ -230,6 +265,7 @@ function isReply(head: Fields): head is Fields & CallReply {
     case 'stream':
     case 'item':
     case 'progress':
+    case 'journal':
       return (
         isCount(id) &&
         isCount(head['state']) &&

@@ -6,6 +6,6 @@ export const versionWith = {
   tokens: 2,
   /** Also histories, the announcement of streams, and results that are plain text. */
   checkpoints: 3,
-  /** A save that begins a new history. */
-  freshHistories: 4,
+  /** Also the options of a save, and large states. */
+  journals: 4,
 } as const;

@@ -6,6 +6,8 @@ import { fromBase64, toBase64 } from './value-notes.ts';
 
 /** A `sorted` call whose key begins with this shares the key only with calls of its own session. */
 export const sessionKeyMark = 'session:';
+/** A call whose key begins with this is made by a step, and its input does not go into its key. */
+export const stepKeyMark = 'step:';
 /** Of a name in base64: 96 bits. */
 export const historyNameLength = 16;
 /** A sequence with a name has this bit, then 32 bits of the name, then 20 bits of zero. */
@@ -17,6 +19,11 @@ const view = new DataView(viewed.buffer);
 
 export function isHistoryName(value: unknown): boolean {
   return typeof value === 'string' && /^[\dA-Za-z+/]{16}$/.test(value);
+}
+
+/** Whether a key is a token's name and a count, which tell where a call stands and not which one it is. */
+export function isKeyOfToken(key: string): boolean {
+  return /^[\dA-Za-z+/=]+\/\d+$/.test(key);
 }
 
 export function orderWithName(name: string): CookieOrder {

@@ -1,22 +1,23 @@
 export { callFailures, diverged, failureOf } from './call-failures.ts';
 export type { CallFailure } from './call-failures.ts';
-export { callMessage, readReply, streamWindow } from './call-messages.ts';
-export type { CallMeta, CallReply, CallRequest, Received } from './call-messages.ts';
+export { callMessage, maxJournalBytes, readReply, streamWindow } from './call-messages.ts';
+export type { CallMeta, CallReply, CallRequest, Departure, Received } from './call-messages.ts';
 export { CallClient } from './client/call-client.ts';
 export type { CallAttempt, CallObserver, CallOrder, CallOutcome, CallPosition } from './client/call-order.ts';
 export type { CallSession } from './client/call-session.ts';
 export type { CallClientOptions } from './client/client-options.ts';
 export type { SavedSession } from './client/held-state.ts';
 export type { PendingCall } from './client/pending-call.ts';
-export { historyNameOf, keyMarkOf, tokenNameOf } from './history-name.ts';
+export { historyNameOf, keyMarkOf, stepKeyMark, tokenNameOf } from './history-name.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
 export type { HeldSession } from './server/call-scheduler.ts';
 export { CallServer } from './server/call-server.ts';
+export type { Journal, JournalCipher } from './server/journal.ts';
 export { KeptState } from './server/kept-state.ts';
 export type { KeyOrder } from './server/key-scheme.ts';
 export { repeatsEffects } from './server/resume.ts';
 export type { CallKind, CallService, CheckpointEnd, RunningCall, ServedCall } from './server/served-call.ts';
-export type { CallMeter, CallServerOptions } from './server/server-options.ts';
+export type { CallMeter, CallServerOptions, JournalCiphers } from './server/server-options.ts';
 export type { StateKey, StateSealing } from './server/state-cookies.ts';
 export { isPlainJson } from './state-fields.ts';
 export * from './value-codec.ts';
@@ -26,6 +27,7 @@ export {
   decodeText,
   encodeValue,
   jsonOf,
+  maxValueBytes,
   sortedForm,
   textOfValue,
   withinLimit,

@@ -44,8 +44,8 @@ export function shortMessage(
 
 /** Only a client of version 3 is told any details. */
 function shortResult(head: Answer, value: string | undefined, cookie?: Uint8Array): Message | undefined {
-  const { id, state, effect, history, isText, resume } = head;
-  if (resume !== undefined) return undefined;
+  const { id, state, effect, history, isText, resume, finished } = head;
+  if (resume !== undefined || finished === true) return undefined;
   const flags = (effect === true ? resultFlag.effect : 0) | (isText === true ? resultFlag.text : 0);
   const isDetailed = flags !== 0 || history !== undefined;
   writer
@@ -56,12 +56,13 @@ function shortResult(head: Answer, value: string | undefined, cookie?: Uint8Arra
   return writer.bytes(cookie).end(value);
 }
 
-function isOrdinary({ attempt, received, taken, left, meta, repeats, upload, resume }: CallHead): boolean {
+function isOrdinary(head: CallHead): boolean {
+  const { attempt, received, taken, left, meta, repeats, upload, resume, journal } = head;
   return (
     attempt === 1 &&
     received + taken === 0 &&
     left !== undefined &&
-    (meta ?? repeats ?? upload ?? resume) === undefined
+    (meta ?? repeats ?? upload ?? resume ?? journal ?? head.departure) === undefined
   );
 }
 

@@ -106,14 +106,15 @@ export function linkedNames(fields: Fields): string[] {
 }
 
 /**
- * Up to five lines: the number, the JSON of the named fields, those that have none, notes, and the history. Version 1 reads the first three,
- * and version 2 the first four.
+ * Up to six lines: the number, the JSON of the named fields, those that have none, notes, the history, and the open calls. Version 1 reads the
+ * first three, and each later version one more.
  */
 export function cookieText(
   number: number,
   fields: Fields,
   names: Iterable<string>,
   history?: string,
+  openCalls?: string,
 ): string {
   let values = '';
   let removed = '';
@@ -130,7 +131,8 @@ export function cookieText(
   let mark = '';
   for (const text of fields.values()) if (text.includes(requiredMark)) mark = '!';
   const plain = `${number}${mark}\n{${values.slice(1)}}`;
-  if (history !== undefined) return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}\n${history}`;
+  const rest = openCalls === undefined ? history : `${history ?? ''}\n${openCalls}`;
+  if (rest !== undefined) return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}\n${rest}`;
   if (notes !== '') return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}`;
   return removed === '' ? plain : `${plain}\n{${removed.slice(1)}}`;
 }
@@ -139,10 +141,10 @@ export function cookieText(
 export function readCookieText(
   text: string,
   fields: Map<string, string>,
-): { readonly number: number; readonly history: string | undefined } {
-  const [number = '', values = '', removed = '', notes = '', history] = text.split('\n');
+): { readonly number: number; readonly history: string | undefined; readonly openCalls: string | undefined } {
+  const [number = '', values = '', removed = '', notes = '', history, openCalls] = text.split('\n');
   forEachMember(values, (name, json) => fields.set(name, json));
   forEachMember(removed, (name) => fields.delete(name));
   forEachMember(notes, (name, json) => fields.set(name, (fields.get(name) ?? '') + String(JSON.parse(json))));
-  return { number: Number.parseInt(number), history };
+  return { number: Number.parseInt(number), history: history === '' ? undefined : history, openCalls };
 }

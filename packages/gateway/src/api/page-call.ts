@@ -137,6 +137,13 @@ export class PageCall implements CallObserver {
     this.#addValue('item', value, { ...leave, ...(hasEffect && this.#spent), ...this.#advance() });
   }
 
+  /** The journal would be lost with this gateway, and recorded steps would run again. */
+  onJournal(): void {
+    this.#pending?.cancel();
+    const message = `${this.#method}: a page cannot call a method with steps, since it holds no journal`;
+    this.#fail({ code: 'invalid-argument', message }, false);
+  }
+
   onCommit(): void {
     if (this.#position.leftAt === undefined) this.#add({ ...this.#commit(), ...this.#advance() });
   }

@@ -49,7 +49,7 @@ export function busyMeter(): () => number {
 interface Balanced {
   readonly element: PoolElement;
   /** How busy the server is, from 0 to 1. With anything else, the last value stays. */
-  readonly busy: () => number | undefined;
+  readonly busy: () => number | Promise<number> | undefined;
   readonly scheduler: CallScheduler;
 }
 
@@ -59,7 +59,8 @@ export async function reportLoad({ element, busy, scheduler }: Balanced): Promis
   let average = 0;
   let told = { busy: 0, sessions: 0 };
   while (await pause(measureIntervalMs, element.signal)) {
-    const measured = Number(busy());
+    const measured = Number(await Promise.resolve(busy()).catch(() => undefined)); // its guard has logged that
+    if (element.signal.aborted) return;
     if (!Number.isNaN(measured)) average += (Math.min(1, Math.max(0, measured)) - average) / 2;
     const { policy } = element.state;
     const count = scheduler.sessions.size;

@@ -14,7 +14,7 @@ const callChecks: Checks<CallOptions> = {
   signal: abortSignal,
   key: text,
   meta: (value, what) => checkMeta({ ...(anObject(value, what) as object) }),
-  parent: check('the second argument of a handler', isParentCall),
+  parent: check('the second argument of a handler, or a step', isParentCall),
 };
 
 /** @throws RSerPoolError invalid-argument */
@@ -66,7 +66,8 @@ export class CallRequest {
     // Also beside a given key: a parent whose key was read is known to have effects outside of its state.
     const inherited = this.parent?.keyOfInner(pool, method, this.input, options.key !== undefined);
     const key = options.key ?? inherited;
-    this.key = key && wireKeyOf(pool, key, target.gatewayKeyMark);
+    this.key =
+      key && wireKeyOf(pool, key, options.key === undefined ? this.parent?.keyMark : target.gatewayKeyMark);
     this.keyOrder =
       this.parent && (this.parent.innerOrder?.(options.key !== undefined, this.input) ?? 'kept');
   }

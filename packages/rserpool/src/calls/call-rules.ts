@@ -1,8 +1,12 @@
+import { losslessCodec } from '@rserpool/core';
 import type { ValueCodec } from '@rserpool/core';
 import type { CallError } from './call-error.ts';
 import type { RunStyle } from './handler-run.ts';
+import { refusingEnds } from './hooks.ts';
 import type { HookGuard, ServerHook } from './hooks.ts';
+import { wouldMislead } from './inner-errors.ts';
 import type { Method } from './served-methods.ts';
+import { checkStateClass } from './state-class.ts';
 import type { SessionClass } from './state-class.ts';
 
 /** What calls mean where releases differ. */
@@ -13,7 +17,10 @@ export interface CallRules {
   /** What the application gets for an input, a result, an item or the data of an error. @throws TransportError to refuse it */
   readonly receive: (value: unknown, name: string) => unknown;
   /** @returns the properties of its instances that are no part of the state @throws RSerPoolError invalid-argument */
-  readonly checkClass: (Session: SessionClass) => ReadonlySet<PropertyKey> | undefined;
+  readonly checkClass: (
+    Session: SessionClass,
+    maxStateBytes?: number,
+  ) => ReadonlySet<PropertyKey> | undefined;
   /** @param mayPace the method belongs to a class, and is not named in `readAhead` */
   readonly styleOf: (method: Method, mayPace: boolean) => RunStyle;
   /** For how many hooks, from the outermost, `next` ends with a stream. The others get the stream itself. */
@@ -24,6 +31,11 @@ export interface CallRules {
   readonly hidesCode: (error: CallError, hasState: boolean) => boolean;
   /** A stream that runs again may commit any state, and counts its equal inner calls from 1 again. */
   readonly trustsReruns: boolean;
+  /** A handler may make checkpoints, and leave out items although it has effects. */
+  readonly resumesByHand: boolean;
+  /** Members of the Call whose names a program uses for something else. */
+  readonly takenNames: (method: Method, hooks: readonly ServerHook[]) => readonly string[];
+  readonly isClass: (handlers: unknown) => handlers is SessionClass;
   /** A signal that comes again during a drain can end the process. */
   readonly heedsSecondSignal: boolean;
   /** A handler may take any time after its signal has fired. */
@@ -33,3 +45,28 @@ export interface CallRules {
   /** A client with hooks sends the calls of a session one at a time. */
   readonly queuesHookedCalls: boolean;
 }
+
+/** The option `strict`. The releases' own meanings differ from it as `compatibility/call-table.ts` says. */
+export const strictRules: CallRules = {
+  maxVersion: undefined,
+  codec: losslessCodec,
+  receive: (value) => value,
+  isClass: (handlers): handlers is SessionClass => typeof handlers === 'function',
+  checkClass: checkStateClass,
+  styleOf: (_, mayPace) => ({
+    kind: 'change', // whether a call is a stream shows only when its handler has returned
+    secondArgument: (call) => call,
+    // Ahead of its reader, a stream would miss the reader's calls, and change the state for items that nobody takes.
+    isPaced: mayPace,
+  }),
+  takenNames: () => [],
+  countOuterHooks: (hooks) => hooks.length,
+  newGuard: () => refusingEnds,
+  hidesCode: wouldMislead,
+  resumesByHand: false,
+  trustsReruns: false,
+  heedsSecondSignal: true,
+  waitsForHandlers: false,
+  holdsIdleSessions: false,
+  queuesHookedCalls: true,
+};

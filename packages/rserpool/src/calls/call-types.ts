@@ -1,4 +1,5 @@
 import type { LaterCallMembers, NamedContext, PromisedStream } from '../compatibility/hand-made-types.ts';
+import type { Step } from './steps/step-types.ts';
 
 /* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
 /**
@@ -13,7 +14,10 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
   readonly pool: string;
   /** The method's name. */
   readonly method: string;
-  /** Fires when nobody waits for the call any more: it timed out, was aborted, or its caller is gone. */
+  /**
+   * Fires when nobody waits for the call any more: it timed out, was aborted, or its caller is gone. If a drain has moved the call,
+   * `signal.reason.moved` is true.
+   */
   readonly signal: AbortSignal;
   /**
    * Stays the same if the call runs again at another server. Give it to whatever must happen once only outside of the state, such as a
@@ -29,17 +33,19 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
 /** Options of a call. */
 export interface CallOptions {
   /**
-   * The call fails with 'timeout' after this time. Default: the `timeoutMs` of `connect`, which an upload counts from its last part; a
+   * The call fails with 'timeout' after this time. Default: the `timeoutMs` of `connect`, which an upload counts from its last part, and a
+   * call with steps from the last recorded one; a
    * stream has no limit.
    */
   readonly timeoutMs?: number | undefined;
   /** Cancels the call, which then fails with 'aborted'. Default: none. */
   readonly signal?: AbortSignal | undefined;
   /**
-   * For a call that a handler makes: the handler's own `call`. The inner call then has the same idempotency key in each run of the handler,
+   * For a call that a handler makes: its `step`, or its `call` if it has no steps.
+   * The inner call then has the same idempotency key in each run of the handler,
    * and shares its deadline and cancellation. Default: none.
    */
-  readonly parent?: Call | undefined;
+  readonly parent?: Call | Step | undefined;
   /**
    * An idempotency key of your choice, such as the number of an order. Calls with the same `key`, pool, method and input get the same
    * `call.key` at the server. Default: the library makes an idempotency key that stays the same across failovers.

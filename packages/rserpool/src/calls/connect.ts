@@ -21,13 +21,13 @@ import type { ClientHook } from './hooks.ts';
 import { remoteObject } from './remote-object.ts';
 import type { RemoteParts } from './remote-object.ts';
 import type { PoolServer } from './serve-types.ts';
-import { cookieOf } from './session-token.ts';
+import { readToken } from './session-token.ts';
 
 /** Options of {@link connect}; all are optional. */
 export interface ConnectOptions extends PoolUserOptions {
   /**
    * The timeout of calls that have no `timeoutMs` of their own. It includes waiting for a registrar and a server, and any failover, so keep
-   * it above `silenceTimeoutMs`. It does not apply to streams. Default: 10,000.
+   * it above `silenceTimeoutMs`. It counts from the last recorded step, and does not apply to streams. Default: 10,000.
    */
   readonly timeoutMs?: number | undefined;
   /**
@@ -98,6 +98,11 @@ export interface SaveOptions {
    * declined card, and for each person who gets a copy of a session. Default: false, so a repeated request repeats its keys.
    */
   readonly fresh?: boolean | undefined;
+  /**
+   * Gives up the session's unfinished call, so that others can change the state again, and begins a new history. What its steps have done
+   * outside stays done. Default: false.
+   */
+  readonly abandon?: boolean | undefined;
 }
 
 /** A session whose class has a `save` of its own is saved with {@link saveSession}. */
@@ -177,9 +182,9 @@ export function sessionOf(
     ? given
     : checkOptions<ResumeOptions>('session', { ...given }, resumeChecks);
   if (typeof from !== 'string') return { pool, around, session: pool.client.session() };
-  const cookie = cookieOf(from);
+  const { cookie, journal } = readToken(from) ?? {};
   const limitMs = maxAgeMs < Number.MAX_SAFE_INTEGER ? Math.floor(maxAgeMs) : undefined;
-  const session = pool.client.session(cookie && { cookie, maxAgeMs: limitMs });
+  const session = pool.client.session(cookie && { cookie, journal, maxAgeMs: limitMs });
   const refusal = cookie
     ? undefined
     : new CallError(callFailures.stateRefused, 'from: this is not the token of a session');

@@ -1,22 +1,39 @@
-import { setMaxListeners } from 'node:events';
 import { canonicalForm, sortedForm } from '@rserpool/core';
 import type { CheckpointEnd, EncodedValue, KeyOrder, RunningCall, ServedCall } from '@rserpool/core';
 import { warnOnce } from '../compatibility/deprecations.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import { CallError } from './call-error.ts';
 import type { Call } from './call-types.ts';
+import { Cancellation } from './cancellation.ts';
 import { itemQueue } from './item-reader.ts';
 import type { ItemQueue } from './item-reader.ts';
 import type { ParentCall } from './parent-call.ts';
 import { digest } from './state-keys.ts';
+import { CallSteps } from './steps/call-steps.ts';
+import type { StepSettings } from './steps/call-steps.ts';
+import { never } from './steps/step-run.ts';
+import type { StepFunction, StreamFunction } from './steps/step-types.ts';
+
+export interface CallSettings extends StepSettings {
+  /** It may make checkpoints, and leave out items although it has effects. */
+  readonly resumesByHand: boolean;
+  /** Members of the Call whose names the program uses for something else. */
+  readonly takenNames: readonly string[];
+}
+
+const ignore = (): void => undefined;
 
 /** The {@link Call} that a handler gets. It does not say `implements`, since applications add members to that interface. */
 export class HandlerCall implements RunningCall, ParentCall {
   readonly pool: string;
   context: unknown;
   readonly #served: ServedCall;
-  #cancellation: AbortController | undefined;
-  #isCancelled = false;
+  readonly #settings: CallSettings;
+  readonly #cancellation = new Cancellation();
+  readonly #steps: CallSteps;
+  /** Undefined once the handler, its hooks and its steps have ended, or have become a stream. */
+  #onRest: (() => void) | undefined = ignore;
+  #hasReadKey = false;
   #onCredit: (() => void) | undefined;
   #hasReadReceived = false;
   #parts: ItemQueue | undefined;
@@ -25,13 +42,25 @@ export class HandlerCall implements RunningCall, ParentCall {
   #innerAt: { readonly place: string; readonly counts: Map<string, number> } | undefined;
   /** Those calls, except the ones that are known not to be done. */
   #innerCalls = 0;
-  /** What a checkpoint has thrown to end the handler. */
-  #stop: Error | undefined;
 
-  constructor(served: ServedCall, pool: string, context: unknown) {
+  constructor(served: ServedCall, pool: string, context: unknown, settings: CallSettings) {
+    this.#settings = settings;
+    this.#steps = new CallSteps(served, this, this.#cancellation, settings);
     this.#served = served;
     this.pool = pool;
     this.context = context;
+  }
+
+  /** Static, as is the next, since applications own all other names on a Call. */
+  static stepsOf(call: HandlerCall): CallSteps {
+    return call.#steps;
+  }
+
+  /** Nothing of the call takes room at the server any more. */
+  static rest(call: HandlerCall): void {
+    const onRest = call.#onRest;
+    call.#onRest = undefined;
+    onRest?.();
   }
 
   get method(): string {
@@ -39,6 +68,7 @@ export class HandlerCall implements RunningCall, ParentCall {
   }
 
   get key(): string {
+    this.#hasReadKey = true;
     return this.#served.key;
   }
 
@@ -68,6 +98,7 @@ export class HandlerCall implements RunningCall, ParentCall {
   }
 
   get received(): number {
+    this.#steps.exclude("'call.received'");
     this.#hasReadReceived = true;
     return this.#served.received;
   }
@@ -79,6 +110,9 @@ export class HandlerCall implements RunningCall, ParentCall {
   /** Bound, since handlers take it out of their Call. */
   get checkpoint(): () => Promise<void> {
     return () => {
+      if (!this.#settings.resumesByHand)
+        throw new TypeError(`${this.method}: with 'strict' there is no 'checkpoint': use 'call.step'`);
+      this.#steps.exclude("'call.checkpoint'");
       const checkpoint = this.#checkpoint();
       checkpoint.catch(() => undefined); // a handler that does not await it must not end the process
       return checkpoint;
@@ -89,17 +123,40 @@ export class HandlerCall implements RunningCall, ParentCall {
     Object.defineProperty(this, 'checkpoint', { value, writable: true, enumerable: true });
   }
 
+  get step(): StepFunction {
+    const steps = this.#steps;
+    return (this.#settings.takenNames.includes('step') ? undefined : steps.step.bind(steps)) as StepFunction;
+  }
+
+  set step(value: StepFunction) {
+    Object.defineProperty(this, 'step', { value, writable: true, enumerable: true, configurable: true });
+  }
+
+  get stream(): StreamFunction {
+    const steps = this.#steps;
+    return (
+      this.#settings.takenNames.includes('stream') ? undefined : steps.stream.bind(steps)
+    ) as StreamFunction;
+  }
+
+  set stream(value: StreamFunction) {
+    Object.defineProperty(this, 'stream', { value, writable: true, enumerable: true, configurable: true });
+  }
+
   get hasReadReceived(): boolean {
     return this.#hasReadReceived;
   }
 
   get signal(): AbortSignal {
-    if (this.#cancellation === undefined) {
-      this.#cancellation = new AbortController(); // most handlers need none
-      setMaxListeners(Infinity, this.#cancellation.signal); // one for each call that has this one as its parent
-    }
-    if (this.#isCancelled) this.#cancellation.abort();
     return this.#cancellation.signal;
+  }
+
+  get innerSignal(): AbortSignal {
+    return this.#cancellation.innerSignal;
+  }
+
+  get #isCancelled(): boolean {
+    return this.#cancellation.hasFired;
   }
 
   get leftMs(): number {
@@ -126,6 +183,8 @@ export class HandlerCall implements RunningCall, ParentCall {
 
   keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey = false): string {
     const served = this.#served;
+    if (!hasOwnKey)
+      this.#steps.exclude("'{ parent: call }'. Make that call in a step, with '{ parent: step }'");
     const form = served.keyScheme.innerFormOf(input);
     const name = digest(JSON.stringify([pool, method, digest(form ?? '')]));
     if (this.#hasReadReceived) served.continues();
@@ -151,7 +210,7 @@ export class HandlerCall implements RunningCall, ParentCall {
   beginRun(input: unknown): unknown {
     const { upload } = this.#served;
     this.#inner = this.#innerAt = undefined;
-    this.#hasReadReceived = false;
+    this.#hasReadReceived = this.#hasReadKey = false;
     if (upload === undefined) return input;
     if (this.#parts !== undefined)
       throw new CallError('upload-lost', `${this.method}: an upload that has been read cannot be read again`);
@@ -160,6 +219,8 @@ export class HandlerCall implements RunningCall, ParentCall {
 
   async sendAll(items: AsyncIterable<unknown>, isPaced: boolean): Promise<void> {
     const served = this.#served;
+    const steps = this.#steps;
+    const { current } = steps;
     const hasBegun = served.beginStream(isPaced);
     if (this.#hasReadReceived) served.continues();
     if (!hasBegun || !(served.mayBegin || (await this.#readerAsks()))) {
@@ -169,24 +230,35 @@ export class HandlerCall implements RunningCall, ParentCall {
     }
     try {
       for await (const item of items) {
-        if (this.#hasReadReceived) served.continues();
+        if (steps.current !== current) await never(); // its steps have halted it
+        if (steps.run !== undefined && current !== undefined) {
+          if (await steps.run.onItem(item, () => (served.item(item) ? undefined : this.#credit()))) continue;
+          break;
+        }
+        steps.items++;
+        this.#continues();
         if (!served.item(item)) await this.#credit();
-        if (this.#isCancelled) break; // ends the generator too
+        if (!this.#isCancelled) continue;
+        this.#cancellation.fire(); // the next run makes other calls than this one's `finally`
+        break; // ends the generator too
       }
     } catch (thrown) {
-      if (!this.isStop(thrown)) throw thrown;
+      if (!steps.isStop(thrown)) throw thrown;
     }
-    if (this.#hasReadReceived) served.continues();
+    this.#continues();
   }
 
-  /** Whether a checkpoint has thrown this, because nobody waits for the call. For a stream that is the same as to be left at a `yield`. */
-  isStop(thrown: unknown): boolean {
-    return thrown !== undefined && thrown === this.#stop;
+  outlives(onEnd: () => void): boolean {
+    return (this.#onRest &&= onEnd) !== undefined;
   }
 
-  onCancel(): void {
-    this.#isCancelled = true;
-    this.#cancellation?.abort();
+  onDeparture(): void {
+    this.#steps.run?.schedule();
+  }
+
+  onCancel(hasMoved = false): void {
+    this.#steps.run?.onCancel(hasMoved);
+    this.#cancellation.fire(hasMoved);
     this.#parts?.end(this.#cutOff());
     this.onCredit();
   }
@@ -200,6 +272,16 @@ export class HandlerCall implements RunningCall, ParentCall {
     else this.#parts?.push({ value });
   }
 
+  /** @throws TypeError if the next run would lack what this one does for the items that it would leave out */
+  #continues(): void {
+    if (!this.#hasReadReceived) return;
+    this.#served.continues();
+    if (!this.#settings.resumesByHand && (this.#hasReadKey || this.#served.hasEffects))
+      throw new TypeError(
+        `${this.method}: a stream that reads 'call.received' can neither have effects nor change the state. Use 'call.step' and 'call.stream' instead`,
+      );
+  }
+
   async #checkpoint(): Promise<void> {
     const served = this.#served;
     // The next server would get all parts again, also those that the state has already.
@@ -211,10 +293,10 @@ export class HandlerCall implements RunningCall, ParentCall {
         "'call.checkpoint()' commits nothing for clients before 0.3, or with compatibility '0.2'",
         'Warning',
       );
-    else if (end === 'over' || this.#isCancelled)
-      throw (this.#stop ??= Object.assign(new Error('nobody waits for the call any more'), {
-        name: 'AbortError',
-      }));
+    else if (end === 'over' || this.#isCancelled) {
+      this.#cancellation.fire();
+      throw this.#steps.stopError;
+    }
   }
 
   /** @returns false if it has left instead */

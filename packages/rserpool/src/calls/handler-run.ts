@@ -7,12 +7,14 @@ import { CallError, isChosenFailure, messageOf } from './call-error.ts';
 import type { CallRules } from './call-rules.ts';
 import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
-import type { HandlerCall } from './handler-call.ts';
+import { HandlerCall } from './handler-call.ts';
+import type { CallSettings } from './handler-call.ts';
 import { isStream, streamEnd } from './hooks.ts';
 import type { HookGuard, ItemMapper, ServerHook } from './hooks.ts';
 import { innerMessageOf } from './inner-errors.ts';
 import type { SecondArgument } from '../compatibility/second-parameter.ts';
 import type { Method } from './served-methods.ts';
+import type { CallSteps } from './steps/call-steps.ts';
 
 /** How a method is run. */
 export interface RunStyle {
@@ -23,7 +25,7 @@ export interface RunStyle {
 }
 
 /** A method, and all that its calls need. */
-export interface Handler extends RunStyle {
+export interface Handler extends RunStyle, CallSettings {
   readonly method: Method;
   /** Undefined for a class: the method then runs on the state. */
   readonly target: object | undefined;
@@ -46,6 +48,7 @@ export class HandlerRun {
   readonly #handler: Handler;
   readonly #served: ServedCall;
   readonly #call: HandlerCall;
+  readonly #steps: CallSteps;
   #state: object;
   /** What the last run has done with the state. */
   #last: 'none' | 'running' | 'returned' | 'threw' = 'none';
@@ -58,6 +61,7 @@ export class HandlerRun {
     this.#handler = handler;
     this.#served = served;
     this.#call = call;
+    this.#steps = HandlerCall.stepsOf(call);
     this.#state = state;
   }
 
@@ -67,31 +71,53 @@ export class HandlerRun {
     try {
       let result;
       if (outerHook !== undefined) result = await outerHook(this.#call, () => this.#next());
-      else result = await (innerHook === undefined ? this.#invoke() : this.#next());
+      else
+        result = await (innerHook === undefined ? this.#steps.drive(() => this.#runPlain()) : this.#next());
       if (isStream(result)) result = await this.#send(result);
       // A hook that has not waited for `next` cannot leave half a change behind.
       if (this.#running !== undefined) await this.#running;
       if (this.#last === 'threw') this.#served.restart(false);
+      this.#restIfIdle();
       this.#served.done(result === streamEnd ? undefined : result);
     } catch (thrown) {
+      this.#restIfIdle();
       this.#served.fail(this.#failureOf(thrown));
       if (this.#running !== undefined) this.#call.onCancel();
     }
     this.#isOver = true;
     if (this.#running !== undefined) await this.#running.catch(() => undefined);
+    if (this.#steps.acts !== undefined) await Promise.allSettled(this.#steps.acts);
+    if (this.#served.departure !== undefined) this.#call.onCancel(); // its steps had to end first
     this.#rest();
+  }
+
+  async #runPlain(): Promise<unknown> {
+    const result = await this.#invoke();
+    return isStream(result) ? this.#send(result) : result;
+  }
+
+  #restIfIdle(): void {
+    if (this.#running === undefined && (this.#steps.acts?.size ?? 0) === 0) this.#rest();
   }
 
   #rest(): void {
     if (this.#isBusy) this.#handler.busy.runs--;
     this.#isBusy = false;
+    HandlerCall.rest(this.#call);
   }
 
   /** While a run is under way, a hook gets that one again. */
   #next(): Promise<unknown> {
     if (this.#isOver) return Promise.reject(new Error("'next' was called after its hook had ended"));
     if (this.#running !== undefined) return this.#running;
-    const running = this.#runToEnd().finally(() => (this.#running = undefined));
+    const running = this.#steps
+      .drive(() => this.#runToEnd())
+      .finally(() => {
+        this.#running = undefined;
+        const { journal } = this.#served;
+        if (journal !== undefined) this.#hasReturned = journal.outcome === 'returned';
+        if (journal === undefined ? this.#steps.wasRefused : !this.#hasReturned) this.#last = 'threw';
+      });
     running.catch(() => undefined); // the hook may have stopped waiting
     this.#running = running;
     return running;
@@ -122,6 +148,7 @@ export class HandlerRun {
     const self = target ?? this.#state;
     const call = secondArgument(this.#call);
     const input = this.#call.beginRun(this.#input());
+    this.#steps.onRun(target === undefined ? self : undefined);
     if (schema === undefined) return method.call(self, input, call);
     return checkedInput(schema, this.#call.method, input).then((checked) => method.call(self, checked, call));
   }
@@ -138,7 +165,7 @@ export class HandlerRun {
     try {
       yield* items;
     } catch (thrown) {
-      if (!this.#call.isStop(thrown)) {
+      if (!this.#steps.isStop(thrown)) {
         this.#last = 'threw';
         throw thrown;
       }
@@ -176,7 +203,7 @@ export class HandlerRun {
           `${call.method}: 'mapItems' cannot drop items of a stream that reads 'call.received'`,
         );
       if (!isDropped) yield mapped;
-      else if (call.signal.aborted) return;
+      else if (this.#steps.run === undefined && call.signal.aborted) return;
     }
   }
 

@@ -1,7 +1,6 @@
 import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/core';
 import { wrongArgument } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
-import { isClass } from '../compatibility/source-text.ts';
 import { callRulesOf } from '../compatibility/call-table.ts';
 import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
@@ -22,6 +21,7 @@ export class Handlers implements CallService {
   readonly codec: ValueCodec;
   readonly waitsForHandlers: boolean;
   readonly trustsReruns: boolean;
+  readonly maxStateBytes: number | undefined;
   readonly busy = { runs: 0 };
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
@@ -36,16 +36,21 @@ export class Handlers implements CallService {
     options: ServiceOptions<object, unknown>,
     log: Log,
     rules = callRulesOf({ environment: false }),
+    checksReplays = false,
   ) {
     const { inputs = {}, around = [], once = [], readAhead = [] } = options;
-    const Session = isClass(handlers) ? handlers : undefined;
+    const Session = rules.isClass(handlers) ? handlers : undefined;
     const target: unknown = Session === undefined ? handlers : Session.prototype;
     if (typeof target !== 'object' || target === null)
       throw wrongArgument('serve', 'an object with methods, or a class', handlers);
-    this.outsideState = Session && rules.checkClass(Session);
+    this.outsideState = Session && rules.checkClass(Session, options.maxStateBytes);
     this.newState = Session && (() => new Session());
     const methods = servedMethods(target, options.methods);
     if (methods.size === 0) throw wrongArgument('serve', 'at least one method', handlers);
+    if (options.strict === true && options.methods === undefined)
+      throw wrongHandler(
+        `with 'strict', the option 'methods' says what clients may call: ${[...methods.keys()].join(', ')}`,
+      );
     checkNames('once', once, methods);
     checkNames('readAhead', readAhead, methods);
     if (Session !== undefined && once.length > 0)
@@ -58,13 +63,21 @@ export class Handlers implements CallService {
     const hooks = [around].flat();
     const guard = rules.newGuard();
     const outer = hooks.splice(0, rules.countOuterHooks(hooks)).map((hook) => guard.watch(hook));
-    for (const [name, method] of methods)
+    for (const [name, method] of methods) {
+      const style = rules.styleOf(method, Session !== undefined && !readAhead.includes(name));
+      const isReplayable = hooks.length === 0 && style.kind !== 'snapshot';
       this.#handlers.set(name, {
         method,
         target: Session === undefined ? target : undefined,
         schema: schemas.get(name),
         receive: rules.receive,
-        ...rules.styleOf(method, Session !== undefined && !readAhead.includes(name)),
+        ...style,
+        whyNoSteps: isReplayable
+          ? undefined
+          : "beside a hook that iterates, or compatibility '0.1', steps need the option 'strict'",
+        checksReplays,
+        resumesByHand: rules.resumesByHand,
+        takenNames: rules.takenNames(method, [around].flat()),
         outerHook: outer.length > 0 ? nested(outer) : undefined,
         innerHook: hooks.length > 0 ? nested(hooks) : undefined,
         guard,
@@ -73,6 +86,8 @@ export class Handlers implements CallService {
         log,
         busy: this.busy,
       });
+    }
+    this.maxStateBytes = options.maxStateBytes;
     this.once = new Set(once);
     this.methods = [...methods.keys()];
     this.hidesSave =
@@ -94,13 +109,14 @@ export class Handlers implements CallService {
 
   run(served: ServedCall, state: object): RunningCall {
     const handler = this.#handlers.get(served.method);
-    const call = new HandlerCall(served, this.#pool, this.#context);
+    if (handler === undefined) throw new RangeError(`there is no method '${served.method}'`);
+    const call = new HandlerCall(served, this.#pool, this.#context, handler);
     if (this.#warnsOfSessions && served.hasSession) {
       this.#warnsOfSessions = false;
       const text = "'serve' has got an instance. Give it the class if each session needs its own state";
-      handler?.log('warn', 'all sessions share one object', { text, pool: this.#pool });
+      handler.log('warn', 'all sessions share one object', { text, pool: this.#pool });
     }
-    if (handler !== undefined) void new HandlerRun(handler, served, call, state).run();
+    void new HandlerRun(handler, served, call, state).run();
     return call;
   }
 }

@@ -78,14 +78,14 @@ function triesOf(
   let stateBefore: number | undefined;
   const begin = async (outgoing: OutgoingCall, turn: typeof ready): Promise<void> => {
     if (turn !== undefined) await turn;
-    const isOrdered = session !== undefined || request.reader.isIterated;
+    const isOrdered = session !== undefined || request.reader.isIterated || earlier?.hasSteps === true;
     const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
     const hasCounted = outcome !== undefined && 'result' in outcome && session?.stateNumber !== stateBefore;
     // A stream that was cancelled has ended early, so its result does not say that the reader has all of it.
     if (hasCounted && request.reader.isIterated) {
       const message = `${request.method}: a stream that has changed the state cannot be tried again`;
       outgoing.onEnd({ failure: { code: callFailures.stateConflict, message }, done: true });
-    } else if (hasCounted) outgoing.onEnd(outcome);
+    } else if (hasCounted || (outcome !== undefined && earlier?.isFinished === true)) outgoing.onEnd(outcome);
     else if (request.upload?.hasBegun === true) {
       const message = `${request.method}: an upload that has been read cannot be tried again`;
       outgoing.onEnd({ failure: { code: callFailures.uploadLost, message }, done: undefined });

@@ -21,6 +21,34 @@ export interface HookGuard {
   check(): void;
 }
 
+function refuseEnd(): never {
+  throw new TypeError(
+    "for a stream, 'next' ends when the items have been sent, and an 'around' hook must return what it gives. Change items with the option 'mapItems'",
+  );
+}
+
+/** It passes for a stream, so that a filter fails and is not skipped. No cache can make a result of it. */
+const endOfStream = Object.freeze({
+  [streamEnd]: true,
+  [Symbol.asyncIterator]: refuseEnd,
+  toJSON: () => undefined,
+});
+
+/** Fails each stream whose hook tries to replace it. */
+export const refusingEnds: HookGuard = {
+  watch: (hook) => async (call, next) => {
+    const last = { isStream: false };
+    const result = await hook(call, () => {
+      const given = next().then((own) => ((last.isStream = own === streamEnd) ? endOfStream : own));
+      given.catch(() => undefined); // the hook may have stopped waiting
+      return given;
+    });
+    if (!last.isStream) return result === endOfStream ? next() : result;
+    return result === endOfStream || result === undefined ? streamEnd : refuseEnd();
+  },
+  check: () => undefined,
+};
+
 /** Gets each item of a stream, and returns what is sent in its place, or undefined to drop it. It may be async. If it throws, the call fails. */
 export type ItemMapper = (item: unknown, call: Call) => unknown;
 

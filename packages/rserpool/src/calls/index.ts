@@ -13,6 +13,7 @@ export type {
 export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './contracts.ts';
 export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook } from './hooks.ts';
 export { saveSession } from './remote-object.ts';
+export type { Step, StepFunction, StreamFunction, StreamStep } from './steps/step-types.ts';
 export { serve } from './serve.ts';
 export type { ServeOptions, ServiceOptions } from './serve-options.ts';
 export type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';

@@ -1,8 +1,7 @@
 // What a handler's caller gets when a call inside the handler fails.
 import { callFailures } from '@rserpool/core';
 import { ErrorCode } from '../rserpool-error.ts';
-import { originOf } from './call-error.ts';
-import type { CallError } from './call-error.ts';
+import { CallError, isChosenFailure, originOf } from './call-error.ts';
 
 const { tokenExpired, stateRefused, stateTooLarge, stateConflict } = callFailures;
 const { unknownMethod, needsSession, noState, oldServer, closed } = callFailures;
@@ -24,6 +23,19 @@ export function wouldMislead(error: CallError, hasState: boolean): boolean {
     ofPool.includes(code) ||
     (hasState && ofState.includes(code)) ||
     (madeBy === 'client' && ofClient.includes(code))
+  );
+}
+
+const ofLibrary: readonly string[] = [...Object.values(callFailures), ErrorCode.timeout, ErrorCode.aborted];
+
+/** Whether an application has decided on this error, here or at another pool. Any other leaves open what has happened. */
+export function isVerdict(thrown: unknown): thrown is CallError {
+  if (!(thrown instanceof CallError)) return false;
+  const madeBy = originOf(thrown);
+  return (
+    madeBy === 'application' ||
+    isChosenFailure(thrown) ||
+    (madeBy === 'server' && !ofLibrary.includes(thrown.code))
   );
 }
 

@@ -20,6 +20,8 @@ export class ItemReader {
   isIterated = false;
   /** The application has left its loop. */
   hasLeft = false;
+  /** Its steps end behind the items that were read, so it gets none of those that have arrived ahead. */
+  isCutShort = false;
   /** The call has turned out to be a stream. */
   onStream: (() => void) | undefined;
   /** Items that the application has asked for. */
@@ -77,6 +79,7 @@ export class ItemReader {
       this.asked++;
       this.call?.onAsked();
       try {
+        if (this.isCutShort) return await result.then(() => ({ done: true, value: undefined }));
         const item = await queue.next();
         return item.done === true ? item : { done: false, value: item.value.value };
       } catch (thrown) {

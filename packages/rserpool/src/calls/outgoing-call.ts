@@ -25,6 +25,8 @@ export class OutgoingCall implements CallObserver {
   #listeners: Disposable[] | undefined;
   #pending: PendingCall | undefined;
   #isSettled = false;
+  /** The reader has left a stream with steps, which still has to end. This is its error then. */
+  #departure: CallError | undefined;
   /** It may come long after the application has got an error. */
   #outcome: CallOutcome | undefined;
   #ended: Deferred<CallOutcome> | undefined;
@@ -44,17 +46,24 @@ export class OutgoingCall implements CallObserver {
     reader.call = this;
     parent?.countInner(1);
     parent?.countInnerEffects?.(1);
-    if (timeoutMs <= longestTimerMs)
-      // While the event loop was blocked an answer may have arrived: it is read first.
-      this.#timer = setTimeout(() => setImmediate(() => this.#timeOut(timeoutMs)), timeoutMs);
+    this.#startTimer(timeoutMs);
     if (leftMs === 0) this.#timeOut(0);
     if (options.signal !== undefined) this.#obey(options.signal);
-    if (parent !== undefined) this.#obey(parent.signal);
+    if (parent !== undefined) this.#obey(parent.innerSignal ?? parent.signal);
     if (reader.hasLeft) void this.leave();
   }
 
   get result(): Promise<unknown> {
     return this.#result.promise;
+  }
+
+  get hasSteps(): boolean {
+    return this.isFinished || this.#pending?.journal !== undefined;
+  }
+
+  /** Its steps have come to their end. */
+  get isFinished(): boolean {
+    return this.#pending?.isFinished === true;
   }
 
   /** Resolves when it is known what has become of the call. */
@@ -87,7 +96,7 @@ export class OutgoingCall implements CallObserver {
   /** The application iterates over the answer. */
   onAsked(): void {
     const { reader } = this.#request;
-    if (this.#pending === undefined) return;
+    if (this.#pending === undefined || this.#departure !== undefined) return;
     if (!this.#isDeadlineExplicit) this.#stopTimer(); // a stream may take as long as it likes
     this.#pending.expectStream();
     this.#pending.giveCredit(Math.max(0, reader.asked - 1));
@@ -99,6 +108,12 @@ export class OutgoingCall implements CallObserver {
     const paced = this.#pending?.paced;
     const wasSettled = this.#isSettled;
     this.#giveUp(ErrorCode.aborted, 'nobody reads it any more');
+    if (this.#departure !== undefined) {
+      await this.result.catch((thrown: unknown) => {
+        if (thrown !== this.#departure) throw thrown;
+      });
+      return;
+    }
     // A handler that is not at a `yield` may take long to notice.
     if (paced === undefined || (paced === 'unchanged' && (wasSettled || this.#pending?.awaitsItem === true)))
       return;
@@ -129,6 +144,10 @@ export class OutgoingCall implements CallObserver {
     }
   }
 
+  onJournal(): void {
+    if (!this.#isDeadlineExplicit || this.#departure !== undefined) this.#timer?.refresh();
+  }
+
   onPull(): void {
     if (this.#pending === undefined) return;
     const onPart = (): void => {
@@ -149,13 +168,14 @@ export class OutgoingCall implements CallObserver {
     if (doneOf(outcome) === false) parent?.countInner(-1);
     if ('saved' in arrived || arrived.isRead === true) parent?.countInnerEffects?.(-1);
     if (this.#isSettled) return;
-    this.#settle();
-    if ('result' in outcome) this.#result.resolve(outcome.result);
+    this.#settle('result' in outcome);
+    if ('result' in outcome && this.#departure !== undefined) this.#result.reject(this.#departure);
+    else if ('result' in outcome) this.#result.resolve(outcome.result);
     else if ('failure' in outcome)
       this.#result.reject(CallError.from(outcome.failure, outcome.done, this.#request));
     else {
       if (target.session !== undefined) target.pool.onSaved(target.session);
-      this.#result.resolve(tokenOf(outcome.saved));
+      this.#result.resolve(tokenOf(outcome.saved, outcome.journal));
     }
   }
 
@@ -194,19 +214,38 @@ export class OutgoingCall implements CallObserver {
   /** The application need not wait until the server has said whether the call was done. */
   #giveUp(code: string, text: string, cause?: unknown): void {
     if (this.#isSettled) return;
-    const message = `${this.#request.method}: ${text}`;
-    this.#settle();
-    const error = new CallError(code, message, { done: this.outcome.then(doneOf), cause });
-    this.#result.reject(errorOfCall(this.#request, error));
-    if (this.#pending !== undefined) this.#pending.cancel();
+    const { method, reader, parent, target } = this.#request;
+    const message = `${method}: ${text}`;
+    const error = errorOfCall(
+      this.#request,
+      new CallError(code, message, { done: this.outcome.then(doneOf), cause }),
+    );
+    const isStream = reader.isIterated || this.#pending?.phase === 'streaming';
+    const leaves = code === ErrorCode.aborted && isStream && parent?.isInterrupted !== true;
+    if (!leaves || this.#pending?.journal === undefined) {
+      this.#settle();
+      this.#result.reject(error);
+    } else if (this.#departure === undefined) {
+      this.#departure = error;
+      reader.isCutShort = true;
+      this.#stopTimer();
+      this.#startTimer(target.pool.timeoutMs);
+    }
+    if (this.#pending !== undefined) this.#pending.cancel(leaves ? reader.asked : undefined);
     else this.onEnd({ failure: { code, message }, done: this.#request.wasSent ? undefined : false });
   }
 
-  #settle(): void {
+  #settle(isDone = false): void {
     this.#isSettled = true;
     this.#stopTimer();
     for (const listener of this.#listeners ?? []) listener[Symbol.dispose]();
-    this.#request.upload?.close();
+    this.#request.upload?.close(isDone);
+  }
+
+  #startTimer(timeoutMs: number): void {
+    if (timeoutMs > longestTimerMs) return;
+    // While the event loop was blocked an answer may have arrived: it is read first.
+    this.#timer = setTimeout(() => setImmediate(() => this.#timeOut(timeoutMs)), timeoutMs);
   }
 
   #stopTimer(): void {

@@ -1,12 +1,18 @@
 import type { EncodedValue, KeyOrder } from '@rserpool/core';
 
 /**
- * What a call needs of the Call that it has as `parent`. That may come from another copy of this package, so these names stay as they are. A
- * copy of 0.2 lacks the optional ones.
+ * What a call needs of the Call that it has as `parent`. That may come from another copy of this package, so these names stay as they are. An
+ * older copy lacks optional ones.
  */
 export interface ParentCall {
   readonly leftMs: number;
   readonly signal: AbortSignal;
+  /** Takes the place of `signal` for inner calls. */
+  readonly innerSignal?: AbortSignal;
+  /** It has not ended, and will run again. So an inner stream with steps stays unfinished. */
+  readonly isInterrupted?: boolean;
+  /** Goes in front of the keys that it gives. */
+  readonly keyMark?: string;
   /** The same in each run of the handler, in whichever order it makes different calls. */
   keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey?: boolean): string;
   /** Counts the inner calls that are not known to be undone. */

@@ -124,7 +124,8 @@ export async function saveSession(
 ): Promise<string> {
   const handler: unknown = Reflect.get(Object(session) as object, handlerOf);
   if (!(handler instanceof RemoteMethods)) throw wrongArgument('saveSession', 'a session', session);
-  const { fresh = false, ...rest } = options ?? {};
+  const { fresh = false, abandon = false, ...rest } = options ?? {};
   flag(fresh, 'fresh');
-  return String(await handler.call('save', fresh ? { fresh } : undefined, rest, true));
+  flag(abandon, 'abandon');
+  return String(await handler.call('save', fresh || abandon ? { fresh, abandon } : undefined, rest, true));
 }

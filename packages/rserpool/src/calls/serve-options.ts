@@ -1,5 +1,16 @@
 import { constants } from 'node:os';
-import { anObject, callback, check, listOf, milliseconds, number, text } from '../options/check-options.ts';
+import { maxValueBytes } from '@rserpool/core';
+import {
+  anObject,
+  callback,
+  check,
+  flag,
+  integer,
+  listOf,
+  milliseconds,
+  number,
+  text,
+} from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';
 import { poolElementChecks } from '../server/pool-element-options.ts';
 import type { PoolElementOptions } from '../server/pool-element-options.ts';
@@ -10,9 +21,21 @@ import type { ItemMapper, ServerHook } from './hooks.ts';
 /** Options of {@link serve} that say what is callable, and how it runs. */
 export interface ServiceOptions<H = object, Context = never> {
   /**
+   * Nothing is guessed from the text of handlers and hooks, so decorators and `.bind` change nothing. A handler's second parameter is always
+   * its `Call`, `methods` is required, and a stream of a class keeps pace with its reader unless it has steps or `readAhead` names it. There
+   * is no `checkpoint`, and a stream that reads `call.received` fails if it has effects or changes the state. For this server's calls, it
+   * takes the place of `compatibility`. Default: false.
+   */
+  readonly strict?: boolean | undefined;
+  /**
+   * For a class only: how large a session's state may grow, up to 1,044,480 bytes, which is the limit of an input. Clients before 0.4 keep
+   * the default. Default: 65,012.
+   */
+  readonly maxStateBytes?: number | undefined;
+  /**
    * The methods that clients may call. `#private` methods and those of Node's base classes are never callable, and no method may be named
-   * `then`, `close` or `session`. `serve` refuses an unknown name when it starts, and the compiler finds most names that are one letter
-   * off. If the list has the type `string[]`, `connect<typeof server>` cannot see it and keeps all methods. Default: all methods, also
+   * `then`, `close` or `session`. `serve` refuses an unknown name when it starts.
+   * If the list has the type `string[]`, `connect<typeof server>` cannot see it and keeps all methods. Default: all methods, also
    * those that TypeScript calls `private`; the server then logs their names once.
    */
   readonly methods?: readonly string[] | undefined;
@@ -35,8 +58,9 @@ export interface ServiceOptions<H = object, Context = never> {
    * streams; use `mapItems` to change items.
    *
    * One exception is deprecated and exists for programs of 0.2. If a hook's own code contains `for await`, `Symbol.asyncIterator` or an
-   * async generator, that hook and all after it get the stream from `next` and return the stream to send. The process then warns once.
-   * Comments, strings, names and code in other functions do not count. Default: none.
+   * async generator, or replaces a result that it has tested with a name such as `isStream`,
+   * that hook and all after it get the stream from `next` and return the stream to send. The process then warns once.
+   * Comments, strings and code in other functions do not count, and with `strict` nothing does. Default: none.
    */
   readonly around?: ServerHook | readonly ServerHook[] | undefined;
   /**
@@ -76,14 +100,15 @@ export interface ServeOptions<H = object, Context = never>
   /**
    * The state key, which encrypts the cookies and tokens of sessions: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All
    * servers of the pool need the same state key. To replace it, give all servers `old,new`, then `new,old`, then `new`. A server of a class
-   * starts without a state key only if no other host can reach it; a server of an object needs none. Default: RSERPOOL_KEY, or else the
+   * starts without a state key only if no other host can reach it; a server of an object needs one only for steps. Default: RSERPOOL_KEY, or else the
    * file `state.key` of the credential.
    */
   readonly key?: string | undefined;
   /** A session token that was saved longer ago fails with 'token-expired'. Each `save()` restarts the time. Default: Infinity. */
   readonly maxTokenAgeMs?: number | undefined;
   /**
-   * How many calls run at the same time, not counting streams. Set it to what your bottleneck can take, such as the size of a database
+   * How many calls run at the same time, not counting streams. A handler whose call has ended counts for up to 30 s more.
+   * Set it to what your bottleneck can take, such as the size of a database
    * pool. The server cannot see queues inside handlers, so it would otherwise keep calls that another server could answer. Default: 1,000.
    */
   readonly maxConcurrentCalls?: number | undefined;
@@ -106,11 +131,11 @@ export interface ServeOptions<H = object, Context = never>
    */
   readonly drainTimeoutMs?: number | undefined;
   /**
-   * Returns how busy this server is, from 0 to 1. The server calls the function once a second, and clients prefer less busy servers.
+   * Returns how busy this server is, from 0 to 1, and may be async. The server calls the function once a second, and clients prefer less busy servers.
    * Default: the part of the last second in which the event loop or the host's processors were busy, whichever is more. If you set
    * `policy`, no load is measured unless you also set `load`.
    */
-  readonly load?: (() => number) | undefined;
+  readonly load?: (() => number | Promise<number>) | undefined;
   /**
    * About this often, a server compares itself with the others of its pool. If it has more sessions or is much busier, it hands some
    * sessions over, so that new servers get their share of long sessions. A session with a running stream is never handed over. Infinity
@@ -127,6 +152,8 @@ const signalName = check(
 
 export const serveChecks: Checks<ServeOptions> = {
   ...poolElementChecks,
+  strict: flag,
+  maxStateBytes: integer(1, maxValueBytes),
   methods: methodNames,
   context: (value) => value,
   inputs: anObject,

@@ -15,6 +15,7 @@ import type { ServedSession } from '../server/served-session.ts';
 import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import { originOf } from '../compatibility/call-origin.ts';
 import type { Origin } from '../compatibility/call-origin.ts';
+import { strictRules } from './call-rules.ts';
 import { guarded, guardedLog } from './guarded.ts';
 import { Handlers } from './handlers.ts';
 import { replacingReloaded } from '../compatibility/hot-reload.ts';
@@ -23,6 +24,7 @@ import type { ServeOptions } from './serve-options.ts';
 import type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';
 import { drainOn } from './signals.ts';
 import { StateKeys, digest, guardKeyless } from './state-keys.ts';
+import { journalCiphers } from './steps/journal-ciphers.ts';
 
 /**
  * By default, a new session goes to the server with the least to do. Calls without a state are too many for that: between two reports, all
@@ -49,30 +51,38 @@ export function serve<H extends object, Options = unknown, Schemas = unknown>(
   handlers: H & Checked<H, Schemas>,
   options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas> = {},
 ): Promise<PoolServer<ServedApi<H, Options, Schemas>>> {
-  return startServer(pool, handlers, options, false, originOf(serve));
+  return startServer(pool, handlers, options, undefined, originOf(serve));
 }
 
 /**
- * @param movesSessions each session is sent to another server after each call
+ * @param testing defined in a test, where calls with steps are replayed, and each session may be sent to another server after each call
  * @param origin without it, no reload replaces the server
  */
 export async function startServer(
   pool: string,
   handlers: object,
   given: ServeOptions<object, unknown>,
-  movesSessions: boolean,
+  testing: { readonly movesSessions: boolean } | undefined,
   origin?: Origin,
 ): Promise<PoolElement> {
   poolName(pool, 'pool');
   const options = checkOptions<typeof given>('serve', given, serveChecks);
   const { load, rebalanceIntervalMs: intervalMs = 10_000, signals = true, drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
-  const rules = callRulesOf(options);
-  const service = new Handlers(pool, handlers, options, log, rules);
+  const rules = options.strict === true ? strictRules : callRulesOf(options);
+  const service = new Handlers(pool, handlers, options, log, rules, testing !== undefined);
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
   const scheduler = schedulerOf(host, options);
   const sealing = hasState ? new StateKeys(pool, options) : undefined;
+  let keys = sealing;
+  let isReachable = false;
+  // An object needs no key until its first step.
+  const ciphers = journalCiphers(pool, () => {
+    keys ??= new StateKeys(pool, options);
+    if (keys.isKeyless && isReachable) guardKeyless(pool, false, log);
+    return keys.keys.map(({ bytes }) => bytes);
+  });
   const drainSignals = signals === true ? (['SIGTERM'] as const) : signals === false ? [] : signals;
   const started = new AbortController();
   let meter: CallMetrics | undefined;
@@ -91,11 +101,22 @@ export async function startServer(
     serve: (connection) =>
       serveCalls(
         connection,
-        { host, service, digest, scheduler, sealing, movesSessions, meter, maxVersion: rules.maxVersion },
+        {
+          host,
+          service,
+          digest,
+          scheduler,
+          sealing,
+          ciphers,
+          ...testing,
+          meter,
+          maxVersion: rules.maxVersion,
+        },
         drainTimeoutMs,
       ),
   };
   const guard = (isOnlyHere: boolean): void => {
+    isReachable = !isOnlyHere;
     if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
     if (options.methods !== undefined) return;
     const text = `${service.methods.join(', ')}; choose them with the option 'methods'`;
@@ -109,11 +130,10 @@ export async function startServer(
   // Where idle sessions are forgotten, a connection stands for at least one.
   element.countSessions = (connections) =>
     Math.max(scheduler.sessions.size, hasState && rules.holdsIdleSessions ? 0 : connections);
-  if (sealing !== undefined)
-    element.on(
-      'state-key',
-      guarded('state.key', (text) => sealing.renew(text), log),
-    );
+  element.on(
+    'state-key',
+    guarded('state.key', (text) => keys?.renew(text), log),
+  );
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
   if (load !== undefined || options.policy === undefined)
     void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler });

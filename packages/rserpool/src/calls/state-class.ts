@@ -20,7 +20,7 @@ const bases = new Map<string, SessionClass>([
  * @returns the properties of its instances that are no part of the state
  * @throws RSerPoolError invalid-argument
  */
-export function checkStateClass(Session: SessionClass): ReadonlySet<PropertyKey> {
+export function checkStateClass(Session: SessionClass, maxStateBytes?: number): ReadonlySet<PropertyKey> {
   const wrong = (text: string): Error => wrongHandler(`class ${Session.name}: ${text}`);
   const lost = 'would be lost when a session moves to another server';
   const { own, base } = ancestryOf(Session.prototype as object);
@@ -35,7 +35,7 @@ export function checkStateClass(Session: SessionClass): ReadonlySet<PropertyKey>
     throw wrong(`field '${arrow}' holds a function, and fields are state: make it a method`);
   const outside = new Set(Reflect.ownKeys(new Base()));
   try {
-    new KeptState(() => instance, [], outside).replace(instance);
+    new KeptState(() => instance, [], outside, undefined, undefined, maxStateBytes).replace(instance);
   } catch (thrown) {
     throw wrong(`${messageOf(thrown)}: ${dependencies}`);
   }

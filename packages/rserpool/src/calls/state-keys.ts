@@ -13,6 +13,10 @@ import type { ServeOptions } from './serve-options.ts';
 /** The fingerprint of a pool without a key. */
 export const noKey = 'none';
 
+/** Calls without a state make the keys of their journals from `bytes`. */
+type Key = StateKey & { readonly bytes: Uint8Array };
+type Keys = readonly [Key, ...Key[]];
+
 /** The keys of a server: those of its option, or else of RSERPOOL_KEY, or else of its credential. */
 export class StateKeys implements StateSealing {
   readonly poolHandle: PoolHandle;
@@ -20,7 +24,7 @@ export class StateKeys implements StateSealing {
   readonly wallClockMs = (): number => Date.now();
   /** They are told when the keys change. */
   readonly servers = new Set<CallServer>();
-  keys: StateSealing['keys'];
+  keys: Keys;
   readonly #followsCredential: boolean;
 
   /** @throws RSerPoolError invalid-argument */
@@ -49,13 +53,13 @@ export class StateKeys implements StateSealing {
  * @param text empty for a key that everybody knows
  * @throws RSerPoolError invalid-argument, without any of the text
  */
-export function stateKeys(text: string): StateSealing['keys'] {
+export function stateKeys(text: string): Keys {
   if (text === '') return [stateKey(new Uint8Array(32), 0, noKey)];
   const [first = '', ...others] = text.split(/[\s,;'"]+/).filter((part) => part !== '');
   return [parsedKey(first), ...others.map(parsedKey)];
 }
 
-function parsedKey(text: string): StateKey {
+function parsedKey(text: string): Key {
   const hex = text.replace(/^0x/i, '');
   if (!/^[0-9a-f]{64}$/i.test(hex)) {
     const got = hex.length === 64 ? 'other characters among them' : `${hex.length} characters`;
@@ -67,8 +71,12 @@ function parsedKey(text: string): StateKey {
   return stateKey(key, sum.readUInt8(), sum.toString('hex', 0, 8));
 }
 
-function stateKey(key: Uint8Array, id: number, fingerprint: string): StateKey {
-  return { fingerprint, seal: cookieSeal({ keys: new Map([[id, key]]), sealingKeyId: id, encrypt: true }) };
+function stateKey(key: Uint8Array, id: number, fingerprint: string): Key {
+  return {
+    fingerprint,
+    bytes: key,
+    seal: cookieSeal({ keys: new Map([[id, key]]), sealingKeyId: id, encrypt: true }),
+  };
 }
 
 export function digest(data: Uint8Array | string): string {
@@ -80,7 +88,7 @@ export function guardKeyless(pool: string, isOnlyHere: boolean, log: Log): void 
   if (!isOnlyHere)
     throw new RSerPoolError(
       ErrorCode.invalidArgument,
-      `key: pool '${pool}' has a state that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
+      `key: pool '${pool}' has a state or steps that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
     );
   log('info', 'no key', { text: 'the state of sessions is protected only from other machines', pool });
 }

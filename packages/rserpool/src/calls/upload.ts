@@ -49,10 +49,14 @@ export class Upload {
     this.#isReading = false;
   }
 
-  /** Lets the source free what it holds, as leaving a loop does. */
-  close(): void {
+  /** Lets the source free what it holds, as leaving a loop does. @param isDone otherwise a program may use an unread one again */
+  close(isDone = false): void {
+    const source = this.#source as AsyncIterable<unknown> & { destroy?: () => unknown };
+    // The iterator of a Node stream closes nothing before its first item.
+    const closeUnread = (): unknown =>
+      source.destroy ? source.destroy() : source[Symbol.asyncIterator]().return?.();
     Promise.resolve()
-      .then(() => this.#parts?.return?.())
+      .then(() => (this.#parts === undefined ? isDone && closeUnread() : this.#parts.return?.()))
       .catch(() => undefined); // the call has its outcome already
   }
 }

@@ -1,17 +1,17 @@
 // Calls as each release has them. The rows are frozen.
 import { isDeepStrictEqual } from 'node:util';
-import { jsonOf, losslessCodec } from '@rserpool/core';
+import { jsonOf } from '@rserpool/core';
 import { messageOf } from '../calls/call-error.ts';
+import { strictRules } from '../calls/call-rules.ts';
 import type { CallRules } from '../calls/call-rules.ts';
-import { wouldMislead } from '../calls/inner-errors.ts';
 import { checkStateClass } from '../calls/state-class.ts';
 import type { SessionClass } from '../calls/state-class.ts';
 import { wrongArgument } from '../options/check-options.ts';
 import { warnOnce } from './deprecations.ts';
 import { countOuterHooks, countOuterHooksByText } from './iterating-hooks.ts';
 import { jsonCodec, receiveJson } from './json-values.ts';
-import { secondArgumentByText, secondArgumentOf, theCall } from './second-parameter.ts';
-import { privateFieldsOf, sourceOf } from './source-text.ts';
+import { secondArgumentByText, secondArgumentOf, takenNames, theCall } from './second-parameter.ts';
+import { isClass, privateFieldsOf, sourceOf } from './source-text.ts';
 import { usesThis } from './source-tokens.ts';
 import { StreamGuard, undefinedEnds } from './stream-end.ts';
 import { rulesOf } from './switch.ts';
@@ -22,24 +22,17 @@ export function callRulesOf(options: SwitchOptions): CallRules {
 }
 
 const release03: CallRules = {
-  maxVersion: undefined,
-  codec: losslessCodec,
-  receive: (value) => value,
-  checkClass: checkStateClass,
+  ...strictRules,
+  isClass,
   styleOf: (method, mayPace) => ({
-    kind: 'change', // whether a call is a stream shows only when its handler has returned
+    kind: 'change',
     secondArgument: secondArgumentOf(method),
-    // Ahead of its reader, a stream would miss the reader's calls, and change the state for items that nobody takes.
     isPaced: mayPace && usesThis(method),
   }),
+  takenNames,
   countOuterHooks,
   newGuard: () => new StreamGuard(),
-  hidesCode: wouldMislead,
-  trustsReruns: false,
-  heedsSecondSignal: true,
-  waitsForHandlers: false,
-  holdsIdleSessions: false,
-  queuesHookedCalls: true,
+  resumesByHand: true,
 };
 
 const release02: CallRules = {

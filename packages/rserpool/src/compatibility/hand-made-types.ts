@@ -1,5 +1,6 @@
 // Unit tests of 0.1 make a Call or a Pool by hand, without the members that 0.2 has added. Programs of 0.2 use those members without a check.
 // TypeScript has no modifier for "always there, but may be left out", so this file builds one from two rules of the compiler.
+import type { StepFunction, StreamFunction } from '../calls/steps/step-types.ts';
 
 // First rule: when functions with overloads are compared, their type parameters count as `any`. In a call, `Called` is true.
 /** @internal */
@@ -38,6 +39,17 @@ export interface LaterCallMembers<Context> {
   /*!
    * @ts-expect-error declared twice */
   readonly checkpoint: () => Promise<void>;
+  /**
+   * Runs `act` and records its value, or the CallError that it throws. A later run of the handler gets the record instead. Any other
+   * exception leaves the call unfinished. Each step of a call needs a name of its own.
+   */
+  /*!
+   * @ts-expect-error declared twice */
+  readonly step: StepFunction;
+  /** A step with many values, each of which is recorded. */
+  /*!
+   * @ts-expect-error declared twice */
+  readonly stream: StreamFunction;
   /** The name that the caller has proven by TLS. */
   readonly identity?: string | undefined;
 }
@@ -55,6 +67,12 @@ export interface LaterCallMembers<Context> {
   /*!
    * @ts-expect-error declared twice */
   readonly checkpoint?: () => Promise<void>;
+  /*!
+   * @ts-expect-error declared twice */
+  readonly step?: StepFunction;
+  /*!
+   * @ts-expect-error declared twice */
+  readonly stream?: StreamFunction;
 }
 
 /** Only programs since 0.2 name a context. Their Call requires it, so that `Pick` and other mapped types do too. */

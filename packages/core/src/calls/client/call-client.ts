@@ -2,6 +2,7 @@ import type { CallObserver, CallOrder } from './call-order.ts';
 import { CallSession } from './call-session.ts';
 import type { CallClientOptions } from './client-options.ts';
 import type { ClientParts, Searcher } from './client-parts.ts';
+import { JournalShelf } from './held-journal.ts';
 import type { SavedSession } from './held-state.ts';
 import { KeyRenewal } from './key-renewal.ts';
 import { MethodSurvey } from './method-survey.ts';
@@ -14,6 +15,7 @@ export class CallClient implements ClientParts {
   readonly links: ServerLinks;
   readonly renewal: KeyRenewal;
   readonly survey: MethodSurvey;
+  readonly shelf = new JournalShelf();
   readonly #searching = new Set<Searcher>();
   #lastId = 0;
   #isClosed = false;

@@ -46,7 +46,7 @@ export interface CallPosition {
 export type CallOutcome =
   | { readonly result: unknown; readonly isRead?: boolean }
   /** The session was saved, and can be continued from this cookie. */
-  | { readonly saved: Uint8Array }
+  | { readonly saved: Uint8Array; readonly journal?: readonly Uint8Array[] | undefined }
   /** `done` is undefined if nobody knows. Of a call that failed, the state of a session has only the checkpoints. */
   | { readonly failure: CallFailure; readonly done: boolean | undefined; readonly isRead?: boolean };
 
@@ -69,6 +69,8 @@ export interface CallObserver {
   onItem?(value: unknown): void;
   /** The session's state has changed before the call's end: by a checkpoint, or by the defaults of new fields. */
   onCommit?(): void;
+  /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
+  onJournal?(): void;
   /** An upload has credit for more parts. */
   onPull?(): void;
   /** The last callback. */

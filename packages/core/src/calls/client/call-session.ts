@@ -8,6 +8,7 @@ import type { Answer, Away, Received } from '../call-messages.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
+import { HeldJournal } from './held-journal.ts';
 import { HeldState } from './held-state.ts';
 import type { SavedSession } from './held-state.ts';
 import { PendingCall } from './pending-call.ts';
@@ -37,6 +38,7 @@ const tokenAlong = { calls: 8, forMs: 100 };
  * - An answer counts when the cookie of its state is here. When the session leaves a server, answers without their cookie are forgotten.
  * - Each server gets the last cookie, and then all calls that are still open, oldest first.
  * - A call that is cancelled ends when the server has said whether that was in time.
+ * - It holds a journal while its cookie names an unfinished call. A call with steps that the application has given up stays unfinished.
  */
 export class CallSession implements CallOwner {
   readonly #client: ClientParts;
@@ -107,6 +109,7 @@ export class CallSession implements CallOwner {
    */
   call(order: CallOrder, observer: CallObserver, repeats?: PendingCall): PendingCall {
     const call = new PendingCall(this.#client.nextId(), this, order, observer, repeats);
+    call.journal = this.#client.shelf.take(order) ?? call.journal;
     this.#calls.add(call);
     this.#wasIdle = false;
     if (this.#phase === 'closed' || this.#client.isClosed) call.fail(callFailures.closed);
@@ -157,6 +160,8 @@ export class CallSession implements CallOwner {
     if (call.phase === 'ended') return;
     if (call === this.#calls.all[0]) this.#search?.forgetRefusal();
     this.#calls.remove(call);
+    if (call.journal !== undefined && this.#state.whole === undefined)
+      this.#client.shelf.put(call.order, call.journal);
     call.observer.onEnd(outcome);
     this.pump();
   }
@@ -181,6 +186,10 @@ export class CallSession implements CallOwner {
   }
 
   onCookie(cookie: Uint8Array): void {
+    if (this.#state.journal && this.#state.early.some(({ head }) => this.#finishesTooLate(head))) {
+      this.#startOver();
+      return;
+    }
     const answers = this.#state.install(cookie);
     this.#freshAtMs = undefined;
     if (this.#sealedBy === undefined) this.#client.renewal.add(this);
@@ -219,6 +228,12 @@ export class CallSession implements CallOwner {
     const before = this.#calls.lastSent;
     // The keys of later calls depend on the token.
     if (before?.isSave === true || before?.method === 'save' || this.#calls.isFull) return false;
+    // A call with steps that is about to end would keep this one from changing the state.
+    if (
+      this.#state.journal &&
+      this.#calls.sent.some((sent) => sent.isCancelled && sent.journal !== undefined)
+    )
+      return false;
     if (this.#mayMeanOurSave(call) && this.#home?.welcome !== undefined) {
       if (survey.delays(this, 'save')) return false;
       call.becomeSave();
@@ -226,7 +241,7 @@ export class CallSession implements CallOwner {
     const hasToken =
       before === undefined &&
       call.isSave &&
-      !call.isFresh &&
+      call.renewal === undefined &&
       options.host.nowMs() - (this.#freshAtMs ?? -Infinity) < tokenAlong.forMs;
     if (hasToken) this.#saved(call);
     else if (link === undefined) return this.#findServer();
@@ -246,7 +261,8 @@ export class CallSession implements CallOwner {
 
   #minVersion(call: PendingCall, { dialect }: ServerLink): number {
     // Without histories, each new token has new keys anyway.
-    if (call.isFresh && dialect?.movesHistory === true) return versionWith.freshHistories;
+    if (call.renewal !== undefined && dialect?.movesHistory === true) return versionWith.journals;
+    if (this.#state.journal !== undefined) return versionWith.journals;
     return Math.max(call.minVersion, this.#keys === undefined ? 1 : versionWith.tokens);
   }
 
@@ -327,6 +343,15 @@ export class CallSession implements CallOwner {
       this.#history = head.history;
       this.#keys?.onHistory?.(head.history);
     }
+    if (head.type === 'journal') {
+      if (head.opens !== undefined) this.#openJournal(call, head);
+      call.onJournal(answer);
+      return;
+    }
+    if (head.finished === true && !call.mustNotFinish) {
+      call.isFinished = true;
+      call.journal = this.#state.journal = undefined;
+    }
     if (head.type !== 'result' && head.type !== 'error') {
       call.onProgress(answer);
       return;
@@ -337,6 +362,26 @@ export class CallSession implements CallOwner {
     if (head.type === 'error') this.#onFailure(call, answer, isRead);
     else if (call.isSave) this.#saved(call);
     else this.end(call, { result: value, isRead });
+  }
+
+  #openJournal(call: PendingCall, { opens, ofState }: Answer): void {
+    const held = ofState === true ? this.#state.journal : call.journal;
+    call.journal = (opens === 'held' ? held : undefined) ?? new HeldJournal();
+    if (ofState === true) this.#state.journal = call.journal;
+  }
+
+  #finishesTooLate({ id, finished }: Answer): boolean {
+    return finished === true && this.#calls.withId(id)?.mustNotFinish === true;
+  }
+
+  /** Forgets what its server has done since the last cookie. */
+  #startOver(): void {
+    const sent = this.#calls.unsend();
+    this.#detach('now');
+    this.#isPumping = true;
+    for (const call of sent) call.onLost('requested');
+    this.#isPumping = false;
+    this.pump();
   }
 
   #onFailure(call: PendingCall, { value }: Received<Answer>, isRead: boolean): void {
@@ -353,7 +398,8 @@ export class CallSession implements CallOwner {
   #saved(call: PendingCall): void {
     const saved = this.#state.whole ?? new Uint8Array(0);
     this.#onToken(saved);
-    this.end(call, { saved });
+    if (call.renewal === 'abandon') this.#state.journal = undefined;
+    this.end(call, { saved, journal: this.#state.journal?.segments.slice() });
     if (this.openCalls === 0) this.#detach('soon'); // it will probably go on elsewhere
   }
 

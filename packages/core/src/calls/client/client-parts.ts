@@ -1,4 +1,5 @@
 import type { CallClientOptions } from './client-options.ts';
+import type { JournalShelf } from './held-journal.ts';
 import type { KeyRenewal } from './key-renewal.ts';
 import type { MethodSurvey } from './method-survey.ts';
 import type { ServerLink } from './server-link.ts';
@@ -27,6 +28,7 @@ export interface ClientParts {
   readonly links: ServerLinks;
   readonly renewal: KeyRenewal;
   readonly survey: MethodSurvey;
+  readonly shelf: JournalShelf;
   readonly isClosed: boolean;
   /** For calls, and for sessions at a server. */
   nextId(): number;

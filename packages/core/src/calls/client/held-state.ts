@@ -1,9 +1,12 @@
 import { isChangeOf, join } from '../../session/sealed-cookie-format.ts';
 import type { Answer, Received } from '../call-messages.ts';
+import { HeldJournal } from './held-journal.ts';
 
 /** A session as it was saved. */
 export interface SavedSession {
   readonly cookie: Uint8Array;
+  /** The segments of its unfinished call. */
+  readonly journal?: readonly Uint8Array[] | undefined;
   /** Servers refuse it if it was saved longer ago. */
   readonly maxAgeMs?: number | undefined;
 }
@@ -12,6 +15,8 @@ const noAnswers: readonly Received<Answer>[] = [];
 
 /** The state of a session as its client holds it. An answer names the state that its call has left, and counts only when that is here. */
 export class HeldState {
+  /** Of the unfinished call that the cookie names. */
+  journal: HeldJournal | undefined;
   /** The token that the state is from, until a server has accepted it. */
   #from: SavedSession | undefined;
   #whole: Uint8Array | undefined;
@@ -27,6 +32,7 @@ export class HeldState {
     this.#from = from;
     this.#whole = from.cookie;
     this.#number = -1;
+    this.journal = from.journal && new HeldJournal(from.journal);
   }
 
   get from(): SavedSession | undefined {
@@ -45,6 +51,11 @@ export class HeldState {
   /** What the next server gets. */
   get cookie(): Uint8Array | undefined {
     return this.#whole && this.#change ? join(this.#whole, this.#change) : this.#whole;
+  }
+
+  /** Answers that will count with the next cookie. */
+  get early(): readonly Received<Answer>[] {
+    return this.#early ?? noAnswers;
   }
 
   /** @returns whether the answer counts now. If not, it comes out of {@link install}. */

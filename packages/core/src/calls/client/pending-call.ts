@@ -1,15 +1,17 @@
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { asksForFresh, sealMethod, streamWindow } from '../call-messages.ts';
+import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
-import type { Answer, CallHead, Received } from '../call-messages.ts';
+import type { Answer, CallHead, Departure, Received } from '../call-messages.ts';
 import { hasSameKeyInVersion2 } from '../compatibility/version-2-server.ts';
+import { stepKeyMark } from '../history-name.ts';
 import { ItemChecksum } from '../item-checksum.ts';
 import type { KeyOrder } from '../server/key-scheme.ts';
 import { needsNotes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallObserver, CallOrder, CallOutcome, CallPosition } from './call-order.ts';
+import type { HeldJournal } from './held-journal.ts';
 import type { LinkedSession, ServerLink } from './server-link.ts';
 import { UploadSender, maxKeptUploadBytes } from './upload-sender.ts';
 
@@ -55,13 +57,19 @@ export class PendingCall {
   readonly id: number;
   readonly session: CallOwner;
   readonly observer: CallObserver;
-  readonly #order: CallOrder;
+  readonly order: CallOrder;
+  /** Defined while it has steps and is unfinished. Its session sets it. */
+  journal: HeldJournal | undefined;
+  /** Its steps have come to their end, so another try would begin them anew. */
+  isFinished = false;
   #phase: 'queued' | 'sent' | 'streaming' | 'ended' = 'queued';
   #link: ServerLink | undefined;
   #isSave: boolean;
   #isCancelled = false;
   /** Its server has said so. */
   #isCancelSeen = false;
+  /** Defined if it was cancelled only in that its reader has left. */
+  #departure: Departure | undefined;
   #deadlineMs: number;
   /** Its share of what its session may have on the way; 0 without a link, and for a stream. */
   #weightBytes = 0;
@@ -75,7 +83,7 @@ export class PendingCall {
   #attempts = 0;
   /** Servers in a row that were lost while it was a suspect. */
   #losses = 0;
-  /** Items and checkpoints from the present server. */
+  /** Items, and checkpoints or segments of the journal, from the present server. */
   #itemsHere = 0;
   #checkpointsHere = 0;
 
@@ -88,6 +96,10 @@ export class PendingCall {
   /** Items that the application has taken, and the last such number that the server was told. */
   #taken = 0;
   #takenTold = 0;
+  /** The server waits to hear that this many are taken. */
+  #takenAwaited = 0;
+  /** While the server loads the journal: the segments that it has been sent. */
+  #segmentsSent: number | undefined;
   #paced: Answer['paced'];
   readonly #upload: UploadSender | undefined;
 
@@ -102,7 +114,7 @@ export class PendingCall {
     this.id = id;
     this.session = session;
     this.observer = observer;
-    this.#order = order;
+    this.order = order;
     this.#isSave = order.isSave === true;
     this.#key = order.key;
     this.#deadlineMs = order.deadlineMs ?? Infinity;
@@ -117,6 +129,7 @@ export class PendingCall {
     this.#resume = repeats.#resume;
     this.#needsVersion3 = repeats.#needsVersion3;
     this.#taken = repeats.#taken;
+    this.journal = repeats.journal;
   }
 
   get phase(): 'queued' | 'sent' | 'streaming' | 'ended' {
@@ -125,20 +138,29 @@ export class PendingCall {
 
   /** As servers get it. */
   get method(): string {
-    return this.#isSave ? sealMethod : this.#order.method;
+    return this.#isSave ? sealMethod : this.order.method;
   }
 
   get isSave(): boolean {
     return this.#isSave;
   }
 
-  /** It is a save that begins a new history. */
-  get isFresh(): boolean {
-    return this.#isSave && asksForFresh(this.#order.input);
+  /** What it asks for as a save. */
+  get renewal(): ReturnType<typeof renewalOf> {
+    return this.#isSave ? renewalOf(this.order.input) : undefined;
+  }
+
+  get isCancelled(): boolean {
+    return this.#isCancelled;
+  }
+
+  /** It has steps, and its application has been told that it failed. So it must stay unfinished, or the same call would pay again. */
+  get mustNotFinish(): boolean {
+    return this.#isCancelled && this.journal !== undefined && this.#departure === undefined;
   }
 
   get isByName(): boolean {
-    return this.#order.isByName === true;
+    return this.order.isByName === true;
   }
 
   get position(): CallPosition {
@@ -185,7 +207,9 @@ export class PendingCall {
 
   /** Servers of an older version would get it wrong. */
   get minVersion(): number {
-    const { input, upload } = this.#order;
+    const { input, upload } = this.order;
+    if (this.journal !== undefined || this.#key?.startsWith(stepKeyMark) === true)
+      return versionWith.journals;
     const wouldGetOtherKey = this.#keyOrder === 'sorted' && !hasSameKeyInVersion2(this.#key, input);
     if (this.#needsVersion3 || wouldGetOtherKey) return versionWith.checkpoints;
     const isPlain = (this.#key ?? upload) === undefined && this.method !== sealMethod && !needsNotes(input);
@@ -203,24 +227,32 @@ export class PendingCall {
 
   /** The application reads it as a stream, which may take as long as it likes. */
   expectStream(): void {
-    if (this.#order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
+    if (this.order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
     this.session.exempt(this);
   }
 
   /** The application is through with this many items, and asks for the next one. */
   giveCredit(taken: number): void {
     this.#taken = taken;
-    if (taken - this.#takenTold < (this.#paced === undefined ? streamWindow / 2 : 1)) return;
+    const isAwaited = this.#paced !== undefined || this.#takenTold < this.#takenAwaited;
+    if (taken - this.#takenTold < (isAwaited ? 1 : streamWindow / 2)) return;
     this.#takenTold = taken;
     this.#link?.send({ type: 'take', id: this.id, taken });
   }
 
-  /** Nobody waits for it any more. It ends when it is known whether this was in time: a handler that runs already is told, and decides. */
-  cancel(): void {
-    if (this.#isCancelled) return;
+  /**
+   * Nobody waits for it any more. It ends when it is known whether this was in time: a handler that runs already is told, and decides.
+   * @param asked if its reader leaves: the items that it has asked for. A stream with steps then ends there, if need be at another server,
+   * unless it is cancelled again.
+   */
+  cancel(asked?: number): void {
+    if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
+    const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
-    if (this.#link === undefined) this.fail(callFailures.withdrawn);
-    else this.#link.send({ type: 'cancel', id: this.id });
+    this.#departure =
+      asked === undefined ? undefined : { items: Math.min(asked, received), hasAsked: asked > received };
+    if (this.#link === undefined) this.#withdraw();
+    else this.#link.send({ type: 'cancel', id: this.id, departure: this.#departure });
   }
 
   /** Adds to an upload, or ends it. */
@@ -235,8 +267,9 @@ export class PendingCall {
     this.pump();
   }
 
-  /** Goes on with an upload, as far as the server has given credit and the connection has room. */
+  /** Goes on with a journal or an upload, as far as the server has given credit and the connection has room. */
   pump(): void {
+    this.#sendSegments();
     if (this.#upload === undefined || this.#link === undefined || this.#isCancelled) return;
     this.#sendParts();
     this.observer.onPull?.();
@@ -262,10 +295,10 @@ export class PendingCall {
 
   /** queued → sent. @throws TransportError message-size */
   send({ link, session, wantsWhole, keyOrder, nowMs }: Dispatch): void {
-    const { input, meta, isDeadlineExplicit, upload } = this.#order;
+    const { input, meta, isDeadlineExplicit, upload } = this.order;
     const hasDeadline = this.#deadlineMs < Number.MAX_SAFE_INTEGER;
     // A call that an older server may have begun keeps the key that it had there.
-    this.#keyOrder ??= this.#key === undefined || this.#order.keyOrder === 'kept' ? 'kept' : keyOrder;
+    this.#keyOrder ??= this.#key === undefined || this.order.keyOrder === 'kept' ? 'kept' : keyOrder;
     const head: CallHead = {
       type: 'call',
       id: this.id,
@@ -285,6 +318,8 @@ export class PendingCall {
       firm: isDeadlineExplicit === true || undefined,
       whole: wantsWhole || undefined,
       upload,
+      journal: this.journal && true,
+      departure: this.#departure,
     };
     link.sendCall(head, input, this);
     this.#phase = 'sent';
@@ -298,12 +333,29 @@ export class PendingCall {
   /** Its server's answers no longer count. */
   detach(phase: 'queued' | 'ended'): void {
     this.#link?.forgetCall(this.id);
-    this.#link = undefined;
+    this.#link = this.#segmentsSent = undefined;
     this.#phase = phase;
   }
 
   onResume(resume: string): void {
     this.#resume = resume;
+  }
+
+  onJournal({ head: { opens, awaits }, encoded }: Received<Answer>): void {
+    const { journal, id } = this;
+    if (journal === undefined) return;
+    if (this.order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
+    if (opens === 'held') this.#segmentsSent = 0;
+    if (encoded !== undefined) {
+      if (!journal.add(encoded)) this.#link?.abort('misbehaved');
+      else if (++this.#checkpointsHere > 1) this.#losses = 0;
+    }
+    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.();
+    this.#sendSegments();
+    if (awaits === undefined) return;
+    this.#takenAwaited = Math.max(this.#takenAwaited, awaits);
+    this.giveCredit(this.#taken);
+    this.#link?.send({ type: 'held', id, segments: journal.segments.length });
   }
 
   /** Takes an answer that does not end the call. */
@@ -343,7 +395,7 @@ export class PendingCall {
   /** It has been detached from a server that is lost. It fails unless the next one can get it. */
   onLost(reason: FailoverReason): void {
     this.observer.onLost?.(reason);
-    if (this.#isCancelled) this.fail(callFailures.withdrawn);
+    if (this.#isCancelled && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
     else if (this.#losses === maxLosses) this.fail(callFailures.gaveUp);
     else if (this.#upload?.rewind() === false) this.fail(callFailures.uploadLost);
   }
@@ -351,9 +403,29 @@ export class PendingCall {
   /** A server that got the call and did not answer may have done what is outside of the state. */
   fail(why: CallFailure | keyof typeof ownFailures, isRead = false): void {
     const failure =
-      typeof why === 'string' ? { code: why, message: `${this.#order.method}: ${ownFailures[why]}` } : why;
+      typeof why === 'string' ? { code: why, message: `${this.order.method}: ${ownFailures[why]}` } : why;
     const isUnknown = this.#attempts > 0 ? undefined : false;
     this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
+  }
+
+  get #endsAtDeparture(): boolean {
+    return this.#departure !== undefined && this.journal !== undefined;
+  }
+
+  #withdraw(): void {
+    if (!this.#endsAtDeparture) this.fail(callFailures.withdrawn);
+  }
+
+  #sendSegments(): void {
+    while (this.#segmentsSent !== undefined && this.#link?.hasRoomFor(this) === true) {
+      const segments = this.#segmentsSent;
+      const next = this.journal?.segments[segments];
+      this.#segmentsSent = next && segments + 1;
+      this.#link.send(
+        next ? { type: 'segment', id: this.id } : { type: 'held', id: this.id, segments },
+        next,
+      );
+    }
   }
 
   #continueAt({ attempts, items, checksum, resume, hasCheckpoint }: CallPosition): void {

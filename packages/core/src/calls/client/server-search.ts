@@ -32,12 +32,15 @@ const refusals = new Map<string, Refusal>([
     'version 2',
     {
       code: callFailures.oldServer,
-      text: 'the servers run rserpool 0.2, which cannot continue from a checkpoint, and would give this call another key',
+      text: 'the servers run rserpool 0.2, which has no steps or checkpoints, and would give this call another key',
     },
   ],
   [
     'version 3',
-    { code: callFailures.oldServer, text: 'the servers run rserpool 0.3, which cannot begin a new history' },
+    {
+      code: callFailures.oldServer,
+      text: 'the servers run rserpool 0.3, which has no steps, and no options of a save',
+    },
   ],
   ['expired', { code: callFailures.tokenExpired, text: 'the token of the session has expired' }],
   ['no-state', { code: callFailures.noState, text: 'these servers serve an object, so they keep no state' }],

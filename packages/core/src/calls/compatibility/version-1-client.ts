@@ -19,6 +19,7 @@ export class Version1Client implements ClientDialect {
   readonly canMove = false;
   readonly canPace = false;
   readonly keepsProgress = false;
+  readonly keepsJournals = false;
   readonly keyingOf = version2Keying;
   readonly takesAsText = (): boolean => false;
   readonly adapt = forOldClient;

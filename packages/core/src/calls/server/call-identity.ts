@@ -1,6 +1,7 @@
 import { textBytes } from '@rserpool/wire';
 import { concatenate } from '../../session/sealed-cookie-format.ts';
 import type { CallHead } from '../call-messages.ts';
+import { isKeyOfToken } from '../history-name.ts';
 import { bytesOf, sortedForm } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallKeying, KeyScheme } from './key-scheme.ts';
@@ -45,6 +46,26 @@ export class CallIdentity {
 
   get innerEffects(): number {
     return this.#innerEffects;
+  }
+
+  get input(): EncodedValue {
+    return this.#parts.input;
+  }
+
+  get inputDigest(): string {
+    return this.#parts.digest(bytesOf(sortedForm(this.input)));
+  }
+
+  /** Of the key that its caller or its parent has chosen. */
+  get nameDigest(): string | undefined {
+    const { head, digest } = this.#parts;
+    return head.key === undefined || isKeyOfToken(head.key) ? undefined : digest(textBytes(head.key));
+  }
+
+  /** It continues an unfinished call. */
+  adopt(key: string): void {
+    this.#key = key;
+    this.#isKeyRead = true;
   }
 
   /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */

@@ -4,6 +4,7 @@ import type { Fields } from '../state-fields.ts';
 import type { EncodedValue } from '../values.ts';
 import { RerunCheck } from '../compatibility/rerun-check.ts';
 import type { Placing } from './key-scheme.ts';
+import type { CheckpointPlace } from './open-calls.ts';
 import { resumeText } from './resume.ts';
 import type { Resume } from './resume.ts';
 import type { SessionHistory } from './session-history.ts';
@@ -24,6 +25,7 @@ export interface ProgressParts {
   /** Nothing but its items is compared with the last run. */
   readonly isTrusted: boolean;
   readonly placing: Placing;
+  readonly retried?: CheckpointPlace | undefined;
 }
 
 /** How far one run of a stream or a long call has come: whether it agrees with the run before it, and what the run after it has to know. */
@@ -40,12 +42,21 @@ export class CallProgress {
   #lastLooked: Resume | undefined;
   #hasChanges = false;
 
-  constructor({ method, delivered, resume: last, state, history, isTrusted, placing }: ProgressParts) {
+  constructor({
+    method,
+    delivered,
+    resume: last,
+    state,
+    history,
+    isTrusted,
+    placing,
+    retried,
+  }: ProgressParts) {
     const { checkpoint, effect, entry, beside } = last;
     // If the reader has nothing beyond the checkpoint, this run does anew all that the last one has not committed.
     const isAnew = isTrusted || delivered.count <= (checkpoint?.items ?? 0);
     const resume = isAnew ? { checkpoint, effect, entry, beside } : last;
-    this.position = new StreamPosition(delivered, resume, placing);
+    this.position = new StreamPosition(delivered, resume, placing, retried);
     this.#method = method;
     this.#state = state;
     this.#history = history;

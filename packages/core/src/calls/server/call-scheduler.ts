@@ -1,4 +1,4 @@
-import type { Host } from '../../port/host.ts';
+import type { Host, Timer } from '../../port/host.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import type { BusyValues } from '../../structures/busy-map.ts';
 import { StallWatch } from './stall-watch.ts';
@@ -23,6 +23,7 @@ export const callLimitDefaults: CallLimits = {
 
 /** Work that is begun before answers get a chance to leave, and cancellations to arrive. A handler may block the event loop. */
 const sliceMs = 10;
+const orphanCheckMs = 100;
 
 /** A call that waits for nothing but room. */
 export interface ScheduledCall {
@@ -55,6 +56,10 @@ export class CallScheduler {
   readonly #queue = new BusyMap<ScheduledCall, ScheduledCall>();
   /** Moving average, by method. */
   readonly #durationsMs = new Map<string, number>();
+  /** Handlers that run although their call is over, and until when each counts in `#running`. One that hangs must not take room for ever. */
+  readonly #orphans = new Map<object, number>();
+  /** Runs only while calls wait, so that it keeps no process alive. */
+  #orphanTimer: Timer | undefined;
   #running = 0;
   #begunMs = 0;
   #isStarting = false;
@@ -102,6 +107,7 @@ export class CallScheduler {
 
   /** Starts or sheds the call, now or later. */
   add(call: ScheduledCall): void {
+    if (this.#orphans.size > 0 && !this.#hasRoom) this.#expireOrphans();
     const { maxConcurrentCalls, maxQueuedCalls } = this.limits;
     if (this.#running + this.#queue.size >= maxConcurrentCalls + maxQueuedCalls) call.shed();
     else if (this.#queue.size === 0 && this.#hasRoom && !this.#isStarting) this.#startNext(call);
@@ -122,6 +128,28 @@ export class CallScheduler {
     this.#durationsMs.set(method, usualMs + (tookMs - usualMs) / 4);
     this.#running--;
     if (this.#queue.size > 0) this.#startNext();
+  }
+
+  addOrphan(call: object, untilMs: number): void {
+    this.#orphans.set(call, untilMs);
+    this.#running++;
+    if (this.#queue.size > 0) this.#expireOrphans();
+  }
+
+  onOrphanEnd(call: object): void {
+    if (!this.#orphans.delete(call)) return;
+    this.#running--;
+    this.#startNext();
+  }
+
+  #expireOrphans(): void {
+    if (this.#orphanTimer !== undefined) return;
+    this.#orphanTimer = this.#host.setTimer(orphanCheckMs, () => {
+      this.#orphanTimer = undefined;
+      if (this.#queue.size > 0 && this.#orphans.size > 0) this.#expireOrphans();
+    });
+    const nowMs = this.#host.nowMs();
+    for (const [call, untilMs] of this.#orphans) if (untilMs <= nowMs) this.onOrphanEnd(call);
   }
 
   get #hasRoom(): boolean {

@@ -63,7 +63,7 @@ export class CallServer implements ServedSessionHandler {
 
   onDown(): void {
     this.#link?.abandonWaiting();
-    for (const session of this.#sessions.values()) session.drop();
+    for (const session of this.#sessions.values()) session.drop(this.#isLeaving);
     this.#link?.onDown();
     for (const timer of this.#timers) timer.cancel();
   }
@@ -106,7 +106,9 @@ export class CallServer implements ServedSessionHandler {
     else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
     else if (head.type === 'take') link.callOf(head.id)?.onCredit(head.taken);
     else if (head.type === 'ack') link.callOf(head.id)?.onAck();
-    else if (head.type === 'cancel') link.callOf(head.id)?.cancel();
+    else if (head.type === 'cancel') link.callOf(head.id)?.cancel(head.departure);
+    else if (head.type === 'segment') link.callOf(head.id)?.journal?.onSegment(request.encoded);
+    else if (head.type === 'held') link.callOf(head.id)?.journal?.onHeld(head.segments);
     else if (head.type !== 'hello') link.callOf(head.id)?.onPart(request, head.type === 'end');
   }
 
@@ -145,7 +147,7 @@ export class CallServer implements ServedSessionHandler {
     if (service.newState === undefined)
       return cookie === undefined ? this.#host(link, open.session) : 'no-state';
     try {
-      const state = openState(this.#options, service.newState, open, cookie, link.dialect.keepsProgress);
+      const state = openState(this.#options, service.newState, open, cookie, link.dialect);
       if (typeof state !== 'string') {
         if (cookie !== undefined) this.#options.meter?.onResume();
         return this.#host(link, open.session, state);

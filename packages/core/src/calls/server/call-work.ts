@@ -1,12 +1,17 @@
-import { notData } from '../call-failures.ts';
+import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { AnswerDetails } from '../call-messages.ts';
+import { keepPlace, placeOfRetry } from '../compatibility/retry-places.ts';
+import type { Fields } from '../state-fields.ts';
 import type { EncodedValue } from '../values.ts';
 import { CallIdentity } from './call-identity.ts';
 import { CallProgress } from './call-progress.ts';
 import type { ClientLink } from './client-link.ts';
 import type { HostedCall, HostedSession } from './hosted-session.ts';
 import { ItemSender } from './item-sender.ts';
+import { Journal } from './journal.ts';
+import { claimHeldJournal, claimNewJournal } from './journal-claim.ts';
+import type { Claimant } from './journal-claim.ts';
 import { readResume } from './resume.ts';
 import type { Resume } from './resume.ts';
 import type { CheckpointEnd } from './served-call.ts';
@@ -25,6 +30,10 @@ export class CallWork {
   readonly #session: HostedSession;
   /** Of the present run. Undefined without a state, and before the first run. */
   #state: WorkingState | undefined;
+  /** What that run has begun with. */
+  #firstFields: Fields | undefined;
+  /** Defined once the call has steps. */
+  #journal: Journal | undefined;
   /** Its commits that have changed the state, and the same at its last checkpoint. */
   #changes = 0;
   #changesAtCheckpoint = 0;
@@ -71,6 +80,18 @@ export class CallWork {
     return this.#progress ?? this.#trackFromHead();
   }
 
+  get journal(): Journal | undefined {
+    return this.#journal;
+  }
+
+  /** It has changed the state, or made an inner call that is not known to be a read. */
+  get hasEffects(): boolean {
+    return (
+      (this.#identity?.innerEffects ?? 0) > 0 ||
+      (this.#state !== undefined && this.#state.changes()?.size !== 0)
+    );
+  }
+
   get isKeyUsed(): boolean {
     return this.#identity?.isKeyUsed === true;
   }
@@ -95,6 +116,24 @@ export class CallWork {
     return this.#identity?.hasOutsideEffect === true || this.#progress?.resume.effect === true;
   }
 
+  get #claimant(): Claimant {
+    return { call: this.#call, identity: this.identity, link: this.#link, session: this.#session };
+  }
+
+  /** Finds out whether the call continues a journal. @returns why it cannot */
+  findJournal(): CallFailure | undefined {
+    const isOffered =
+      this.#call.head.journal === true || this.#session.kept?.openCalls.unfinished !== undefined;
+    return isOffered ? this.#adopt(claimHeldJournal(this.#claimant)) : undefined;
+  }
+
+  /** The handler is at its first step. @returns why it can have none */
+  beginJournal(): CallFailure | undefined {
+    if (this.#session.kept?.fields === this.#firstFields) return this.#adopt(claimNewJournal(this.#claimant));
+    const message = `${this.#call.method}: another call has changed the state before the stream's first step`;
+    return { code: callFailures.stateConflict, message };
+  }
+
   /** Reads the state for the first run. @returns the handler's object @throws Error if the constructor does */
   begin(): object {
     const { received, resume } = this.#call.head;
@@ -115,7 +154,7 @@ export class CallWork {
 
   beginStream(isPaced: boolean): void {
     const { host } = this.#link.options;
-    const paces = isPaced && this.#link.dialect.canPace;
+    const paces = isPaced && this.#journal === undefined && this.#link.dialect.canPace;
     this.#items = new ItemSender(host, paces, (item, bringsCookie) => this.#sendItem(item, bringsCookie));
     this.#owesStream = this.#link.dialect.keepsProgress;
     // An item that comes at once says it too. The caller of a handler that fails at once gets the error, and no stream.
@@ -158,6 +197,10 @@ export class CallWork {
   finish(type: 'result' | 'error'): AnswerDetails | undefined {
     if (type === 'result') this.#tellStream(false);
     this.#items?.flush(false);
+    if (this.#journal !== undefined) return this.#finishSteps(this.#journal, type);
+    const { kept } = this.#session;
+    if (kept?.openCalls.places !== undefined && type === 'result' && this.#taken !== Infinity)
+      keepPlace(kept, this.identity, this.#call.method);
     // Before a session has a token, its keys need no history. But a stream may outlast the first save.
     const isRecorded = this.#call.head.key !== undefined || this.#items !== undefined || this.hasCheckpoint;
     const hasChanged = this.#changes > 0 || this.hasCheckpoint;
@@ -174,6 +217,7 @@ export class CallWork {
   /** The client waits for this before it makes another key. The handler may take long to end. */
   onCancel(): void {
     const { id, key } = this.#call.head;
+    if (this.#journal !== undefined) return; // its client waits for its end
     if (this.#items === undefined || key === undefined || this.#session.history === undefined) return;
     this.#taken = Infinity;
     this.#isLeft = this.#hasOutsideEffect;
@@ -185,6 +229,7 @@ export class CallWork {
   stop(): void {
     this.#owesStream = false;
     this.#items?.drop();
+    this.#journal?.close();
     if (this.#checkpoints !== undefined) for (const onEnd of this.#checkpoints.splice(0)) onEnd('over');
   }
 
@@ -216,8 +261,26 @@ export class CallWork {
     for (const onEnd of held) onEnd('held');
   }
 
+  #adopt(journal: Journal | CallFailure | undefined): CallFailure | undefined {
+    if (!(journal instanceof Journal)) return journal;
+    this.#journal = journal;
+    if (this.#taken < Infinity) journal.onTaken(this.#taken);
+    // Its steps and its end wait for the reader, and a replay undoes all else that it does ahead of one who leaves.
+    if (this.#items !== undefined) this.#items.isPaced = false;
+    return undefined;
+  }
+
+  /** The history moves once, however often the call was left unfinished. */
+  #finishSteps({ outcome }: Journal, type: 'result' | 'error'): AnswerDetails {
+    if (outcome === undefined || (outcome === 'returned' && type === 'error')) return { effect: true };
+    this.#session.kept?.setOpenCalls({ unfinished: undefined });
+    const [, history] = this.identity.record([outcome, this.#progress?.position.count ?? 0]);
+    return { effect: true, finished: true, history };
+  }
+
   #read(): object {
     const { kept } = this.#session;
+    this.#firstFields = kept?.fields;
     this.#state = kept && new WorkingState(kept, this.#call.kind === 'snapshot' ? kept.copy() : kept.read());
     return this.#state?.object ?? {};
   }
@@ -230,7 +293,7 @@ export class CallWork {
   #track(delivered: Delivered, resume: Resume): CallProgress {
     const { head, kind } = this.#call;
     const state = kind === 'snapshot' ? undefined : this.#state;
-    const { history } = this.#session;
+    const { history, kept } = this.#session;
     const isTrusted = this.#link.options.service.trustsReruns === true;
     return (this.#progress = new CallProgress({
       method: head.method,
@@ -238,7 +301,8 @@ export class CallWork {
       resume,
       state,
       history,
-      isTrusted,
+      isTrusted: isTrusted || this.#journal !== undefined,
+      retried: kept && placeOfRetry(kept, this.identity, head.method),
       placing: isTrusted ? 'never' : this.identity.scheme.placing,
     }));
   }
@@ -247,11 +311,17 @@ export class CallWork {
     const { kind } = this.#call;
     const { kept } = this.#session;
     const before = kept?.number;
-    const divergence = this.#progress?.failureToCommit(isEnd);
+    // A stream with steps ends where its reader has left, which may be before the last item that was sent.
+    const isCutShort = this.#journal !== undefined && this.#taken === Infinity;
+    const divergence = this.#progress?.failureToCommit(isEnd && !isCutShort);
     if (divergence !== undefined || kind === 'snapshot') return divergence;
     const hasTurn = this.#items === undefined || kind === 'exclusive';
     try {
-      const failure = this.#state?.commit(isEnd && hasTurn && this.#progress?.isRerun !== true);
+      const isLast = isEnd && hasTurn && this.#progress?.isRerun !== true;
+      const failure =
+        this.#journal === undefined
+          ? this.#state?.commit(isLast)
+          : kept?.unlocked(() => this.#state?.commit(false));
       if (kept?.number !== before) this.#changes++;
       return failure && { ...failure, done: 'yes' };
     } catch (thrown) {
@@ -295,6 +365,9 @@ export class CallWork {
     const history = isFurther
       ? this.#record(progress, 'checkpoint', progress.resume.checkpoint?.count)
       : undefined;
+    const { kept } = this.#session;
+    if (kept !== undefined && hasChanged && !progress.position.isContinuing)
+      keepPlace(kept, identity, this.#call.method, progress.resume.checkpoint);
     this.#session.onCommit(this.#call);
     this.#tellStream(false);
     this.#items?.flush(false);

@@ -4,11 +4,12 @@ import { BusyMap } from '../../structures/busy-map.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
-import type { CallHead, CallReply, Hello, Received } from '../call-messages.ts';
+import type { CallHead, CallReply, Departure, Hello, Received } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallScheduler, ScheduledCall } from './call-scheduler.ts';
 import { CallerClock } from './caller-clock.ts';
 import type { ClientDialect } from './dialect.ts';
+import type { Journal } from './journal.ts';
 import type { CallMeter, CallServerOptions } from './server-options.ts';
 
 /** Calls of one connection that wait: their inputs, and 512 bytes for each. Then its server stops reading until half of that is left. */
@@ -21,7 +22,7 @@ const backlogBytesOfServer = new WeakMap<CallScheduler, number>();
 /** A caller that wants signs of life more often gets them this often. */
 const shortestWorkingMs = 100;
 /** How long a handler may go on after its call was cancelled, if other calls wait for it, and if none does. */
-const graceMs = { blocking: 5_000, alone: 30_000 };
+export const graceMs = { blocking: 5_000, alone: 30_000 };
 
 /** A call as its connection sees it. */
 export interface LinkedCall extends ScheduledCall {
@@ -32,10 +33,11 @@ export interface LinkedCall extends ScheduledCall {
   readonly cancelledAtMs: number;
   /** Calls of its session are waiting. */
   readonly blocksOthers: boolean;
+  readonly journal: Journal | undefined;
   onCredit(taken: number): void;
   onAck(): void;
   onPart(part: Received<unknown>, done: boolean): void;
-  cancel(): void;
+  cancel(departure?: Departure): void;
   abandon(failure?: CallFailure): void;
 }
 
@@ -89,7 +91,11 @@ export class ClientLink {
   }
 
   send(reply: CallReply, value?: EncodedValue, cookie?: Uint8Array): void {
-    if (reply.type === 'pull' || (reply.type === 'progress' && reply.commit !== undefined)) {
+    if (
+      reply.type === 'pull' ||
+      reply.type === 'journal' ||
+      (reply.type === 'progress' && reply.commit !== undefined)
+    ) {
       this.#readers.add(reply.id);
       this.#steer();
     }

@@ -1,12 +1,13 @@
 import type { ServedSession } from '../../session/served-session.ts';
 import { callMessage, probeId } from '../call-messages.ts';
 import type { CallHead, CallReply, CallRequest, Received } from '../call-messages.ts';
+import { versionWith } from '../call-versions.ts';
 import { version2Client, version2Keying } from '../compatibility/version-2-client.ts';
-import { sessionKeyMark } from '../history-name.ts';
+import { sessionKeyMark, stepKeyMark } from '../history-name.ts';
 import { shortMessage } from '../short-heads.ts';
 import { travelsAsText } from '../text-results.ts';
 import type { EncodedValue } from '../values.ts';
-import { namedScheme, numberedScheme } from './key-scheme.ts';
+import { namedScheme, numberedScheme, stepScheme } from './key-scheme.ts';
 import type { CallKeying } from './key-scheme.ts';
 import type { SessionHistory } from './session-history.ts';
 
@@ -19,6 +20,7 @@ export interface ClientDialect {
   readonly canPace: boolean;
   /** It keeps histories and checkpoints, and learns that a call is a stream. If not, a `progress` is dropped, and must bring no cookie. */
   readonly keepsProgress: boolean;
+  readonly keepsJournals: boolean;
   keyingOf(head: CallHead, history: SessionHistory | undefined): CallKeying;
   /** Whether this result travels without JSON. */
   takesAsText(result: unknown): boolean;
@@ -38,6 +40,7 @@ export function dialectOf(version: number, connection: ServedSession): ClientDia
     canMove: true,
     canPace: true,
     keepsProgress: true,
+    keepsJournals: version >= versionWith.journals,
     keyingOf,
     takesAsText: travelsAsText,
     read: (request) => (request.head.type === 'call' && request.head.id === probeId ? undefined : request),
@@ -51,6 +54,7 @@ export function dialectOf(version: number, connection: ServedSession): ClientDia
 
 function keyingOf({ key, sorted }: CallHead, history: SessionHistory | undefined): CallKeying {
   if (key === undefined) return { name: key, scheme: numberedScheme };
+  if (key.startsWith(stepKeyMark)) return { name: key, scheme: stepScheme };
   const original = history?.originalOf(key);
   if (original !== undefined || sorted !== true) return version2Keying({ key: original ?? key });
   const ofSession = key.startsWith(sessionKeyMark) ? history?.fingerprint(key) : undefined;

@@ -2,6 +2,7 @@ import { BusyMap } from '../../structures/busy-map.ts';
 import { overloaded } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { Answer, AnswerDetails, CallHead } from '../call-messages.ts';
+import { maxValueBytes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { HeldSession, ScheduledCall } from './call-scheduler.ts';
 import type { ClientLink } from './client-link.ts';
@@ -20,13 +21,14 @@ export interface HostedCall extends ScheduledCall {
   readonly head: CallHead;
   readonly kind: CallKind | undefined;
   readonly phase: CallPhase;
+  readonly journal: object | undefined;
   /** The calls before it have ended. */
   onTurn(nowMs: number): void;
   /** Another call is about to tell of its commit. */
   onOthers(): void;
   fail(failure: CallFailure): void;
   /** Ends the call although its handler has not. @param failure undefined: nobody gets an answer */
-  abandon(failure?: CallFailure): void;
+  abandon(failure?: CallFailure, hasMoved?: boolean): void;
 }
 
 /**
@@ -92,6 +94,11 @@ export class HostedSession implements HeldSession {
 
   get hasStreams(): boolean {
     return this.#streams > 0;
+  }
+
+  /** One of its calls has steps, and is not over. */
+  get runsSteps(): boolean {
+    return this.#begun.some(({ journal }) => journal !== undefined);
   }
 
   get hasWaiting(): boolean {
@@ -171,7 +178,11 @@ export class HostedSession implements HeldSession {
     // A client without changes takes each cookie for a token, whose header has to name the history.
     if (details?.history !== undefined && this.#link.hello.joins !== true) this.#owesWhole = true;
     const isLast = bringsCookie && !this.hasWaiting;
-    if (isLast && (value?.length ?? 0) <= maxLengthBesideCookie) {
+    const { maxStateBytes = 0 } = this.#link.options.service;
+    if (
+      isLast &&
+      (value?.length ?? 0) <= Math.min(maxLengthBesideCookie, (maxValueBytes - 2 * maxStateBytes) / 3)
+    ) {
       this.#link.send(head, value, this.#seal());
       return;
     }
@@ -210,13 +221,13 @@ export class HostedSession implements HeldSession {
     this.goOn();
   }
 
-  /** Forgets the session. The ends of its calls are nobody's business now. */
-  drop(): void {
+  /** Forgets the session. The ends of its calls are nobody's business now. @param hasMoved they go on elsewhere */
+  drop(hasMoved = false): void {
     if (this.#phase === 'gone') return;
     this.#phase = 'gone';
     // Those that wait go first, or they would get the room of the others.
     for (const call of this.#calls.values()) if (call.phase === 'waiting') call.abandon();
-    for (const call of this.#begun) call.abandon();
+    for (const call of this.#begun) call.abandon(undefined, hasMoved);
     this.#calls.clear();
     if (this.kept?.hasLateChanges === true) {
       const text = 'a field was changed after its call had ended: await what changes the state';
@@ -256,7 +267,7 @@ export class HostedSession implements HeldSession {
     else
       for (const { head, phase } of this.#calls.values())
         link.send({ type: 'away', id: head.id, reason, begun: phase === 'waiting' ? [] : [head.id] });
-    this.drop();
+    this.drop(true);
   }
 
   #saveSoon(): void {

@@ -1,13 +1,16 @@
+import type { Host } from '../../port/host.ts';
 import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { asksForFresh, sealMethod, uploadWindow } from '../call-messages.ts';
-import type { CallHead, CallMeta, Received } from '../call-messages.ts';
+import { renewalOf, sealMethod, uploadWindow } from '../call-messages.ts';
+import type { CallHead, CallMeta, Departure, Received } from '../call-messages.ts';
 import { losslessCodec } from '../value-codec.ts';
 import { decodeText } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import { CallWork } from './call-work.ts';
+import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
 import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
+import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
 import type { CallKind, CheckpointEnd, RunningCall, ServedCall } from './served-call.ts';
 
@@ -21,9 +24,9 @@ const waitingCallBytes = 512;
  *
  * - `waiting`: for its turn in its session, or for room at the server. Its input counts against its connection.
  * - `starting`: it has room, and waits until the client holds the defaults of a new state. It has no handler yet.
- * - `running`: its handler works, and other calls of its session wait.
+ * - `running`: its journal arrives, its handler works, and other calls of its session wait.
  * - `streaming`: it takes the room of a stream instead, and other calls go on beside it.
- * - `over`: it takes no room, its link has forgotten it, and what its handler still does is ignored.
+ * - `over`: its link has forgotten it, and what its handler still does is ignored. That handler keeps its room for a grace period.
  */
 export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   readonly head: CallHead;
@@ -39,6 +42,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #deadlineMs: number;
   #startedAtMs = 0;
   #cancelledAtMs = Infinity;
+  #departure: Departure | undefined;
   /** It counts as refused, whether it then fails or moves. */
   #isShed = false;
   #handler: RunningCall | undefined;
@@ -54,6 +58,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#work = new CallWork(this, encoded, link, session);
     this.#encoded = encoded;
     this.#input = value;
+    this.#departure = head.departure;
     this.#readAtMs = link.options.host.nowMs();
     this.#readyAtMs = link.sentAtMs(head.at, this.#readAtMs);
     this.#deadlineMs = this.#readyAtMs + (head.left ?? Infinity);
@@ -128,6 +133,22 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.#work.mayBegin;
   }
 
+  get host(): Host {
+    return this.#link.options.host;
+  }
+
+  get hasEffects(): boolean {
+    return this.#work.hasEffects;
+  }
+
+  get journal(): Journal | undefined {
+    return this.#work.journal;
+  }
+
+  get departure(): Departure | undefined {
+    return this.#departure;
+  }
+
   get #sizeBytes(): number {
     return (this.#encoded?.length ?? 0) + waitingCallBytes;
   }
@@ -168,15 +189,16 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#work.onOthers();
   }
 
-  abandon(failure?: CallFailure): void {
+  abandon(failure?: CallFailure, hasMoved = false): void {
     if (failure === undefined) this.#enter('over');
     else this.fail(failure);
-    this.#handler?.onCancel();
+    this.#handler?.onCancel(hasMoved);
   }
 
   // What its client sends.
 
   onCredit(taken: number): void {
+    if (taken < Infinity) this.journal?.onTaken(taken);
     this.#work.onCredit(taken);
     if (this.#work.hasCredit) this.#handler?.onCredit();
   }
@@ -201,8 +223,15 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#handler?.onPart?.({ done, value });
   }
 
-  cancel(): void {
-    if (this.#phase === 'waiting' || this.#phase === 'starting') {
+  cancel(departure?: Departure): void {
+    this.#departure = departure;
+    // Its client limits the time in which it has to end, and then cancels it again.
+    if (departure !== undefined && (this.journal !== undefined || this.head.journal === true)) {
+      this.#handler?.onDeparture?.();
+      this.onCredit(Infinity);
+      return;
+    }
+    if (this.#handler === undefined) {
       this.fail({ code: callFailures.withdrawn, message: 'taken back before it began' });
       return;
     }
@@ -219,6 +248,12 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const failure = progress.failureOfInnerCall();
     if (failure !== undefined) this.abandon(failure); // which cancels the inner call before it is sent
     return { key: identity.key(false), place: progress.position.placeOf(digest) };
+  }
+
+  beginJournal(): void {
+    const failure = this.#isOver ? undefined : this.#work.beginJournal();
+    if (failure !== undefined) this.abandon(failure);
+    else if (this.head.firm !== true) this.#deadlineMs = Infinity; // the client counts from the last step
   }
 
   onNewerKey(): void {
@@ -255,6 +290,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   item(value: unknown): boolean {
+    this.journal?.flush();
     const failure = this.beginStream(false) ? this.#work.item(this.#encode(value, 'item')) : undefined;
     if (failure !== undefined) this.abandon(failure);
     return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
@@ -272,6 +308,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   done(result: unknown): void {
+    this.journal?.flush();
     if (this.#isOver) return;
     const isText = typeof result === 'string' && this.#link.dialect.takesAsText(result);
     let value: EncodedValue;
@@ -285,13 +322,15 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   fail(failure: CallFailure): void {
+    this.journal?.flush();
     if (this.#isOver) return;
     // The state is as before. A handler that has asked for its key has probably done more than change the state.
     const isUndone = failure.done === 'yes' && this.#session.kept !== undefined;
     const beyondState = this.#work.isKeyUsed ? 'perhaps' : undefined;
     const { code, message, data, chosen } = failure;
     const done =
-      (isUndone ? beyondState : failure.done) ?? (this.#work.hasCheckpoint ? 'perhaps' : undefined);
+      (isUndone ? beyondState : failure.done) ??
+      (this.#work.hasCheckpoint || this.journal !== undefined ? 'perhaps' : undefined);
     let value: EncodedValue;
     try {
       value = this.#encode({ code, message, data, done, ...(chosen && { chosen }) }, 'error');
@@ -304,6 +343,32 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   #run(): void {
+    const failure = this.#work.findJournal();
+    if (failure !== undefined) this.fail(failure);
+    else if (this.journal === undefined) this.#runHandler();
+    else {
+      if (this.head.firm !== true) this.#deadlineMs = Infinity;
+      if (this.#departure !== undefined) this.onCredit(Infinity);
+      this.journal.load(this.#session.kept !== undefined, () => this.#runHandler());
+    }
+  }
+
+  #seal(): void {
+    const { kept, history } = this.#session;
+    const renewal = renewalOf(this.#encoded);
+    if (renewal === 'abandon' && this.#session.runsSteps) {
+      this.fail({
+        code: callFailures.unfinished,
+        message: 'save: leave the open stream before you abandon it',
+      });
+      return;
+    }
+    if (renewal === 'abandon') kept?.setOpenCalls({ unfinished: undefined });
+    if (renewal !== undefined) history?.renew(this.host);
+    this.done(undefined);
+  }
+
+  #runHandler(): void {
     let state: object;
     try {
       state = this.#work.begin();
@@ -311,9 +376,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.fail({ code: callFailures.failed, message: `the constructor threw: ${String(thrown)}` });
       return;
     }
-    if (this.method === sealMethod && asksForFresh(this.#encoded))
-      this.#session.history?.renew(this.#link.options.host);
-    if (this.method === sealMethod) this.done(undefined);
+    if (this.method === sealMethod) this.#seal();
     else if (this.#session.kept === undefined || this.kind !== 'read' || this.beginStream(false))
       this.#handler = this.#link.options.service.run(this, state);
   }
@@ -338,10 +401,17 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.#work.stop();
     }
     if (last === 'streaming') scheduler.removeStream();
-    if (last === 'running' || last === 'starting') scheduler.finish(this.method, nowMs - this.#startedAtMs);
+    if (last === 'running' || last === 'starting') this.#freeRoom(nowMs);
     if (last !== 'waiting') return;
     scheduler.remove(this);
     link.onWaited(this.#sizeBytes, nowMs - this.#readAtMs);
+  }
+
+  #freeRoom(nowMs: number): void {
+    const { scheduler } = this.#link.options;
+    if (this.#isOver && this.#handler?.outlives?.(() => scheduler.onOrphanEnd(this)) === true)
+      scheduler.addOrphan(this, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
+    scheduler.finish(this.method, nowMs - this.#startedAtMs);
   }
 
   #encode(value: unknown, name: string): EncodedValue {

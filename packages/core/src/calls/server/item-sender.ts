@@ -10,7 +10,7 @@ import type { EncodedValue } from '../values.ts';
  */
 export class ItemSender {
   /** There is credit for an item only when the application asks for it. */
-  readonly isPaced: boolean;
+  isPaced: boolean;
   readonly #host: Host;
   readonly #send: (item: EncodedValue, bringsCookie: boolean) => void;
   #held: { readonly item: EncodedValue; timer: Timer | undefined } | undefined;

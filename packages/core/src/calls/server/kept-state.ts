@@ -16,9 +16,12 @@ import {
 import type { Fields, StateShape } from '../state-fields.ts';
 import { losslessCodec } from '../value-codec.ts';
 import type { ValueCodec } from '../value-codec.ts';
+import { blockedBy } from './open-calls.ts';
+import type { OpenCalls } from './open-calls.ts';
 
 /** Room for the session's state in a cookie with its seal. */
-const maxStateBytes = maxCookieBytes - 512;
+export const defaultMaxStateBytes = maxCookieBytes - 512;
+const noCalls: OpenCalls = {};
 
 export type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
 
@@ -34,6 +37,8 @@ export class KeptState {
   readonly historyLine: string | undefined;
   readonly #defaults: () => object;
   readonly #codec: ValueCodec;
+  readonly #maxStateBytes: number;
+  #openCalls = noCalls;
   #number = 0;
   #fields: Fields = new Map();
   /** Stored fields whose name now belongs to a getter or a method. They stay in the cookie for other versions of the class. */
@@ -57,7 +62,9 @@ export class KeptState {
     outside?: StateShape['outside'],
     codec = losslessCodec,
     migrate?: (state: object, stored: object) => void,
+    maxStateBytes = defaultMaxStateBytes,
   ) {
+    this.#maxStateBytes = maxStateBytes;
     const state = defaults();
     const fields = new Map<string, string>();
     this.#defaults = defaults;
@@ -67,6 +74,8 @@ export class KeptState {
     const stored = migrate !== undefined && cookies.length > 0 ? {} : undefined;
     this.#sentNumber = this.#number = heads.at(-1)?.number ?? 0;
     this.historyLine = heads[0]?.history;
+    const openCalls = heads.at(-1)?.openCalls;
+    if (openCalls !== undefined) this.#openCalls = JSON.parse(openCalls) as OpenCalls;
     if (stored !== undefined) assignFields(stored, fields);
     const hiding = [...fields.keys()].filter((name) => hidesMember(state, name));
     for (const name of hiding) this.#carried.set(name, fields.get(name) ?? '');
@@ -77,7 +86,7 @@ export class KeptState {
     if (stored !== undefined) migrate?.(state, stored);
     else if (this.drawn.length === 0) return;
     // Defaults are saved like a change: the next server would draw another random one.
-    const failure = this.replace(state);
+    const failure = this.unlocked(() => this.replace(state));
     if (failure !== undefined) throw new RangeError(failure.message);
     this.#spare = undefined; // a default may be an object that all sessions share
   }
@@ -90,6 +99,28 @@ export class KeptState {
   /** Of the state that the caller has, or that is on its way. */
   get sentNumber(): number {
     return this.#sentNumber;
+  }
+
+  get openCalls(): OpenCalls {
+    return this.#openCalls;
+  }
+
+  /** Counts as a change, so the next answer brings a cookie. */
+  setOpenCalls(change: OpenCalls): void {
+    const calls = { ...this.#openCalls, ...change };
+    this.#openCalls = (calls.unfinished ?? calls.places) === undefined ? noCalls : calls;
+    this.#number++;
+  }
+
+  /** Lets the unfinished call itself, or a newer class, change fields. */
+  unlocked<T>(change: () => T): T {
+    const calls = this.#openCalls;
+    this.#openCalls = noCalls;
+    try {
+      return change();
+    } finally {
+      this.#openCalls = calls;
+    }
   }
 
   get fields(): Fields {
@@ -133,7 +164,9 @@ export class KeptState {
   replaceFields(fields: Fields): CallFailure | undefined {
     const changed = changedNames(this.#fields, fields);
     if (changed.length === 0) return undefined;
-    const sizeBytes = sizeOf(this.#withCarried(fields));
+    if (this.#openCalls.unfinished !== undefined) return blockedBy(this.#openCalls.unfinished);
+    const maxStateBytes = this.#maxStateBytes;
+    const sizeBytes = sizeOf(this.#withCarried(fields), maxStateBytes);
     if (sizeBytes > maxStateBytes) {
       const message = `expected a state of ${maxStateBytes} bytes at most, got ${sizeBytes}`;
       return { code: callFailures.stateTooLarge, message };
@@ -164,10 +197,14 @@ export class KeptState {
     this.#sentNumber = this.#number;
     if (joins && this.#saveChange(session)) return;
     const fields = this.#withCarried(this.#fields);
-    const whole = encodeUtf8(cookieText(this.#number, fields, fields.keys(), history));
+    const whole = encodeUtf8(cookieText(this.#number, fields, fields.keys(), history, this.#openCallsLine));
     session.sendCookie(whole);
     this.#changed.clear();
     this.#budget.sentWhole(whole.length);
+  }
+
+  get #openCallsLine(): string | undefined {
+    return this.#openCalls === noCalls ? undefined : JSON.stringify(this.#openCalls);
   }
 
   #withCarried(fields: Fields): Fields {
@@ -176,14 +213,22 @@ export class KeptState {
 
   #saveChange(session: CookieSender): boolean {
     if (!this.#budget.isOpen) return false;
-    const change = encodeUtf8(cookieText(this.#number, this.#withCarried(this.#fields), this.#changed));
+    const change = encodeUtf8(
+      cookieText(
+        this.#number,
+        this.#withCarried(this.#fields),
+        this.#changed,
+        undefined,
+        this.#openCallsLine,
+      ),
+    );
     if (!this.#budget.spend(change.length)) return false;
     return session.sendChange(change) !== 'too-large';
   }
 }
 
 /** In a cookie, without the line of its number; for a small state an upper bound, which is found sooner. */
-function sizeOf(fields: Fields): number {
+function sizeOf(fields: Fields, maxStateBytes: number): number {
   let mostBytes = 8;
   for (const [name, text] of fields) mostBytes += 12 * name.length + 3 * text.length + 12;
   if (mostBytes <= maxStateBytes) return mostBytes;

@@ -41,6 +41,9 @@ export const namedScheme: KeyScheme = {
   placing: 'by-item',
 };
 
+/** For a call that a step makes. It is the same operation whatever a second run of the step sends. */
+export const stepScheme: KeyScheme = { ...namedScheme, formOf: () => undefined };
+
 export interface CallKeying {
   readonly scheme: KeyScheme;
   /** What the key is made of in place of the client's name and the call's number. */

@@ -1,6 +1,7 @@
 import type { CookieRefusal } from '../../session/cookie-seal.ts';
 import type { Open } from '../call-messages.ts';
 import { historyNameOf, tokenNameOf } from '../history-name.ts';
+import type { ClientDialect } from './dialect.ts';
 import { KeptState } from './kept-state.ts';
 import type { CallService } from './served-call.ts';
 import type { CallServerOptions } from './server-options.ts';
@@ -29,15 +30,23 @@ export function openState(
   newState: () => object,
   { token, maxAgeMs = Infinity, history: name }: Open,
   cookie: Uint8Array | undefined,
-  hasHistory: boolean,
+  dialect: ClientDialect,
 ): OpenedState | CookieRefusal {
   if (sealing === undefined) throw new TypeError("a service with a state needs the option 'sealing'");
   const cookies = new StateCookies(sealing, host);
   const limitMs = token === true ? Math.min(maxAgeMs, sealing.maxTokenAgeMs) : Infinity;
   const opened = cookie === undefined ? [] : cookies.open(cookie, limitMs);
   if (typeof opened === 'string') return opened;
-  const kept = new KeptState(newState, opened, service.outsideState, service.codec, service.migrate);
-  if (!hasHistory) return { kept, cookies, history: undefined, hasRandomDefaults: false };
+  const maxBytes = dialect.keepsJournals ? service.maxStateBytes : undefined; // older clients could not read the token
+  const kept = new KeptState(
+    newState,
+    opened,
+    service.outsideState,
+    service.codec,
+    service.migrate,
+    maxBytes,
+  );
+  if (!dialect.keepsProgress) return { kept, cookies, history: undefined, hasRandomDefaults: false };
   const isOldToken = token === true && cookie !== undefined && historyNameOf(cookie) === undefined;
   let history;
   if (isOldToken) history = SessionHistory.fromToken(digest, tokenNameOf(cookie), opened);

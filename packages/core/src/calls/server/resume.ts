@@ -8,6 +8,8 @@ export interface Checkpoint {
   readonly checksum: string;
   /** Checkpoints since the last item that have committed a change after an effect outside of the state. */
   readonly step: number;
+  /** Items of earlier tries with the same key, which count in the places of inner calls. */
+  readonly offset?: number | undefined;
   /** All checkpoints of the call that were further than the one before. */
   readonly count: number;
 }
@@ -74,6 +76,6 @@ function isResume(resume: unknown): resume is Resume {
 }
 
 function isCheckpoint(checkpoint: unknown): boolean {
-  const { items, checksum, step, count } = isRecord(checkpoint) ? checkpoint : {};
-  return [items, step, count].every(Number.isSafeInteger) && typeof checksum === 'string';
+  const { items, checksum, step, count, offset = 0 } = isRecord(checkpoint) ? checkpoint : {};
+  return [items, step, count, offset].every(Number.isSafeInteger) && typeof checksum === 'string';
 }

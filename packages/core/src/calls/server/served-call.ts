@@ -1,6 +1,8 @@
+import type { Host } from '../../port/host.ts';
 import type { CallFailure } from '../call-failures.ts';
-import type { CallMeta } from '../call-messages.ts';
+import type { CallMeta, Departure } from '../call-messages.ts';
 import type { ValueCodec } from '../value-codec.ts';
+import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
 
 /** A call that a handler is running. It ends by `done` or `fail`, perhaps inside {@link CallService.run}. */
@@ -25,6 +27,15 @@ export interface ServedCall {
   readonly received: number;
   /** If false, a stream waits for {@link RunningCall.onCredit} before it runs to its first item. */
   readonly mayBegin: boolean;
+  readonly host: Host;
+  /** It has changed the state, or made an inner call that is not known to be a read. */
+  readonly hasEffects: boolean;
+  /** Defined from its first step on, and from its start if it continues an earlier run or try. */
+  readonly journal: Journal | undefined;
+  /** Defined once its reader has left. */
+  readonly departure: Departure | undefined;
+  /** Begins the journal. If the call can have none, it fails. */
+  beginJournal(): void;
   /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
   continues(): void;
   /**
@@ -62,8 +73,12 @@ export type CheckpointEnd = 'held' | 'unsupported' | 'over';
 
 /** What a running handler is told. */
 export interface RunningCall {
-  /** The caller has cancelled the call, or is gone. What the handler returns decides whether it was done. */
-  onCancel(): void;
+  /** The caller has cancelled the call, or is gone. What the handler returns decides whether it was done. @param hasMoved it goes on elsewhere */
+  onCancel(hasMoved?: boolean): void;
+  /** The reader has left a stream with steps, which goes on to its end. */
+  onDeparture?(): void;
+  /** The call is over. @returns true if the handler still works, and calls back when it has ended */
+  outlives?(onEnd: () => void): boolean;
   /** There is credit for more items. */
   onCredit(): void;
   /** The next part of an upload, or its end. */
@@ -94,6 +109,8 @@ export interface CallService {
   readonly migrate?: ((state: object, stored: object) => void) | undefined;
   /** Properties of what it makes that are no part of the state. */
   readonly outsideState?: ReadonlySet<PropertyKey> | undefined;
+  /** Default: what fits into a message of ASAP. */
+  readonly maxStateBytes?: number | undefined;
   /** Methods without a state that rather fail than run again on another server. */
   readonly once: ReadonlySet<string>;
   /** Writes results, items, errors and states. Default: `losslessCodec`. */

@@ -1,5 +1,6 @@
 import type { Host } from '../../port/host.ts';
 import type { CallScheduler } from './call-scheduler.ts';
+import type { JournalCipher } from './journal.ts';
 import type { CallService } from './served-call.ts';
 import type { StateSealing } from './state-cookies.ts';
 
@@ -18,6 +19,12 @@ export interface CallMeter {
   onResume(): void;
 }
 
+export interface JournalCiphers {
+  ofSecret(secret: string): JournalCipher;
+  /** Made of the pool's keys and the call's name. @returns why not, if the server has no key */
+  ofCall(name: string): JournalCipher | string;
+}
+
 export interface CallServerOptions {
   readonly host: Host;
   readonly service: CallService;
@@ -26,6 +33,8 @@ export interface CallServerOptions {
   readonly scheduler: CallScheduler;
   /** Needed for a service with a state. The connection must have plain cookies. */
   readonly sealing?: StateSealing | undefined;
+  /** Needed for steps. */
+  readonly ciphers?: JournalCiphers | undefined;
   readonly meter?: CallMeter | undefined;
   /** The newest version of the format that it speaks. Default: the newest there is. */
   readonly maxVersion?: number | undefined;

@@ -92,7 +92,7 @@ function shortened(digest: string): string {
   return digest.slice(0, historyNameLength).replaceAll('-', '+').replaceAll('_', '/');
 }
 
-function randomName(host: Host): string {
+export function randomName(host: Host): string {
   return toBase64(
     new Uint8Array(Uint32Array.of(host.randomUint32(), host.randomUint32(), host.randomUint32()).buffer),
   );

@@ -5,6 +5,7 @@ import type { CookieOrder, CookieRefusal, CookieSeal } from '../../session/cooki
 import { joinedHeaderBytes, nameOf } from '../../session/sealed-cookie-format.ts';
 import type { SendCookieResult } from '../../session/served-session.ts';
 import { orderWithName } from '../history-name.ts';
+import { maxValueBytes } from '../values.ts';
 import type { CookieSender } from './kept-state.ts';
 
 /** A secret key of a pool. */
@@ -82,7 +83,10 @@ export class StateCookies implements CookieSender {
     if (this.#whole === undefined) return 'too-large';
     this.#cookie = keys[0].seal.sealChange?.(change, poolHandle, this.#nextOrder(), nameOf(this.#whole));
     const sizeBytes = joinedHeaderBytes + this.#whole.length + (this.#cookie?.length ?? Infinity);
-    return sizeBytes > maxCookieBytes ? 'too-large' : 'sent';
+    // Only a state that 'maxStateBytes' has let grow is beyond what ASAP's messages carry.
+    return sizeBytes > (this.#whole.length > maxCookieBytes ? maxValueBytes : maxCookieBytes)
+      ? 'too-large'
+      : 'sent';
   }
 
   #nextOrder(): CookieOrder {

@@ -1,6 +1,7 @@
 import { ItemChecksum } from '../item-checksum.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Placing } from './key-scheme.ts';
+import type { CheckpointPlace } from './open-calls.ts';
 import type { Checkpoint, Resume } from './resume.ts';
 
 /** Of so many inner calls before the first item, a later run knows that they belong to none. */
@@ -34,6 +35,7 @@ export class StreamPosition {
   #hasCheckpoint: boolean;
   /** As in {@link Checkpoint}. */
   #step = 0;
+  #offset: number | undefined;
   readonly #prologue: Set<string>;
   /** The last run has said that it follows `start`. A server of version 2 says nothing, and gives all inner calls the empty place. */
   readonly #didContinue: boolean;
@@ -43,7 +45,12 @@ export class StreamPosition {
   /** No item has been yielded in this run. */
   #isAtStart = true;
 
-  constructor(delivered: Delivered, { checkpoint, own, prologue }: Resume, placing: Placing) {
+  constructor(
+    delivered: Delivered,
+    { checkpoint, own, prologue }: Resume,
+    placing: Placing,
+    retried?: CheckpointPlace,
+  ) {
     // After a single item, nothing tells what the first run did for that item from what it does once for all. So it begins again.
     const beginsAgain = delivered.count === 1 && (own !== undefined || (prologue?.length ?? 0) > 0);
     this.delivered = delivered;
@@ -51,7 +58,8 @@ export class StreamPosition {
     this.#forgivesFirst = beginsAgain && checkpoint === undefined;
     this.#hasCheckpoint = checkpoint !== undefined;
     this.#items = ItemChecksum.behind(checkpoint?.items ?? 0, checkpoint?.checksum);
-    this.#step = checkpoint?.step ?? 0;
+    this.#step = checkpoint?.step ?? retried?.[2] ?? 0;
+    this.#offset = checkpoint === undefined ? retried?.[1] : checkpoint.offset;
     this.#prologue = new Set(this.start === 0 ? [] : prologue);
     this.#didContinue = prologue !== undefined;
     this.#placing = placing;
@@ -103,6 +111,8 @@ export class StreamPosition {
   continues(): void {
     if (!this.#isAtStart || this.#isContinuing) return;
     this.#isContinuing = true;
+    // Its retry begins at the first item again, with the same keys.
+    if (this.#offset !== undefined) [this.#offset, this.#step] = [undefined, 0];
     if (this.#hasCheckpoint || this.start === 0) return;
     this.#hasSkipped = true;
     this.#items = ItemChecksum.behind(this.start, this.delivered.checksum);
@@ -125,7 +135,7 @@ export class StreamPosition {
   checkpoint(isStep: boolean): Omit<Checkpoint, 'count'> {
     if (isStep) this.#step++;
     this.#hasCheckpoint = true;
-    return { items: this.count, checksum: this.#items.text, step: this.#step };
+    return { items: this.count, checksum: this.#items.text, step: this.#step, offset: this.#offset };
   }
 
   /**
@@ -135,7 +145,8 @@ export class StreamPosition {
    */
   placeOf(digest: string): string {
     const name = digest.slice(0, nameLength);
-    if (this.#hasCheckpoint) return `${this.count}.${this.#step}`;
+    if (this.#hasCheckpoint || this.#offset !== undefined)
+      return `${(this.#offset ?? 0) + this.count}.${this.#step}`;
     if (!this.#isContinuing || this.#placing === 'never') return '';
     if (this.#placing === 'when-repeated') return this.#isRepeated(digest) ? `${this.count}.0` : '';
     const prologue = this.#prologue;

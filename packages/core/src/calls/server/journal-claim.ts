@@ -1,0 +1,82 @@
+// Which journal belongs to which call.
+import { encodeUtf8 } from '../../structures/small-bytes.ts';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import type { CallIdentity } from './call-identity.ts';
+import type { ClientLink } from './client-link.ts';
+import type { HostedCall, HostedSession } from './hosted-session.ts';
+import { Journal } from './journal.ts';
+import { blockedBy } from './open-calls.ts';
+import { randomName } from './session-history.ts';
+
+/** An input of this size still fits into a message beside the largest state. */
+const maxKeptInputBytes = 1_500;
+
+export interface Claimant {
+  readonly call: HostedCall;
+  readonly identity: CallIdentity;
+  readonly link: ClientLink;
+  readonly session: HostedSession;
+}
+
+/** @returns the journal of an earlier run or try, which has yet to be loaded; undefined if this call continues none */
+export function claimHeldJournal(claimant: Claimant): Journal | CallFailure | undefined {
+  const { call, identity, session } = claimant;
+  if (session.kept === undefined) return journalOf(claimant);
+  const { unfinished } = session.kept.openCalls;
+  const isSame =
+    unfinished?.method === call.method &&
+    unfinished.inputDigest === identity.inputDigest &&
+    [undefined, unfinished.nameDigest].includes(identity.nameDigest);
+  if (!isSame || session.runsSteps) return undefined;
+  identity.adopt(unfinished.key);
+  return journalOf(claimant, unfinished.secret);
+}
+
+/** Makes the call its session's unfinished one. */
+export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
+  const { call, identity, link, session } = claimant;
+  const { kept } = session;
+  if (kept?.openCalls.unfinished !== undefined) return blockedBy(kept.openCalls.unfinished);
+  const secret = randomName(link.options.host) + randomName(link.options.host);
+  const journal = journalOf(claimant, kept && secret);
+  if (!(journal instanceof Journal)) return journal;
+  const { input, inputDigest, nameDigest } = identity;
+  const isShort =
+    typeof input === 'string' &&
+    encodeUtf8(JSON.stringify(input.slice(0, maxKeptInputBytes))).length <= maxKeptInputBytes;
+  const key = identity.key(true);
+  kept?.setOpenCalls({
+    unfinished: {
+      method: call.method,
+      input: isShort ? input : undefined,
+      inputDigest,
+      nameDigest,
+      key,
+      secret,
+    },
+  });
+  journal.begin(kept !== undefined);
+  return journal;
+}
+
+/** @param secret undefined without a state: the pool's key then seals the journal, for this call alone */
+function journalOf({ call, identity, link, session }: Claimant, secret?: string): Journal | CallFailure {
+  const { ciphers } = link.options;
+  const { method, head } = call;
+  if (!link.dialect.keepsJournals || ciphers === undefined) {
+    const message = `${method}: steps need rserpool 0.4 at the client, and neither side may have compatibility '0.2'`;
+    return { code: callFailures.failed, message };
+  }
+  const cipher =
+    secret === undefined
+      ? ciphers.ofCall(JSON.stringify([identity.key(true), identity.inputDigest, link.connection.identity]))
+      : ciphers.ofSecret(secret);
+  if (typeof cipher === 'string') return { code: callFailures.failed, message: `${method}: ${cipher}` };
+  return new Journal({
+    cipher,
+    taken: head.taken,
+    send: (segment, details) => session.answer('journal', head.id, segment, details),
+    fail: (failure) => call.abandon(failure),
+  });
+}

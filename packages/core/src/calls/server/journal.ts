@@ -1,0 +1,151 @@
+import { decodeUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { maxJournalBytes } from '../call-messages.ts';
+import type { AnswerDetails } from '../call-messages.ts';
+import { bytesOf } from '../values.ts';
+import type { EncodedValue } from '../values.ts';
+
+/** Entries share a segment up to this many characters. A longer one has a segment, and so a message, to itself. */
+const sharedLength = 65_536;
+
+/** Seals the segments of one journal. Each is bound to the one before it, so a holder can only cut the journal short. */
+export interface JournalCipher {
+  seal(data: Uint8Array, previous: Uint8Array | undefined): Uint8Array;
+  /** @returns undefined if it is not genuine */
+  open(segment: Uint8Array, previous: Uint8Array | undefined): Uint8Array | undefined;
+}
+
+export interface JournalParts {
+  readonly cipher: JournalCipher;
+  /** Items that the reader is through with when the call arrives. */
+  readonly taken: number;
+  readonly send: (segment: Uint8Array | undefined, details: AnswerDetails) => void;
+  readonly fail: (failure: CallFailure) => void;
+}
+
+interface Wait {
+  readonly segments: number;
+  readonly items: number;
+  readonly onHeld: () => void;
+}
+
+/**
+ * The journal of a call at its server: lines of text that only grow, and that its caller holds in sealed segments.
+ *
+ *     loading → open → closed       a new one begins `open`
+ *
+ * An entry leaves before any later item or answer of its call. `#held` never exceeds `#segments`.
+ */
+export class Journal {
+  /** Those of earlier runs first. */
+  readonly entries: string[] = [];
+  /** How the handler has ended, if it has come to its end. Otherwise the call stays unfinished. */
+  outcome: 'returned' | 'threw' | undefined;
+  readonly #parts: JournalParts;
+  #phase: 'loading' | 'open' | 'closed' = 'open';
+  #onLoaded: (() => void) | undefined;
+  /** Entries that are in no segment yet, each behind a line feed. */
+  #unsent = '';
+  /** Goes with the first segment of a new journal. */
+  #opening: AnswerDetails | undefined;
+  #last: Uint8Array | undefined;
+  #sizeBytes = 0;
+  /** Segments so far, and those that the caller has confirmed. */
+  #segments = 0;
+  #held = 0;
+  #taken: number;
+  #waits: Wait[] = [];
+
+  constructor(parts: JournalParts) {
+    this.#parts = parts;
+    this.#taken = parts.taken;
+  }
+
+  /** The first segment may be empty: the caller must know that the call has steps before one of them runs. */
+  begin(ofState: boolean): void {
+    this.#opening = { opens: 'new', ofState };
+  }
+
+  /** Asks the caller for the journal that it holds. */
+  load(ofState: boolean, onLoaded: () => void): void {
+    this.#phase = 'loading';
+    this.#onLoaded = onLoaded;
+    this.#parts.send(undefined, { opens: 'held', ofState });
+  }
+
+  /** @param entry one line */
+  append(entry: string): void {
+    if (this.#unsent.length + entry.length > sharedLength) this.flush();
+    this.entries.push(entry);
+    this.#unsent += `\n${entry}`;
+  }
+
+  /** Sends the new entries. @param awaits as in {@link AnswerDetails} */
+  flush(awaits?: number): void {
+    if (this.#phase !== 'open') return;
+    const opening = this.#opening;
+    const hasNews = this.#unsent !== '' || opening !== undefined;
+    const segment = hasNews ? this.#parts.cipher.seal(encodeUtf8(this.#unsent), this.#last) : undefined;
+    this.#unsent = '';
+    this.#opening = undefined;
+    if (segment === undefined ? awaits !== undefined : this.#add(segment))
+      this.#parts.send(segment, { ...opening, awaits });
+  }
+
+  /** Calls back, never at once, when the caller holds all entries so far, and its reader has asked for what follows this many items. */
+  whenHeld(items: number, onHeld: () => void): void {
+    this.flush(items);
+    this.#waits.push({ segments: this.#segments, items, onHeld });
+  }
+
+  close(): void {
+    this.#phase = 'closed';
+    this.#waits = [];
+  }
+
+  // What its client sends.
+
+  onSegment(encoded: EncodedValue): void {
+    if (this.#phase !== 'loading') return;
+    const segment = bytesOf(encoded);
+    const data = this.#parts.cipher.open(segment, this.#last);
+    if (data === undefined)
+      this.#fail(callFailures.stateRefused, 'the journal was changed, or belongs to another call or key');
+    else if (this.#add(segment))
+      for (const entry of decodeUtf8(data).split('\n').slice(1)) this.entries.push(entry);
+  }
+
+  onHeld(segments: number): void {
+    this.#held = Math.min(segments, this.#segments);
+    this.onTaken(0);
+    if (this.#phase !== 'loading') return;
+    this.#phase = 'open';
+    this.#onLoaded?.();
+  }
+
+  onTaken(taken: number): void {
+    this.#taken = Math.max(this.#taken, taken);
+    for (const wait of this.#waits.splice(0)) {
+      if (wait.segments <= this.#held && wait.items <= this.#taken) wait.onHeld();
+      else this.#waits.push(wait);
+    }
+  }
+
+  /** @returns false if that has ended the call */
+  #add(segment: Uint8Array): boolean {
+    this.#last = segment;
+    this.#segments++;
+    this.#sizeBytes += segment.length;
+    if (this.#sizeBytes <= maxJournalBytes) return true;
+    const text = `the journal of the call's steps would exceed ${maxJournalBytes} bytes: let steps return less`;
+    this.#fail(callFailures.stateTooLarge, text);
+    return false;
+  }
+
+  #fail(code: string, message: string): void {
+    this.close();
+    this.outcome = undefined;
+    this.#parts.fail({ code, message });
+  }
+}

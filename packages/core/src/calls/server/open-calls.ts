@@ -1,0 +1,35 @@
+// What a sealed state keeps of calls that have begun and not ended well.
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { decodeText } from '../values.ts';
+
+/** A call with steps. While a state names one, no other call can change its fields, so a replay begins as the first run did. */
+export interface UnfinishedCall {
+  readonly method: string;
+  /** Kept only if it is short, to tell a caller what to repeat. */
+  readonly input: string | undefined;
+  readonly inputDigest: string;
+  /** Of the key that its caller has chosen. */
+  readonly nameDigest: string | undefined;
+  /** The idempotency key of its first try, which all later ones get too. */
+  readonly key: string;
+  /** Seals its journal. It is drawn anew for each, so a journal fits no other call or state. */
+  readonly secret: string;
+}
+
+/** Where a call with a chosen key has made its last checkpoint. A retry takes the places of its inner calls from there. */
+export type CheckpointPlace = readonly [key: string, items: number, step: number];
+
+export interface OpenCalls {
+  readonly unfinished?: UnfinishedCall | undefined;
+  /** Newest last. */
+  readonly places?: readonly CheckpointPlace[] | undefined;
+}
+
+export function blockedBy({ method, input }: UnfinishedCall): CallFailure {
+  return {
+    code: callFailures.unfinished,
+    message: `the session's call of '${method}' is unfinished, so others can only read. Let it end, make it again with the same input, or give it up with 'save({ abandon: true })'`,
+    data: { method, ...(input !== undefined && { input: decodeText(input) }) },
+  };
+}

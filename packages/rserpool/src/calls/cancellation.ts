@@ -1,0 +1,52 @@
+import { setMaxListeners } from 'node:events';
+
+/** The signals of a handler or a step. Most need none, so each is made when it is read. */
+export class Cancellation {
+  #phase: 'none' | 'moved' | 'cancelled' = 'none';
+  #own: AbortController | undefined;
+  #inner: AbortController | undefined;
+  #reason: Error | undefined;
+
+  get hasFired(): boolean {
+    return this.#phase !== 'none';
+  }
+
+  /** The application, or one of its inner calls, can notice it. */
+  get isObserved(): boolean {
+    return (this.#own ?? this.#inner) !== undefined;
+  }
+
+  get signal(): AbortSignal {
+    this.#own ??= newController();
+    if (this.hasFired) this.#own.abort(this.#reason);
+    return this.#own.signal;
+  }
+
+  /**
+   * For an inner call that begins now. A move does not fail it, since the next run makes it too, with the same key. But a handler that can
+   * notice the move may act on it, and so makes no further ones.
+   */
+  get innerSignal(): AbortSignal {
+    if (this.#phase === 'cancelled' || (this.hasFired && this.#own !== undefined)) return this.signal;
+    return (this.#inner ??= newController()).signal;
+  }
+
+  /** @param hasMoved the call goes on at another server */
+  fire(hasMoved = false): void {
+    if (hasMoved && !this.hasFired)
+      this.#reason = Object.assign(abortError('the call has moved to another server'), { moved: true });
+    if (this.#phase !== 'cancelled') this.#phase = hasMoved ? 'moved' : 'cancelled';
+    this.#own?.abort(this.#reason);
+    if (!hasMoved) this.#inner?.abort();
+  }
+}
+
+export function abortError(text: string): Error {
+  return new DOMException(text, 'AbortError');
+}
+
+function newController(): AbortController {
+  const controller = new AbortController();
+  setMaxListeners(Infinity, controller.signal); // one for each inner call
+  return controller;
+}

@@ -1,0 +1,86 @@
+import { decodeText, stepKeyMark, textOfValue } from '@rserpool/core';
+import type { KeyOrder, ServedCall } from '@rserpool/core';
+import { Cancellation } from '../cancellation.ts';
+import type { ParentCall } from '../parent-call.ts';
+import { digest } from '../state-keys.ts';
+import type { Outcome } from './step-log.ts';
+import type { StreamFunction, StreamStep } from './step-types.ts';
+
+export type Source = Parameters<StreamFunction>[1];
+
+/** What the function of a step or a stream gets. */
+export class RunningStep implements StreamStep, ParentCall {
+  readonly name: string;
+  readonly key: string;
+  readonly keyMark = stepKeyMark;
+  readonly cancellation = new Cancellation();
+  isInterrupted = false;
+  readonly #served: ServedCall;
+  readonly #recorded: readonly Outcome[];
+  #parts: readonly unknown[] | undefined;
+  /** The pools and methods that it has called. */
+  #called: Set<string> | undefined;
+
+  /** @param recorded the parts of earlier runs */
+  constructor(served: ServedCall, name: string, recorded: readonly Outcome[] = []) {
+    this.#served = served;
+    this.#recorded = recorded;
+    this.name = name;
+    this.key = digest(JSON.stringify(['step', served.key, name]));
+  }
+
+  get parts(): readonly unknown[] {
+    return (this.#parts ??= this.#recorded.map(({ text }) => decodeText(text)));
+  }
+
+  get hasReadParts(): boolean {
+    return this.#parts !== undefined;
+  }
+
+  get signal(): AbortSignal {
+    return this.cancellation.signal;
+  }
+
+  get innerSignal(): AbortSignal {
+    return this.cancellation.innerSignal;
+  }
+
+  get leftMs(): number {
+    return Math.max(0, Math.ceil(this.#served.remainingMs));
+  }
+
+  /** Neither a count nor an input could tell two such calls apart in every run, so the second one is refused. */
+  keyOfInner(pool: string, method: string, _input: unknown, hasOwnKey?: boolean): string {
+    if (hasOwnKey === undefined) throw new TypeError("'{ parent: step }' needs a client of rserpool 0.4");
+    const called = (this.#called ??= new Set());
+    if (!hasOwnKey && called.size === called.add(JSON.stringify([pool, method])).size)
+      throw new TypeError(
+        `it calls '${method}' of pool '${pool}' twice, with one key. Give each call a step of its own`,
+      );
+    return this.key;
+  }
+
+  innerOrder(): KeyOrder {
+    return 'sorted';
+  }
+
+  countInner(): void {
+    // A call with steps always counts as one with effects.
+  }
+
+  /** What the source yields beyond the recorded parts. @throws TypeError if it neither continues nor repeats those */
+  async *newParts(source: Source): AsyncGenerator {
+    let repeated = 0;
+    const isBehind = (): boolean =>
+      repeated === this.#recorded.length || (repeated === 0 && this.hasReadParts);
+    for await (const part of await source(this)) {
+      if (isBehind()) yield part;
+      else if (textOfValue(part, 'part') === this.#recorded[repeated]?.text) repeated++;
+      else break;
+    }
+    if (!isBehind())
+      throw new TypeError(
+        "its source ran again, and did not repeat the recorded parts. Let it read 'parts', and go on behind them",
+      );
+  }
+}
