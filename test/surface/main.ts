@@ -11,15 +11,16 @@ import { typeSurface } from './types.ts';
 
 const help = `Fails if something that programs may rely on has disappeared: an export, member, argument, command, flag, default
 of a flag, environment variable, route or metric of test/surface/promised.txt. It also fails if, compared with a
-release since 0.2.0, an argument has become narrower or a result has lost something. Additions never fail it.
+release since 0.2.0, an argument has become narrower or a result has lost something. So that nothing stays
+unguarded, it fails on a name that the report lacks.
 
   npx tsx test/surface/main.ts          checks the built packages
-  npx tsx test/surface/main.ts --add    adds what is new to the report instead; a step of each release
+  npx tsx test/surface/main.ts --add    adds what is new to the report instead
 
 Options
   --tree FOLDER   another built work tree, such as that of a release
 
-Exit code 1: something is gone or has changed; 2: wrong options.
+Exit code 1: something is gone, has changed or is not recorded; 2: wrong options.
 `;
 
 const heading = `# What the releases offer. Written by "npx tsx test/surface/main.ts --add", which never removes anything.
@@ -57,5 +58,9 @@ else {
     `${promised.length} promised, ${gone.length} gone, ${changed.length} changed, ${added.length} new`,
   );
   process.stdout.write(reportText(gone) + changed.join(''));
-  if (gone.length + changed.length > 0) process.exitCode = 1;
+  if (added.length > 0)
+    process.stdout.write(
+      `Not recorded; "npm run surface -- --add" promises these for good:\n${reportText(added)}`,
+    );
+  if (gone.length + changed.length + added.length > 0) process.exitCode = 1;
 }
