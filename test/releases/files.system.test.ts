@@ -1,5 +1,5 @@
 // The folders `files` hold what each release wrote or read. They are never rewritten.
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SealedCookies } from '@rserpool/core';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
@@ -97,9 +97,49 @@ onLinux('the command', () => {
     await new CliProcess([...report, '--quick', '--set', 'measuredMs=30000']).end();
     expect(read('planetlab.tsv.old')).toBe(table);
   });
+
+  test.each(['access.jsonl', 'sizes.csv', 'durations.csv'])(
+    'replays %s as 2e7a7749 did',
+    async (workload) => {
+      const folder = project(current, '2e7a7749/files');
+      const rows = (file: string): object[] => {
+        const lines = readFileSync(join(folder, file), 'utf8').match(/^[^#\n].*/gm) ?? [];
+        const [names = [], ...cells] = lines.map((line) => line.split('\t'));
+        return cells.map((row) => Object.fromEntries(names.map((name, column) => [name, row[column]])));
+      };
+      const study = `sim run --workload ${workload} --vary elements=1,2 --repetitions 1 --workers 1 --output .`;
+      const { code, stderr } = await new CliProcess(study.split(' '), {
+        within: ['env', '--chdir', folder],
+      }).end();
+      expect(code, stderr).toBe(0);
+      expect(rows('study.tsv')).toMatchObject(rows(`${workload}.tsv`));
+    },
+  );
 });
 
 onLinux('run', () => {
+  test('continues a job log of 2e7a7749 with the job that had failed, and the one whose input has changed', async () => {
+    const folder = project(current, '2e7a7749/files');
+    const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+    const log = read('sweep.joblog');
+    writeFileSync(join(folder, 'c.txt'), 'changed\n');
+    const { asap } = await startRegistrar();
+    const within = ['env', '--chdir', folder, `RSERPOOL_REGISTRAR=${asap}`];
+    await new CliProcess(['serve', 'scripting', '--json'], { within }).event('ready');
+    const run = 'run -j 1 --joblog sweep.joblog --results sweep.csv --transfer-file {}'.split(' ');
+    const job = ['cat {}; test {} != b.txt || test -n "$MENDED"', ':::', 'a.txt', 'b.txt', 'c.txt'];
+    const { code, stderr } = await new CliProcess([...run, ...job], { within }).end();
+    expect(code, stderr).toBe(1); // the second job fails again
+    expect(read('sweep.joblog').replace(log, '').match(/^\d+/gm)).toEqual(['2', '3']);
+    expect(read('sweep.csv').match(/(?<=\.txt,").*/g)).toEqual([
+      'a.txt',
+      'b.txt',
+      'c.txt',
+      'b.txt',
+      'changed',
+    ]);
+  });
+
   test('continues the job log and the results of 6cb51ea1 with the job that had failed', async () => {
     const folder = project(current, '6cb51ea1/files');
     const rows = (file: string): string[] =>
