@@ -6,8 +6,13 @@ import { fileURLToPath } from 'node:url';
 
 export const repository = fileURLToPath(new URL('../../..', import.meta.url));
 
-/** The tests, the seed of their generated inputs, and the pages that they compare with. */
-const testPaths = [':(glob)packages/*/test/**', 'scripts/property-tests.ts', 'docs'];
+/** The tests, the seed of their generated inputs, and the pages and policies that they read. */
+const testPaths = [
+  ':(glob)packages/*/test/**',
+  'scripts/property-tests.ts',
+  'docs',
+  'examples/03-own-policy',
+];
 
 /** The only old source: tests take the numbers that they expect from it, so today's must not replace it. */
 export const oldExitCodes = 'packages/cli/src/exit-code.ts';

@@ -10,6 +10,8 @@ const packed: Readonly<Record<string, string>> = {
   'packages/rserpool/src/index.ts': 'rserpool/dist/index.js',
   'packages/rserpool/src/rserpool-error.ts': 'rserpool/dist/index.js', // so that inner sources throw the same class
   'packages/rserpool/src/testing.ts': 'rserpool/dist/testing.js',
+  'rserpool/browser': 'rserpool/dist/browser.js',
+  'packages/operations/src/operations.ts': 'rserpool/dist/operations.js',
   'packages/gateway/src/agent.ts': 'rserpool/dist/agent.js',
   'packages/cli/src/main.ts': 'rserpool/dist/bundle/index.js',
   'packages/opentelemetry/src/index.ts': '@rserpool/opentelemetry/dist/index.js',
@@ -45,6 +47,8 @@ export function redirectSources(project: string, release: string): Plugin {
       const path = target.startsWith('.') ? relative(root, join(dirname(importer), target)) : target;
       const file = packed[path];
       if (file !== undefined) return join(project, 'node_modules', file);
+      if (path === 'rserpool/internal' && root !== repository)
+        return todaysFile('packages/rserpool/src/internal.ts');
       const isMissing = root !== repository && /^packages\/[^/]+\/src\//.test(path) && path !== oldExitCodes;
       return isMissing ? todaysFile(path) : undefined;
     },

@@ -4,14 +4,10 @@ import type { Release } from '@rserpool/testkit/releases';
 import type { TestProjectInlineConfiguration } from 'vitest/config';
 import { createVitest } from 'vitest/node';
 import type { TestModule, Vitest } from 'vitest/node';
+import { versions } from '../versions.ts';
 import { nameOf } from './judge.ts';
 import type { FileResult, TestFile } from './judge.ts';
 import { redirectSources } from './redirect.ts';
-
-/** What the manual tells the users of a release to set. The processes that a test starts inherit it. */
-const environments: Partial<Record<Release, Record<string, string>>> = {
-  '6cb51ea1': { RSERPOOL_COMPATIBILITY: '0.1' },
-};
 
 /** An error as it comes from Vitest's workers. */
 interface ReportedError {
@@ -85,12 +81,13 @@ export class TestRunner implements AsyncDisposable {
 }
 
 function configure(project: string, release: Release): TestProjectInlineConfiguration {
+  const { compatibility } = versions[release];
   return {
     plugins: [redirectSources(project, release)],
     test: {
       name: release,
       root: join(project, release),
-      env: environments[release] ?? {},
+      env: compatibility ? { RSERPOOL_COMPATIBILITY: compatibility } : {}, // a test's processes inherit it
       setupFiles: ['scripts/property-tests.ts'],
       testTimeout: 120_000, // as in the releases: it only ends what hangs
       hookTimeout: 120_000,
