@@ -1,70 +1,19 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '@rserpool/testkit';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
 import { afterAll, describe, expect, test } from 'vitest';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { cleanUp, current, project } from './project.ts';
+import { credentialsOf, Group, registrarPair, rserpool, stateKeyOnly } from './rolling.ts';
+import type { Version } from './rolling.ts';
 
-type Version = typeof current;
 const first = await builtRelease('98d3a0a');
 const second = await builtRelease('6cb51ea1');
 const third = await builtRelease('1cb8fd47');
+const fourth = await builtRelease('2e7a7749');
 
 const patient = { timeout: 60_000 };
-const rserpool = ({ command }: Version, ...args: readonly string[]): CliProcess =>
-  new CliProcess(args, { program: command });
-
-/** Processes of one kind, of which only one at a time is missing. */
-class Group {
-  readonly #size: number;
-  readonly #start: (version: Version, index: number) => CliProcess;
-  readonly #processes: CliProcess[] = [];
-
-  constructor(size: number, start: (version: Version, index: number) => CliProcess) {
-    this.#size = size;
-    this.#start = start;
-  }
-
-  /** Replaces one after the other: the second is killed, and the others leave in order. */
-  async rollTo(version: Version): Promise<void> {
-    for (let index = 0; index < this.#size; index++) {
-      this.#processes[index]?.kill(index === 1 ? 'SIGKILL' : 'SIGTERM');
-      await this.#processes[index]?.end();
-      const started = this.#start(version, index);
-      this.#processes[index] = started;
-      await started.event('ready');
-    }
-  }
-}
-
-async function registrarPair(options: readonly string[]) {
-  const addresses = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
-  const [asap, enrp] = [addresses.slice(0, 2), addresses.slice(2)];
-  let isFirst = true;
-  const registrars = new Group(2, (version, index) => {
-    const peer = isFirst ? [] : ['--peer', enrp[1 - index] ?? '']; // the first would wait for it
-    isFirst = false;
-    const at = ['--asap', asap[index] ?? '', '--enrp', enrp[index] ?? ''];
-    return rserpool(version, 'registrar', '--json', ...at, ...peer, ...options);
-  });
-  return { registrars, asap, flags: asap.flatMap((address) => ['--registrar', address]) };
-}
-
-/** The flags and the variables that secure the processes of an identity. */
-type Security = (identity: string) => { flags: string[]; variables: string[] };
-
-const stateKeyOnly: Security = () => ({ flags: [], variables: [`RSERPOOL_KEY=${'5e'.repeat(32)}`] });
-
-async function credentialsOf(version: Version): Promise<Security> {
-  const keys = join(project(version, 'counter'), 'keys');
-  expect(await rserpool(version, 'keys', keys).end()).toMatchObject({ code: 0 });
-  return (identity) => ({
-    flags: ['--credential', join(keys, identity)],
-    variables: [`RSERPOOL_CREDENTIAL=${join(keys, identity)}`],
-  });
-}
 
 const origins = [
   {
@@ -75,6 +24,7 @@ const origins = [
     secure: () => Promise.resolve(stateKeyOnly),
   },
   { from: '1cb8fd47 over TLS', old: third, size: 3, compatibility: '', secure: () => credentialsOf(third) },
+  { from: '2e7a7749 over TLS', old: fourth, size: 2, compatibility: '', secure: () => credentialsOf(fourth) },
 ];
 
 const onLinux = describe.skipIf(lacks(missingLinux('signals and jobs')));
