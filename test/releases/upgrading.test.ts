@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { releases } from '@rserpool/testkit/releases';
 import { describe, expect, test } from 'vitest';
+import { finalBreaks } from './changes/final-breaks.ts';
 import { programs } from './changes/programs.ts';
 import { versions } from './versions.ts';
 
@@ -13,6 +14,13 @@ const namesIn = (text: string): string[] => text.match(/(?<=<!-- )[\w.-]+(?= -->
 test('docs/upgrading.md has a section for each release, and no other', () => {
   expect(sections.slice(1).map((section) => section.split('\n')[0])).toEqual(
     releases.toReversed().map((release) => versions[release].heading),
+  );
+});
+
+test('the list of final breaks is closed', () => {
+  expect(finalBreaks).toHaveLength(10);
+  expect(programs.map(({ release, name }) => `${release}/${name}`)).toEqual(
+    expect.arrayContaining([...finalBreaks]),
   );
 });
 

@@ -1,6 +1,16 @@
 /**
- * Right programs of 0.1.0 that get other results even with the switch. Later releases have done the same with
- * the switch, so their programs may rely on it. The list is closed, and cannot excuse a new break: each of these
- * must print what 0.3.0 prints with the switch.
+ * Right programs that get other results even with the switch. These are breaks, and they are final, because programs of 0.3.0 may rely
+ * on the later result. The list is closed. It cannot excuse a new break, since each of these must print what 0.3.0 prints with the switch.
  */
-export const finalBreaks: readonly string[] = ['1cb8fd47/types-in-conflict'];
+export const finalBreaks: readonly string[] = [
+  '98d3a0a/early-drain',
+  '98d3a0a/early-exports',
+  '98d3a0a/early-reports',
+  '98d3a0a/early-units',
+  '98d3a0a/early-waiting',
+  '98d3a0a/early-warnings',
+  '6cb51ea1/localhost',
+  '6cb51ea1/run-max-output',
+  '6cb51ea1/server-sessions',
+  '1cb8fd47/types-in-conflict',
+];

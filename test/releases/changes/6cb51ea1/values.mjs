@@ -1,9 +1,7 @@
 import { inspect } from 'node:util';
-import { connect, Registrar, serve } from 'rserpool';
+import { start } from './shared/pool.mjs';
 
-await Registrar.start();
-await serve('Echo', { echo: (value) => value });
-const client = await connect('Echo');
+const { pool } = await start('echo', { echo: (value) => value });
 for (const value of [{ name: undefined }, new Date(0), NaN, new Map([[1, 2]]), Buffer.from('a')])
-  console.log(await client.echo(value).then(inspect, (error) => error.code));
+  console.log(inspect(await pool.echo(value)));
 process.exit();

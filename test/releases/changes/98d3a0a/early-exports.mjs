@@ -1,0 +1,16 @@
+import { readFileSync } from 'node:fs';
+import * as sctp from '@rserpool/sctp';
+import * as testkit from '@rserpool/testkit';
+import * as transport from '@rserpool/transport';
+
+console.log('new peers a second:', sctp.defaultEndpointLimits.maxStatelessAnswersPerSecond);
+const tools = ['MemoryNetwork', 'realClock', 'FaultProxy', 'runEndurance'];
+console.log('test tools:', tools.filter((name) => name in testkit || name in transport).join());
+
+const declarations = (path) => readFileSync(`node_modules/rserpool/dist/${path}.d.ts`, 'utf8');
+const [, module] = /\{ Session \} from ['"](.*)\.[jt]s/.exec(declarations('index'));
+console.log(
+  'the constructor of Session is internal:',
+  /@internal[^/]*\/\s*constructor|private constructor/.test(declarations(module)),
+);
+process.exit();
