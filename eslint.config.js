@@ -28,6 +28,24 @@ export default tseslint.config(
     },
   },
   {
+    // Guesses from a function's source text are frozen, since each refinement gives some program another meaning.
+    files: ['packages/*/src/**'],
+    ignores: ['packages/*/src/compatibility/**'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        ...[
+          'MemberExpression[property.name="toString"][object.object.name="Function"]',
+          'ImportDeclaration[source.value=/source-text/] > ImportSpecifier[imported.name="sourceOf"]',
+          'ImportDeclaration[source.value=/source-tokens/]',
+        ].map((selector) => ({
+          selector,
+          message: 'Only compatibility/ reads the source of functions. Add an option.',
+        })),
+      ],
+    },
+  },
+  {
     files: ['packages/*/test/**/*.ts', 'bench/**/*.ts', 'test/lab/scenarios/*.ts'],
     rules: { 'max-lines-per-function': 'off' },
   },
