@@ -139,7 +139,9 @@ onLinux('run', () => {
       'changed',
     ]);
   });
+});
 
+onLinux('run, with a log that has no record of inputs,', () => {
   test('continues the job log and the results of 6cb51ea1 with the job that had failed', async () => {
     const folder = project(current, '6cb51ea1/files');
     const rows = (file: string): string[] =>
