@@ -5,6 +5,7 @@ import { freePorts } from '@rserpool/testkit';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
+import type { Release } from '@rserpool/testkit/releases';
 import { until } from '@rserpool/testkit/until';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { repeatsIn, startBank } from './bank/bank.ts';
@@ -40,56 +41,69 @@ async function securedPool(old: Version) {
   return { registrars, start };
 }
 
-onLinux.each(releasesWithKeys)(
-  'a rolling upgrade from %s, and its rollback',
-  { timeout: 600_000 },
-  (release) => {
-    test.each(['registrars', 'clients'])(
-      '%s first: no call fails, and each item is paid once',
-      async (first) => {
-        const old = await builtRelease(release);
-        const bank = await startBank(() => sleep(40));
-        const { registrars, start } = await securedPool(old);
-        const ports = await freePorts(2);
-        const servers = new Group(2, (version) =>
-          start(version, 'server', bank.url, 'payments', 'shop', 'carts'),
-        );
-        const clients = new Group(2, (version, index) => start(version, 'client', String(ports[index])));
-        for (const group of [servers, clients]) await group.rollTo(old);
+/** Nobody retries these streams, so only a move repeats one of their charges. */
+const isOfPlainStream = (purpose: string): boolean => /^(call|session) (?!pay)/.test(purpose);
 
-        const closing = new AbortController();
-        onTestFinished(() => closing.abort());
-        const customers = (release === '1cb8fd47' ? habits : withCheckpoints).map(
-          (habit) => new Customer(habit, ports),
-        );
-        const failures: unknown[] = [];
-        const shopping = customers.map((customer) =>
-          customer.shop(closing.signal).catch((error: unknown) => failures.push(error)),
-        );
-        const allHaveOrdered = async (): Promise<void> => {
-          const goals = customers.map(({ orders }) => ({ orders, goal: orders.length + 2 }));
-          await until(() => failures.length > 0 || goals.every(({ orders, goal }) => orders.length >= goal));
-          if (failures.length > 0) throw failures[0];
-        };
-        await allHaveOrdered();
+async function upgradeAndRollBack(release: Release, first: string): Promise<void> {
+  const old = await builtRelease(release);
+  // The server that stops next gets no more receipts, so it stops with charges in flight.
+  let next: { leaving: CliProcess; held: string[] } | undefined;
+  const bank = await startBank((purpose, shopPid) => {
+    if (shopPid !== next?.leaving.pid) return sleep(40);
+    next.held.push(purpose);
+    return next.leaving.end();
+  });
+  const { registrars, start } = await securedPool(old);
+  const ports = await freePorts(2);
+  const servers = new Group(2, (version) => start(version, 'server', bank.url, 'payments', 'shop', 'carts'));
+  const clients = new Group(2, (version, index) => start(version, 'client', String(ports[index])));
+  for (const group of [servers, clients]) await group.rollTo(old);
 
-        const groups =
-          first === 'registrars' ? [registrars, servers, clients] : [clients, servers, registrars];
-        const today = { ...current, compatibility: versions[release].compatibility };
-        for (const group of groups) await group.rollTo(today, allHaveOrdered);
-        for (const group of groups.toReversed()) await group.rollTo(old, allHaveOrdered);
-        closing.abort();
-        await Promise.all(shopping);
+  const closing = new AbortController();
+  onTestFinished(() => closing.abort());
+  const customers = (release === '1cb8fd47' ? habits : withCheckpoints).map(
+    (habit) => new Customer(habit, ports),
+  );
+  const failures: unknown[] = [];
+  const shopping = customers.map((customer) =>
+    customer.shop(closing.signal).catch((error: unknown) => failures.push(error)),
+  );
+  const allHaveOrdered = async (): Promise<void> => {
+    const goals = customers.map(({ orders }) => ({ orders, goal: orders.length + 2 }));
+    await until(() => failures.length > 0 || goals.every(({ orders, goal }) => orders.length >= goal));
+    if (failures.length > 0) throw failures[0];
+  };
+  const roll = (group: Group, version: Version): Promise<void> =>
+    group.rollTo(version, async (leaving) => {
+      await allHaveOrdered();
+      if (group !== servers) return;
+      const held: string[] = [];
+      next = { leaving, held };
+      await until(() => held.some(isOfPlainStream));
+    });
 
-        expect([failures, bank.paidTwice()]).toEqual([[], []]);
-        const interrupted = repeatsIn(bank.requests).filter((purpose) =>
-          /^(call|session) (?!pay)/.test(purpose),
-        );
-        expect(interrupted, 'streams must have moved during a charge').not.toEqual([]);
-      },
-    );
-  },
-);
+  const groups = first === 'registrars' ? [registrars, servers, clients] : [clients, servers, registrars];
+  const today = { ...current, compatibility: versions[release].compatibility };
+  for (const group of groups) await roll(group, today);
+  for (const group of groups.toReversed()) await roll(group, old);
+  await allHaveOrdered();
+  closing.abort();
+  await Promise.all(shopping);
+
+  expect([failures, bank.paidTwice()]).toEqual([[], []]);
+  expect(
+    repeatsIn(bank.requests).filter(isOfPlainStream).length,
+    'moves during a charge',
+  ).toBeGreaterThanOrEqual(4);
+}
+
+onLinux.each(releasesWithKeys)('a rolling upgrade from %s, and its rollback', (release) => {
+  test.each(['registrars', 'clients'])(
+    '%s first: no call fails, and each item is paid once',
+    (first) => upgradeAndRollBack(release, first),
+    600_000,
+  );
+});
 
 onLinux(
   'without the switch, a call that moves to a server of 0.2.0 during a charge',

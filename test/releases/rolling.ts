@@ -28,14 +28,15 @@ export class Group {
   }
 
   /** Replaces one after the other: the second is killed, and the others leave in order. */
-  async rollTo(version: Version, afterEach?: () => Promise<void>): Promise<void> {
+  async rollTo(version: Version, beforeStop?: (leaving: CliProcess) => Promise<void>): Promise<void> {
     for (let index = 0; index < this.#size; index++) {
-      this.#processes[index]?.kill(index === 1 ? 'SIGKILL' : 'SIGTERM');
-      await this.#processes[index]?.end();
+      const leaving = this.#processes[index];
+      if (leaving) await beforeStop?.(leaving);
+      leaving?.kill(index === 1 ? 'SIGKILL' : 'SIGTERM');
+      await leaving?.end();
       const started = this.#start(version, index);
       this.#processes[index] = started;
       await started.event('ready');
-      await afterEach?.();
     }
   }
 }

@@ -15,14 +15,16 @@ export interface Bank {
  * two purposes share.
  * @param delay passes between a charge and its receipt
  */
-export async function startBank(delay: (purpose: string) => Promise<unknown>): Promise<Bank> {
+export async function startBank(
+  delay: (purpose: string, shopPid: number) => Promise<unknown>,
+): Promise<Bank> {
   const charges = new Map<string, string>();
   const requests: string[] = [];
   const server = createServer(({ url = '' }, response) => {
-    const { purpose = '', key = '' } = Object.fromEntries(new URLSearchParams(url.slice(1)));
+    const { purpose = '', key = '', shop } = Object.fromEntries(new URLSearchParams(url.slice(1)));
     requests.push(purpose);
     if (!charges.has(key)) charges.set(key, purpose);
-    void delay(purpose).then(() => response.end(charges.get(key)));
+    void delay(purpose, Number(shop)).then(() => response.end(charges.get(key)));
   });
   server.keepAliveTimeout = 0; // or a request could meet a connection that is closing
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -5,7 +5,7 @@ const [bank, ...pools] = process.argv.slice(2);
 const payments = connect('payments', { timeoutMs: 60_000 });
 // The properties are out of alphabetical order, where the releases' keys differ.
 const charge = (order, item, parent) =>
-  payments.charge({ purpose: `${order}/${item}`, cents: 5 }, { parent });
+  payments.charge({ purpose: `${order}/${item}`, cents: 5 }, { parent, meta: { shop: String(process.pid) } });
 
 const shop = {
   async pay({ order, count }, call) {
@@ -45,8 +45,8 @@ const handlers = {
   shop,
   carts: Cart,
   payments: {
-    charge: async ({ purpose }, { key }) =>
-      (await fetch(`${bank}?${new URLSearchParams({ purpose, key })}`)).text(),
+    charge: async ({ purpose }, { key, meta }) =>
+      (await fetch(`${bank}?${new URLSearchParams({ purpose, key, shop: meta.shop })}`)).text(),
   },
 };
 for (const pool of pools) await serve(pool, handlers[pool], { drainTimeoutMs: 2_000 });
