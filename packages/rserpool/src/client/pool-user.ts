@@ -37,7 +37,7 @@ import {
 import type { Checks, Given, OrUndefined } from '../options/check-options.ts';
 import { clientChecks, registrarPlaces } from '../options/client-options.ts';
 import type { ClientOptions } from '../options/client-options.ts';
-import { timeoutMsBeside, waitsForPool } from '../compatibility/pool-rules.ts';
+import { poolRulesOf, timeoutMsBeside, waitsForPool } from '../compatibility/pool-rules.ts';
 import { userVariables, withClientEnvironment } from '../options/environment.ts';
 import { checkLabels, noLabelsText, selectorOf } from '../options/labels.ts';
 import { deferred, denied, noRegistrar, obstacleError, unknownPoolBecause, waitFor } from '../waiting.ts';
@@ -371,7 +371,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
       registrars,
       requestTimeoutMs,
       staleCacheMs: staleCacheMs ?? defaultStaleCacheMs,
-      unknownPolicyCacheMs: staleCacheMs ?? 0,
+      unknownPolicyCacheMs: staleCacheMs ?? poolRulesOf(this.#options).unknownPolicyCacheMs,
       policies: new PolicyRegistry([...policyDefinitions, ...(this.#options.policies ?? [])]),
       ...(this.#selector && { selector: this.#selector }),
       ...pick(this.#options, [

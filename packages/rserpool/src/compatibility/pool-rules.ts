@@ -1,8 +1,10 @@
 // What registrars, servers and clients do where releases differ. Calls have a table of their own.
+import type { PolicyDefinition } from '@rserpool/core';
 import type { SessionOptions } from '../client/session.ts';
 import { defaultTimeoutMs } from '../waiting.ts';
 import { rulesOf } from './switch.ts';
 import type { RuleTable, SwitchOptions } from './switch.ts';
+import { withoutIncrements } from './without-increments.ts';
 
 export interface PoolRules {
   /** A caller with a signal or a deadline decides itself when to give up, also on an unknown pool. */
@@ -11,12 +13,32 @@ export interface PoolRules {
   readonly alwaysReservesSessions: boolean;
   /** A registrar with `announce` listens on all interfaces. */
   readonly announcerListensEverywhere: boolean;
+  /** A server with `announce` and no `registrars` listens on all interfaces. */
+  readonly announcedServerListensEverywhere: boolean;
+  /** The address of a `service` is probed and followed. Otherwise it is fixed at the start, and checked as it was named, or on loopback. */
+  readonly followsServiceAddress: boolean;
+  /** `drainTimeoutMs` limits every drain. Otherwise only those that pass it to `drain()`, as `serve` does on a signal. */
+  readonly limitsEveryDrain: boolean;
+  /** A server counts as drained only when no handler runs. */
+  readonly drainWaitsForHandlers: boolean;
+  /** `state.phase` of a server that has left its pool because it is sick. Default: that of its registration. */
+  readonly sickPhase?: 'stopped';
+  /** How long a client without `staleCacheMs` selects from its cache although it lacks the pool's policy. */
+  readonly unknownPolicyCacheMs: number;
+  /** Gives a custom policy as registrars run it. */
+  readonly registrarPolicy: (policy: PolicyDefinition) => PolicyDefinition;
 }
 
 const defaults: PoolRules = {
   waitsForCaller: true,
   alwaysReservesSessions: false,
   announcerListensEverywhere: true,
+  announcedServerListensEverywhere: true,
+  followsServiceAddress: true,
+  limitsEveryDrain: true,
+  drainWaitsForHandlers: true,
+  unknownPolicyCacheMs: 0,
+  registrarPolicy: (policy) => policy,
 };
 
 const table: RuleTable<PoolRules> = {
@@ -26,7 +48,16 @@ const table: RuleTable<PoolRules> = {
     alwaysReservesSessions: true,
     announcerListensEverywhere: false,
   },
-  '0.2': defaults,
+  '0.2': {
+    ...defaults,
+    announcedServerListensEverywhere: false,
+    followsServiceAddress: false,
+    limitsEveryDrain: false,
+    drainWaitsForHandlers: false,
+    sickPhase: 'stopped',
+    unknownPolicyCacheMs: Infinity,
+    registrarPolicy: withoutIncrements,
+  },
   '0.3': defaults,
 };
 

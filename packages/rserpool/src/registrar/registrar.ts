@@ -190,6 +190,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       announceAsap: this.#multicast.announceAsap,
       announceEnrp: this.#multicast.announceEnrp,
     });
+    const customPolicies = (options.policies ?? []).map(poolRulesOf(options).registrarPolicy);
     this.engine = new RegistrarEngine(host, {
       registrarId,
       isIdentifierDrawn: options.registrarId === undefined,
@@ -197,7 +198,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       enrpTransports: enrp.transports,
       peers,
       multicast: announce !== undefined,
-      policies: new PolicyRegistry([...policyDefinitions, ...(options.policies ?? [])]),
+      policies: new PolicyRegistry([...policyDefinitions, ...customPolicies]),
       onEvent: (event) => {
         this.emit('event', event);
         if (event.type === 'identifier-taken' && event.leaving) void this.stop();

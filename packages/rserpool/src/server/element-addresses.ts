@@ -10,6 +10,8 @@ import {
 import type { Place, PoolElementState } from '@rserpool/core';
 import { CauseCode, decodeTransports, poolHandle } from '@rserpool/wire';
 import type { ErrorCause, IpAddress, MessageTransport } from '@rserpool/wire';
+import { poolRulesOf } from '../compatibility/pool-rules.ts';
+import type { SwitchOptions } from '../compatibility/switch.ts';
 import { addressText, lookUpHost, parseAddress } from '../network/address.ts';
 import { everywhereFor, staysHere } from '../network/announcements.ts';
 import type { ClientOptions } from '../options/client-options.ts';
@@ -38,12 +40,14 @@ export async function listenAddressFor(registrars: readonly Place[]): Promise<Ip
  * @param registrars the default one, unless the options name some
  */
 export async function listenAddressOf(
-  { announce, registrars: named }: Pick<ClientOptions, 'announce' | 'registrars'>,
+  options: Pick<ClientOptions, 'announce' | 'registrars'> & SwitchOptions,
   registrars: readonly Place[],
   network: Network,
 ): Promise<IpAddress> {
+  const { announce, registrars: named } = options;
   const isOnlyAnnounced = announce !== undefined && (named === undefined || named.length === 0);
-  if (!isOnlyAnnounced) return listenAddressFor(registrars);
+  if (!isOnlyAnnounced || !poolRulesOf(options).announcedServerListensEverywhere)
+    return listenAddressFor(registrars);
   const [local] = registrars;
   if (typeof local === 'object') {
     // Nothing is opened to the network for a pool that only this machine can see.

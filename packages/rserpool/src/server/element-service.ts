@@ -19,6 +19,7 @@ const busyPollMs = 100;
 interface Parts {
   readonly network: Network;
   readonly sessions: ReadonlySet<ServedSession>;
+  readonly drainTimeoutMs: number | undefined;
   /** Whether work goes on that no session stands for. */
   readonly isBusy: () => boolean;
   readonly onChange: (now: ElementDescription, before: ElementDescription) => void;
@@ -132,13 +133,12 @@ export class ElementService {
   }
 
   #drainIfNeeded(defaultMs: number): void {
-    const { network, sessions } = this.#parts;
+    const { network, sessions, drainTimeoutMs = defaultMs } = this.#parts;
     if (this.acceptsSessions) {
       this.#drain?.abort();
       this.#drain = undefined;
     } else if (this.#drain === undefined && !this.#isLeaving) {
       this.#drain = new AbortController();
-      const { drainTimeoutMs = defaultMs } = this.#options;
       this.emptied = drainSessions(network.host, sessions, drainTimeoutMs, this.#drain.signal);
     }
   }

@@ -88,6 +88,7 @@ export interface PoolElementOptions
   /**
    * The limit for a drain, whether `drain()`, an operator or a failed health check has caused it. Sessions that are still open after four
    * fifths of this time are closed, and continue at another server. Default: 10,000, or 5,000 after a failed health check.
+   * With `compatibility: '0.2'`, these three drains always have the default.
    */
   readonly drainTimeoutMs?: number | undefined;
   /** The server's identifier, from 1 to 0xffffffff and unique in its pool. Default: a random number. */

@@ -26,6 +26,7 @@ import type { Given } from '../options/check-options.ts';
 import { registrarPlaces } from '../options/client-options.ts';
 import { isListenerArgument } from '../compatibility/deprecations.ts';
 import { poolRulesOf, timeoutMsBeside } from '../compatibility/pool-rules.ts';
+import type { PoolRules } from '../compatibility/pool-rules.ts';
 import { asapAddresses, listenAddressOf } from './element-addresses.ts';
 import { elementSeal } from './element-seal.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
@@ -88,6 +89,8 @@ const leaveTimeoutMs = 5_000;
  */
 export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #options: Given<PoolElementOptions>;
+  readonly #rules: PoolRules;
+  readonly #drainTimeoutMs: number | undefined;
   readonly #network: Network;
   readonly #sessions = new Set<ServedSession>();
   readonly #served: SharedPlaces;
@@ -111,13 +114,14 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   private constructor(options: Given<PoolElementOptions>, network: Network) {
     if (!(network instanceof Network)) throw wrongConstructor('new PoolElement', 'PoolElement.register');
     super();
+    this.#rules = poolRulesOf(options);
     this.#options = options;
+    this.#drainTimeoutMs = this.#rules.limitsEveryDrain ? options.drainTimeoutMs : undefined;
     this.#network = network;
     const { maxSessions = defaultMaxSessions } = options;
     // A lower limit is the capacity of the application, which a single front end must be able to use.
-    const {
-      reserveSessions = maxSessions >= defaultMaxSessions || poolRulesOf(options).alwaysReservesSessions,
-    } = options;
+    const { reserveSessions = maxSessions >= defaultMaxSessions || this.#rules.alwaysReservesSessions } =
+      options;
     this.#served = new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions);
     this.#sessionOptions = {
       host: network.host,
@@ -129,7 +133,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#service = new ElementService(options, {
       network,
       sessions: this.#sessions,
-      isBusy: () => this.isBusy(),
+      drainTimeoutMs: this.#drainTimeoutMs,
+      isBusy: () => this.#rules.drainWaitsForHandlers && this.isBusy(),
       onChange: (now, before) => this.#described(now, before),
     });
     const { security } = network;
@@ -235,8 +240,10 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const { state: registered } = this.#registration;
     if (registered === undefined) throw new RSerPoolError(ErrorCode.internal, 'pool element: not started');
     const { policy, ...state } = registered;
+    const hasLeftSick = !this.#isHealthy && this.#service.sickness !== undefined;
     return {
       ...state,
+      phase: (hasLeftSick ? this.#rules.sickPhase : undefined) ?? state.phase,
       policy: fromWirePolicy(policy),
       sessions: this.countSessions(this.#sessions.size),
       denied: this.#network.guard.deniedCount,
@@ -281,7 +288,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * @param timeoutMs The limit for the whole shutdown, whether or not a registrar answers. Default: the option `drainTimeoutMs`.
    * @throws RSerPoolError invalid-argument
    */
-  async drain(timeoutMs = this.#options.drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
+  async drain(timeoutMs = this.#drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
     if (this.#sessions.size === 0) return this.deregister(timeoutMs);
