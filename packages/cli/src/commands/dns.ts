@@ -1,4 +1,4 @@
-import { startDnsServer, Zone } from '@rserpool/gateway';
+import { gatewayRulesOf, startDnsServer, Zone } from '@rserpool/gateway';
 import { hostAndPortText } from 'rserpool/internal';
 import { gatewaySettings, parsePort, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
@@ -59,7 +59,7 @@ export const dnsCommand = defineCommand({
         return startDnsServer(new Zone(zone, ttl, pools), {
           ...common,
           listen,
-          largeUdpTo: largeUdpTo.length > 0 ? largeUdpTo : undefined,
+          largeUdpTo: largeUdpTo.length > 0 ? largeUdpTo : gatewayRulesOf(values).largeUdpTo,
         });
       },
     }),

@@ -1,4 +1,4 @@
-import { AccessLogFile, followDefaults, parseSticky } from '@rserpool/gateway';
+import { AccessLogFile, followDefaults, gatewayRulesOf, parseSticky } from '@rserpool/gateway';
 import { startHttpProxy, startTcpProxy, startUdpProxy } from '@rserpool/gateway';
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
@@ -112,14 +112,16 @@ export const proxyCommand = defineCommand({
       following: { connectTimeoutMs: values.connectTimeout, drainMs: values.drain },
       balance: values.balance,
       start(poolOf, common) {
+        const defaults = gatewayRulesOf(values).proxy;
         const options = {
           ...common,
+          ...defaults,
           listen,
           sendProxy,
           acceptProxy,
           sticky,
           timeoutMs,
-          bodyTimeoutMs,
+          bodyTimeoutMs: bodyTimeoutMs ?? defaults?.bodyTimeoutMs,
           accessLog,
         };
         if (mode === 'tcp') return startTcpProxy(poolOf(name), options);

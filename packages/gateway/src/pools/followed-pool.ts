@@ -4,6 +4,7 @@ import type { PoolMember } from '@rserpool/core';
 import type { Labels } from '@rserpool/wire';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
 import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
+import { gatewayRulesOf } from '../compatibility.ts';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
 import { invalid, messageOf } from '../gateway-error.ts';
@@ -15,7 +16,7 @@ export interface FollowOptions extends Omit<PoolUserOptions, 'subscribe' | 'item
   readonly connectTimeoutMs?: number | undefined;
   /**
    * Connections are closed this long after their server has left its pool in any way. By default only those of a server that an
-   * operator has drained are closed, after 30,000.
+   * operator has drained are closed, after 30,000; with `compatibility: '0.2'`, all are.
    */
   readonly drainMs?: number | undefined;
 }
@@ -63,6 +64,7 @@ export class FollowedPool {
   connectFailures = 0;
   readonly #connectTimeoutMs: number;
   readonly #preferred: Labels;
+  readonly #asksForUnknownPolicy: boolean;
   #problem: RSerPoolError | undefined;
   #isKnown = false;
   #hasRegistrar = false;
@@ -80,8 +82,10 @@ export class FollowedPool {
     this.log = options.log ?? silent;
     this.#connectTimeoutMs = connectTimeoutMs;
     this.user = new PoolUser({ ...userOptions, subscribe: true, items: Infinity });
+    const rules = gatewayRulesOf(options);
+    this.#asksForUnknownPolicy = rules.asksForUnknownPolicy;
     const policies = new PolicyRegistry([...policyDefinitions, ...(options.policies ?? [])]);
-    this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs, balance);
+    this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs ?? rules.drainMs, balance);
     this.user.on('event', (event) => this.#onEvent(event));
     options.signal?.addEventListener('abort', () => void this.close(), { once: true });
     this.ready = this.#refresh();
@@ -115,7 +119,8 @@ export class FollowedPool {
     wishes: Wishes = {},
   ): Promise<T> {
     if (!this.#isKnown) await this.ready;
-    if (this.balancer.lacksPolicy && wishes.stickyKey === undefined && !this.isStale) {
+    const needsRegistrar = this.#asksForUnknownPolicy && this.balancer.lacksPolicy;
+    if (needsRegistrar && wishes.stickyKey === undefined && !this.isStale) {
       await this.user.resolve(this.name).catch(() => undefined); // the refresh says why
       await this.#refresh(true);
     }

@@ -1,0 +1,35 @@
+// What proxies, agents, the DNS server and the HTTP API do where releases differ.
+import { type RuleTable, rulesOf, type SwitchOptions } from 'rserpool/internal';
+import { defaultDrainMs } from './engines/balancer.ts';
+
+interface GatewayRules {
+  /** The default of `drainMs`. */
+  readonly drainMs?: number;
+  /** Without the pool's custom policy, each selection asks a registrar. Otherwise the servers take turns. */
+  readonly asksForUnknownPolicy: boolean;
+  /** Defaults of the HTTP proxy's options. */
+  readonly proxy?: {
+    readonly bodyTimeoutMs: number;
+    readonly repeatsTimeouts: boolean;
+    readonly stalledUploadStatus: number;
+  };
+  /** The default of the DNS server's `largeUdpTo`. */
+  readonly largeUdpTo?: readonly string[];
+}
+
+const defaults: GatewayRules = { asksForUnknownPolicy: true };
+
+const table: RuleTable<GatewayRules> = {
+  '0.1': defaults,
+  '0.2': {
+    drainMs: defaultDrainMs,
+    asksForUnknownPolicy: false,
+    proxy: { bodyTimeoutMs: 0, repeatsTimeouts: false, stalledUploadStatus: 504 },
+    largeUdpTo: [],
+  },
+  '0.3': defaults,
+};
+
+export function gatewayRulesOf(options: SwitchOptions): GatewayRules {
+  return rulesOf(table, options);
+}
