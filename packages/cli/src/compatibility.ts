@@ -1,3 +1,5 @@
+import type { ElementDescription } from '@rserpool/wire';
+import { type RuleTable, rulesOf, type SwitchOptions } from 'rserpool/internal';
 import * as z from 'zod';
 import { parsed, type Setting } from './settings/setting.ts';
 
@@ -11,6 +13,31 @@ export const compatibilitySetting = parsed(
     throw new Error(`expected 0.1, 0.2, or no value for today's meanings, got '${text}'`);
   },
 );
+
+/** What commands do where releases differ. */
+interface CommandRules {
+  /** The default of `register --check-interval` without `--check`. */
+  readonly checkIntervalMs: number;
+  /** A client with `--deadline` waits for an unknown pool. */
+  readonly deadlineWaitsForPool: boolean;
+  /** Whether `drain` and the tables of `dump` know of a server. */
+  readonly isListed: (server: { readonly description?: ElementDescription }) => boolean;
+}
+
+const defaults: CommandRules = { checkIntervalMs: 500, deadlineWaitsForPool: true, isListed: () => true };
+
+const table: RuleTable<CommandRules> = {
+  '0.1': { ...defaults, checkIntervalMs: 1_000, deadlineWaitsForPool: false },
+  '0.2': {
+    ...defaults,
+    isListed: ({ description }) => description?.unfit !== 'sick' && description?.unfit !== 'leaving',
+  },
+  '0.3': defaults,
+};
+
+export function commandRulesOf(values: SwitchOptions): CommandRules {
+  return rulesOf(table, values);
+}
 
 /** A setting of an earlier release. Command line, environment and configuration file may still have it. */
 function retired(option: string, reason: string): Setting<undefined> {

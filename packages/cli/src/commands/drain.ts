@@ -8,6 +8,7 @@ import {
 } from '@rserpool/operations';
 import { printable } from '@rserpool/wire';
 import { parseLabels } from 'rserpool';
+import { commandRulesOf } from '../compatibility.ts';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, text, texts, withDefault } from '../settings/setting.ts';
@@ -65,6 +66,7 @@ export const drainCommand = defineCommand({
         pool,
         server,
         labels,
+        isListed: commandRulesOf(values).isListed,
         mayEmptyPools: values.force,
         timeoutMs: values.timeout,
       } as const;

@@ -1,4 +1,5 @@
 import { answerTimeoutMs, Registrars } from '@rserpool/operations';
+import { commandRulesOf } from '../compatibility.ts';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { printView } from '../output/registrar-tables.ts';
@@ -39,7 +40,7 @@ export const dumpCommand = defineCommand({
     try {
       const view = await registrar.read({ mayBecomePeer: true });
       if (settings.json) output.json({ address, ...view });
-      else printView(view, output);
+      else printView({ ...view, servers: view.servers.filter(commandRulesOf(settings).isListed) }, output);
     } finally {
       await registrar.close();
     }

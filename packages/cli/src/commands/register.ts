@@ -10,6 +10,7 @@ import {
 import { parsePolicy } from '@rserpool/wire';
 import { fromWirePolicy, type PoolElement } from 'rserpool';
 import type { ServerAddress } from 'rserpool/internal';
+import { commandRulesOf } from '../compatibility.ts';
 import { ExitCode } from '../exit-code.ts';
 import { metricsSetting, serveMetrics } from '../gateway-service.ts';
 import { shutDownWithin } from '../interruption.ts';
@@ -123,7 +124,7 @@ export const registerCommand = defineCommand({
       log,
       signal: interruption.signal,
       healthCheckIntervalMs:
-        values.checkInterval ?? (check === undefined && values.compatibility !== '0.1' ? 500 : 1_000),
+        values.checkInterval ?? (check === undefined ? commandRulesOf(values).checkIntervalMs : 1_000),
       // The check ends itself, with a better reason than the library has. Finding the server's address may take time before it.
       healthCheckTimeoutMs: checkTimeout + 5_000,
       healthCheckFailures: values.checkFailures,

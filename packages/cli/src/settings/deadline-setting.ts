@@ -1,4 +1,6 @@
 import type { SessionOptions } from 'rserpool';
+import type { SwitchOptions } from 'rserpool/internal';
+import { commandRulesOf } from '../compatibility.ts';
 import { duration } from './setting.ts';
 
 export const deadlineSetting = duration(
@@ -7,16 +9,12 @@ export const deadlineSetting = duration(
   { minMs: 1 },
 );
 
-/** Whoever names a deadline may start before the servers do. In release 0.1 an unknown pool was an error all the same. */
-export function patience({
-  deadline,
-  compatibility,
-}: {
-  readonly deadline: number | undefined;
-  readonly compatibility: '0.1' | '0.2' | undefined;
-}): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
+/** Whoever names a deadline may start before the servers do. */
+export function patience(
+  values: SwitchOptions & { readonly deadline: number | undefined },
+): Pick<SessionOptions, 'deadlineMs' | 'waitForPool'> {
   return {
-    deadlineMs: deadline ?? 30_000,
-    waitForPool: deadline !== undefined && compatibility !== '0.1',
+    deadlineMs: values.deadline ?? 30_000,
+    waitForPool: values.deadline !== undefined && commandRulesOf(values).deadlineWaitsForPool,
   };
 }

@@ -15,6 +15,8 @@ export interface Choice {
 
 export interface DrainOrder extends Choice {
   readonly action: Order['action'];
+  /** Which servers the order can mean. Default: all. */
+  readonly isListed?: (server: ServerEntry) => boolean;
   readonly mayEmptyPools: boolean;
   /** How long to wait until all have obeyed. */
   readonly timeoutMs: number;
@@ -30,9 +32,10 @@ const looksPerOrder = 8;
  * @throws OperationError at once unless the order can be carried out for all that it means, or if some have not obeyed within the time
  */
 export async function* steerServers(registrars: Registrars, order: DrainOrder): AsyncGenerator<ServerEntry> {
-  const { action, timeoutMs } = order;
+  const { action, timeoutMs, isListed = () => true } = order;
   let view = await registrars.read();
-  const awaited = new Map(chooseServers(view.servers, order).map((server) => [keyOf(server), server]));
+  const chosen = chooseServers(view.servers.filter(isListed), order);
+  const awaited = new Map(chosen.map((server) => [keyOf(server), server]));
   const { registrarId } = view;
   const endMs = performance.now() + timeoutMs;
   for (let looks = 0; awaited.size > 0; looks++) {
