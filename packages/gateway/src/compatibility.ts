@@ -15,9 +15,14 @@ interface GatewayRules {
   };
   /** The default of the DNS server's `largeUdpTo`. */
   readonly largeUdpTo?: readonly string[];
+  /**
+   * Programs that call a gateway that trusts them all are like clients of the library: `save` gives a token, an `Idempotency-Key`
+   * is the same in every session, and every error has its text.
+   */
+  readonly callsLikeLibrary: boolean;
 }
 
-const defaults: GatewayRules = { asksForUnknownPolicy: true };
+const defaults: GatewayRules = { asksForUnknownPolicy: true, callsLikeLibrary: false };
 
 const table: RuleTable<GatewayRules> = {
   '0.1': defaults,
@@ -26,6 +31,7 @@ const table: RuleTable<GatewayRules> = {
     asksForUnknownPolicy: false,
     proxy: { bodyTimeoutMs: 0, repeatsTimeouts: false, stalledUploadStatus: 504 },
     largeUdpTo: [],
+    callsLikeLibrary: true,
   },
   '0.3': defaults,
 };

@@ -224,3 +224,21 @@ test("a page's request that is malformed, or names another's key, reaches no han
     expect((await post(url, { 'content-type': requestType }, body)).status).toBe(400);
   expect(handler).not.toHaveBeenCalled();
 });
+
+test("compatibility '0.2' gives `save` and the text of errors only to trusted callers", async () => {
+  const { client, startGateway } = await shopOf(
+    class {
+      fail(): never {
+        throw new Error('secret');
+      }
+    },
+  );
+  const calling = { ...client, timeoutMs: 60_000, compatibility: '0.2' } as const;
+  const answersOf = async (publicPools: string[]) => {
+    const url = `${await startGateway({ calling, publicPools })}/pools/shop`;
+    const failure = JSON.stringify((await post(`${url}/fail`)).json);
+    return { save: (await post(`${url}/save`)).status, hasText: failure.includes('secret') };
+  };
+  expect(await answersOf([])).toEqual({ save: 200, hasText: true });
+  expect(await answersOf(['shop'])).toEqual({ save: 404, hasText: false });
+});

@@ -5,7 +5,7 @@ import type { ConnectOptions } from 'rserpool';
 import { type CallingPool, clientOf, requestType } from 'rserpool/internal';
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { type Caller, headerOf } from './callers.ts';
-import { answerJson, readEnvelope, sessionHeader, streamType } from './json-call.ts';
+import { answerJson, type JsonCall, readEnvelope, sessionHeader, streamType } from './json-call.ts';
 import { readJson } from './json.ts';
 import { PageCall, refusePage } from './page-call.ts';
 import { readPageRequest } from './page-request.ts';
@@ -18,7 +18,7 @@ const maxBodyBytes = { input: 1_000_000, envelope: 1_500_000 };
 const maxSeenCalls = 65_536;
 
 /** What a POST asks for. */
-export interface PostedCall {
+export interface PostedCall extends Pick<JsonCall, 'isLikeLibrary'> {
   readonly pool: FollowedPool;
   readonly method: string;
   readonly caller: Caller;
@@ -88,6 +88,7 @@ export class HttpCalls {
           token: given.token ?? token,
           hasTokenInBody: hasEnvelope,
           wantsStream,
+          isLikeLibrary: call.isLikeLibrary && isTrusted,
           options,
         },
         response,

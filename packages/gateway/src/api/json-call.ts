@@ -18,19 +18,21 @@ export interface JsonCall {
   /** The new token goes beside the result, and not into a header. */
   readonly hasTokenInBody: boolean;
   readonly wantsStream: boolean;
+  /** `save` can mean the client's own method, the key does not depend on the token, and errors keep their text. */
+  readonly isLikeLibrary: boolean;
   readonly options: CallOptions & { readonly signal: AbortSignal };
 }
 
 /** @throws ApiError, CallError */
 export async function answerJson(pool: CallingPool, call: JsonCall, response: ServerResponse): Promise<void> {
-  const { method, input, token, options } = call;
+  const { method, input, token, isLikeLibrary, options } = call;
   const { signal } = options;
   // A request without a token cannot be told from its own retry, so its key must not depend on the session that it begins.
   const cookie = cookieOf(token ?? '');
   const gatewayKeyMark = cookie === undefined ? '' : keyMarkOf(cookie);
-  const parts = { ...sessionOf(pool, undefined, { from: token }), gatewayKeyMark };
+  const parts = { ...sessionOf(pool, undefined, { from: token }), ...(!isLikeLibrary && { gatewayKeyMark }) };
   const failAfterCall = async (thrown: unknown): Promise<never> => {
-    const { code, message } = await ApiError.from(thrown, pool.host.log);
+    const { code, message } = await ApiError.from(thrown, pool.host.log, isLikeLibrary);
     throw new ApiError(502, code, `the call was done, but its state is lost: ${message}`, {
       mayBeDone: true,
     });
