@@ -6,6 +6,7 @@ import type { CommandLine } from './client/command-line.ts';
 import { readEnvironment } from './client/environment.ts';
 import { Here } from './client/here.ts';
 import { JobHistory } from './client/job-history.ts';
+import type { HistoryOptions } from './client/job-history.ts';
 import { JobPlan } from './client/job-plan.ts';
 import type { PlanOptions } from './client/job-plan.ts';
 import { commandLine, inSlot, JobReporter, tagOf } from './client/job-reporter.ts';
@@ -14,7 +15,8 @@ import { PoolRun } from './client/pool-run.ts';
 import type { RunOptions } from './client/pool-run.ts';
 import { runOnAll } from './client/run-on-all.ts';
 import type { Conventions } from './compatibility/earlier-settings.ts';
-import { meaningOf } from './compatibility/meaning.ts';
+import { meaningOf, rulesOfRun } from './compatibility/meaning.ts';
+import type { RunRules } from './compatibility/run-rules.ts';
 import { maxKeepMs, timingThatKeeps } from './conversation.ts';
 import { scriptingPool } from './element/serve-scripting.ts';
 import { wrongInput } from './errors.ts';
@@ -45,6 +47,8 @@ export interface RunJobsOptions
     >,
     MachineOptions {
   readonly client?: PoolUserOptions | undefined;
+  /** Default: that of `client`, or else the meaning that `jobLog` has recorded. */
+  readonly compatibility?: PoolUserOptions['compatibility'];
   /** Path of the SSH key that signs the jobs. */
   readonly sign?: string | undefined;
   /** Each job begins with a copy of this folder. */
@@ -75,6 +79,7 @@ type Settings = RunJobsOptions &
   PlanOptions &
   ReporterOptions &
   Conventions &
+  Pick<HistoryOptions, 'trustsLog' | 'label'> &
   Pick<RunOptions, 'pool' | 'retries' | 'tell' | 'here'> & { readonly splitsValues?: boolean };
 
 /**
@@ -97,8 +102,10 @@ export async function runJobs(
     write: () => Promise.resolve(),
     ...options,
   };
-  const given = { ...defaulted, ...hereOf(work, defaulted) };
-  const source = await unlessAborted(sourceOf(work, given), given.signal);
+  const rules = rulesOfRun(defaulted);
+  const slurm = rules.adaptSlurm?.(options.slurm) ?? options.slurm;
+  const given = { ...rules.options, ...defaulted, ...hereOf(work, defaulted), slurm, label: rules.label };
+  const source = await unlessAborted(sourceOf(work, given, rules), given.signal);
   const settings: Settings = { ...given, ...source.conventions };
   try {
     return await (settings.isDryRun === true ? printCommands : runInPool)(source, settings);
@@ -170,7 +177,11 @@ interface Source extends Pick<RunOptions, 'environment'> {
   readonly pipe?: Omit<NonNullable<RunOptions['pipe']>, 'newJob'>;
 }
 
-async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings): Promise<Source> {
+async function sourceOf(
+  work: Parameters<typeof runJobs>[0],
+  settings: Settings,
+  rules: RunRules,
+): Promise<Source> {
   if (!('words' in work)) {
     const source = await planned(work, [], settings);
     return { ...source, count: Array.isArray(work) ? await source.plan.preview() : undefined };
@@ -180,9 +191,13 @@ async function sourceOf(work: Parameters<typeof runJobs>[0], settings: Settings)
     if (!told.has(text)) settings.tell(text);
     told.add(text);
   };
-  const { jobs, conventions } = await meaningOf(work, { ...settings, tell });
+  const { jobs, conventions } = await meaningOf(work, { ...settings, tell }, rules);
   const { each, returns = [], grouping, hasHeader } = work;
-  const source = { ...(await planned(jobs, returns, { ...settings, ...conventions })), conventions };
+  const trustsLog = each === undefined && settings.trustsLog; // the blocks of a pipe all have one command
+  const source = {
+    ...(await planned(jobs, returns, { ...settings, ...conventions, trustsLog })),
+    conventions,
+  };
   const { plan } = source;
   if (each === undefined) return { ...source, count: jobs.canRepeat ? await plan.preview() : undefined };
   const jobAt = (seq: number): Job => jobs.job({ seq, values: [], names: [] });
@@ -249,7 +264,7 @@ function reporting(
   const { json = false, results, maxOutputBytes, maxTextBytes = defaultMaxTextBytes } = settings;
   const isText = results === undefined ? json : tableFormat(results) !== undefined;
   const callerSettings = settingDigests(process.env);
-  let hasTold = false;
+  let hasTold = settings.isTerse ?? false;
   return {
     onAttempt: (job, attempt) => {
       const { settings: ofMachine, request, host } = attempt;

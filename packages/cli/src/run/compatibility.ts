@@ -1,10 +1,10 @@
 import { hasEarlierMeaning } from '@rserpool/run';
-import { commandLineOf, isFolder } from './run-options.ts';
+import { commandLineOf, isFolder, rulesFor } from './run-options.ts';
 import type { RunValues } from './run-settings.ts';
 
 /** Rewrites the options that release 0.1 read in another way. What it did with them is in @rserpool/run. */
 export function compatibleValues(values: RunValues): RunValues {
-  if (values.compatibility !== '0.1' || !hasEarlierMeaning(commandLineOf(values, []))) return values;
+  if (!rulesFor(values).readsEarlierLines || !hasEarlierMeaning(commandLineOf(values, []))) return values;
   const hasRows = !values.pipe && !values.onAll;
   return {
     ...values,

@@ -69,10 +69,15 @@ export function bringsMachines(values: Pick<PoolValues, 'slurm' | 'sshlogin' | '
 export function poolOptions(
   values: PoolValues,
   pool: string,
-): Pick<RunJobsOptions, 'pool' | 'client' | 'sign' | 'slurm' | 'ssh'> {
-  const machines = { ssh: sshOf(values), slurm: slurmOf(values, pool) };
-  if (hasOnlyPrivateMachines(machines)) return { pool, ...machines };
-  return { pool, client: clientOptions(values, 'connects'), sign: values.sign, ...machines };
+): Pick<RunJobsOptions, 'pool' | 'compatibility' | 'client' | 'sign' | 'slurm' | 'ssh'> {
+  const common = {
+    pool,
+    compatibility: values.compatibility,
+    ssh: sshOf(values),
+    slurm: slurmOf(values, pool),
+  } as const;
+  if (hasOnlyPrivateMachines(common)) return common;
+  return { ...common, client: clientOptions(values, 'connects'), sign: values.sign };
 }
 
 function sshOf({ sshlogin, sshloginfile, ssh, sshNode, slurm }: PoolValues): RunJobsOptions['ssh'] {

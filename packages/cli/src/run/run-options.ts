@@ -1,7 +1,13 @@
 import { statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { isAbsolute, resolve, sep } from 'node:path';
-import { type CommandLine, isExported, type RunJobsOptions, splitCommandLine } from '@rserpool/run';
+import {
+  type CommandLine,
+  isExported,
+  type RunJobsOptions,
+  runRulesOf,
+  splitCommandLine,
+} from '@rserpool/run';
 import { wrongOption } from '../settings/option-file.ts';
 import { poolOptions } from './pool-settings.ts';
 import { blockBytes, type RunValues } from './run-settings.ts';
@@ -66,7 +72,7 @@ function givenOptions(values: RunValues, words: readonly string[]) {
     '--joblog': values.joblog,
     '--return': values.return.length > 0,
     '--halt': values.halt,
-    '--halt with %': values.compatibility !== '0.1' && values.halt?.isPercent,
+    '--halt with %': !rulesFor(values).readsEarlierLines && values.halt?.isPercent,
     '--jobs': values.jobs,
     '--keep-order': values.keepOrder,
     '--ungroup': values.ungroup,
@@ -138,7 +144,6 @@ export function commandLineOf(values: RunValues, words: readonly string[]): Comm
 }
 
 export function runOptionsOf(values: RunValues): RunJobsOptions {
-  const ignoresLog = values.dryRun && !values.resume && !values.resumeFailed;
   return {
     ...poolOptions(values, values.pool),
     ...values.jobs,
@@ -154,7 +159,7 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     retries: values.retries,
     halt: values.halt,
     time: values.time ?? values.timeout,
-    retriesTimeouts: values.time === undefined && values.compatibility !== '0.1',
+    retriesTimeouts: values.time === undefined && rulesFor(values).retriesTimeouts,
     memory: values.memory,
     keepMs: values.keep,
     keepOrder: values.keepOrder,
@@ -162,7 +167,7 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     verbose: values.printCommand,
     announces: values.verbose,
     live: values.ungroup ? 'byte' : values.lineBuffer ? 'line' : undefined,
-    jobLog: ignoresLog ? undefined : logPath(values.joblog),
+    jobLog: logPath(values),
     skipsFailed: values.resume && !values.resumeFailed,
     results: values.results?.replaceAll(values.placeholder ?? '{}', '{}'),
     json: values.json,
@@ -198,11 +203,15 @@ function workdirOf({ wd }: RunValues): string | undefined {
 }
 
 /** `+log` adds to `log`, as all logs are added to. Version 0.1 took the sign for a part of the name. */
-function logPath(path: string | undefined): string | undefined {
+function logPath({ joblog: path, dryRun, resume, resumeFailed }: RunValues): string | undefined {
+  if (dryRun && !resume && !resumeFailed) return undefined;
   return path === undefined || statSync(path, { throwIfNoEntry: false }) !== undefined
     ? path
     : path.replace(/^\+/, '');
 }
+
+export const rulesFor = (values: RunValues): ReturnType<typeof runRulesOf> =>
+  runRulesOf({ compatibility: values.compatibility, environment: false }, logPath(values));
 
 export const isFolder = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;

@@ -31,6 +31,10 @@ export interface HistoryOptions extends ResumeOptions {
   readonly here?: Here | undefined;
   readonly results?: string | undefined;
   readonly resultStyle?: ResultStyle | undefined;
+  /** A job is done if the log has its command, whatever has become of its files and variables. */
+  readonly trustsLog?: boolean | undefined;
+  /** Recorded beside the log. The default meaning alone makes no file there, which scripts would not expect. */
+  readonly label?: { readonly meaning: string; readonly isDefault: boolean } | undefined;
   readonly tell: (text: string) => void;
 }
 
@@ -76,6 +80,7 @@ export class JobHistory {
     const { jobLog, directory, basefiles, environment, results, tell } = options;
     this.#options = options;
     this.#file = new SentFile(jobLog, (log?.size ?? 0) > 0, tell);
+    this.#file.meaning = options.label?.meaning;
     this.#variables = new SentVariables(this.#file, options.here?.variables);
     this.#inputs = new SentInputs(directory, {
       has: (path) => this.#outputs.has(path) || this.#file.written.has(path),
@@ -91,7 +96,8 @@ export class JobHistory {
     this.#logBornAtMs = log?.birthtimeMs ?? 0;
     this.#logEndedAtMs = log?.size ? log.mtimeMs : undefined;
     this.#missingOutput = missingOutputs(results, options.resultStyle);
-    const groupOf = (line: LogLine): string | undefined => this.#file.groupOf(line);
+    const groupOf = (line: LogLine): string | undefined =>
+      options.trustsLog === true ? undefined : this.#file.groupOf(line);
     this.#logged = new LoggedJobs(readJobLog(jobLog, tell), options, groupOf, new TextTable());
   }
 
@@ -116,6 +122,9 @@ export class JobHistory {
   /** Jobs are about to run. */
   async begin(): Promise<void> {
     this.#file.clear();
+    const { jobLog, label } = this.#options;
+    // /dev/stdout can lead to a file, but nothing belongs beside it.
+    if (label?.isDefault === false && !/^\/dev\/(std|fd\/)/.test(jobLog)) this.#file.create();
     for (const path of await this.#redirected()) this.#file.addWritten(path);
   }
 
@@ -203,6 +212,7 @@ export class JobHistory {
 
   async #judge(job: Job, line: LogLine): Promise<Finding> {
     if (this.#file.isRevoked(line)) return { kind: 'revoked' };
+    if (this.#options.trustsLog === true) return { kind: line.hasSucceeded ? 'done' : 'failed' };
     const sent = this.#file.sentWith(line);
     const missing = line.hasSucceeded ? this.#missingResult(job, line, sent) : undefined;
     if (missing !== undefined) return { kind: 'missing', what: missing };

@@ -25,6 +25,8 @@ export interface PlanOptions {
   readonly jobLog?: string | undefined;
   /** Jobs that the log knows as failed do not run again. */
   readonly skipsFailed?: boolean | undefined;
+  /** Says nothing of skipped jobs, or of settings that jobs do not get. */
+  readonly isTerse?: boolean | undefined;
   readonly results?: string | undefined;
   readonly resultStyle?: ResultStyle | undefined;
 }
@@ -91,7 +93,7 @@ export class JobPlan implements AsyncIterable<Job> {
   async skips(job: Job): Promise<boolean> {
     const finding = await this.#history?.check(job);
     if (finding === undefined) return false;
-    this.#findings.add(finding);
+    if (this.#options.isTerse !== true || !isSkipped(finding)) this.#findings.add(finding);
     if (!isSkipped(finding)) return false;
     const { directory } = this.#options;
     // Jobs can share a folder, in which one that runs again may replace its own files.

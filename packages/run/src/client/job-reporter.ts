@@ -26,6 +26,8 @@ export interface ReporterOptions {
   readonly json?: boolean | undefined;
   /** Print the command of a job before its output. */
   readonly verbose?: boolean | undefined;
+  /** That command is the one of the log, without the slot for `{%}`. */
+  readonly printsPlannedCommand?: boolean | undefined;
   /** Print the command of each attempt on standard error, when it begins. */
   readonly announces?: boolean | undefined;
   /** Print output while jobs run, unless it goes to `results` or into JSON. Bytes have neither tags nor an order. */
@@ -239,7 +241,8 @@ export class JobReporter {
   async #printCommand(job: Job, attempt: Outputs): Promise<void> {
     const { write, verbose = false } = this.#options;
     if (!verbose) return;
-    const { command } = inSlot(job, this.#slots.get(attempt.stdout));
+    const { command } =
+      this.#options.printsPlannedCommand === true ? job : inSlot(job, this.#slots.get(attempt.stdout));
     await write('stdout', Buffer.from(commandLine(command, this.#tagOf(job, attempt))));
   }
 

@@ -26,6 +26,8 @@ export interface AttemptOptions extends InputOptions {
   readonly signer?: JobSigner | undefined;
   /** A job fails if it prints more to one of its outputs. Default 16 GiB. */
   readonly maxOutputBytes?: number | undefined;
+  /** Each job gets its own copy of a large input, so that none runs again because of a hard link. */
+  readonly copiesInputs?: boolean | undefined;
   readonly here?: Here | undefined;
   /** An element has taken a job, and its output may follow. */
   readonly onAttempt?: ((job: Job, attempt: TakenAttempt) => void) | undefined;
@@ -111,14 +113,14 @@ export class JobSender {
   async #exchange(given: Exchange, slot: number): Promise<Ending> {
     const { job, session, tell } = given;
     const { version } = session;
-    const { here } = this.#options;
+    const { here, copiesInputs = false } = this.#options;
     const refusal = here?.refusalOf(session);
     if (refusal !== undefined) return refused(refusal);
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
     const adapted = this.#options.adaptRequest?.(planned) ?? planned;
     const request = here?.adapt(adapted, session) ?? adapted;
-    const shared = await this.#shared.choose(job.seq, request);
+    const shared = copiesInputs ? [] : await this.#shared.choose(job.seq, request);
     if (shared.length > 0) request.shared = [...shared];
     const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));

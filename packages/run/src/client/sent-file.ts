@@ -1,7 +1,7 @@
 // The file beside a job log that says what was sent with its jobs. The log itself has no room for that: GNU parallel and
 // people's scripts read its nine columns. See docs/formats/jobs.md.
 import { randomBytes } from 'node:crypto';
-import { closeSync, existsSync, openSync, readSync, rmSync, truncateSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as z from 'zod';
 import { messageOf } from '../errors.ts';
@@ -43,7 +43,7 @@ const entrySchema = z.union([
   /** The run itself has written this file among the inputs. */
   z.object({ written: z.string() }),
 ]);
-const headerSchema = z.object({ version: z.literal(1), salt: z.string() });
+const headerSchema = z.object({ version: z.literal(1), salt: z.string(), meaning: z.string().optional() });
 
 type Line = Pick<JobRecord, 'seq' | 'startedAtMs'>;
 const idOf = ({ seq, startedAtMs }: Line): string => `${seq} ${Math.round(startedAtMs)}`;
@@ -55,11 +55,26 @@ export function isSentFile(path: string): boolean {
   return log !== undefined && existsSync(join(dirname(path), log));
 }
 
+export const hasLines = (jobLog: string): boolean =>
+  (statSync(jobLog, { throwIfNoEntry: false })?.size ?? 0) > 0;
+
+/** The name of the rules by which a log was written. */
+export function recordedMeaning(jobLog: string): string | undefined {
+  try {
+    const [first] = hasLines(jobLog) ? linesOf(sentPathOf(jobLog)) : [];
+    return first && headerSchema.safeParse(jsonOf(first)).data?.meaning;
+  } catch {
+    return undefined; // SentFile tells of a file that cannot be read
+  }
+}
+
 /** Keeps only the places of its entries in memory. If it cannot be used, the run goes on as with a log of an earlier release. */
 export class SentFile {
   readonly marks = new Map<string, Readonly<Record<string, string>>>();
   readonly written = new Set<string>();
   salt = randomBytes(12).toString('base64url');
+  /** For the header, unless the file has one. */
+  meaning: string | undefined;
   readonly #path: string;
   readonly #tell: (text: string) => void;
   /** The number of each line of the file that describes a job, by the job's id. */
@@ -72,6 +87,7 @@ export class SentFile {
   #isStale: boolean;
   #isBroken = false;
   #hasGroups = false;
+  #hasAppended = false;
   #reading: number | undefined;
   #writing: RecordFile | undefined;
 
@@ -83,8 +99,9 @@ export class SentFile {
     if (isContinued) this.#orGiveUp(() => this.#read());
   }
 
+  /** Whether it has more than its header. */
   get isUsed(): boolean {
-    return this.#offsets.length > 1 || this.#writing !== undefined;
+    return this.#offsets.length > 2 || this.#hasAppended;
   }
 
   /** @returns undefined if another program has written the line, or its job had nothing */
@@ -137,6 +154,11 @@ export class SentFile {
     this.#isStale = false;
   }
 
+  /** Makes the file, if it is not there. */
+  create(): void {
+    if (this.#writing === undefined && !this.#isBroken) this.#orGiveUp(() => this.#open());
+  }
+
   close(): void {
     if (this.#reading !== undefined) closeSync(this.#reading);
     this.#writing?.close();
@@ -179,7 +201,8 @@ export class SentFile {
   }
 
   #append(entry: z.infer<typeof entrySchema>): void {
-    if (this.#writing === undefined && !this.#isBroken) this.#orGiveUp(() => this.#open());
+    this.create();
+    this.#hasAppended ||= this.#writing !== undefined;
     this.#writing?.append(`${JSON.stringify(entry)}\n`);
   }
 
@@ -188,7 +211,8 @@ export class SentFile {
     const wholeBytes = this.#offsets.at(-1) ?? 0;
     this.#writing = new RecordFile(this.#path, 0o600);
     truncateSync(this.#path, wholeBytes); // a crash can cut off the last line
-    if (wholeBytes === 0) this.#writing.append(`${JSON.stringify({ version: 1, salt: this.salt })}\n`);
+    if (wholeBytes === 0)
+      this.#writing.append(`${JSON.stringify({ version: 1, salt: this.salt, meaning: this.meaning })}\n`);
   }
 
   #orGiveUp(step: () => void): void {

@@ -1,4 +1,4 @@
-// A job log does not name the release that wrote it. But a sweep has to end with the meaning with which it began.
+// The job logs of releases up to 0.3 do not record their meaning, but a sweep has to end as it began. This guess is frozen.
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { parse } from 'csv-parse/sync';

@@ -1,9 +1,11 @@
-// Chooses between the meanings that releases 0.1 and 0.2 give to a command line of `run`.
+// Chooses between the meanings that releases give to a run.
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { SwitchOptions } from 'rserpool/internal';
 import { CommandLineJobs } from '../client/command-line.ts';
 import type { CommandLine, LineJobs } from '../client/command-line.ts';
-import { sentPathOf } from '../client/sent-file.ts';
+import type { HistoryOptions } from '../client/job-history.ts';
+import { hasLines, sentPathOf } from '../client/sent-file.ts';
 import { ValueFiles } from '../client/value-files.ts';
 import { wrongInput } from '../errors.ts';
 import type { HaltRule } from '../jobs/job-queue.ts';
@@ -12,32 +14,53 @@ import { earlierConventions } from './earlier-settings.ts';
 import type { Conventions } from './earlier-settings.ts';
 import { originOf } from './log-origin.ts';
 import type { Sweep } from './log-origin.ts';
+import { defaultRules, recordedRules, runRulesOf } from './run-rules.ts';
+import type { RunRules } from './run-rules.ts';
 
-interface Context extends Omit<Sweep, 'jobLog'> {
-  readonly client?: { readonly compatibility?: '0.1' | '0.2' | undefined } | undefined;
+interface Context extends Omit<Sweep, 'jobLog'>, Pick<SwitchOptions, 'compatibility'> {
+  readonly client?: SwitchOptions | undefined;
   readonly jobLog?: string | undefined;
   readonly halt?: HaltRule | undefined;
   readonly splitsValues?: boolean | undefined;
   readonly tell: (text: string) => void;
 }
 
+/** The row of a run, and what its log is to record of that. */
+export function rulesOfRun(context: Context): RunRules & Pick<HistoryOptions, 'label'> {
+  const { client, compatibility = client?.compatibility, jobLog, tell } = context;
+  const switched = runRulesOf({ ...client, compatibility });
+  // Release 0.3 took 0.1 only from the client's option, which runs without a registrar lack.
+  const isAsked = switched.readsEarlierLines ? client?.compatibility === '0.1' : switched !== defaultRules;
+  const recorded = isAsked ? undefined : recordedRules(jobLog);
+  const rules = isAsked ? switched : (recorded ?? defaultRules);
+  if (jobLog === undefined) return rules;
+  const { meaning } = rules;
+  if (!isAsked && rules !== defaultRules) tell(continuedText(jobLog, meaning));
+  const guessesOrigin = rules.guessesOrigin && recorded === undefined && hasLines(jobLog);
+  const label = guessesOrigin ? undefined : { meaning, isDefault: rules === defaultRules };
+  return { ...rules, guessesOrigin, label };
+}
+
+const continuedText = (jobLog: string, meaning: string): string =>
+  `${jobLog} is continued with the meaning of release ${meaning}, which began it; a new log gives today's`;
+
 /**
- * The meaning of 0.1 holds if the client asks for it, or if the run continues a log that 0.1 has written.
+ * The meaning of 0.1 holds if the rules ask for it, or if the run continues a log that 0.1 has written.
  * @throws RSerPoolError invalid-argument
  */
 export async function meaningOf(
   line: CommandLine,
   context: Context,
+  { readsEarlierLines: isAsked, guessesOrigin }: RunRules,
 ): Promise<{ readonly jobs: LineJobs; readonly conventions: Conventions }> {
   const { directory, halt, tell } = context;
   const files = new ValueFiles(directory, tell);
-  const isAsked = context.client?.compatibility === '0.1';
   const isPossible = hasEarlierMeaning(line);
   if (isAsked && !isPossible)
     tell(
       '--compatibility 0.1 does not apply to a command line with options for values that 0.1 did not have',
     );
-  if (!isPossible || !(await isEarlier(line, context, files, isAsked)))
+  if (!isPossible || !(guessesOrigin ? await isEarlier(line, context, files, isAsked) : isAsked))
     return { jobs: new CommandLineJobs(line, context, files), conventions: {} };
   try {
     const jobs = new EarlierJobs(line, (path) => files.open(path), tell);
@@ -56,7 +79,7 @@ async function isEarlier(
 ): Promise<boolean> {
   const { directory, jobLog, tell } = context;
   const log = jobLog === undefined ? undefined : statSync(jobLog, { throwIfNoEntry: false });
-  if (jobLog === undefined || log === undefined || log.size === 0 || line.each !== undefined) return isAsked;
+  if (jobLog === undefined || log === undefined || line.each !== undefined) return isAsked;
   const paths: string[] = [];
   const open = (path: string): AsyncIterable<Uint8Array> => {
     paths.push(path);
@@ -74,7 +97,7 @@ async function isEarlier(
   const notices: Partial<Record<typeof release, string>> = isAsked
     ? { later: `${jobLog} has jobs of a later release, which run again with --compatibility 0.1` }
     : {
-        earlier: `${jobLog} is continued with the meaning of release 0.1, which began it; a new log gives today's`,
+        earlier: continuedText(jobLog, '0.1'),
         unknown: `if release 0.1 began ${jobLog}, continue it with --compatibility 0.1`,
       };
   // If this release has written beside the log, it has begun the log, or has given this warning before.

@@ -1,6 +1,6 @@
 import { ErrorCode, PoolElement, RSerPoolError, silent } from 'rserpool';
 import type { Policy, PoolElementOptions } from 'rserpool';
-import { earlierRequest } from '../compatibility/earlier-settings.ts';
+import { runRulesOf } from '../compatibility/run-rules.ts';
 import { maxKeepMs, timingThatKeeps } from '../conversation.ts';
 import { wrongInput } from '../errors.ts';
 import type { FairSlots } from '../jobs/fair-slots.ts';
@@ -68,7 +68,7 @@ export async function serveScripting({
   });
   const workshop: Promise<JobWorkshop> = registered.then((element) => {
     const reportLoad = loadReporter(element, policy, basics.slots);
-    const adaptVersion1 = options.compatibility === '0.1' ? earlierRequest : undefined;
+    const { adaptVersion1 } = runRulesOf({ ...options, environment: false });
     return { ...basics, reportLoad, adaptVersion1, door: new OwnerDoor(element, pool) };
   });
   await workshop;

@@ -30,7 +30,7 @@ export interface MachineOptions {
   readonly ssh?: SshOptions | undefined;
   /** With `command`, the machines join the registrars' pool. */
   readonly slurm?:
-    | (Pick<SlurmOptions, 'elements' | 'options' | 'checkIntervalMs'> &
+    | (Pick<SlurmOptions, 'elements' | 'options' | 'checkIntervalMs' | 'asksAsGiven'> &
         (SlurmWorkers | Pick<SlurmOptions, 'command'>))
     | undefined;
 }
