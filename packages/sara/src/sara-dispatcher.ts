@@ -9,6 +9,7 @@ import { ServerPool, withoutLoad } from './availability/server-pool.ts';
 import type { ServerPoolOptions } from './availability/server-pool.ts';
 import type { ServerProbe } from './availability/server-probes.ts';
 import { Servers } from './availability/servers.ts';
+import { saraRulesOf } from './compatibility/sara-rules.ts';
 import { sourceTest } from './forwarding/allowed-sources.ts';
 import type { DataPlane, DataPlaneOptions } from './forwarding/data-plane.ts';
 import { dataPlaneFor, whyUnusable } from './forwarding/data-planes.ts';
@@ -82,7 +83,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     const replica = (): Replication | undefined =>
       this.#plane.protocol.isReplicated ? this.#partnership?.replication : undefined;
     this.#plane = dataPlaneFor({
-      options,
+      options: { ...saraRulesOf(options.user).options, ...options },
       hasPartner: options.partner !== undefined,
       hostWith: (transmitter) => Object.assign(this.#newHost(), transmitter),
       onCall: (call) => replica()?.onCall(call),

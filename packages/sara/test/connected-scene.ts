@@ -12,7 +12,7 @@ export class ConnectedScene extends Scene {
   readonly opened: SipAddress[];
   readonly #flows: Flows<Flow>;
 
-  constructor() {
+  constructor(options: ConstructorParameters<typeof Scene>[0] = {}) {
     const flows = new Flows<Flow>();
     const opened: SipAddress[] = [];
     const flowTo = (peer: SipAddress): SipAddress | undefined => {
@@ -24,7 +24,7 @@ export class ConnectedScene extends Scene {
       }
       return flows.find(peer)?.peer;
     };
-    super({}, { flowTo, isConnected: (peer) => flows.find(peer) !== undefined });
+    super(options, { flowTo, isConnected: (peer) => flows.find(peer) !== undefined });
     this.#flows = flows;
     this.opened = opened;
   }

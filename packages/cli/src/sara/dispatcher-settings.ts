@@ -67,13 +67,10 @@ export const settings = {
     'hang up a SIP call that is not on hold after this time without any media; not with direct server return (default: off)',
     { minMs: 1_000 },
   ),
-  mediaLatching: withDefault(
-    choice(
-      '<kind>',
-      "from where a phone behind NAT may send its first RTP packet. signalled: addresses that SIP or SDP name. nearby: also its NAT's /24 network. any: even a port scanner. A named address always replaces any other",
-      latchings,
-    ),
-    'nearby',
+  mediaLatching: choice(
+    '<kind>',
+    "from where a phone behind NAT may send its first RTP packet. signalled: addresses that SIP or SDP name. nearby: also its NAT's /24 network. any: even a port scanner. A named address always replaces any other (default: nearby)",
+    latchings,
   ),
   json: flag('print one JSON object for each event'),
   untilStdinEnds,
@@ -216,7 +213,6 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
     dataPlane,
     pool: values.pool,
     mediaPorts: values.mediaPorts,
-    mediaLatching: values.mediaLatching,
     domains: values.domain,
     tlsPort: values.sipTlsPort,
     user: { log, ...clientOptions(values, 'connects') },
@@ -236,6 +232,7 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
       sourceLimitPerSecond: values.sourceLimit,
       sourceLimitExempt: networksIn('--source-limit-exempt', values.sourceLimitExempt),
       sourceHeader: values.sourceHeader,
+      mediaLatching: values.mediaLatching,
       mediaTimeoutMs: values.mediaTimeout,
       sipTls: watchedCertificate(values.sipTlsCertificate, values.sipTlsKey, log),
       affinity: values.affinity,

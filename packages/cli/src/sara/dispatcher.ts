@@ -1,5 +1,5 @@
 import { createWriteStream, openSync } from 'node:fs';
-import { SaraDispatcher } from '@rserpool/sara';
+import { SaraDispatcher, saraRulesOf } from '@rserpool/sara';
 import { idText } from '@rserpool/wire';
 import type { Log } from 'rserpool';
 import { type HostAndPort, hostAndPortText, type HttpServer } from 'rserpool/internal';
@@ -82,8 +82,10 @@ export const dispatcherCommand = defineCommand({
       await dispatcher.start();
       tell('started', `started`, { pid: process.pid, http: http?.address });
       await Promise.race([interruption.wait(), failed]);
-      if (!(await Promise.race([dispatcher.handOver(values.handoverLimit), failed])))
-        throw failedHandover(dispatcher);
+      if (!(await Promise.race([dispatcher.handOver(values.handoverLimit), failed]))) {
+        if (saraRulesOf(values).failsWithoutSuccessor) throw failedHandover(dispatcher);
+        log('warn', 'no other dispatcher has taken over', { calls: dispatcher.calls.length });
+      }
     } finally {
       await dispatcher.stop();
       await http?.close();

@@ -4,8 +4,10 @@ import {
   LoadMeter,
   reportLoad,
   reportSentSip,
+  saraRulesOf,
   shareAddress,
   sipServerCheck,
+  untilCallsEnd,
   untilDrained,
 } from '@rserpool/sara';
 import type { Remaining } from '@rserpool/sara';
@@ -119,6 +121,14 @@ export const nodeCommand = defineCommand({
     await element.deregister();
     const server = element.address.replace(/^\w+:\/\//, '');
     const limitMs = dispatchers.length === 0 ? 0 : values.drainLimit;
+    if (!saraRulesOf(values).drainsRegistrations) {
+      await untilCallsEnd(server, dispatchers, limitMs, (calls) => {
+        if (json) output.json({ event: 'draining', calls });
+        else output.line(callsText(calls));
+      });
+      endReports?.();
+      return ExitCode.ok;
+    }
     const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, limitMs, (remaining) => {
       if (json) output.json({ event: 'draining', ...remaining });
       else output.line(drainText(remaining));
@@ -133,7 +143,9 @@ export const nodeCommand = defineCommand({
   },
 });
 
+const unknown = 'no dispatcher says how many';
+const callsText = (calls: number | undefined): string => `gets no new calls; ${calls ?? unknown} go on`;
+
 function drainText({ calls, registrations }: Remaining): string {
-  const unknown = 'no dispatcher says how many';
-  return `gets no new calls; ${calls ?? unknown} go on; ${registrations ?? unknown} registrations remain`;
+  return `${callsText(calls)}; ${registrations ?? unknown} registrations remain`;
 }

@@ -11,7 +11,11 @@ import type { SipMessage } from './sip-message.ts';
 import { sentBy, topVia, viaAddress } from './via.ts';
 
 /** Where the responses and further requests for the sender of a request go. */
-export function senderAddress(calls: CallTable, request: SipMessage): SipAddress | undefined {
+export function senderAddress(
+  calls: CallTable,
+  request: SipMessage,
+  reconnectsBehindNat = false,
+): SipAddress | undefined {
   const from = viaAddress(request);
   if (from?.transport === undefined) return from;
   const contact = headerOf(request, 'Contact');
@@ -22,9 +26,10 @@ export function senderAddress(calls: CallTable, request: SipMessage): SipAddress
   // A trunk behind NAT may have its public address only in its Record-Route or Contact. It never registers, so it would miss its BYEs.
   const uri = parseUri(uriOf(valuesOf(request, 'Record-Route')[0] ?? contact));
   const named = sentBy(topVia(request));
-  if (uri?.host !== from.host || named?.transport !== from.transport) return from;
-  const { port } = uriAddress({ ...uri, transport: from.transport });
-  return port === named.port && !isOfRegisteredPhone(calls, request, from)
+  if (named?.transport !== from.transport) return from;
+  const { port, transport } = named;
+  const isPublished = uri?.host === from.host && uriAddress({ ...uri, transport }).port === port;
+  return (isPublished || reconnectsBehindNat) && !isOfRegisteredPhone(calls, request, from)
     ? { ...from, listeningPort: port }
     : from;
 }
