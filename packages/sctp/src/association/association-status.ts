@@ -90,7 +90,7 @@ export function statusOf(
     unsentBytes,
     unacknowledgedBytes: bufferedBytes - unsentBytes,
     heldBytes: transfer?.receiver.heldBytes ?? 0,
-    paths: paths.all.map((path) => paths.statusOf(path, path === primary)),
+    paths: paths.all.map((path) => paths.statusOf(path, path === primary, block.parameters)),
     counters: counters.now(),
   };
 }

@@ -299,10 +299,10 @@ export class Paths {
   }
 
   /** A path that needs the link of another is no second way to the peer, so it is not called active while it is only in reserve. */
-  statusOf(path: Path, isPrimary: boolean): PathStatus {
+  statusOf(path: Path, isPrimary: boolean, parameters?: ProtocolParameters): PathStatus {
     const status = path.status(isPrimary);
     const isDetour = path.state === 'active' && path !== this.forData && this.#needsOtherLink(path);
-    return isDetour ? { ...status, state: 'unconfirmed' } : status;
+    return isDetour ? { ...status, state: parameters?.detourState ?? 'unconfirmed' } : status;
   }
 
   /** Its packets leave over one network of this machine, and the answers return over that of another path. */

@@ -1,7 +1,10 @@
+import { sctpRulesOf } from '../compatibility/sctp-rules.ts';
+import type { CompatibilityOptions, SctpRules } from '../compatibility/sctp-rules.ts';
 import { canonicalAddress, isLoopback } from '../port/address-scope.ts';
 import type { Fragmentation, PathAddress, ProcessWatch, Routes } from '../port/packet-link.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { commonHeaderBytes } from '../packet/packet-layout.ts';
+import { keepPacket } from '../packet/packet-writer.ts';
 import { SctpError } from '../sctp-error.ts';
 import { limitedErrorLog } from './limited-error-log.ts';
 import { noteOf } from './link-note.ts';
@@ -27,7 +30,7 @@ const udpHeaderBytes = 8;
 /** UDP ports that are tried until one is free at every address. */
 const maxBindTries = 20;
 
-export interface UdpLinkOptions {
+export interface UdpLinkOptions extends CompatibilityOptions {
   /**
    * Local addresses. 0.0.0.0 means all current IPv4 addresses of the machine, and :: those of both families; each peer then learns the ones that
    * the routes to it use. Default: `['::']`.
@@ -64,6 +67,7 @@ export class UdpLink extends SharedLink {
   readonly #endFollowing: () => void;
   readonly #socketHandler: UdpSocketHandler;
   readonly #watch: PeerWatch;
+  readonly #rules: SctpRules;
   #isReferenced = true;
   #isClosed = false;
   readonly #peerUdpPorts: PeerUdpPorts;
@@ -81,6 +85,7 @@ export class UdpLink extends SharedLink {
     super(anyDynamicPort());
     const { addresses = ['::'], udpPort = registeredUdpPort, mtuBytes } = options;
     checkUdpPort('udpPort', udpPort, 0);
+    this.#rules = sctpRulesOf(options);
     this.#hasAnyPort = udpPort === 0;
     this.#isOwnNumberFree = this.#hasAnyPort;
     this.#peerUdpPorts = options.peerUdpPorts ?? {};
@@ -133,6 +138,7 @@ export class UdpLink extends SharedLink {
   }
 
   send(packet: Uint8Array, localAddress: string, remote: PathAddress, fragmentation?: Fragmentation): void {
+    if (!this.#rules.reusesPackets) keepPacket(packet);
     this.#sockets.get(localAddress)?.send(packet, remote, fragmentation);
   }
 
@@ -142,7 +148,12 @@ export class UdpLink extends SharedLink {
     onRefused: (roundTripMs?: number) => void,
     isIdle?: () => boolean,
   ): ProcessWatch {
-    return this.#watch.watch(localAddress, remote, onRefused, isIdle);
+    return this.#watch.watch(
+      localAddress,
+      remote,
+      onRefused,
+      this.#rules.restsIdlePeers ? isIdle : undefined,
+    );
   }
 
   probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {

@@ -46,6 +46,10 @@ export interface ProtocolParameters {
    * Default: 400 ms, twice the usual SACK.Delay; Infinity if `rtoMinMs` is given.
    */
   readonly failoverMarginMs?: number;
+  /** With `quickFailover`, while another path works, the HEARTBEATs of a failed path do not back off. Default: true. */
+  readonly steadyProbes?: boolean;
+  /** The reported state of a path in reserve whose answers need the link of another path. Default: 'unconfirmed'. */
+  readonly detourState?: 'unconfirmed' | 'active';
 }
 
 export const defaultFailoverMarginMs = 400;

@@ -81,7 +81,7 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
     this.#link = opened.link;
     this.#ownLink = link === undefined ? (opened.link as UdpLink) : undefined;
     try {
-      const host = new NodeHost(options.log);
+      const host = new NodeHost(options.log, options);
       this.#endpoint = new SctpEndpoint(host, opened.link, {
         ...options,
         port: opened.port,

@@ -1,5 +1,11 @@
 import { SctpEndpoint, UdpLink, conventionsBeside } from '@rserpool/sctp';
-import type { PeerUdpPorts, SctpHost, UdpLinkOptions, UdpPortConvention } from '@rserpool/sctp';
+import type {
+  CompatibilityOptions,
+  PeerUdpPorts,
+  SctpHost,
+  UdpLinkOptions,
+  UdpPortConvention,
+} from '@rserpool/sctp';
 import type { IpAddress } from '@rserpool/wire';
 import { LinkShare } from './link-share.ts';
 import { takePort } from './sctp-links.ts';
@@ -8,7 +14,7 @@ import type { SctpLinks, TakenPort } from './sctp-links.ts';
 /** After its last association, a client still answers peers that retransmit their last packets for this long. */
 const clientLingerMs = 10_000;
 
-export interface UdpLinksOptions {
+export interface UdpLinksOptions extends CompatibilityOptions {
   /**
    * UDP port of endpoints. The default 'same' uses the number of the SCTP port, so that each process of a machine has its own. Peers in kernels
    * use 9899 (RFC 6951), which only one process of a machine can have. Associations without an endpoint use any free UDP port.
@@ -32,10 +38,12 @@ export class UdpLinks implements SctpLinks {
   readonly #servers = new Map<string, LinkShare<UdpLink>>();
 
   constructor(host: SctpHost, options: UdpLinksOptions) {
-    const { udpPort = 'same', peerUdpPorts, mtuBytes, clientAddresses } = options;
+    const { udpPort = 'same', peerUdpPorts, mtuBytes, clientAddresses, compatibility, environment } = options;
     this.#host = host;
     this.#udpPort = udpPort;
     this.#linkOptions = {
+      compatibility,
+      environment,
       log: (level, event, fields) => host.log(level, event, fields),
       peerUdpPorts: { conventions: conventionsBeside(udpPort), ...peerUdpPorts },
       ...(mtuBytes === undefined ? {} : { mtuBytes }),
