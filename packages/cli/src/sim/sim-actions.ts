@@ -27,9 +27,11 @@ import {
   writeFigure,
   writeRequestFiles,
 } from '@rserpool/simulator/figures';
+import { rulesOf } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { CommandContext } from '../program/define-command.ts';
 import { bringsMachines } from '../run/pool-settings.ts';
+import { simRules } from './compatibility.ts';
 import { poolRunner } from './pool-runner.ts';
 import { printResult } from './print-result.ts';
 import { simPoolOptions, type SimValues } from './sim-settings.ts';
@@ -143,7 +145,7 @@ function runOptionsOf(
     precision,
     workers,
     quick,
-    stallTimeout: stallTimeoutMs = 30_000,
+    stallTimeout: stallTimeoutMs = rulesOf(simRules, values).stallTimeoutMs,
     repetitions = quick ? 1 : undefined,
   } = values;
   const {
