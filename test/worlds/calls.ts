@@ -3,6 +3,7 @@ import type { CallWorldResult } from '@rserpool/testkit';
 import type { PoolWorld } from '@rserpool/world';
 import { integerFrom, numberFrom, readOptions } from '../../scripts/command-line.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
+import { runStepWorld } from './step-world/run-step-world.ts';
 
 const help = `Calls in worlds drawn from seeds: servers die, hang, leave, come back and are cut off, and every call must count once.
 
@@ -10,9 +11,10 @@ const help = `Calls in worlds drawn from seeds: servers die, hang, leave, come b
   npm run call-worlds -- --seed N [--trace]            one; with every message and event of it
 
 Options
+  --steps       the library's handlers, with steps, tokens, checkpoints and inner calls
   --seeds N     how many seeds (2000)
   --from N      the first of them (1)
-  --seconds N   virtual seconds with faults (40)
+  --seconds N   virtual seconds with faults (40; with --steps 3)
   --workers N   processes (${huntOptions.workers.default})
   --all         continue after a broken promise
 
@@ -22,13 +24,13 @@ Example
 Standard output: one line of JSON with sums. Exit code 1: a promise was broken; 2: wrong options.
 `;
 
-const values = readOptions(help, { ...huntOptions, seconds: { type: 'string', default: '40' } });
-const seconds = numberFrom(0, 'seconds', values.seconds);
+const values = readOptions(help, { ...huntOptions, seconds: { type: 'string' }, steps: { type: 'boolean', default: false } });
+const seconds = numberFrom(0, 'seconds', values.seconds ?? (values.steps ? '3' : '40'));
 if (values.seed === undefined) await runMany();
 else {
   const seed = integerFrom(0, 'seed', values.seed);
   const trace = values.trace ? { observer: (world: PoolWorld) => worldTrace(world, print) } : {};
-  runOne(() => runCallWorld(seed, { seconds, ...trace }));
+  await runOne(() => values.steps ? runStepWorld(seed, seconds, values.trace ? print : undefined) : runCallWorld(seed, { seconds, ...trace }));
 }
 
 async function runMany(): Promise<void> {
@@ -37,14 +39,14 @@ async function runMany(): Promise<void> {
   const failures = await runSeeds<CallWorldResult>(
     seedRange(from, from + integerFrom(1, 'seeds', values.seeds)),
     {
-      worlds: 'calls',
+      worlds: values.steps ? 'steps' : 'calls',
       workers: integerFrom(1, 'workers', values.workers),
       length: seconds,
       all: values.all,
       onResult: ({ counts }) => {
         for (const [name, count] of Object.entries({ ...counts })) sums[name] = (sums[name] ?? 0) + count;
       },
-      showing: ({ seed }) => `npm run call-worlds -- --seed ${seed} --seconds ${seconds} --trace`,
+      showing: ({ seed }) => `npm run call-worlds -- ${values.steps ? '--steps ' : ''}--seed ${seed} --seconds ${seconds} --trace`,
     },
   );
   print(JSON.stringify({ from, seeds: Number(values.seeds), ...sums, failures }));

@@ -51,7 +51,7 @@ const end = from + integerFrom(0, 'seeds', values.seeds);
 if (values.seed !== undefined) {
   const seed = integerFrom(0, 'seed', values.seed);
   const trace = values.trace ? { observer: (world: PoolWorld) => worldTrace(world, print) } : {};
-  runOne(() => runMixedWorld(seed, { minutes, ...trace }));
+  await runOne(() => runMixedWorld(seed, { minutes, ...trace }));
 } else if (values.record !== undefined) await hunt(new HuntRecord(values.record));
 else await runMany();
 

@@ -13,9 +13,9 @@ export const huntOptions = {
 
 /** What a worker is asked to run. */
 export interface SeedTask {
-  readonly worlds: 'mixed' | 'sctp' | 'calls';
+  readonly worlds: 'mixed' | 'sctp' | 'calls' | 'steps';
   readonly seed: number;
-  /** Mixed worlds: minutes with faults; calls: seconds; SCTP: a factor. */
+  /** Mixed worlds: minutes with faults; calls and steps: seconds; SCTP: a factor. */
   readonly length: number;
   /** Run it a second time: both runs must be alike to the byte. */
   readonly twice: boolean;
@@ -85,9 +85,9 @@ export async function runSeeds<R>(seeds: readonly number[], run: SeedRun<R>): Pr
 }
 
 /** Runs one world in this process and prints its result, or how it failed. */
-export function runOne(run: () => object): void {
+export async function runOne(run: () => object | Promise<object>): Promise<void> {
   try {
-    print(JSON.stringify(run()));
+    print(JSON.stringify(await run()));
   } catch (error) {
     process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
     process.exitCode = 1;

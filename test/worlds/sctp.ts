@@ -44,7 +44,7 @@ if (values.seed === undefined) await runMany();
 else {
   const seed = integerFrom(0, 'seed', values.seed);
   const trace = values.trace ? { observer: traceWithPlan } : {};
-  runOne(() => runSctpWorld(seed, { length, digest: true, ...trace }));
+  await runOne(() => runSctpWorld(seed, { length, digest: true, ...trace }));
 }
 
 async function runMany(): Promise<void> {

@@ -4,7 +4,7 @@ import type { VirtualClock } from '@rserpool/world';
 import type { SeedOutcome, SeedTask } from './run-seeds.ts';
 
 /** A process that runs the worlds that `runSeeds` asks for. */
-process.on('message', (task: SeedTask) => process.send?.(answer(task)));
+process.on('message', (task: SeedTask) => void answer(task).then((outcome) => process.send?.(outcome)));
 
 /** Of the last mixed world. */
 let clock: VirtualClock | undefined;
@@ -22,13 +22,15 @@ const runWorld = {
     }),
   sctp: (seed: number, length: number, digest: boolean) => runSctpWorld(seed, { length, digest }),
   calls: (seed: number, seconds: number) => runCallWorld(seed, { seconds }),
+  // Only these need the library, which takes time to load.
+  steps: async (seed: number, seconds: number) => (await import('./step-world/run-step-world.ts')).runStepWorld(seed, seconds),
 };
 
-function answer({ worlds, seed, length, twice }: SeedTask): SeedOutcome<unknown> {
+async function answer({ worlds, seed, length, twice }: SeedTask): Promise<SeedOutcome<unknown>> {
   try {
-    const result = runWorld[worlds](seed, length, twice);
+    const result = await runWorld[worlds](seed, length, twice);
     if (twice) {
-      const { digest } = runWorld[worlds](seed, length, true);
+      const { digest } = await runWorld[worlds](seed, length, true);
       if (digest !== result.digest) {
         const message = `two runs differ: digests ${String(result.digest)} and ${String(digest)} (seed ${seed})`;
         return { ok: false, seed, invariant: 'same-seed-same-run', message, timeMs: 0 };

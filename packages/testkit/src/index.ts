@@ -3,6 +3,8 @@ export * from './transport-compliance/compliance-world.ts';
 export * from './transport-compliance/transport-compliance.ts';
 export * from './call-world/run-call-world.ts';
 export * from './mixed-world/run-mixed-world.ts';
+export { Draw } from './mixed-world/draw.ts';
+export { sealOf } from './mixed-world/mixed-world.ts';
 export { runSteadyWorld } from './mixed-world/steady-world.ts';
 export { worldTrace } from './mixed-world/world-trace.ts';
 export * from './free-ports.ts';

@@ -1,0 +1,53 @@
+import { setImmediate as promisesSettled } from 'node:timers/promises';
+import type { Host, Timer } from '@rserpool/core';
+import { theWorld } from '@rserpool/world';
+import type { VirtualClock } from '@rserpool/world';
+
+/**
+ * Runs a clock for code with promises, which settle after each event. The library's client has no host, so the global timers and
+ * `performance.now` are virtual meanwhile. A process can therefore run only one such clock at a time.
+ * @returns false if the time is over first
+ */
+export async function runUntil(clock: VirtualClock, holds: () => boolean, limitMs: number): Promise<boolean> {
+  const real = { setTimeout, clearTimeout, setImmediate };
+  const endMs = clock.nowMs + limitMs;
+  // Promises belong to the process whose event has settled them, and their timers freeze and die with it.
+  let running = theWorld;
+  const setTimer = (act: () => void, delayMs = 0): Timer & { refresh(): void } => {
+    const owner = running;
+    const onExpiry = (): void => {
+      running = owner;
+      act();
+    };
+    let timer = clock.setTimer(delayMs, onExpiry, owner);
+    return {
+      cancel: () => timer.cancel(),
+      refresh() {
+        timer.cancel();
+        timer = clock.setTimer(delayMs, onExpiry, owner);
+      },
+    };
+  };
+  clock.afterEvent = (owner) => (running = owner);
+  performance.now = () => clock.nowMs;
+  Object.assign(globalThis, {
+    setTimeout: setTimer,
+    setImmediate: setTimer,
+    clearTimeout: (timer?: Timer) => timer?.cancel(),
+  });
+  try {
+    while (!holds()) {
+      const { eventsRun } = clock;
+      if (!clock.runUntil(() => clock.eventsRun > eventsRun, endMs - clock.nowMs)) return false;
+      await promisesSettled();
+    }
+    return true;
+  } finally {
+    Object.assign(globalThis, real);
+    Reflect.deleteProperty(performance, 'now');
+  }
+}
+
+export function sleep(host: Pick<Host, 'setTimer'>, delayMs: number): Promise<void> {
+  return new Promise((resolve) => host.setTimer(delayMs, resolve));
+}

@@ -1,0 +1,84 @@
+// What `serve` and `connect` put together, on the hosts of a virtual world.
+import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
+import type { JournalCipher } from '@rserpool/core';
+import type { ElementService, ServiceContext, UserProcess } from '@rserpool/world';
+import { strictRules } from '../../../packages/rserpool/src/calls/call-rules.ts';
+import type { CallingPool } from '../../../packages/rserpool/src/calls/calling-pool.ts';
+import { Handlers } from '../../../packages/rserpool/src/calls/handlers.ts';
+import type { ServiceOptions } from '../../../packages/rserpool/src/calls/serve-options.ts';
+import { digest } from '../../../packages/rserpool/src/calls/state-keys.ts';
+import { journalCiphers } from '../../../packages/rserpool/src/calls/steps/journal-ciphers.ts';
+import type { Books } from './books.ts';
+
+export { CallError } from '../../../packages/rserpool/src/calls/call-error.ts';
+export type { Call, CallOptions } from '../../../packages/rserpool/src/calls/call-types.ts';
+export { sessionOf } from '../../../packages/rserpool/src/calls/connect.ts';
+export { callByName, remoteObject, saveSession } from '../../../packages/rserpool/src/calls/remote-object.ts';
+export type { RemoteParts } from '../../../packages/rserpool/src/calls/remote-object.ts';
+export type { CallingPool };
+
+export const drainTimeoutMs = 400;
+
+export function serviceOf(
+  books: Books,
+  { host, poolHandle, seal, accepts }: ServiceContext,
+  handlers: object,
+  options: ServiceOptions<object, unknown>,
+): ElementService {
+  const servers: CallServer[] = [];
+  const ciphers = journalCiphers('pool', () => [new Uint8Array(32)]);
+  const watched = (cipher: JournalCipher): JournalCipher => ({
+    open: (segment, previous) => cipher.open(segment, previous),
+    seal(data, previous) {
+      const segment = cipher.seal(data, previous);
+      books.onSealed(segment, data);
+      return segment;
+    },
+  });
+  const parts = {
+    host,
+    digest,
+    service: new Handlers('pool', handlers, options, () => undefined, options.strict === true ? strictRules : undefined),
+    scheduler: new CallScheduler(host),
+    sealing: {
+      poolHandle,
+      keys: [{ fingerprint: 'only', seal }] as const,
+      wallClockMs: () => host.nowMs(),
+      maxTokenAgeMs: Infinity,
+    },
+    ciphers: {
+      ofSecret: (secret: string) => watched(ciphers.ofSecret(secret)),
+      ofCall(name: string) {
+        const cipher = ciphers.ofCall(name);
+        return typeof cipher === 'string' ? cipher : watched(cipher);
+      },
+    },
+  };
+  return {
+    sessionCount: 0,
+    accept: (association) =>
+      new ServedSession(association, { host, poolHandle, seal: plainCookies }, (session) => {
+        if (!accepts()) session.reject();
+        const server = new CallServer(session, parts);
+        servers.push(server);
+        return server;
+      }),
+    handOverAll() {
+      for (const server of servers) server.leave(drainTimeoutMs / 2);
+    },
+  };
+}
+
+export function poolOf(books: Books, user: UserProcess, name: string): CallingPool {
+  const onFailover = (): void => void books.count('failovers');
+  const pool: Partial<Record<keyof CallingPool, unknown>> = {
+    name,
+    host: user.host,
+    timeoutMs: 3_000,
+    rules: strictRules,
+    client: user.newCallClient(name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
+    obstacleOf: () => 'a fault',
+    onSaved: () => undefined,
+  };
+  return pool as CallingPool; // the rest of it opens sockets
+}

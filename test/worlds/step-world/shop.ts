@@ -1,0 +1,205 @@
+// The handlers that the servers of a world have.
+import type { Host } from '@rserpool/core';
+import { sleep } from './async-clock.ts';
+import type { Books, Job } from './books.ts';
+import { CallError, callByName } from './library.ts';
+import type { Call, CallOptions, RemoteParts } from './library.ts';
+import { Interpreter } from './program.ts';
+import type { Account, Effects, Program } from './program.ts';
+
+export interface Server {
+  readonly name: string;
+  readonly books: Books;
+  readonly host: Host;
+  readonly bank: RemoteParts;
+  /** It has another field, a step in front of some others, and sends the bank another input. */
+  readonly isNewer: boolean;
+}
+
+function debit(books: Books, key: string, job: Job, name: string, cents: number): number {
+  if (cents === 0) throw new CallError('declined', name);
+  books.charge(key, job, name, cents);
+  return cents;
+}
+
+/** The purpose of a charge travels as meta, so that it has no part in the key. */
+export function bankOf(books: Books): object {
+  return {
+    charge: ({ cents }: { cents: number }, call: Call) =>
+      debit(books, call.key, books.job(call.meta['job']), String(call.meta['name']), cents),
+  };
+}
+
+export function shopObject(server: Server): object {
+  return {
+    order: (program: Program, call: Call) => new StepsOfRun(server, call).result(program, { total: 0 }),
+    chat: (program: Program, call: Call) => new StepsOfRun(server, call).items(program, { total: 0 }),
+  };
+}
+
+export function shopClass(server: Server): object {
+  const { books, host, bank } = server;
+  const pay = async (name: number, call: Call): Promise<void> => {
+    await callByName(bank, 'charge', { cents: 1 }, { parent: call, meta: { ...call.meta, name: String(name) } });
+    await sleep(host, books.draw.exponential(40));
+  };
+  class Shop {
+    total = 0;
+
+    view(): number {
+      return this.total;
+    }
+
+    add(): number {
+      return ++this.total;
+    }
+
+    order(program: Program, call: Call): Promise<number> {
+      return new StepsOfRun(server, call).result(program, this);
+    }
+
+    async *chat(program: Program, call: Call): AsyncGenerator<number> {
+      yield* new StepsOfRun(server, call).items(program, this);
+    }
+
+    // The others have no steps.
+
+    async tip(_: unknown, call: Call): Promise<void> {
+      await pay(0, call);
+    }
+
+    async instalments(upTo: number, call: Call): Promise<void> {
+      while (this.total < upTo) {
+        await pay(this.total++, call);
+        await call.checkpoint();
+      }
+    }
+
+    async *convert(upTo: number, call: Call): AsyncGenerator<number> {
+      while (this.total < upTo) {
+        await pay(this.total, call);
+        yield this.total++;
+        await call.checkpoint();
+      }
+    }
+
+    /** A second run lacks what the first has counted, so it has to fail. */
+    async *skip(upTo: number, call: Call): AsyncGenerator<number> {
+      for (let item = this.total + call.received; item < upTo; item++) {
+        await sleep(host, books.draw.exponential(40));
+        this.total++;
+        yield item;
+      }
+    }
+  }
+  class NewerShop extends Shop {
+    currency = 'EUR';
+  }
+  return server.isNewer ? NewerShop : Shop;
+}
+
+/** The steps of one run of a handler. Each checks that it may start. */
+class StepsOfRun implements Effects {
+  readonly #server: Server;
+  readonly #call: Call;
+  readonly #job: Job;
+  /** The last outcome that the handler has got, and the how-manieth of its step that was. */
+  #last = { name: '', count: 0 };
+  #items = 0;
+
+  constructor(server: Server, call: Call) {
+    this.#server = server;
+    this.#call = call;
+    this.#job = server.books.job(call.meta['job']);
+    server.books.count('runs');
+    server.books.trace?.(`job ${this.#job.id}: runs at ${server.name}${server.isNewer ? ', which is newer' : ''}`);
+  }
+
+  result(program: Program, account: Account): Promise<number> {
+    return new Interpreter(this, account).result(program);
+  }
+
+  async *items(program: Program, account: Account): AsyncGenerator<number> {
+    for await (const item of new Interpreter(this, account).items(program)) {
+      this.#items++;
+      yield item;
+    }
+  }
+
+  quote(name: string): Promise<number> {
+    return this.#step(name, () => this.#server.books.count('prices'));
+  }
+
+  async charge(name: string, cents: number): Promise<number> {
+    const { books, bank, isNewer } = this.#server;
+    if (isNewer && cents % 3 === 0) await this.quote(`${name} audit`);
+    return this.#step(name, async (step) => {
+      if (cents % 2 === name.length % 2) return debit(books, step.key, this.#job, name, cents);
+      const meta = { job: this.#job.id, name };
+      return Number(await callByName(bank, 'charge', { cents, isNewer }, { parent: step, meta }));
+    });
+  }
+
+  async *stream(name: string, kind: 'model' | 'list', length: number): AsyncGenerator<number> {
+    const { books } = this.#server;
+    const onStart = this.#reach(name);
+    const work = this.#work.bind(this);
+    const parts = this.#call.stream(name, async function* (step) {
+      onStart();
+      for (let at = kind === 'model' ? step.parts.length : 0; at < length; at++) {
+        await work(step);
+        yield kind === 'model' ? books.count('words') : at;
+      }
+    });
+    let count = 0;
+    for await (const part of parts) {
+      this.#last = { name, count: ++count };
+      yield part;
+    }
+  }
+
+  async #step(name: string, act: (step: NonNullable<CallOptions['parent']>) => number | Promise<number>): Promise<number> {
+    const onStart = this.#reach(name);
+    try {
+      return await this.#call.step(name, async (step) => {
+        onStart();
+        await this.#work(step);
+        const value = await act(step);
+        await this.#work(step);
+        return value;
+      });
+    } catch (thrown) {
+      if (!(thrown instanceof CallError) || thrown.code !== 'declined')
+        this.#server.books.violation('handlers-catch-only-verdicts', this.#job, String(thrown));
+      throw thrown;
+    } finally {
+      this.#last = { name, count: 1 };
+    }
+  }
+
+  /** @returns what the step's function calls first */
+  #reach(name: string): () => void {
+    const { books } = this.#server;
+    const [job, last, items] = [this.#job, this.#last, this.#items];
+    return () => {
+      books.count('steps');
+      books.trace?.(`job ${job.id}: ${this.#server.name} starts '${name}'`);
+      // A server that was frozen cannot know what its client has got since.
+      if (job.outcomesOf(name, Number(this.#call.meta['held'])).some(({ kind }) => kind !== 'part'))
+        books.violation('recorded-steps-never-run', job, `'${name}' runs again`);
+      if (job.outcomesOf(last.name).length < last.count)
+        books.violation('steps-wait-for-the-journal', job, `'${name}' starts, and the client lacks '${last.name}'`);
+      if (items > 0 && job.asked <= items && !job.hasLeft)
+        books.violation('steps-wait-for-the-reader', job, `'${name}' starts behind item ${items}`);
+    };
+  }
+
+  /** Takes time, and sometimes heeds the signal or fails. */
+  async #work(step: { readonly signal: AbortSignal }): Promise<void> {
+    const { books, host } = this.#server;
+    const { draw } = books;
+    if (draw.chance(0.6)) await sleep(host, draw.between(0, draw.chance(0.02) ? 1_000 : 60));
+    if (draw.chance(0.2)) step.signal.throwIfAborted();
+    if (books.isDisturbed && draw.chance(0.01)) throw new Error('connection reset');
+  }
+}

@@ -1,0 +1,130 @@
+import { passingCodes } from './customer.ts';
+import type { Customer } from './customer.ts';
+import { listed, runLocally } from './local-run.ts';
+import type { Ending, Leaving } from './local-run.ts';
+import { codeOf } from './program.ts';
+import type { Program } from './program.ts';
+
+/** Repeats a call with steps until it has ended, and compares what has come of it with a local run. */
+export class StepJob {
+  readonly #customer: Customer;
+  readonly #program: Program;
+  readonly #isStream: boolean;
+  readonly #key: string | undefined;
+  /** The reader leaves its loop after so many items. */
+  readonly #wanted: number;
+  /** Where a reader has left, in any try. */
+  readonly #departures: { readonly items: number; readonly hasAsked: boolean }[] = [];
+  /** The most that any try has got. */
+  readonly #values: number[] = [];
+
+  constructor(customer: Customer, program: Program, isStream: boolean) {
+    const { draw } = customer.books;
+    this.#customer = customer;
+    this.#program = program;
+    this.#isStream = isStream;
+    this.#key = !customer.hasState || draw.chance(0.3) ? customer.job.id : undefined;
+    this.#wanted = draw.chance(0.4) ? draw.small(1, 12, 3) : Infinity;
+  }
+
+  async run(): Promise<void> {
+    const customer = this.#customer;
+    const { books, job } = customer;
+    for (;;) {
+      let code;
+      try {
+        await this.#try();
+      } catch (thrown) {
+        customer.trace(`${codeOf(thrown)}: ${String(thrown)}`);
+        code = this.#isStream && codeOf(thrown) === 'aborted' ? undefined : codeOf(thrown);
+      }
+      if (!passingCodes.includes(code)) return this.#audit(code);
+      books.count('repeatedCalls');
+      if (books.draw.chance(0.5)) await customer.pause(100);
+      if (!customer.hasState) continue;
+      if (job.held.length > 0 && books.draw.chance(0.3)) await this.#meddle();
+      if (books.draw.chance(0.3)) customer.resume(await customer.save());
+      if (job.held.length > 0 && books.draw.chance(0.05)) {
+        books.count('abandoned');
+        await customer.save(true);
+        return books.expect('unfinished-calls-change-nothing', job, await customer.view(), customer.total);
+      }
+    }
+  }
+
+  async #try(): Promise<void> {
+    const customer = this.#customer;
+    const { books, job } = customer;
+    const stop = new AbortController();
+    const options = { ...customer.drawTimeout(), key: this.#key, signal: stop.signal };
+    let [items, hasAsked] = [0, true];
+    const leave = (): void => {
+      customer.trace(`leaves after ${items} items${hasAsked ? ', and has asked for more' : ''}`);
+      books.count('departures');
+      job.hasLeft = true;
+      this.#departures.push({ items, hasAsked });
+    };
+    const abort = (): void => {
+      if (this.#isStream && items + Number(hasAsked) < job.asked) return;
+      if (this.#isStream) leave();
+      stop.abort();
+    };
+    const timer = books.isDisturbed && books.draw.chance(0.25) ? books.world.clock.setTimer(books.draw.exponential(200), abort) : undefined;
+    try {
+      const answer = customer.call(this.#isStream ? 'chat' : 'order', this.#program, options);
+      if (!this.#isStream) return void this.#values.push(Number(await answer));
+      for await (const item of answer) {
+        customer.trace(`reads ${String(item)}`);
+        books.expect('items-never-change', job, item, (this.#values[items++] ??= Number(item)));
+        hasAsked = false;
+        if (books.draw.chance(0.4)) await customer.pause(50);
+        if (items === this.#wanted) return leave();
+        hasAsked = true;
+        if (!stop.signal.aborted) job.asked = Math.max(job.asked, items + 1);
+      }
+    } finally {
+      timer?.cancel();
+    }
+  }
+
+  /** Beside an unfinished call, others only read. */
+  async #meddle(): Promise<void> {
+    const customer = this.#customer;
+    const { books, job, total } = customer;
+    books.expect('unfinished-calls-change-nothing', job, await customer.view(), total);
+    books.expect('unfinished-calls-keep-the-state', job, await customer.ask('add').catch(codeOf), 'unfinished', 'gave-up');
+  }
+
+  async #audit(code: string | undefined): Promise<void> {
+    const customer = this.#customer;
+    const { books, job, hasState } = customer;
+    // A reader who leaves before the first step does not wait for the end.
+    const hasWaited = job.lastCall?.phase === 'ended';
+    while (job.lastCall?.phase !== 'ended') await customer.pause(50);
+    if (job.lastCall.journal !== undefined)
+      books.violation('callers-know-of-unfinished-calls', job, `it ended with ${code ?? 'no error'}${hasWaited ? '' : ', early'}`);
+    job.isAudited = true;
+    const total = await customer.view();
+    const got: Ending = { values: this.#values, code, total, charges: listed(job.charges) };
+    const allowed: Ending[] = [];
+    for (const leaving of this.#leavings()) {
+      const local = await runLocally(job, this.#program, customer.total, leaving);
+      allowed.push({ ...local, ...(!hasState && { total }), ...(!hasWaited && { code }) });
+    }
+    if (job.hasLeft && job.held.length === 0) allowed.push({ ...got, total: customer.total, charges: [] });
+    books.expect('same-as-a-local-run', job, got, ...allowed);
+    customer.total = total;
+  }
+
+  /** Each may have come too late, or have been lost with its try. */
+  #leavings(): (Leaving | undefined)[] {
+    if (!this.#isStream) return [undefined];
+    const { held } = this.#customer.job;
+    const stop = held.findIndex(({ kind }) => kind === 'stop');
+    const leavings = this.#departures.map(({ items, hasAsked }) => {
+      const index = held.findLastIndex(({ kind, text }, at) => at < stop && kind === 'reached' && Number(text) === items);
+      return (hasAsked && index >= 0) || items === 0 ? { items, index } : { items };
+    });
+    return [...leavings, { items: Infinity }];
+  }
+}
