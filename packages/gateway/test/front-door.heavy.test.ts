@@ -242,3 +242,32 @@ test("compatibility '0.2' gives `save` and the text of errors only to trusted ca
   expect(await answersOf([])).toEqual({ save: 200, hasText: true });
   expect(await answersOf(['shop'])).toEqual({ save: 404, hasText: false });
 });
+
+test('an unfinished call hands out the token that continues it, and a page runs no step', async () => {
+  const [charge, ship] = [vi.fn(), vi.fn().mockRejectedValueOnce(new Error('secret'))];
+  const { startGateway } = await shopOf(
+    class {
+      async buy(_: unknown, { step }: Call): Promise<void> {
+        await step('charge', charge);
+        await step('ship', ship);
+      }
+      view(): number {
+        return 0;
+      }
+    },
+  );
+  const url = `${await startGateway()}/calls/shop`;
+  const { session: token } = (await post(`${url}/view`)).json;
+  const body = JSON.stringify({ id: '1', tries: 0, input: '1', token });
+  const page = await request(`${url}/buy`, {
+    method: 'POST',
+    headers: { 'content-type': requestType },
+    body,
+  });
+  expect(await page.body.text()).toContain('a page cannot call a method with steps');
+  const { status, json } = await post(`${url}/buy`);
+  const { session, message } = (json as unknown as { error: Record<string, string> }).error;
+  expect([status, message?.includes('secret')]).toEqual([503, false]);
+  expect((await post(`${url}/buy`, {}, { session })).status).toBe(200);
+  expect([charge.mock.calls.length, ship.mock.calls.length]).toEqual([1, 2]);
+});

@@ -23,7 +23,9 @@ export class ApiError extends Error {
     if (!(thrown instanceof CallError)) return new ApiError(500, code, message);
     // The client should not wait any longer for what is not known yet.
     const done = await Promise.race([thrown.done, Promise.resolve(undefined)]);
-    const status = callStatuses.find(([, codes]) => codes.includes(code))?.[0] ?? handlerStatus;
+    const status = isUnfinished(thrown)
+      ? 503
+      : (callStatuses.find(([, codes]) => codes.includes(code))?.[0] ?? handlerStatus);
     return new ApiError(status, code, message, { data, mayBeDone: done !== false });
   }
 }
@@ -35,10 +37,20 @@ function wholeOf(thrown: unknown): ReturnType<typeof shownOf> {
 /** The message of an exception may hold anything, such as a query or a password. */
 const unexpectedCodes = ['failed', 'not-data', 'internal'];
 
+/** A step has left a call unfinished. Applications may have chosen the same code, without such data. */
+export function isUnfinished(thrown: unknown): boolean {
+  return thrown instanceof CallError && thrown.code === 'unfinished' && 'method' in Object(thrown.data);
+}
+
 /** What an HTTP caller may know of an error. The log gets the rest. */
 export function shownOf(thrown: unknown, log: Log): { code: string; message: string; data?: unknown } {
   const error = thrown instanceof CallError ? thrown : undefined;
-  if (error !== undefined && (!unexpectedCodes.includes(error.code) || isChosenFailure(error))) return error;
+  if (
+    error !== undefined &&
+    !isUnfinished(error) &&
+    (!unexpectedCodes.includes(error.code) || isChosenFailure(error))
+  )
+    return error;
   const code = error?.code ?? 'internal';
   log('error', 'call failed', { text: messageOf(thrown), code, pool: error?.pool, method: error?.method });
   return { code, message: "the call has failed: the gateway's log says why" };

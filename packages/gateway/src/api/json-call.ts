@@ -5,7 +5,7 @@ import { callFailures, keyMarkOf } from '@rserpool/core';
 import { CallError } from 'rserpool';
 import type { CallOptions } from 'rserpool';
 import { callByName, type CallingPool, cookieOf, saveParts, sessionOf } from 'rserpool/internal';
-import { ApiError } from './api-error.ts';
+import { ApiError, isUnfinished } from './api-error.ts';
 import { jsonLine } from './json.ts';
 
 export const sessionHeader = 'RSerPool-Session';
@@ -60,6 +60,12 @@ export async function answerJson(pool: CallingPool, call: JsonCall, response: Se
       if (saved !== undefined) response.setHeader(sessionHeader, saved);
       response.end(jsonLine(result));
     }
+  } catch (thrown) {
+    if (!isUnfinished(thrown)) throw thrown;
+    // Only this token has the journal. It may be too long for a header.
+    const session = await saveParts(parts, { signal }).catch(() => undefined);
+    const { status, code, message, details } = await ApiError.from(thrown, pool.host.log, isLikeLibrary);
+    throw new ApiError(status, code, message, { ...details, session });
   } finally {
     parts.session?.close();
   }

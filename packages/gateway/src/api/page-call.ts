@@ -27,6 +27,8 @@ import type { PagePosition, ReadRequest } from './page-request.ts';
 const signOfLifeMs = 2_000;
 /** Behind a page's token, one for each call that has used up its key and got no token: only a call that succeeds makes a token younger. */
 const spentMark = '~';
+const needsHistories =
+  "a gateway with compatibility '0.2' serves no pages: their retries would get other keys";
 const start: PagePosition = { attempts: 0, items: 0, hasCheckpoint: false };
 
 /**
@@ -93,7 +95,9 @@ export class PageCall implements CallObserver {
     // Before the call: a browser that has had a head does not repeat the request by itself.
     beginFrames(response);
     const notDone = attempts > 0 ? undefined : false;
-    if (token === '') this.#session?.call({ method, isSave: true }, this);
+    if (pool.rules.maxVersion !== undefined)
+      this.#fail({ code: 'invalid-argument', message: needsHistories }, notDone);
+    else if (token === '') this.#session?.call({ method, isSave: true }, this);
     else if (token !== undefined && cookie === undefined)
       this.#fail({ code: callFailures.stateRefused, message: 'this is not the token of a session' }, notDone);
     else if (position.history !== history && repeatsEffects(position.resume, position.items))
@@ -156,7 +160,9 @@ export class PageCall implements CallObserver {
     } else if ('result' in outcome) {
       if (this.#position.leftAt === undefined || this.#hasLeft) this.#addValue('result', outcome.result, {});
       else this.#fail(diverged(this.#method, this.#position.items + 1), undefined);
-    } else if (this.#cookie !== undefined && this.#isOurSave(outcome.failure))
+    } else if (this.#isOurSave(outcome.failure) && 'fresh' in Object(this.#request.input))
+      this.#fail({ code: 'invalid-argument', message: 'save: a page cannot begin a new history' }, false);
+    else if (this.#cookie !== undefined && this.#isOurSave(outcome.failure))
       this.#add({ result: textOfValue(tokenOf(this.#cookie), 'token') }); // as it is: only a call that passes the hooks makes a token younger
     else if (!isOfThisGateway(outcome.failure)) {
       if (outcome.failure.isReply === true && outcome.isRead !== true) this.#add(this.#spent);

@@ -111,6 +111,7 @@ export interface Savable {
    * Returns the state after all calls made so far, as an encrypted, URL-safe session token. Whoever has the token can continue from that
    * state, any number of times and in any process. If the class has a `save` of its own, use `saveSession(session)`.
    */
+  // eslint-disable-next-line @typescript-eslint/unified-signatures -- programs pass `save` as a callback, whatever that gets
   save(options: SaveOptions): Promise<string>;
   /** The same, in the present history. */
   save(): Promise<string>;

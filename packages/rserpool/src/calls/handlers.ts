@@ -47,18 +47,7 @@ export class Handlers implements CallService {
     this.newState = Session && (() => new Session());
     const methods = servedMethods(target, options.methods);
     if (methods.size === 0) throw wrongArgument('serve', 'at least one method', handlers);
-    if (options.strict === true && options.methods === undefined)
-      throw wrongHandler(
-        `with 'strict', the option 'methods' says what clients may call: ${[...methods.keys()].join(', ')}`,
-      );
-    checkNames('once', once, methods);
-    checkNames('readAhead', readAhead, methods);
-    if (Session !== undefined && once.length > 0)
-      throw wrongHandler(
-        "option 'once' is for an object: with a class, give 'call.key' to what must happen once",
-      );
-    if (Session === undefined && options.migrate !== undefined)
-      throw wrongHandler("option 'migrate' is for a class: an object has no state");
+    checkFit(options, methods, Session !== undefined);
     const schemas = schemasOf(inputs, methods);
     const hooks = [around].flat();
     const guard = rules.newGuard();
@@ -119,6 +108,27 @@ export class Handlers implements CallService {
     void new HandlerRun(handler, served, call, state).run();
     return call;
   }
+}
+
+/** @throws RSerPoolError invalid-argument for options that do not fit what is served */
+function checkFit(
+  options: ServiceOptions<object, unknown>,
+  methods: ReadonlyMap<string, unknown>,
+  isClass: boolean,
+): void {
+  const { once = [], readAhead } = options;
+  if (options.strict === true && options.methods === undefined)
+    throw wrongHandler(
+      `with 'strict', the option 'methods' says what clients may call: ${[...methods.keys()].join(', ')}`,
+    );
+  checkNames('once', once, methods);
+  checkNames('readAhead', readAhead, methods);
+  if (isClass && once.length > 0)
+    throw wrongHandler(
+      "option 'once' is for an object: with a class, give 'call.key' to what must happen once",
+    );
+  if (!isClass && options.migrate !== undefined)
+    throw wrongHandler("option 'migrate' is for a class: an object has no state");
 }
 
 /** What a promise did later would be lost, or land in the middle of a call. */

@@ -6,6 +6,7 @@ import { callRulesOf } from '../compatibility/call-table.ts';
 import { CallMetrics } from '../http/call-metrics.ts';
 import type { OnProbes } from '../http/element-probes.ts';
 import { consoleLog } from '../log.ts';
+import type { Log } from '../log.ts';
 import { NodeHost } from '../network/node-host.ts';
 import { PoolElement } from '../server/pool-element.ts';
 import { poolElementChecks } from '../server/pool-element-options.ts';
@@ -67,7 +68,7 @@ export async function startServer(
 ): Promise<PoolElement> {
   poolName(pool, 'pool');
   const options = checkOptions<typeof given>('serve', given, serveChecks);
-  const { load, rebalanceIntervalMs: intervalMs = 10_000, signals = true, drainTimeoutMs = 10_000 } = options;
+  const { signals = true, drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
   const rules = options.strict === true ? strictRules : callRulesOf(options);
   const service = new Handlers(pool, handlers, options, log, rules, testing !== undefined);
@@ -83,6 +84,7 @@ export async function startServer(
     if (keys.isKeyless && isReachable) guardKeyless(pool, false, log);
     return keys.keys.map(({ bytes }) => bytes);
   });
+  const engine = { host, service, digest, scheduler, sealing, ciphers, maxVersion: rules.maxVersion };
   const drainSignals = signals === true ? (['SIGTERM'] as const) : signals === false ? [] : signals;
   const started = new AbortController();
   let meter: CallMetrics | undefined;
@@ -98,22 +100,7 @@ export async function startServer(
     pool,
     log,
     cookies: 'plain', // the engine of calls seals them itself
-    serve: (connection) =>
-      serveCalls(
-        connection,
-        {
-          host,
-          service,
-          digest,
-          scheduler,
-          sealing,
-          ciphers,
-          ...testing,
-          meter,
-          maxVersion: rules.maxVersion,
-        },
-        drainTimeoutMs,
-      ),
+    serve: (connection) => serveCalls(connection, { ...engine, ...testing, meter }, drainTimeoutMs),
   };
   const guard = (isOnlyHere: boolean): void => {
     isReachable = !isOnlyHere;
@@ -134,6 +121,19 @@ export async function startServer(
     'state-key',
     guarded('state.key', (text) => keys?.renew(text), log),
   );
+  balance(element, elementOptions, options, { scheduler, hasState, log });
+  for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
+  return element;
+}
+
+function balance(
+  element: PoolElement,
+  elementOptions: PoolElementOptions,
+  options: Given<ServeOptions<object, unknown>>,
+  { scheduler, hasState, log }: { scheduler: CallScheduler; hasState: boolean; log: Log },
+): void {
+  const { load, rebalanceIntervalMs: intervalMs = 10_000 } = options;
+  const { pool } = elementOptions;
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
   if (load !== undefined || options.policy === undefined)
     void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler });
@@ -146,8 +146,6 @@ export async function startServer(
       intervalMs,
       log,
     });
-  for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
-  return element;
 }
 
 function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, unknown>>): CallScheduler {

@@ -149,7 +149,7 @@ export class Network {
       security,
       namesOf: (address) =>
         [...addressesByName].flatMap(([name, found]) => (found.includes(address) ? name : [])),
-      ...pick(options, ['timing', 'mtuBytes', 'multipath', 'backupNetworks']),
+      ...pick(options, ['timing', 'mtuBytes', 'multipath', 'backupNetworks', 'compatibility', 'environment']),
       ...others,
       udpPort,
       peerUdpPorts,

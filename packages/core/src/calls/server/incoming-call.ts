@@ -237,7 +237,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     }
     this.#cancelledAtMs = Math.min(this.#cancelledAtMs, this.#link.options.host.nowMs());
     this.#work.onCancel();
-    this.#handler?.onCancel();
+    this.#handler.onCancel();
     this.onCredit(Infinity); // nobody takes items any more, and its handler may be waiting for that
   }
 

@@ -188,6 +188,7 @@ export class StepRun {
     const { method, host } = this.#parts.served;
     const message = `${method} is unfinished, and the same call continues it: ${why}`;
     this.#phase = 'halting';
+    for (const { name } of this.#acts) this.#log.record('halted', name, null);
     this.#end = { thrown: new CallError(callFailures.unfinished, message, { data: { method }, cause }) };
     this.#timer = host.setTimer(haltGraceMs, () => this.#finish(this.#end));
     interrupt(this.#sources);
