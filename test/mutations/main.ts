@@ -1,6 +1,6 @@
 import { integerFrom, readOptions, refuse } from '../../scripts/command-line.ts';
 import { runSuite } from './run-suite.ts';
-import { callSuite, poolSuite, saraSuite, sctpSuite } from './suites.ts';
+import { callSuite, poolSuite, saraSuite, sctpSuite, stepSuite } from './suites.ts';
 
 const help = `Proves that the invariants of the virtual worlds can fail: it breaks the engines on purpose.
 
@@ -11,6 +11,7 @@ test/mutations/seeds.json. That world must hold without the mutation. An excepti
 
 Options
   --sctp, --calls, --sara   these engines instead
+  --steps                   steps, tokens and checkpoints instead
   --only NAME               one mutation; can be repeated
   --save                    keep the seeds that were found, which makes the next run faster
   --workers N               processes (2)
@@ -21,15 +22,16 @@ Example
 Exit code 1: a mutation was not caught; 2: wrong options.
 `;
 
-const { save, only, workers, sctp, calls, sara } = readOptions(help, {
+const { save, only, workers, sctp, calls, steps, sara } = readOptions(help, {
   save: { type: 'boolean', default: false },
   only: { type: 'string', multiple: true, default: [] },
   workers: { type: 'string', default: '2' },
   sctp: { type: 'boolean', default: false },
   calls: { type: 'boolean', default: false },
+  steps: { type: 'boolean', default: false },
   sara: { type: 'boolean', default: false },
 });
-const suite = sctp ? sctpSuite : calls ? callSuite : sara ? saraSuite : poolSuite;
+const suite = sctp ? sctpSuite : calls ? callSuite : steps ? stepSuite : sara ? saraSuite : poolSuite;
 const unknown = only.filter((name) => !suite.mutations.some((mutation) => mutation.name === name));
 if (unknown.length > 0) refuse(`--only: no mutation is called ${unknown.join(', ')}; see test/mutations`);
 const problems = await runSuite(suite, { save, only, workers: integerFrom(1, 'workers', workers) });

@@ -4,6 +4,8 @@ export interface Mutation {
   readonly name: string;
   /** What the developer would have forgotten. */
   readonly broken: string;
+  /** Default: that of its suite. */
+  readonly package?: string;
   /** Below `src` of the package. */
   readonly file: string;
   /** Text of the source that is replaced; occurs there exactly once. */

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { mutate } from './mutation.ts';
 import type { Mutation } from './mutation.ts';
-import { callSuite, poolSuite, saraSuite, sctpSuite } from './suites.ts';
+import { callSuite, poolSuite, saraSuite, sctpSuite, stepSuite } from './suites.ts';
 
 const example: Mutation = {
   name: 'example',
@@ -14,12 +14,12 @@ const example: Mutation = {
 
 describe('mutations', () => {
   describe.each([
-    ['core', [...poolSuite.mutations, ...callSuite.mutations]],
+    ['core', [...poolSuite.mutations, ...callSuite.mutations, ...stepSuite.mutations]],
     ['sara', saraSuite.mutations],
     ['sctp', sctpSuite.mutations],
   ])('of %s', (of, all) => {
     it.each(all)('$name fits its source', (mutation) => {
-      const file = new URL(`../../packages/${of}/src/${mutation.file}`, import.meta.url);
+      const file = new URL(`../../packages/${mutation.package ?? of}/src/${mutation.file}`, import.meta.url);
       const source = readFileSync(file, 'utf8');
       expect(mutate(source, mutation)).not.toBe(source);
     });

@@ -42,8 +42,8 @@ export async function runTrials(
   { mutation, seeds, limitMs }: TrialOptions,
 ): Promise<Trials> {
   const { worlds, length } = suite;
-  const loader = worlds === 'sara' ? ['--import', 'tsx'] : []; // its worlds are among its tests, which nobody compiles
-  const module = mutation && mutatedModule(suite.package, mutation);
+  const loader = worlds === 'sara' || worlds === 'steps' ? ['--import', 'tsx'] : []; // nobody compiles these worlds
+  const module = mutation && mutatedModule(mutation.package ?? suite.package, mutation);
   const child = new Subprocess([
     process.execPath,
     ...loader,
@@ -85,7 +85,10 @@ function mutatedModule(of: string, mutation: Mutation): { readonly url: string; 
       rewriteRelativeImportExtensions: true,
     },
   });
-  const loaded = of === 'sara' ? `src/${mutation.file}` : `dist/${mutation.file.replace(/\.ts$/, '.js')}`;
+  const loaded =
+    of === 'sara' || of === 'rserpool'
+      ? `src/${mutation.file}`
+      : `dist/${mutation.file.replace(/\.ts$/, '.js')}`;
   return {
     url: new URL(`${of}/${loaded}`, packages).href,
     source: outputText,

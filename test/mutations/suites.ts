@@ -9,6 +9,7 @@ import { sctpDataMutations } from './sctp-data-mutations.ts';
 import { sctpExtensionMutations } from './sctp-extension-mutations.ts';
 import { sctpRecoveryMutations } from './sctp-recovery-mutations.ts';
 import { sessionMutations } from './session-mutations.ts';
+import { stepMutations } from './step-mutations.ts';
 
 /** Mutations of one package's engines, and the worlds that must catch them. */
 export interface MutationSuite {
@@ -16,8 +17,8 @@ export interface MutationSuite {
   readonly package: string;
   readonly mutations: readonly Mutation[];
   /** Which worlds try-mutation.mjs runs. */
-  readonly worlds: 'mixed' | 'sctp' | 'calls' | 'sara';
-  /** Of a world: virtual minutes with faults of a mixed world, seconds of a call world, faults of a world of SARA; for SCTP, a factor. */
+  readonly worlds: 'mixed' | 'sctp' | 'calls' | 'steps' | 'sara';
+  /** Of a world: virtual minutes with faults of a mixed world, seconds of a world of calls or steps, faults of a world of SARA; for SCTP, a factor. */
   readonly length: number;
   /** Worlds that a mutation may survive before it counts as not caught. */
   readonly seeds: number;
@@ -50,6 +51,14 @@ export const callSuite: MutationSuite = {
   worlds: 'calls',
   length: 40,
   seeds: 300,
+};
+
+export const stepSuite: MutationSuite = {
+  package: 'core',
+  mutations: stepMutations,
+  worlds: 'steps',
+  length: 3,
+  seeds: 500,
 };
 
 export const saraSuite: MutationSuite = {

@@ -10,6 +10,7 @@ const runWorld = {
   mixed: (seed) => runMixedWorld(seed, { minutes: length }),
   sctp: (seed) => runSctpWorld(seed, { length }),
   calls: (seed) => runCallWorld(seed, { seconds: length }),
+  steps: async (seed) => (await import('../worlds/step-world/run-step-world.ts')).runStepWorld(seed, length),
   sara: async (seed) => (await import('../../packages/sara/test/call-world.ts')).runCallWorld(seed, length),
 }[worlds];
 

@@ -14,7 +14,7 @@ Options
   --steps       the library's handlers, with steps, tokens, checkpoints and inner calls
   --seeds N     how many seeds (2000)
   --from N      the first of them (1)
-  --seconds N   virtual seconds with faults (40; with --steps 3)
+  --seconds N   virtual seconds with faults (40; with --steps 1)
   --workers N   processes (${huntOptions.workers.default})
   --all         continue after a broken promise
 
@@ -24,13 +24,21 @@ Example
 Standard output: one line of JSON with sums. Exit code 1: a promise was broken; 2: wrong options.
 `;
 
-const values = readOptions(help, { ...huntOptions, seconds: { type: 'string' }, steps: { type: 'boolean', default: false } });
-const seconds = numberFrom(0, 'seconds', values.seconds ?? (values.steps ? '3' : '40'));
+const values = readOptions(help, {
+  ...huntOptions,
+  seconds: { type: 'string' },
+  steps: { type: 'boolean', default: false },
+});
+const seconds = numberFrom(0, 'seconds', values.seconds ?? (values.steps ? '1' : '40'));
 if (values.seed === undefined) await runMany();
 else {
   const seed = integerFrom(0, 'seed', values.seed);
   const trace = values.trace ? { observer: (world: PoolWorld) => worldTrace(world, print) } : {};
-  await runOne(() => values.steps ? runStepWorld(seed, seconds, values.trace ? print : undefined) : runCallWorld(seed, { seconds, ...trace }));
+  await runOne(() =>
+    values.steps
+      ? runStepWorld(seed, seconds, values.trace ? print : undefined)
+      : runCallWorld(seed, { seconds, ...trace }),
+  );
 }
 
 async function runMany(): Promise<void> {
@@ -46,7 +54,8 @@ async function runMany(): Promise<void> {
       onResult: ({ counts }) => {
         for (const [name, count] of Object.entries({ ...counts })) sums[name] = (sums[name] ?? 0) + count;
       },
-      showing: ({ seed }) => `npm run call-worlds -- ${values.steps ? '--steps ' : ''}--seed ${seed} --seconds ${seconds} --trace`,
+      showing: ({ seed }) =>
+        `npm run call-worlds -- ${values.steps ? '--steps ' : ''}--seed ${seed} --seconds ${seconds} --trace`,
     },
   );
   print(JSON.stringify({ from, seeds: Number(values.seeds), ...sums, failures }));

@@ -23,7 +23,8 @@ const runWorld = {
   sctp: (seed: number, length: number, digest: boolean) => runSctpWorld(seed, { length, digest }),
   calls: (seed: number, seconds: number) => runCallWorld(seed, { seconds }),
   // Only these need the library, which takes time to load.
-  steps: async (seed: number, seconds: number) => (await import('./step-world/run-step-world.ts')).runStepWorld(seed, seconds),
+  steps: async (seed: number, seconds: number) =>
+    (await import('./step-world/run-step-world.ts')).runStepWorld(seed, seconds),
 };
 
 async function answer({ worlds, seed, length, twice }: SeedTask): Promise<SeedOutcome<unknown>> {

@@ -9,6 +9,8 @@ export interface Entry {
   readonly text: string;
 }
 
+const outcomeKinds = ['value', 'error', 'part', 'end'];
+
 /** One thing that a customer wants, however many calls that takes. */
 export class Job {
   readonly id: string;
@@ -21,15 +23,24 @@ export class Job {
   hasLeft = false;
   /** Its charges have been compared, so no other may follow. */
   isAudited = false;
+  hasStartedSteps = false;
   lastCall: PendingCall | undefined;
+  /** The last of its calls to which a server has spoken of a journal. */
+  holder: PendingCall | undefined;
 
   constructor(id: string) {
     this.id = id;
   }
 
+  get isUnfinished(): boolean {
+    return this.holder?.isFinished === false;
+  }
+
   /** @param entries of so many only */
   outcomesOf(step: string, entries = Infinity): Entry[] {
-    return this.held.filter(({ kind, name }, index) => name === step && kind !== 'reached' && index < entries);
+    return this.held.filter(
+      ({ kind, name }, index) => name === step && outcomeKinds.includes(kind) && index < entries,
+    );
   }
 }
 
@@ -71,7 +82,8 @@ export class Books {
 
   expect(invariant: string, job: Job, got: unknown, ...allowed: unknown[]): void {
     const [text, ...texts] = [got, ...allowed].map((value) => JSON.stringify(value));
-    if (!texts.includes(text ?? '')) this.violation(invariant, job, `got ${text}, expected ${texts.join(' or ')}`);
+    if (!texts.includes(text ?? ''))
+      this.violation(invariant, job, `got ${text}, expected ${texts.join(' or ')}`);
   }
 
   newJob(): Job {
@@ -110,7 +122,7 @@ export class Books {
     this.#segments.delete(bytes);
     for (const [line, kind = '', name = '', text = ''] of lines.matchAll(/^(\w+) "(.*)"\t(.*)$/gm)) {
       this.trace?.(`job ${job.id}: holds ${line}`);
-      if (kind !== 'reached' && job.outcomesOf(name).some((entry) => entry.kind !== 'part'))
+      if (outcomeKinds.includes(kind) && job.outcomesOf(name).some((entry) => entry.kind !== 'part'))
         this.violation('a-step-has-one-outcome', job, `a second one: ${line}`);
       job.held.push({ kind, name, text });
     }

@@ -99,7 +99,10 @@ export function watchCalls(books: Books, caller: Pick<CallClient, 'call'>): void
     const pending = call(watched, observer, repeats);
     observer.onJournal = () => {
       const segment = pending.journal?.segments.at(-1);
-      if (segment !== undefined) books.onHeld(job, segment);
+      // Without a state, the same call may be under way again by now.
+      const isTooLate = (pending.mustNotFinish || pending !== job.lastCall) && !('cookie' in caller);
+      if (!isTooLate) job.holder = pending;
+      if (segment !== undefined && !isTooLate) books.onHeld(job, segment);
       onJournal?.();
     };
     return (job.lastCall = pending);

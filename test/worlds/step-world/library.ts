@@ -38,7 +38,13 @@ export function serviceOf(
   const parts = {
     host,
     digest,
-    service: new Handlers('pool', handlers, options, () => undefined, options.strict === true ? strictRules : undefined),
+    service: new Handlers(
+      'pool',
+      handlers,
+      options,
+      () => undefined,
+      options.strict === true ? strictRules : undefined,
+    ),
     scheduler: new CallScheduler(host),
     sealing: {
       poolHandle,

@@ -24,7 +24,12 @@ export function listed(charges: ReadonlyMap<string, number>): string[] {
 }
 
 /** @param leaving undefined for a call that is no stream */
-export async function runLocally(job: Job, program: Program, total: number, leaving?: Leaving): Promise<Ending> {
+export async function runLocally(
+  job: Job,
+  program: Program,
+  total: number,
+  leaving?: Leaving,
+): Promise<Ending> {
   const account = { total };
   const charges = new Map<string, number>();
   const values: number[] = [];
@@ -43,7 +48,10 @@ export async function runLocally(job: Job, program: Program, total: number, leav
       const recorded = job.outcomesOf(name);
       for (let at = 0; at <= parts; at++) {
         const entry = await Promise.resolve(recorded[at]);
-        if (values.length === leaving?.items && (entry === undefined || job.held.indexOf(entry) >= (leaving.index ?? 0)))
+        if (
+          values.length === leaving?.items &&
+          (entry === undefined || job.held.indexOf(entry) >= (leaving.index ?? 0))
+        )
           throw new DOMException('the reader has left', 'AbortError');
         if (at < parts) yield kind === 'list' ? at : Number(entry?.text);
       }
@@ -55,9 +63,14 @@ export async function runLocally(job: Job, program: Program, total: number, leav
     if (leaving === undefined) values.push(await interpreter.result(program));
     else
       for await (const item of interpreter.items(program))
-        if (values.length === leaving.items || (values.push(item) === leaving.items && leaving.index === undefined)) break;
+        if (
+          values.length === leaving.items ||
+          (values.push(item) === leaving.items && leaving.index === undefined)
+        )
+          break;
   } catch (thrown) {
-    if (isAbort(thrown)) await turns(2_000); // parallel branches go on
+    if (isAbort(thrown))
+      await turns(2_000); // parallel branches go on
     else code = codeOf(thrown);
   }
   return { values, code, total: code === undefined ? account.total : total, charges: listed(charges) };

@@ -29,7 +29,9 @@ export function drawProgram(draw: Draw, isStream: boolean): Program {
   const statement = (depth: number, yields: boolean): Statement => {
     if (depth === 0 || draw.chance(0.4)) {
       if (draw.chance(0.03)) return { is: draw.oneOf('decline', 'throw') };
-      return { is: yields && draw.chance(0.4) ? 'yield' : draw.oneOf('quote', 'race', 'charge', 'charge', 'store') };
+      return {
+        is: yields && draw.chance(0.4) ? 'yield' : draw.oneOf('quote', 'race', 'charge', 'charge', 'store'),
+      };
     }
     const is = draw.oneOf('loop', 'compensate', 'bill', 'branch', 'parallel', 'model', 'model', 'list');
     const inner = (): Statement[] => block(depth - 1, yields && is !== 'parallel');
@@ -95,10 +97,12 @@ export class Interpreter {
       case 'parallel': {
         // A branch goes on without what has failed, since it is up to chance which of two failures comes first.
         const branches = [body, statement.other].map((branch, index) =>
-          new Interpreter(this.#effects, { total: this.value }).result(branch, `${name}.${index}`).catch((thrown: unknown) => {
-            if (isAbort(thrown)) throw thrown;
-            return 0;
-          }),
+          new Interpreter(this.#effects, { total: this.value })
+            .result(branch, `${name}.${index}`)
+            .catch((thrown: unknown) => {
+              if (isAbort(thrown)) throw thrown;
+              return 0;
+            }),
         );
         for (const value of await Promise.all(branches)) this.#learn(value);
         break;

@@ -29,7 +29,11 @@ const settlingMs = 120_000;
  * @param print for a trace
  * @throws WorldViolation when a promise is broken
  */
-export function runStepWorld(seed: number, seconds: number, print?: (line: string) => void): Promise<StepWorldResult> {
+export function runStepWorld(
+  seed: number,
+  seconds: number,
+  print?: (line: string) => void,
+): Promise<StepWorldResult> {
   return new StepWorld(seed, print).run(seconds * 1_000);
 }
 
@@ -57,7 +61,8 @@ class StepWorld {
   async run(disturbedMs: number): Promise<StepWorldResult> {
     const [world, books] = [this.#world, this.#books];
     const { clock } = world;
-    const clientAt = (name: string): ReturnType<typeof poolOf> => poolOf(books, world.startUser(name, { registrars }), 'shop');
+    const clientAt = (name: string): ReturnType<typeof poolOf> =>
+      poolOf(books, world.startUser(name, { registrars }), 'shop');
     const pools = [clientAt(users[0]), clientAt(users[1])] as const;
     for (const { client } of pools) watchCalls(books, client);
     const busy = new Set(users.map(() => new Customer(books, pools, this.#hasState)));
@@ -66,7 +71,7 @@ class StepWorld {
         () => busy.delete(customer),
         (thrown: unknown) => books.fail(thrown),
       );
-    this.#later(300, () => this.#strike());
+    this.#later(100, () => this.#strike());
     clock.setTimer(disturbedMs, () => (books.isDisturbed = false));
     await runUntil(clock, () => busy.size === 0 || books.failure !== undefined, disturbedMs + settlingMs);
     for (const { job } of busy) books.violation('calls-end', job, 'it is still open');
@@ -85,7 +90,9 @@ class StepWorld {
       const program = drawProgram(draw, isStream);
       let work = (by: Customer): Promise<void> => new StepJob(by, program, isStream).run();
       if (this.#hasState && draw.chance(this.#isStrict ? 0.1 : 0.5))
-        work = this.#isStrict ? tipFromToken : draw.oneOf(tipFromToken, payInstalments, readCounted, readCounted);
+        work = this.#isStrict
+          ? tipFromToken
+          : draw.oneOf(tipFromToken, payInstalments, readCounted, readCounted);
       // The same call after one that has ended is a new one.
       do {
         await work(customer);
@@ -105,7 +112,12 @@ class StepWorld {
       ...(books.draw.chance(0.3) && { around: (_: Call, next: () => Promise<unknown>) => next() }),
     };
     world.startElement(name, {
-      ...{ pool: 'shop', registrars, elementId: 101 + servers.indexOf(name), reregistrationIntervalMs: 5_000 },
+      ...{
+        pool: 'shop',
+        registrars,
+        elementId: 101 + servers.indexOf(name),
+        reregistrationIntervalMs: 5_000,
+      },
       seal: sealOf(world),
       service: (context) => {
         const server = { name, books, bank, host: context.host, isNewer: books.draw.chance(0.5) };
@@ -118,7 +130,7 @@ class StepWorld {
     const [world, books] = [this.#world, this.#books];
     const { draw } = books;
     if (!books.isDisturbed) return;
-    this.#later(300, () => this.#strike());
+    this.#later(200, () => this.#strike());
     const name = draw.oneOf(...servers);
     const element = world.process(name);
     if (element?.kind !== 'element' || element.node.suspended) return;

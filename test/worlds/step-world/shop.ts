@@ -40,7 +40,12 @@ export function shopObject(server: Server): object {
 export function shopClass(server: Server): object {
   const { books, host, bank } = server;
   const pay = async (name: number, call: Call): Promise<void> => {
-    await callByName(bank, 'charge', { cents: 1 }, { parent: call, meta: { ...call.meta, name: String(name) } });
+    await callByName(
+      bank,
+      'charge',
+      { cents: 1 },
+      { parent: call, meta: { ...call.meta, name: String(name) } },
+    );
     await sleep(host, books.draw.exponential(40));
   };
   class Shop {
@@ -112,7 +117,9 @@ class StepsOfRun implements Effects {
     this.#call = call;
     this.#job = server.books.job(call.meta['job']);
     server.books.count('runs');
-    server.books.trace?.(`job ${this.#job.id}: runs at ${server.name}${server.isNewer ? ', which is newer' : ''}`);
+    server.books.trace?.(
+      `job ${this.#job.id}: runs at ${server.name}${server.isNewer ? ', which is newer' : ''}`,
+    );
   }
 
   result(program: Program, account: Account): Promise<number> {
@@ -158,7 +165,10 @@ class StepsOfRun implements Effects {
     }
   }
 
-  async #step(name: string, act: (step: NonNullable<CallOptions['parent']>) => number | Promise<number>): Promise<number> {
+  async #step(
+    name: string,
+    act: (step: NonNullable<CallOptions['parent']>) => number | Promise<number>,
+  ): Promise<number> {
     const onStart = this.#reach(name);
     try {
       return await this.#call.step(name, async (step) => {
@@ -183,12 +193,17 @@ class StepsOfRun implements Effects {
     const [job, last, items] = [this.#job, this.#last, this.#items];
     return () => {
       books.count('steps');
+      job.hasStartedSteps = true;
       books.trace?.(`job ${job.id}: ${this.#server.name} starts '${name}'`);
       // A server that was frozen cannot know what its client has got since.
       if (job.outcomesOf(name, Number(this.#call.meta['held'])).some(({ kind }) => kind !== 'part'))
         books.violation('recorded-steps-never-run', job, `'${name}' runs again`);
       if (job.outcomesOf(last.name).length < last.count)
-        books.violation('steps-wait-for-the-journal', job, `'${name}' starts, and the client lacks '${last.name}'`);
+        books.violation(
+          'steps-wait-for-the-journal',
+          job,
+          `'${name}' starts, and the client lacks '${last.name}'`,
+        );
       if (items > 0 && job.asked <= items && !job.hasLeft)
         books.violation('steps-wait-for-the-reader', job, `'${name}' starts behind item ${items}`);
     };

@@ -17,6 +17,8 @@ export class StepJob {
   readonly #departures: { readonly items: number; readonly hasAsked: boolean }[] = [];
   /** The most that any try has got. */
   readonly #values: number[] = [];
+  /** The last reader has left before its client knew of any step. It waits for no end, and so hears of no failure. */
+  #hasLeftEarly = false;
 
   constructor(customer: Customer, program: Program, isStream: boolean) {
     const { draw } = customer.books;
@@ -38,13 +40,20 @@ export class StepJob {
         customer.trace(`${codeOf(thrown)}: ${String(thrown)}`);
         code = this.#isStream && codeOf(thrown) === 'aborted' ? undefined : codeOf(thrown);
       }
+      if (this.#hasLeftEarly) {
+        while (job.lastCall?.phase !== 'ended') await customer.pause(50);
+        if (job.isUnfinished) {
+          books.count('unfinishedUnnoticed');
+          code = 'unfinished';
+        }
+      }
       if (!passingCodes.includes(code)) return this.#audit(code);
       books.count('repeatedCalls');
       if (books.draw.chance(0.5)) await customer.pause(100);
       if (!customer.hasState) continue;
-      if (job.held.length > 0 && books.draw.chance(0.3)) await this.#meddle();
+      if (job.hasStartedSteps && books.draw.chance(0.3)) await this.#meddle();
       if (books.draw.chance(0.3)) customer.resume(await customer.save());
-      if (job.held.length > 0 && books.draw.chance(0.05)) {
+      if (job.hasStartedSteps && books.draw.chance(0.05)) {
         books.count('abandoned');
         await customer.save(true);
         return books.expect('unfinished-calls-change-nothing', job, await customer.view(), customer.total);
@@ -58,18 +67,24 @@ export class StepJob {
     const stop = new AbortController();
     const options = { ...customer.drawTimeout(), key: this.#key, signal: stop.signal };
     let [items, hasAsked] = [0, true];
+    this.#hasLeftEarly = false;
     const leave = (): void => {
       customer.trace(`leaves after ${items} items${hasAsked ? ', and has asked for more' : ''}`);
       books.count('departures');
       job.hasLeft = true;
+      this.#hasLeftEarly ||= job.holder !== job.lastCall && job.lastCall?.journal === undefined;
       this.#departures.push({ items, hasAsked });
+      // Steps may have run for the reader of an earlier try, who came further.
+      for (let read = items; read < job.asked; read++) this.#departures.push({ items: read, hasAsked: true });
     };
     const abort = (): void => {
-      if (this.#isStream && items + Number(hasAsked) < job.asked) return;
       if (this.#isStream) leave();
       stop.abort();
     };
-    const timer = books.isDisturbed && books.draw.chance(0.25) ? books.world.clock.setTimer(books.draw.exponential(200), abort) : undefined;
+    const timer =
+      books.isDisturbed && books.draw.chance(0.25)
+        ? books.world.clock.setTimer(books.draw.exponential(200), abort)
+        : undefined;
     try {
       const answer = customer.call(this.#isStream ? 'chat' : 'order', this.#program, options);
       if (!this.#isStream) return void this.#values.push(Number(await answer));
@@ -92,26 +107,31 @@ export class StepJob {
     const customer = this.#customer;
     const { books, job, total } = customer;
     books.expect('unfinished-calls-change-nothing', job, await customer.view(), total);
-    books.expect('unfinished-calls-keep-the-state', job, await customer.ask('add').catch(codeOf), 'unfinished', 'gave-up');
+    books.expect(
+      'unfinished-calls-keep-the-state',
+      job,
+      await customer.ask('add').catch(codeOf),
+      'unfinished',
+      'gave-up',
+    );
   }
 
   async #audit(code: string | undefined): Promise<void> {
     const customer = this.#customer;
     const { books, job, hasState } = customer;
-    // A reader who leaves before the first step does not wait for the end.
-    const hasWaited = job.lastCall?.phase === 'ended';
-    while (job.lastCall?.phase !== 'ended') await customer.pause(50);
-    if (job.lastCall.journal !== undefined)
-      books.violation('callers-know-of-unfinished-calls', job, `it ended with ${code ?? 'no error'}${hasWaited ? '' : ', early'}`);
+    if (job.isUnfinished)
+      books.violation('callers-know-of-unfinished-calls', job, `it ended with ${code ?? 'no error'}`);
     job.isAudited = true;
     const total = await customer.view();
     const got: Ending = { values: this.#values, code, total, charges: listed(job.charges) };
     const allowed: Ending[] = [];
     for (const leaving of this.#leavings()) {
       const local = await runLocally(job, this.#program, customer.total, leaving);
-      allowed.push({ ...local, ...(!hasState && { total }), ...(!hasWaited && { code }) });
+      const values = [...local.values, ...this.#values.slice(leaving?.items ?? Infinity)];
+      allowed.push({ ...local, values, ...(!hasState && { total }), ...(this.#hasLeftEarly && { code }) });
     }
-    if (job.hasLeft && job.held.length === 0) allowed.push({ ...got, total: customer.total, charges: [] });
+    if (this.#hasLeftEarly && !job.hasStartedSteps)
+      allowed.push({ ...got, total: customer.total, charges: [] });
     books.expect('same-as-a-local-run', job, got, ...allowed);
     customer.total = total;
   }
@@ -122,9 +142,11 @@ export class StepJob {
     const { held } = this.#customer.job;
     const stop = held.findIndex(({ kind }) => kind === 'stop');
     const leavings = this.#departures.map(({ items, hasAsked }) => {
-      const index = held.findLastIndex(({ kind, text }, at) => at < stop && kind === 'reached' && Number(text) === items);
+      const index = held.findLastIndex(
+        ({ kind, text }, at) => at < stop && kind === 'reached' && Number(text) === items,
+      );
       return (hasAsked && index >= 0) || items === 0 ? { items, index } : { items };
     });
-    return [...leavings, { items: Infinity }];
+    return stop < 0 ? [...leavings, { items: Infinity }] : leavings;
   }
 }

@@ -38,11 +38,22 @@ export async function readCounted(customer: Customer): Promise<void> {
     }
   } catch (thrown) {
     books.count('failedStreams');
-    books.expect('calls-fail-for-a-reason', job, codeOf(thrown), ...passingCodes, method === 'skip' && 'stream-diverged');
+    books.expect(
+      'calls-fail-for-a-reason',
+      job,
+      codeOf(thrown),
+      ...passingCodes,
+      method === 'skip' && 'stream-diverged',
+    );
     await customer.save(true);
     customer.total = await customer.view();
     // The last item may lack its checkpoint.
-    books.expect('reruns-count-once', job, customer.total, ...(method === 'skip' ? [total] : [next, next - 1]));
+    books.expect(
+      'reruns-count-once',
+      job,
+      customer.total,
+      ...(method === 'skip' ? [total] : [next, next - 1]),
+    );
     return;
   }
   customer.total += count;
