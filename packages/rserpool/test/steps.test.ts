@@ -90,6 +90,15 @@ describe('a call with steps', () => {
     expect([runs, keys.size, (await cart.save()).slice(0, 2)]).toEqual([['charge', 'ship', 'ship'], 2, 's1']);
   });
 
+  test('that is aborted before its first step runs none, and blocks nothing', async () => {
+    const stop = new AbortController();
+    const around: ServerHook = (_, next) => (stop.abort(), next());
+    const { pool, runs } = await shop({ around });
+    const cart = pool.session();
+    await expect(cart.checkOut(1, { signal: stop.signal })).rejects.toMatchObject({ code: 'aborted' });
+    expect([await cart.add(), runs]).toEqual([1, []]);
+  });
+
   test('can be abandoned', async () => {
     const { pool, keys, fail } = await shop();
     const cart = pool.session({ from: await pool.session().save() });

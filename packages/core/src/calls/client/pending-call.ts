@@ -62,6 +62,8 @@ export class PendingCall {
   journal: HeldJournal | undefined;
   /** Its steps have come to their end, so another try would begin them anew. */
   isFinished = false;
+  /** It had steps when its application was told that it failed. So it must stay unfinished, or the same call would pay again. */
+  mustNotFinish = false;
   #phase: 'queued' | 'sent' | 'streaming' | 'ended' = 'queued';
   #link: ServerLink | undefined;
   #isSave: boolean;
@@ -154,11 +156,6 @@ export class PendingCall {
     return this.#isCancelled;
   }
 
-  /** It has steps, and its application has been told that it failed. So it must stay unfinished, or the same call would pay again. */
-  get mustNotFinish(): boolean {
-    return this.#isCancelled && this.journal !== undefined && this.#departure === undefined;
-  }
-
   get isByName(): boolean {
     return this.order.isByName === true;
   }
@@ -249,6 +246,7 @@ export class PendingCall {
     if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
     const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
+    this.mustNotFinish = this.journal !== undefined && asked === undefined;
     this.#departure =
       asked === undefined ? undefined : { items: Math.min(asked, received), hasAsked: asked > received };
     if (this.#link === undefined) this.#withdraw();

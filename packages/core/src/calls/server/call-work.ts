@@ -274,6 +274,7 @@ export class CallWork {
   #finishSteps({ outcome }: Journal, type: 'result' | 'error'): AnswerDetails {
     if (outcome === undefined || (outcome === 'returned' && type === 'error')) return { effect: true };
     this.#session.kept?.setOpenCalls({ unfinished: undefined });
+    if (outcome === 'withdrawn') return { finished: true };
     const [, history] = this.identity.record([outcome, this.#progress?.position.count ?? 0]);
     return { effect: true, finished: true, history };
   }

@@ -225,6 +225,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   cancel(departure?: Departure): void {
     this.#departure = departure;
+    if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
+      this.journal.outcome = 'withdrawn';
+      this.abandon({ code: callFailures.withdrawn, message: 'taken back before its first step' });
+      return;
+    }
     // Its client limits the time in which it has to end, and then cancels it again.
     if (departure !== undefined && (this.journal !== undefined || this.head.journal === true)) {
       this.#handler?.onDeparture?.();

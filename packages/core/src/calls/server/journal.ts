@@ -40,8 +40,8 @@ interface Wait {
 export class Journal {
   /** Those of earlier runs first. */
   readonly entries: string[] = [];
-  /** How the handler has ended, if it has come to its end. Otherwise the call stays unfinished. */
-  outcome: 'returned' | 'threw' | undefined;
+  /** How the call has come to its end, if it has: `withdrawn` before any step could start. Otherwise it stays unfinished. */
+  outcome: 'returned' | 'threw' | 'withdrawn' | undefined;
   readonly #parts: JournalParts;
   #phase: 'loading' | 'open' | 'closed' = 'open';
   #onLoaded: (() => void) | undefined;
@@ -60,6 +60,11 @@ export class Journal {
   constructor(parts: JournalParts) {
     this.#parts = parts;
     this.#taken = parts.taken;
+  }
+
+  /** It is new, and its caller has confirmed nothing, so no step has started. */
+  get isUnused(): boolean {
+    return this.#held === 0 && this.#onLoaded === undefined;
   }
 
   /** The first segment may be empty: the caller must know that the call has steps before one of them runs. */

@@ -123,7 +123,7 @@ export class CallSteps {
     if (onOver === undefined && (this.run === undefined || served.journal?.outcome !== undefined))
       throw new TypeError(`${served.method}: only the handler has steps, and only until it has ended`);
     if (onOver === undefined || this.run !== undefined) return this.run;
-    const isUnwanted = this.#cancellation.hasFired && served.departure === undefined;
+    const isUnwanted = this.#cancellation.hasFired && (served.departure?.items ?? 0) === 0;
     const refusal = isUnwanted
       ? this.stopError.message
       : (this.#settings.whyNoSteps ?? (this.#conflict && `steps do not go with ${this.#conflict}`));
