@@ -108,7 +108,8 @@ export class OutgoingCall implements CallObserver {
     const paced = this.#pending?.paced;
     const wasSettled = this.#isSettled;
     this.#giveUp(ErrorCode.aborted, 'nobody reads it any more');
-    if (this.#departure !== undefined) {
+    // A call with steps may have failed while its reader was busy, who has to learn that it is unfinished.
+    if (this.#departure !== undefined || this.#pending?.journal !== undefined) {
       await this.result.catch((thrown: unknown) => {
         if (thrown !== this.#departure) throw thrown;
       });

@@ -88,7 +88,7 @@ export function guardKeyless(pool: string, isOnlyHere: boolean, log: Log): void 
   if (!isOnlyHere)
     throw new RSerPoolError(
       ErrorCode.invalidArgument,
-      `key: pool '${pool}' has a state or steps that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
+      `key: pool '${pool}' has a state that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
     );
   log('info', 'no key', { text: 'the state of sessions is protected only from other machines', pool });
 }

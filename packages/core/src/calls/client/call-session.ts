@@ -109,7 +109,8 @@ export class CallSession implements CallOwner {
    */
   call(order: CallOrder, observer: CallObserver, repeats?: PendingCall): PendingCall {
     const call = new PendingCall(this.#client.nextId(), this, order, observer, repeats);
-    call.journal = this.#client.shelf.take(order) ?? call.journal;
+    const shelved = this.#client.shelf.take(order);
+    call.journal ??= shelved;
     this.#calls.add(call);
     this.#wasIdle = false;
     if (this.#phase === 'closed' || this.#client.isClosed) call.fail(callFailures.closed);
@@ -156,12 +157,16 @@ export class CallSession implements CallOwner {
     this.pump();
   }
 
+  shelve({ order, journal }: PendingCall): void {
+    if (journal !== undefined && this.#state.whole === undefined)
+      this.#client.shelf.put(order, journal.copy());
+  }
+
   end(call: PendingCall, outcome: CallOutcome): void {
     if (call.phase === 'ended') return;
     if (call === this.#calls.all[0]) this.#search?.forgetRefusal();
     this.#calls.remove(call);
-    if (call.journal !== undefined && this.#state.whole === undefined)
-      this.#client.shelf.put(call.order, call.journal);
+    if (!call.mustNotFinish) this.shelve(call);
     call.observer.onEnd(outcome);
     this.pump();
   }

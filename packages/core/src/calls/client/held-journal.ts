@@ -17,6 +17,13 @@ export class HeldJournal {
     return this.#sizeBytes;
   }
 
+  /** It gets none of the segments that are still on their way. */
+  copy(): HeldJournal {
+    const copy = new HeldJournal(this.segments);
+    copy.#sizeBytes = this.#sizeBytes;
+    return copy;
+  }
+
   /** @returns false if a server sends more than it may */
   add(segment: EncodedValue): boolean {
     this.#sizeBytes += segment?.length ?? 0;

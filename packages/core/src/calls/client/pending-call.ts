@@ -33,6 +33,8 @@ export interface CallOwner extends LinkedSession {
   end(call: PendingCall, outcome: CallOutcome): void;
   /** The call is a stream, which takes no room from calls. */
   exempt(call: PendingCall): void;
+  /** Keeps the journal of a call without a state for the same call, which may come at once. */
+  shelve(call: PendingCall): void;
 }
 
 /** How a call goes to one server. */
@@ -249,6 +251,7 @@ export class PendingCall {
     this.mustNotFinish = this.journal !== undefined && asked === undefined;
     this.#departure =
       asked === undefined ? undefined : { items: Math.min(asked, received), hasAsked: asked > received };
+    if (this.mustNotFinish) this.session.shelve(this);
     if (this.#link === undefined) this.#withdraw();
     else this.#link.send({ type: 'cancel', id: this.id, departure: this.#departure });
   }

@@ -187,9 +187,10 @@ export class StepRun {
     if (!this.#isRunning) return;
     const { method, host } = this.#parts.served;
     const message = `${method} is unfinished, and the same call continues it: ${why}`;
+    const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
     this.#phase = 'halting';
     for (const { name } of this.#acts) this.#log.record('halted', name, null);
-    this.#end = { thrown: new CallError(callFailures.unfinished, message, { data: { method }, cause }) };
+    this.#end = { thrown: new CallError(callFailures.unfinished, message, { data, cause }) };
     this.#timer = host.setTimer(haltGraceMs, () => this.#finish(this.#end));
     interrupt(this.#sources);
     this.schedule();
