@@ -46,9 +46,9 @@ export const stepMutations: readonly Mutation[] = [
     name: 'departure-forgets-running-step',
     broken: 'a handler returns at the last item read, although a step behind it has run',
     package: 'rserpool',
-    file: 'calls/steps/step-log.ts',
-    from: 'this.#lastReached.get(items)',
-    to: 'undefined',
+    file: 'calls/steps/step-run.ts',
+    from: ' + Number(stop.index !== undefined)',
+    to: '',
   },
   {
     name: 'step-starts-before-journal-is-held',

@@ -6,7 +6,7 @@ import type { CallOptions, CallingPool, RemoteParts } from './library.ts';
 import { codeOf } from './program.ts';
 
 /** After these, an application makes the same call again. */
-export const passingCodes: readonly unknown[] = ['timeout', 'aborted', 'unfinished', 'gave-up'];
+export const passingCodes: readonly unknown[] = ['timeout', 'aborted', 'unfinished', 'gave-up', 'overloaded'];
 
 /** An application with a session, or with a client of an object. It does one job after the other. */
 export class Customer {

@@ -51,12 +51,13 @@ export class StepJob {
       books.count('repeatedCalls');
       if (books.draw.chance(0.5)) await customer.pause(100);
       if (!customer.hasState) continue;
-      if (job.hasStartedSteps && books.draw.chance(0.3)) await this.#meddle();
+      if (books.draw.chance(0.3)) await this.#meddle();
       if (books.draw.chance(0.3)) customer.resume(await customer.save());
       if (job.hasStartedSteps && books.draw.chance(0.05)) {
         books.count('abandoned');
         await customer.save(true);
-        return books.expect('unfinished-calls-change-nothing', job, await customer.view(), customer.total);
+        books.expect('unfinished-calls-change-nothing', job, await customer.view(), customer.total);
+        return;
       }
     }
   }
@@ -87,13 +88,21 @@ export class StepJob {
         : undefined;
     try {
       const answer = customer.call(this.#isStream ? 'chat' : 'order', this.#program, options);
-      if (!this.#isStream) return void this.#values.push(Number(await answer));
+      if (!this.#isStream) {
+        await this.#awaitResult(answer);
+        return;
+      }
       for await (const item of answer) {
         customer.trace(`reads ${String(item)}`);
         books.expect('items-never-change', job, item, (this.#values[items++] ??= Number(item)));
         hasAsked = false;
         if (books.draw.chance(0.4)) await customer.pause(50);
-        if (items === this.#wanted) return leave();
+        // Unless a reader leaves, the call cannot end before this one asks for more.
+        if (timer === undefined && !job.hasLeft && books.draw.chance(0.1)) await this.#meddle();
+        if (items === this.#wanted) {
+          leave();
+          break;
+        }
         hasAsked = true;
         if (!stop.signal.aborted) job.asked = Math.max(job.asked, items + 1);
       }
@@ -102,10 +111,20 @@ export class StepJob {
     }
   }
 
+  /** A call that is made behind it sees what it has committed. */
+  async #awaitResult(answer: Promise<unknown>): Promise<void> {
+    const customer = this.#customer;
+    const { books, job } = customer;
+    const behind = books.draw.chance(0.3) ? customer.view() : undefined;
+    this.#values.push(Number(await answer.finally(() => behind)));
+    if (behind !== undefined) books.expect('calls-take-turns', job, await behind, await customer.view());
+  }
+
   /** Beside an unfinished call, others only read. */
   async #meddle(): Promise<void> {
     const customer = this.#customer;
-    const { books, job, total } = customer;
+    const { books, job, total, hasState } = customer;
+    if (!hasState || !job.hasStartedSteps) return;
     books.expect('unfinished-calls-change-nothing', job, await customer.view(), total);
     books.expect(
       'unfinished-calls-keep-the-state',
