@@ -31,8 +31,6 @@ export const maxJournalBytes = 16 * 1_048_576;
 export interface Departure {
   /** Items that it has read. */
   readonly items: number;
-  /** It had asked for the next one. */
-  readonly hasAsked: boolean;
 }
 
 /** The credit of a stream: items that may be on their way or wait at the caller, until the application takes some. */
@@ -93,6 +91,8 @@ export interface CallHead {
   readonly upload?: string | undefined;
   /** The caller holds a journal of this call. With a state, the cookie decides whether the call continues one. */
   readonly journal?: boolean | undefined;
+  /** A server without steps may have run it, so steps would repeat its effects under other keys. */
+  readonly ranOld?: boolean | undefined;
   /** The stream has steps, and runs again only to end where its reader has left. */
   readonly departure?: Departure | undefined;
 }
@@ -218,7 +218,7 @@ const isFlag: Test = (value) => typeof value === 'boolean';
 const isMeta: Test = (value) => isRecord(value) && Object.values(value).every(isText);
 const isList = (value: unknown, each: Test): boolean => Array.isArray(value) && value.every(each);
 const isMaybe = (value: unknown, test: Test): boolean => value === undefined || test(value);
-const isDeparture: Test = (value) => isRecord(value) && isCount(value['items']) && isFlag(value['hasAsked']);
+const isDeparture: Test = (value) => isRecord(value) && isCount(value['items']);
 
 function isRequest(head: Fields): head is Fields & CallRequest {
   const { type, id, session } = head;

@@ -53,7 +53,11 @@ export function shownOf(thrown: unknown, log: Log): { code: string; message: str
     return error;
   const code = error?.code ?? 'internal';
   log('error', 'call failed', { text: messageOf(thrown), code, pool: error?.pool, method: error?.method });
-  return { code, message: "the call has failed: the gateway's log says why" };
+  return {
+    code,
+    message: "the call has failed: the gateway's log says why",
+    ...(isUnfinished(error) && { data: error?.data }),
+  };
 }
 
 /** For a caller who may not list servers. The gateway's own client names them, and its registrars, when it cannot reach them. */

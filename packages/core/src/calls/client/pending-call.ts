@@ -85,6 +85,8 @@ export class PendingCall {
 
   /** Servers that got it, without those that have said that they did not do it. */
   #attempts = 0;
+  /** The first of those whose version has no steps; beyond `#attempts` if there was none. */
+  #oldAttempt = Infinity;
   /** Servers in a row that were lost while it was a suspect. */
   #losses = 0;
   /** Items, and checkpoints or segments of the journal, from the present server. */
@@ -129,6 +131,7 @@ export class PendingCall {
     this.#key = repeats.#key;
     this.#keyOrder = repeats.#keyOrder;
     this.#attempts = repeats.#attempts;
+    this.#oldAttempt = repeats.#oldAttempt;
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#needsVersion3 = repeats.#needsVersion3;
@@ -249,8 +252,7 @@ export class PendingCall {
     const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
     this.mustNotFinish = this.journal !== undefined && asked === undefined;
-    this.#departure =
-      asked === undefined ? undefined : { items: Math.min(asked, received), hasAsked: asked > received };
+    this.#departure = asked === undefined ? undefined : { items: Math.min(asked, received) };
     if (this.mustNotFinish) this.session.shelve(this);
     if (this.#link === undefined) this.#withdraw();
     else this.#link.send({ type: 'cancel', id: this.id, departure: this.#departure });
@@ -320,12 +322,15 @@ export class PendingCall {
       whole: wantsWhole || undefined,
       upload,
       journal: this.journal && true,
+      ranOld: this.#oldAttempt <= this.#attempts || undefined,
       departure: this.#departure,
     };
     link.sendCall(head, input, this);
     this.#phase = 'sent';
     this.#link = link;
     this.#attempts++;
+    if (head.ranOld !== true)
+      this.#oldAttempt = link.version < versionWith.journals ? this.#attempts : Infinity;
     this.#takenTold = this.#taken;
     this.#itemsHere = this.#checkpointsHere = 0;
     this.#weightBytes = callBytes + (input?.length ?? 0);

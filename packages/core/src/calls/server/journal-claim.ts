@@ -38,6 +38,10 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
   const { call, identity, link, session } = claimant;
   const { kept } = session;
   if (kept?.openCalls.unfinished !== undefined) return blockedBy(kept.openCalls.unfinished);
+  if (call.head.ranOld === true) {
+    const message = `${call.method}: lost with a server before rserpool 0.4, which may have done it without steps`;
+    return { code: callFailures.perhapsDone, message, done: 'perhaps' };
+  }
   const secret = randomName(link.options.host) + randomName(link.options.host);
   const journal = journalOf(claimant, kept && secret);
   if (!(journal instanceof Journal)) return journal;

@@ -67,6 +67,11 @@ export class Journal {
     return this.#held === 0 && this.#onLoaded === undefined;
   }
 
+  /** Items that the reader is known to be through with. */
+  get taken(): number {
+    return this.#taken;
+  }
+
   /** The first segment may be empty: the caller must know that the call has steps before one of them runs. */
   begin(ofState: boolean): void {
     this.#opening = { opens: 'new', ofState };

@@ -25,12 +25,10 @@ export interface StopPoint {
 export class StepLog {
   readonly #journal: Journal;
   readonly #outcomes = new Map<string, Outcome[]>();
-  /** The steps that a run has come to, and the number of items before each. */
-  readonly #reached = new Map<string, number>();
-  /** The most items before a step that is known to have started. */
-  #startedAt = 0;
-  /** By the number of items before it, the index of the last step that was reached there. */
-  readonly #lastReached = new Map([[0, 0]]);
+  /** Names of the steps that may have started. */
+  readonly #reached = new Set<string>();
+  /** The last of those: the items before it, and its index. */
+  #furthest: StopPoint = { items: 0, index: 0 };
   #stop: StopPoint | undefined;
 
   constructor(journal: Journal) {
@@ -55,7 +53,7 @@ export class StepLog {
   }
 
   /** @throws TransportError for a value that cannot travel */
-  record(kind: Outcome['kind'] | 'reached' | 'halted' | 'stop', name: string, value: unknown): void {
+  record(kind: Outcome['kind'] | 'reached' | 'stop', name: string, value: unknown): void {
     const text = textOfValue(value, kind);
     withinLimit(text, kind);
     this.#read(kind, name, text, this.#journal.entries.length);
@@ -67,20 +65,16 @@ export class StepLog {
   }
 
   /** No step behind an item starts before the reader has asked for the next one. The reader of an earlier try may have come further. */
-  onDeparture(departure: Departure): void {
-    const items = Math.max(departure.items, this.#startedAt);
-    const goesOn = departure.hasAsked || items === this.#startedAt;
-    this.record('stop', '', { items, index: goesOn ? this.#lastReached.get(items) : undefined });
+  onDeparture({ items }: Departure): void {
+    this.record('stop', '', items > this.#furthest.items ? { items } : this.#furthest);
   }
 
   #read(kind: string, name: string, text: string, index: number): void {
     if (kind === 'stop') this.#stop = decodeText(text) as StopPoint;
     else if (kind === 'reached') {
-      this.#reached.set(name, Number(text));
-      this.#lastReached.set(Number(text), index);
+      this.#reached.add(name);
+      if (Number(text) >= this.#furthest.items) this.#furthest = { items: Number(text), index };
     } else {
-      this.#startedAt = Math.max(this.#startedAt, this.#reached.get(name) ?? 0);
-      if (kind === 'halted') return;
       const outcomes = this.#outcomes.get(name) ?? [];
       outcomes.push({ kind: kind as Outcome['kind'], text, index });
       this.#outcomes.set(name, outcomes);

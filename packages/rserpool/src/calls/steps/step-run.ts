@@ -96,7 +96,6 @@ export class StepRun {
     this.#openSteps++;
     const outcome = await this.#outcome(name, this.#log.outcomesOf(name)[0], () => {
       const step = new RunningStep(this.#parts.served, name);
-      this.#log.onReached(name, this.#items);
       void this.#perform(step, 'value', async () => await act(step));
     });
     this.#openSteps--;
@@ -189,7 +188,6 @@ export class StepRun {
     const message = `${method} is unfinished, and the same call continues it: ${why}`;
     const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
     this.#phase = 'halting';
-    for (const { name } of this.#acts) this.#log.record('halted', name, null);
     this.#end = { thrown: new CallError(callFailures.unfinished, message, { data, cause }) };
     this.#timer = host.setTimer(haltGraceMs, () => this.#finish(this.#end));
     interrupt(this.#sources);
@@ -285,7 +283,13 @@ export class StepRun {
   async #perform(step: RunningStep, kind: 'value' | 'end', run: () => Promise<unknown>): Promise<void> {
     const { name, cancellation } = step;
     const running = kind === 'value' ? this.#acts : this.#sources;
-    await this.#held();
+    const items = this.#items;
+    if (kind === 'value') {
+      // The journal names a step exactly if it may have run, so the reader has to ask first.
+      if (this.#log.stop === undefined && this.#parts.journal.taken < items) await this.#held(items);
+      if (this.#isRunning) this.#log.onReached(name, items);
+    }
+    await this.#held(items);
     if (!this.#isRunning) return;
     running.add(step);
     // What a function makes of its own cancellation says nothing of the world.
@@ -319,8 +323,8 @@ export class StepRun {
     this.schedule();
   }
 
-  #held(): Promise<void> {
-    const items = this.#log.stop === undefined ? this.#items : 0;
+  #held(yielded = this.#items): Promise<void> {
+    const items = this.#log.stop === undefined ? yielded : 0;
     return new Promise((resolve) => this.#parts.journal.whenHeld(items, resolve));
   }
 
