@@ -33,13 +33,13 @@ const name = 'test';
  * Each call with steps is replayed from its journal before it ends, and fails if the replay differs at any point.
  * @throws RSerPoolError as `serve`
  */
-export async function testPool<H extends object, Options = unknown, Schemas = unknown>(
-  handlers: H & Checked<H, Schemas>,
+export async function testPool<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
+  handlers: H & Checked<H, Schemas, Exact>,
   {
     moveAfterEachCall = false,
     client,
     ...given
-  }: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas> = {},
+  }: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> = {},
 ): Promise<Pool<H> & TestControls> {
   flag(moveAfterEachCall, 'moveAfterEachCall');
   // Of the environment only the switch counts: a test must give a program the meaning that it has in production.

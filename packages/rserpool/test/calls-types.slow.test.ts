@@ -201,9 +201,99 @@ await serve('p', Cart, { migrate: (state: Cart) => void state.items });
 await using tested = await testPool(Order, { inputs: { open: z.string().transform((text) => new URL(text)) } });
 `;
 
+const misfits = [
+  'force = false',
+  'force?: boolean',
+  'count: number',
+  'filter = null',
+  'filter: string | null = null',
+  'options?: { count?: number }',
+  'options?: { count?: number; signal?: AbortSignal }',
+  'options: Record<string, unknown> = {}',
+  '{ step = 1 } = {}',
+  '...tags: string[]',
+  'call: Call, force = false',
+].map(
+  (parameters) => `{
+  class Files { list() {} remove(name: string, ${parameters}) {} }
+  await serve('p', Files, { strict: true, methods: ['list'] });
+  await serve('p', Files, { strict: false, methods: ['remove'] });
+  // @ts-expect-error of a class
+  await serve('p', Files, { strict: true, methods: ['list', 'remove'] });
+  // @ts-expect-error of an object, and beside a callback
+  await serve('p', { remove(name = '', ${parameters}) {} }, { strict: true, methods: ['remove'], around: (_, next) => next() });
+  // @ts-expect-error the list may name it
+  await serve('p', Files, { ...shared, strict: true, methods: names });
+  // @ts-expect-error in a test
+  await testPool(Files, { strict: true, methods: ['remove'] });
+}`,
+);
+
+const strict = `
+import { connect, serve, type Call, type ServeOptions } from 'rserpool';
+import { testPool } from 'rserpool/testing';
+
+declare const names: string[], shared: ServeOptions, fake: Call;
+class Fit extends EventTarget {
+  count = 0;
+  none() {}
+  one(count = 1) {}
+  whole(_: string, call: Call<{ db: string }>) {}
+  optional(_?: string, call?: Call) {}
+  faked(_: string, call = fake) {}
+  nullable(_: string, call: Call | null = null) {}
+  picked(_: string, call: Pick<Call<{ db: string }>, 'step' | 'context'>) {}
+  spelt(_: string, call: { key: string; deadline: number }) {}
+  hooked(_: string, call: Call & { user: string }) {}
+  ignored(_: string, call: unknown) {}
+  wrapped(...args: any[]) {}
+}
+await serve('p', Fit, { strict: true, methods: names, context: { db: '' } });
+export const server = await serve('p', Fit, { strict: true, methods: ['one'], around: (_, next) => next() });
+await connect<typeof server>('p').session().one(2);
+// @ts-expect-error left out
+connect<typeof server>('p').session().none();
+// @ts-expect-error no methods
+await serve('p', Fit, { strict: true });
+// @ts-expect-error nor here
+await testPool(Fit, { strict: true, methods: undefined });
+await serve('p', Fit, { load: async () => 1 });
+// @ts-expect-error a load is a number
+await serve('p', Fit, { load: async () => 'high' });
+${misfits.join('\n')}
+`;
+
+const steps = `
+import { connect, type Call, type Step, type StreamStep } from 'rserpool';
+import { typeOf } from './same.mjs';
+
+declare const call: Call, quote: () => Promise<number>, answer: (parts: string[]) => AsyncIterable<string>;
+const bank = connect<{ charge(cents: number): string }>('p');
+typeOf(await call.step('quote', () => quote())).is<number>();
+typeOf(await call.step('key', ({ key }) => key)).is<string>();
+const charge = (step: Step) => bank.charge(1, { parent: step });
+typeOf(await call.step('charge', charge)).is<string>();
+for await (const word of call.stream('answer', ({ parts }) => answer(parts))) typeOf(word).is<string>();
+for await (const word of call.stream('promised', async ({ parts }: StreamStep<string>) => answer(parts))) typeOf(word).is<string>();
+const restarting = call.stream('answer', async function* ({ parts }) {
+  if (parts.length > 0) yield { reset: true };
+  yield* answer([]);
+});
+for await (const part of restarting) typeOf(part).is<string | { reset: boolean }>();
+export const picked = async ({ step }: Pick<Call, 'step'>) => typeOf(await step('a', ({ key }) => key)).is<string>();
+export const frozen = (own: Readonly<Call>): AsyncIterable<string> => own.stream('a', ({ parts }) => answer(parts));
+export const anyContext = async <C,>(own: Call<C>) => typeOf(await own.step('a', ({ key }) => key)).is<string>();
+export const anyCall = <C extends Call>(own: C): Promise<number> => own.step('a', quote);
+export const inferred = (own: Call) => ({ ...own });
+// @ts-expect-error a step has no steps
+await call.step('outer', (step) => step.step('inner', quote));
+// @ts-expect-error a step takes a function
+await call.step('quote', quote());
+`;
+
 const earlier = `
 import { connect, PoolElement, serve } from 'rserpool';
-import type { Checked, ContextOf, Methods, Pool, ServeOptions, ServiceOptions } from 'rserpool';
+import type { Call, CallOptions, Checked, ContextOf, Methods, Pool, ServeOptions, ServiceOptions } from 'rserpool';
 import { testPool } from 'rserpool/testing';
 import { z } from 'zod';
 
@@ -270,6 +360,17 @@ export const wide: ServiceOptions = ofCart;
 const self: PoolElement = await serve('p', Cart, { load: () => self.id });
 const watched = await serve('p', Cart, { around(_, next) { void watched.id; return next(); } });
 
+export const parentOf = (given: CallOptions): Call | undefined => given.parent;
+export const load: number = shared.load?.() ?? 0;
+export const meter: (() => number) | undefined = shared.load;
+export const { load: inferredMeter } = shared;
+export const measured = (value: ReturnType<NonNullable<ServeOptions['load']>>): number => value;
+interface Counted extends Call { step: number; stream?: boolean }
+await serve('p', { next: (_: undefined, call: Counted) => call.step + 1 }, {
+  around: (call, next) => (((call as Counted).step = 1), next()),
+});
+export const copied = <C extends Call>(call: C): Call => ({ ...call, attempt: 2 });
+
 interface Chat { ask(question: string): Promise<AsyncGenerator<string>> }
 async function* words() { yield 'a'; }
 export const fake: Methods<Chat> = { ask: async (question) => (question.trim(), words()) };
@@ -296,6 +397,8 @@ test.each(['typescript', 'typescript-native'] as const)(
       same,
       streams,
       fromServer,
+      strict,
+      steps,
       earlier,
     };
     expect(compile(sources, { compiler, compilerOptions })).toEqual([0, '']);

@@ -83,6 +83,8 @@ declare module 'rserpool' {
     deadline?: Date;
     received: Date;
     checkpoint: number;
+    step: number;
+    stream?: boolean;
     user: string;
   }
 }
@@ -94,6 +96,7 @@ class Order {
 await serve('p', Order, {
   around(call, next) {
     call.identity = { name: 'Ann' };
+    call.step = call.stream === true ? 0 : call.step + 1;
     call.context = { tenant: 'a' };
     return next();
   },
@@ -104,6 +107,16 @@ test('a Call or a Pool that a test makes by hand may lack what programs of 0.2 u
   expect(compile({ handMade, laterMembers })).toEqual([0, '']);
 });
 
-test('a program may declare members of Call whose names 0.2 has taken', () => {
+test('a program may declare members of Call whose names later releases have taken', () => {
   expect(compile({ ownMembers })).toEqual([0, '']);
+});
+
+test('a step is a parent, whatever a program has added to Call', () => {
+  const added = `
+    import type { Call, CallOptions } from 'rserpool';
+    declare module 'rserpool' { interface Call { user: { name: string }; identity: number; trace?: string } }
+    export const options = (call: Call) => call.step('a', (step): CallOptions => ({ parent: step }));
+    // @ts-expect-error only the call has it
+    export const user = (call: Call) => call.step('a', (step) => step.user.name);`;
+  expect(compile({ added })).toEqual([0, '']);
 });

@@ -1,5 +1,4 @@
 import type { LaterCallMembers, NamedContext, PromisedStream } from '../compatibility/hand-made-types.ts';
-import type { Step } from './steps/step-types.ts';
 
 /* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
 /**
@@ -34,8 +33,7 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
 export interface CallOptions {
   /**
    * The call fails with 'timeout' after this time. Default: the `timeoutMs` of `connect`, which an upload counts from its last part, and a
-   * call with steps from the last recorded one; a
-   * stream has no limit.
+   * call with steps from the last recorded one; a stream has no limit.
    */
   readonly timeoutMs?: number | undefined;
   /** Cancels the call, which then fails with 'aborted'. Default: none. */
@@ -45,7 +43,7 @@ export interface CallOptions {
    * The inner call then has the same idempotency key in each run of the handler,
    * and shares its deadline and cancellation. Default: none.
    */
-  readonly parent?: Call | Step | undefined;
+  readonly parent?: Call | undefined;
   /**
    * An idempotency key of your choice, such as the number of an order. Calls with the same `key`, pool, method and input get the same
    * `call.key` at the server. Default: the library makes an idempotency key that stays the same across failovers.

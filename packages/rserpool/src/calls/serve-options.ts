@@ -1,5 +1,6 @@
 import { constants } from 'node:os';
 import { maxValueBytes } from '@rserpool/core';
+import type { WidenedOptions } from '../compatibility/hand-made-types.ts';
 import {
   anObject,
   callback,
@@ -135,7 +136,7 @@ export interface ServeOptions<H = object, Context = never>
    * Default: the part of the last second in which the event loop or the host's processors were busy, whichever is more. If you set
    * `policy`, no load is measured unless you also set `load`.
    */
-  readonly load?: (() => number | Promise<number>) | undefined;
+  readonly load?: WidenedOptions['load'] | undefined;
   /**
    * About this often, a server compares itself with the others of its pool. If it has more sessions or is much busier, it hands some
    * sessions over, so that new servers get their share of long sessions. A session with a running stream is never handed over. Infinity

@@ -3,6 +3,7 @@
 import type { Nameless } from '../compatibility/nameless.ts';
 import type { PoolElement } from '../server/pool-element.ts';
 import type { ApiTag } from './api-tag.ts';
+import type { Call } from './call-types.ts';
 
 type Served<H> = H extends new () => infer S ? S : H;
 type AnyFunction = (...args: never) => unknown;
@@ -19,11 +20,10 @@ type ContextIn<C> = 'context' extends keyof NonNullable<C> ? NonNullable<C>['con
 
 /**
  * Replaces the type of each method or field that cannot travel by a text that says so. A method may take anything that one of the
- * `Schemas` makes of an input that can.
+ * `Schemas` makes of an input that can. `Exact` is inferred from the handlers alone, whereas options of the type `ServeOptions` widen `H`.
  */
-export type Checked<H, Schemas = unknown> = H extends new () => infer S
-  ? new () => CheckedMembers<S, Schemas>
-  : CheckedMembers<H, Schemas>;
+export type Checked<H, Schemas = unknown, Exact = unknown> = Noted<Exact> &
+  (H extends new () => infer S ? new () => CheckedMembers<S, Schemas> : CheckedMembers<H, Schemas>);
 type CheckedMembers<H, Schemas> = {
   [K in keyof H]: K extends Inherited<H>
     ? H[K]
@@ -133,9 +133,10 @@ type Listed<Options, Option extends string> =
  * The `Declared` options, which suggest names of methods. `Options` and `Schemas` are inferred from the argument. They are apart because
  * callbacks delay `Options` until the handlers have been checked.
  */
-export type CheckedOptions<Declared, H, Options, Schemas> = Declared &
+export type CheckedOptions<Declared, H, Options, Schemas, Exact = H> = Declared &
   Noted<Options> &
   MethodNames<H> &
+  IfStrict<Options, StrictOptions<Misfits<Served<Exact>, Listed<Options, 'methods'>>>> &
   Partial<Record<'inputs', Noted<Schemas>>>;
 /** Infers T and demands nothing. A plain T would let unknown properties pass. */
 type Noted<T> = [T] extends [never] ? T | object : unknown;
@@ -149,3 +150,43 @@ type MethodNames<H> = Readonly<
     >
   >
 >;
+
+/** Demands nothing of options that may lack `strict`, such as generic ones. */
+type IfStrict<Options, Demands> = { loose: unknown; [strict: number]: Demands }[Strictness<Options>];
+// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows Options
+type Strictness<Options> = 0 extends 1 & Options
+  ? 'loose'
+  : [Options] extends [{ strict: true }]
+    ? any
+    : 'loose';
+/** A missing property is how the compiler comes to print the text. */
+type StrictOptions<Misfit extends string> = { readonly methods: object } & Record<
+  `'${Misfit}' must take one input, and then only the Call`,
+  never
+>;
+/** The names of the served methods that would take the Call for something else. */
+type Misfits<S, Names> = S extends unknown
+  ? {
+      [K in keyof S]-?: NonNullable<S[K]> extends (...args: infer A) => unknown
+        ? TakesCall<A> extends true
+          ? never
+          : K & string
+        : never;
+    }[Exclude<keyof S, Inherited<S>> & Names]
+  : never;
+type TakesCall<A extends unknown[]> = '2' extends keyof A
+  ? false
+  : A extends [unknown?]
+    ? true
+    : unknown extends A[1]
+      ? true
+      : true extends IsCall<A[1]>
+        ? true
+        : false;
+/** A Call with what hooks add, or a part of one. */
+type IsCall<P> =
+  P extends Pick<Call, 'pool' | 'method' | 'key'>
+    ? true
+    : [Required<Call<never>>, keyof P] extends [P, keyof Call]
+      ? true
+      : false;

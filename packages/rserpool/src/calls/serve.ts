@@ -46,10 +46,10 @@ const policies = {
  * `call.attempt` grows. On SIGTERM the server leaves in order.
  * @throws RSerPoolError as {@link PoolElement.register}
  */
-export function serve<H extends object, Options = unknown, Schemas = unknown>(
+export function serve<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   pool: string,
-  handlers: H & Checked<H, Schemas>,
-  options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas> = {},
+  handlers: H & Checked<H, Schemas, Exact>,
+  options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> = {},
 ): Promise<PoolServer<ServedApi<H, Options, Schemas>>> {
   return startServer(pool, handlers, options, undefined, originOf(serve));
 }

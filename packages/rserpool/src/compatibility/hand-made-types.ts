@@ -15,6 +15,15 @@ export interface PromisedStream<Args extends unknown[], Stream> {
 }
 type Items<Stream> = AsyncIterable<Stream extends AsyncIterable<infer Item> ? Item : never>;
 
+/** These types have no names, so that an application's declaration files can spell them out. @internal */
+export interface WidenedOptions {
+  /** May be async, but released programs that read the option take its result for a number. */
+  load: {
+    <Called extends true = true>(): Called extends true ? number : Called;
+    <Called extends true = true>(): Called extends true ? number : Promise<number>;
+  };
+}
+
 // Second rule: a member that is declared twice has the type of its first declaration, and may be left out if the second one says so. The
 // directives stand in pinned comments, which reach the declaration files but not the reference of the API.
 
@@ -45,11 +54,11 @@ export interface LaterCallMembers<Context> {
    */
   /*!
    * @ts-expect-error declared twice */
-  readonly step: StepFunction;
+  readonly step: Replaceable<this, StepFunction>;
   /** A step with many values, each of which is recorded. */
   /*!
    * @ts-expect-error declared twice */
-  readonly stream: StreamFunction;
+  readonly stream: Replaceable<this, StreamFunction>;
   /** The name that the caller has proven by TLS. */
   readonly identity?: string | undefined;
 }
@@ -69,11 +78,25 @@ export interface LaterCallMembers<Context> {
   readonly checkpoint?: () => Promise<void>;
   /*!
    * @ts-expect-error declared twice */
-  readonly step?: StepFunction;
+  readonly step?: Replaceable<this, StepFunction>;
   /*!
    * @ts-expect-error declared twice */
-  readonly stream?: StreamFunction;
+  readonly stream?: Replaceable<this, StreamFunction>;
 }
+
+/* eslint-disable @typescript-eslint/no-explicit-any, @typescript-eslint/no-invalid-void-type -- as the comments say */
+/**
+ * F, but `interface Mine extends Call` may give the member another type. That is checked with a generic `this`, for which the compiler
+ * ignores a branch that is `any`.
+ */
+type Replaceable<This, F> = { generic: any; [known: number]: Defined<F> }[[This] extends [object]
+  ? any
+  : 'generic'];
+/**
+ * F, also in `Pick<Call, 'step'>`: a mapped type adds no `undefined` to a type that mentions `void`. The other types allow `call as Mine`.
+ */
+type Defined<F> = F | (F & (void | number | string | boolean));
+/* eslint-enable @typescript-eslint/no-explicit-any, @typescript-eslint/no-invalid-void-type */
 
 /** Only programs since 0.2 name a context. Their Call requires it, so that `Pick` and other mapped types do too. */
 export type NamedContext<Context> = unknown extends Context ? object : { readonly context: Context };
