@@ -1,129 +1,244 @@
-// Runs the payment of docs/calls.md, as the page has it, against a bank that answers when the test says so.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import type { Call, CallOptions } from 'rserpool';
+// Runs the handlers of the manual as its pages have them, and tries what the pages say of them.
+import { readFileSync } from 'node:fs';
+import { compileFunction } from 'node:vm';
+import { until } from '@rserpool/testkit/until';
+import type { Call, StreamStep } from 'rserpool';
 import { CallError, silent } from 'rserpool';
 import { testPool } from 'rserpool/testing';
-import { afterEach, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 
-interface Example {
-  readonly Order: new () => { pay(input: { cents: number }, call: Call<{ bank: Bank }>): Promise<void> };
-  readonly pay: (
-    order: { pay(input: { cents: number }, options: CallOptions): Promise<void> },
-    orderId: string,
-    cents: number,
-  ) => Promise<string>;
-}
-
-type Answer = 'accept' | 'decline' | 'break';
-
-/** Charges once for each idempotency key, as soon as a request arrives. */
-class Bank {
-  readonly charges = new Map<string, number>();
-  readonly requests: ((answer: Answer) => void)[] = [];
-
-  async charge(cents: number, { idempotencyKey }: { idempotencyKey: string }): Promise<object> {
-    this.charges.set(idempotencyKey, cents);
-    const answer = await new Promise<Answer>((resolve) => this.requests.push(resolve));
-    if (answer === 'break') throw new Error('the connection to the bank broke');
-    return answer === 'accept' ? { receipt: idempotencyKey } : { declined: true };
-  }
-}
-
-/** Never reached: the test makes the timer expire. */
+/** Never reached: a test makes the timer expire. */
 const timeoutMs = 987_654;
-const patiently = { timeout: 60_000 };
-let example: Example;
-
-beforeAll(async () => {
-  const page = readFileSync(new URL('../../docs/calls.md', import.meta.url), 'utf8');
-  const section = /^### A payment that times out$([^]*?)^#/m.exec(page)?.[1] ?? '';
-  const code = Array.from(section.matchAll(/```js\nexport ([^]*?)```/g), ([, block]) => block).join('');
-  const folder = mkdtempSync(join(tmpdir(), 'rserpool-calls-page-'));
-  const path = join(folder, 'payment.mjs');
-  writeFileSync(path, `export default (CallError) => {\n${code}return { Order, pay };\n};\n`);
-  const module = (await import(path)) as { default: (errorClass: unknown) => Example };
-  example = module.default(CallError);
-  rmSync(folder, { recursive: true });
-});
+const options = { log: silent, client: { timeoutMs, silenceTimeoutMs: 60_000 } };
+const strict = { ...options, strict: true } as const;
 
 afterEach(() => void vi.restoreAllMocks());
 
-async function startPayment() {
-  const bank = new Bank();
-  const timers = vi.spyOn(globalThis, 'setTimeout');
-  const warnings = vi.spyOn(console, 'warn').mockReturnValue();
-  const client = { timeoutMs, silenceTimeoutMs: 60_000 };
-  const pool = await testPool(example.Order, { context: { bank }, log: silent, client });
-  onTestFinished(async () => {
-    for (const answer of bank.requests) answer('break');
-    await pool.close();
-  });
+function examples(heading: string, page = 'calls.md'): string[] {
+  const text = readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8');
+  const section = text.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? '';
+  return Array.from(section.matchAll(/```js\n([^]*?)```/g), ([, code = '']) => code);
+}
+
+function evaluate(code = '', scope: object = {}): unknown {
+  return Reflect.apply(
+    compileFunction(`return ${code}`, Object.keys(scope)),
+    undefined,
+    Object.values(scope),
+  );
+}
+
+/** Acts once for each idempotency key, as soon as a request arrives. */
+class Ledger {
+  readonly #entries = new Map<string, unknown>();
+  /** One runs before each answer. */
+  readonly mishaps: (() => unknown)[] = [];
+
+  get entries(): unknown[] {
+    return [...this.#entries.values()];
+  }
+
+  readonly enter = async (
+    entry: unknown,
+    { idempotencyKey }: { idempotencyKey: string },
+  ): Promise<unknown> => {
+    if (!this.#entries.has(idempotencyKey)) this.#entries.set(idempotencyKey, entry);
+    await this.mishaps.shift()?.();
+    return this.#entries.get(idempotencyKey);
+  };
+}
+const fine = (): void => undefined;
+const broken = (): Promise<never> => Promise.reject(new Error('the connection broke'));
+const refusal = (code: string) => (): Promise<never> => Promise.reject(new CallError(code, 'no'));
+
+async function poolOf(ledger: Ledger) {
+  const run = (input: unknown, { key }: Call): Promise<unknown> =>
+    ledger.enter(input, { idempotencyKey: key });
+  const pool = await testPool({ run, ship: run }, options);
+  onTestFinished(() => pool.close());
+  return pool;
+}
+
+async function startShop() {
+  const [charges, refunds, parcels] = [new Ledger(), new Ledger(), new Ledger()];
+  let cents = 450;
+  const Order = evaluate(
+    `class {
+      lines = ['tea'];
+      receipts = [];
+      add() { this.lines.push('milk'); }
+      paid() { return this.receipts; }
+      async checkOut(_, call) { ${examples('Steps').join('')} }
+    }`,
+    {
+      prices: { quote: () => cents++ },
+      bank: { charge: charges.enter, refund: refunds.enter },
+      warehouse: await poolOf(parcels),
+    },
+  ) as new () => { add(): void; paid(): number[]; checkOut(): void };
+  const pool = await testPool(Order, { ...strict, methods: ['add', 'paid', 'checkOut'] });
+  onTestFinished(() => pool.close());
   const order = pool.session();
-  const request = (count: number): Promise<void> =>
-    expect.poll(() => bank.requests.length, patiently).toBe(count);
-  const outcome = example.pay(order, 'order-7', 450);
-  await request(1);
-  return {
-    bank,
-    pool,
-    order,
-    outcome,
-    warnings,
-    answer: async (count: number, answer: Answer): Promise<void> => {
-      await request(count);
-      bank.requests[count - 1]?.(answer);
-    },
-    timeOut: async (): Promise<void> => {
-      const [expire] = timers.mock.calls.findLast(([, delayMs]) => delayMs === timeoutMs) ?? [];
-      (expire as () => void)();
-      await new Promise(setImmediate); // the client first reads what has arrived
-    },
+  const pay = evaluate(examples('A payment that times out')[0], { console: { warn: fine } }) as (
+    order: object,
+    id: string,
+  ) => Promise<string>;
+  const books = async (session = order): Promise<unknown> => [
+    charges.entries,
+    parcels.entries,
+    refunds.entries,
+    await session.paid(),
+  ];
+  return { charges, parcels, pool, order, books, pay: () => pay(order, 'order-7') };
+}
+const paidOnce = [[450], [['tea']], [], [450]];
+
+function timeOutLater(): () => Promise<void> {
+  const timers = vi.spyOn(globalThis, 'setTimeout');
+  return async () => {
+    const [expire] = timers.mock.calls.findLast(([, delayMs]) => delayMs === timeoutMs) ?? [];
+    (expire as () => void)();
+    await new Promise(setImmediate); // the client first reads what has arrived
   };
 }
 
-test('a bank that answers after the timeout is not asked again', async () => {
-  const { bank, outcome, answer, timeOut } = await startPayment();
-  await timeOut();
-  await answer(1, 'accept');
-  expect(await outcome).toBe('paid');
-  expect(bank.requests).toHaveLength(1);
-});
-
-test('a server that dies after charging costs no second charge, and no retry', async () => {
-  const { bank, pool, outcome, answer, warnings } = await startPayment();
-  await pool.crashServers();
-  await answer(2, 'accept');
-  expect(await outcome).toBe('paid');
-  expect([...bank.charges.values()]).toEqual([450]);
-  expect(warnings).not.toHaveBeenCalled();
-});
-
-test('a server that dies after the timeout costs a retry, and no second charge', async () => {
-  const { bank, pool, outcome, answer, timeOut, warnings } = await startPayment();
-  await timeOut();
-  await pool.crashServers();
-  await answer(2, 'accept');
-  expect(await outcome).toBe('paid');
-  expect([...bank.charges.values()]).toEqual([450]);
-  expect(warnings).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('no answer after'));
+test.each([
+  ['answers after the timeout', true, false],
+  ['loses its server', false, true],
+  ['loses its server after the timeout', true, true],
+])('a charge that %s is made once', async (_, isLate, crashes) => {
+  const { charges, pool, books, pay } = await startShop();
+  const timeOut = timeOutLater();
+  charges.mishaps.push(async () => {
+    if (isLate) await timeOut();
+    if (crashes) await pool.crashServers();
+  });
+  expect(await pay()).toBe('paid');
+  expect(await books()).toEqual(paidOnce);
 });
 
 test('a refusal that comes after the timeout is learnt by the retry', async () => {
-  const { outcome, answer, timeOut } = await startPayment();
-  await timeOut();
-  await answer(1, 'decline');
-  await answer(2, 'decline');
-  expect(await outcome).toBe('declined');
+  const { charges, pay } = await startShop();
+  const timeOut = timeOutLater();
+  charges.mishaps.push(() => timeOut().then(refusal('declined')), refusal('declined'));
+  expect(await pay()).toBe('refused');
 });
 
-test('a payment whose outcome stays unknown is settled later, with one charge', async () => {
-  const { bank, order, outcome, answer } = await startPayment();
-  for (const count of [1, 2, 3]) await answer(count, 'break');
-  expect(await outcome).toBe('unknown');
-  const later = example.pay(order, 'order-7', 450);
-  await answer(4, 'accept');
-  expect(await later).toBe('paid');
-  expect([...bank.charges.values()]).toEqual([450]);
+test('a warehouse that fails causes no refund, and the payment is settled later', async () => {
+  const { parcels, books, pay } = await startShop();
+  parcels.mishaps.push(broken, broken, broken);
+  expect([await pay(), await pay()]).toEqual(['unknown', 'paid']);
+  expect(await books()).toEqual(paidOnce);
+});
+
+test('a warehouse that refuses causes a refund, and the state is unchanged', async () => {
+  const { parcels, books, pay } = await startShop();
+  parcels.mishaps.push(refusal('sold-out'));
+  expect(await pay()).toBe('refused');
+  expect(await books()).toEqual([[450], [['tea']], [450], []]);
+});
+
+test.each(['whole', 'cut short'])(
+  'a token continues an unfinished call, with its journal %s',
+  async (how) => {
+    const { parcels, pool, order, books } = await startShop();
+    parcels.mishaps.push(broken);
+    await expect(order.checkOut()).rejects.toMatchObject({ code: 'unfinished' });
+    const token = await order.save();
+    const later = pool.session({ from: how === 'whole' ? token : token.split('.', 2).join('.') });
+    await later.checkOut();
+    expect(await books(later)).toEqual(paidOnce);
+  },
+);
+
+test('other calls only read until an unfinished call is abandoned', async () => {
+  const { parcels, order, books } = await startShop();
+  parcels.mishaps.push(broken);
+  for (const method of ['checkOut', 'add'] as const)
+    await expect(order[method]()).rejects.toMatchObject({ code: 'unfinished', data: { method: 'checkOut' } });
+  expect(await order.paid()).toEqual([]);
+  await order.save({ abandon: true });
+  await order.add();
+  expect(await books()).toEqual([[450], [['tea']], [], []]);
+});
+
+test.each([
+  [false, 1],
+  [true, 3],
+])('with fresh: %s, three orders from a shared cart have %i keys', async (fresh, keys) => {
+  const { charges, pool, order } = await startShop();
+  await order.add();
+  for (let person = 0; person < 3; person++)
+    await pool.session({ from: await order.save({ fresh }) }).checkOut();
+  expect(charges.entries).toHaveLength(keys);
+});
+
+test('a fresh token gives a declined card a new key', async () => {
+  const { charges, pool, order } = await startShop();
+  const declined = pool.session({ from: await order.save() });
+  charges.mishaps.push(refusal('declined'));
+  await expect(declined.checkOut()).rejects.toMatchObject({ code: 'declined' });
+  await pool.session({ from: await declined.save({ fresh: true }) }).checkOut();
+  expect(charges.entries).toHaveLength(2);
+});
+
+test.each(['break', 'signal'])(
+  'a reader who leaves by %s after a failover pays for what was read',
+  async (how) => {
+    const bills = new Ledger();
+    const words = Array.from({ length: 200 }, (_, index) => index);
+    const Chat = evaluate(`class { ${examples('Streams')[0]} }`, {
+      model: { answer: (_: string, parts: number[]) => words.slice(parts.length) },
+      bank: { charge: bills.enter },
+    }) as new () => { ask(question: string): AsyncIterable<number> };
+    await using pool = await testPool(Chat, { ...strict, methods: ['ask'] });
+    const stop = new AbortController();
+    const read: number[] = [];
+    try {
+      for await (const word of pool.session().ask('?', { signal: stop.signal })) {
+        if (read.push(word) === 3) await pool.crashServers();
+        if (read.length < 100) continue;
+        if (how === 'break') break;
+        stop.abort();
+      }
+    } catch (error) {
+      if (!stop.signal.aborted) throw error;
+    }
+    await until(() => bills.entries.length > 0);
+    expect([read, bills.entries]).toEqual([words.slice(0, 100), [100]]);
+  },
+);
+
+test('a model that cannot continue starts again behind a reset', async () => {
+  let runs = 0;
+  async function* answer(): AsyncGenerator<string> {
+    yield `run ${++runs}`;
+    if (runs === 1) await new Promise(fine);
+  }
+  const source = evaluate(examples('Streams')[1], { model: { answer }, question: '?' }) as (
+    step: StreamStep,
+  ) => AsyncIterable<unknown>;
+  await using pool = await testPool(
+    { ask: (_: undefined, call: Call) => call.stream('answer', source) },
+    { ...strict, methods: ['ask'] },
+  );
+  const read: unknown[] = [];
+  for await (const part of pool.ask()) if (read.push(part) === 1) await pool.crashServers();
+  expect(read).toEqual(['run 1', { reset: true }, 'run 2']);
+});
+
+test('checkpoints convert each file once: through a failover, a retry and a second job', async () => {
+  const converted = new Ledger();
+  const Jobs = evaluate(`class { ${examples('Checkpoints', 'reference/without-strict.md')[0]} }`, {
+    converter: await poolOf(converted),
+  }) as new () => { convert(job: { jobId: string; files: string[] }): void };
+  await using pool = await testPool(Jobs, options);
+  const jobs = pool.session();
+  const convert = (jobId: string): Promise<void> =>
+    jobs.convert({ jobId, files: jobId.split(' ') }, { key: jobId });
+  converted.mishaps.push(fine, () => pool.crashServers(), fine, broken);
+  await expect(convert('a b c')).rejects.toMatchObject({ code: 'failed' });
+  await convert('a b c');
+  await convert('d e f g');
+  expect(converted.entries.join('')).toBe('abcdefg');
 });
