@@ -225,6 +225,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   cancel(departure?: Departure): void {
     this.#departure = departure;
+    if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
+      this.journal.outcome = 'withdrawn';
+      this.abandon({ code: callFailures.withdrawn, message: 'taken back before its first step' });
+      return;
+    }
     // Its client limits the time in which it has to end, and then cancels it again.
     if (departure !== undefined && (this.journal !== undefined || this.head.journal === true)) {
       this.#handler?.onDeparture?.();
@@ -237,7 +242,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     }
     this.#cancelledAtMs = Math.min(this.#cancelledAtMs, this.#link.options.host.nowMs());
     this.#work.onCancel();
-    this.#handler?.onCancel();
+    this.#handler.onCancel();
     this.onCredit(Infinity); // nobody takes items any more, and its handler may be waiting for that
   }
 
