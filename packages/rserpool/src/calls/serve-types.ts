@@ -153,11 +153,11 @@ type MethodNames<H> = Readonly<
 
 /** Demands nothing of options that may lack `strict`, such as generic ones. */
 type IfStrict<Options, Demands> = { loose: unknown; [strict: number]: Demands }[Strictness<Options>];
-// eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows Options
 type Strictness<Options> = 0 extends 1 & Options
   ? 'loose'
   : [Options] extends [{ strict: true }]
-    ? any
+    ? // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows Options
+      any
     : 'loose';
 /** A missing property is how the compiler comes to print the text. */
 type StrictOptions<Misfit extends string> = { readonly methods: object } & Record<

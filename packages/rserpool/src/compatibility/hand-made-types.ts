@@ -20,6 +20,7 @@ export interface WidenedOptions {
   /** May be async, but released programs that read the option take its result for a number. */
   load: {
     <Called extends true = true>(): Called extends true ? number : Called;
+    // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the first rule needs it
     <Called extends true = true>(): Called extends true ? number : Promise<number>;
   };
 }
