@@ -89,6 +89,7 @@ export interface ServiceOptions<H = object, Context = never> {
   readonly migrate?: Migration<H> | undefined;
 }
 
+type LoadFunction = WidenedOptions['load'];
 type Migration<H> = (state: InstanceOf<H> & Record<string, unknown>, stored: Record<string, unknown>) => void;
 /** For a generic H this counts as `unknown`. So the compiler sees no variance, and the options for one class pass for those of another. */
 type InstanceOf<H> = { unknown: unknown; [known: number]: H extends new () => infer S ? S : never }[KeyOf<H>];
@@ -136,7 +137,7 @@ export interface ServeOptions<H = object, Context = never>
    * Default: the part of the last second in which the event loop or the host's processors were busy, whichever is more. If you set
    * `policy`, no load is measured unless you also set `load`.
    */
-  readonly load?: WidenedOptions['load'] | undefined;
+  readonly load?: LoadFunction | undefined;
   /**
    * About this often, a server compares itself with the others of its pool. If it has more sessions or is much busier, it hands some
    * sessions over, so that new servers get their share of long sessions. A session with a running stream is never handed over. Infinity
