@@ -7,9 +7,15 @@ import type { Outcome } from './step-log.ts';
 import type { StreamFunction, StreamStep } from './step-types.ts';
 
 export type Source = Parameters<StreamFunction>[1];
+/** What a step shares with its call. */
+export type CallFacts = Pick<StreamStep, 'pool' | 'method' | 'attempt' | 'meta'>;
 
-/** What the function of a step or a stream gets. */
-export class RunningStep implements StreamStep, ParentCall {
+/** What the function of a step or a stream gets. It does not say `implements StreamStep`, which grows with an application's Call. */
+export class RunningStep implements ParentCall {
+  readonly pool: string;
+  readonly method: string;
+  readonly attempt: number;
+  readonly meta: CallFacts['meta'];
   readonly name: string;
   readonly key: string;
   readonly keyMark = stepKeyMark;
@@ -17,19 +23,24 @@ export class RunningStep implements StreamStep, ParentCall {
   isInterrupted = false;
   readonly #served: ServedCall;
   readonly #recorded: readonly Outcome[];
-  #parts: readonly unknown[] | undefined;
+  #parts: unknown[] | undefined;
   /** The pools and methods that it has called. */
   #called: Set<string> | undefined;
 
   /** @param recorded the parts of earlier runs */
-  constructor(served: ServedCall, name: string, recorded: readonly Outcome[] = []) {
+  constructor(
+    { served, call }: { served: ServedCall; call: CallFacts },
+    name: string,
+    recorded: readonly Outcome[] = [],
+  ) {
     this.#served = served;
     this.#recorded = recorded;
+    ({ pool: this.pool, method: this.method, attempt: this.attempt, meta: this.meta } = call);
     this.name = name;
     this.key = digest(JSON.stringify(['step', served.key, name]));
   }
 
-  get parts(): readonly unknown[] {
+  get parts(): unknown[] {
     return (this.#parts ??= this.#recorded.map(({ text }) => decodeText(text)));
   }
 
