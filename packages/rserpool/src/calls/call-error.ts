@@ -22,7 +22,7 @@ interface FailedCall {
 export class CallError extends Error {
   /** Always 'CallError'. */
   override readonly name = 'CallError';
-  /** The handler's, or one of those in docs/calls.md, such as 'timeout', 'overloaded' or 'state-refused'. */
+  /** The handler's, or one of those in docs/troubleshooting.md, such as 'timeout', 'overloaded' or 'state-refused'. */
   readonly code: string;
   /** What the handler added. */
   readonly data: unknown;

@@ -2,7 +2,7 @@ import type { ServedCall } from '@rserpool/core';
 import { CallError } from '../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
 import { ReplayCheck } from './replay-check.ts';
-import type { Source } from './running-step.ts';
+import type { CallFacts, Source } from './running-step.ts';
 import { StepRun, never } from './step-run.ts';
 import type { HandlerEnd } from './step-run.ts';
 import type { Step } from './step-types.ts';
@@ -30,7 +30,7 @@ export class CallSteps {
   /** Functions of steps that have not ended, also of runs that are over. */
   acts: Set<Promise<unknown>> | undefined;
   readonly #served: ServedCall;
-  readonly #call: object;
+  readonly #call: CallFacts;
   readonly #cancellation: Cancellation;
   readonly #settings: StepSettings;
   /** Defined while the handler runs. It also tells one run from another. */
@@ -42,7 +42,7 @@ export class CallSteps {
   #stopError: Error | undefined;
 
   /** @param call as hooks have it */
-  constructor(served: ServedCall, call: object, cancellation: Cancellation, settings: StepSettings) {
+  constructor(served: ServedCall, call: CallFacts, cancellation: Cancellation, settings: StepSettings) {
     this.#served = served;
     this.#call = call;
     this.#cancellation = cancellation;
@@ -138,6 +138,7 @@ export class CallSteps {
     return (this.run = new StepRun(
       {
         served,
+        call: this.#call,
         journal,
         state: this.#state,
         cancellation: this.#cancellation,
