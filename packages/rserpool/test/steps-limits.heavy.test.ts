@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Call } from '../src/index.ts';
-import { failureOf, servedPool } from './calls-world.ts';
+import { all, failureOf, servedPool } from './calls-world.ts';
 
 const patient = { timeoutMs: 100_000, silenceTimeoutMs: 100_000 };
 
@@ -44,4 +44,16 @@ test('with maxStateBytes, a state is as large as an input', async () => {
   await replace('abort');
   expect(await pool.session({ from: await chat.save() }).ask('y'.repeat(1_450))).toBe(2_088_800);
   expect(await failureOf(chat.add('x'.repeat(100)))).toEqual(['state-too-large', false]);
+});
+
+test('a source that never waits lets the event loop turn', async () => {
+  let hasTurned = false;
+  function* untilTurned(): Generator<number> {
+    setImmediate(() => (hasTurned = true));
+    while (!hasTurned) yield 1;
+  }
+  const { newClient } = await servedPool({
+    count: async (_: undefined, { stream }: Call) => (await all(stream('ones', untilTurned))).length,
+  });
+  expect(await newClient(patient).count()).toBeLessThan(100_000);
 });

@@ -18,6 +18,8 @@ import type { Step } from './step-types.ts';
 const haltGraceMs = 2_000;
 /** Before a replay in a test, so that a clock that is read outside of a step shows another time. */
 const replayPauseMs = 2;
+/** A long replay, or a source that never waits, lets the event loop turn this often. Otherwise the server would count as silent. */
+const advancesOfTurn = 1_000;
 /** With the largest value, such a name still fits into a message. */
 const maxNameLength = 500;
 /** Stands for a part that the reader has not waited for. It comes after all outcomes. */
@@ -74,6 +76,7 @@ export class StepRun {
   /** A stream commits only when its reader has asked for what follows the last item. */
   #isReadToEnd = false;
   #isScheduled = false;
+  #advances = 0;
   #timer: Timer | undefined;
 
   /** @param items those that the handler has yielded before its first step */
@@ -199,7 +202,8 @@ export class StepRun {
   schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    void Promise.resolve().then(() => nextTick(() => this.#advance()));
+    if (++this.#advances % advancesOfTurn === 0) this.#parts.served.host.setTimer(0, () => this.#advance());
+    else void Promise.resolve().then(() => nextTick(() => this.#advance()));
   }
 
   #advance(): void {
