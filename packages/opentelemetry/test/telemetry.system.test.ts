@@ -7,8 +7,8 @@ import {
 } from '@opentelemetry/sdk-metrics';
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node';
 import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
-import { CallError, connect, serve } from 'rserpool';
-import type { Pool } from 'rserpool';
+import { CallError, connect, serve, silent } from 'rserpool';
+import type { Call, Pool } from 'rserpool';
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
 import { TestProcess } from '../../rserpool/test/process.ts';
 import { startRegistrar } from '../../rserpool/test/world.ts';
@@ -139,6 +139,50 @@ test('errors are counted by their code, and a stream lasts until its end', async
     'rpc.server.call.duration Orders/add sold-out': 1,
     'rpc.server.call.duration Orders/each': 1,
   });
+});
+
+test('each step has a span, unless it is only replayed', async () => {
+  const registrars = [(await startRegistrar()).asapAddress];
+  const query = (): void => trace.getTracer('shop').startSpan('query').end();
+  let charges = 0;
+  class Cart {
+    async pay(_: undefined, call: Call): Promise<string> {
+      await Promise.all([call.step('quote', query), call.step('reserve', query)]);
+      await call.step('charge', () => {
+        if (++charges === 1) throw new RangeError('the bank is away');
+      });
+      const lines = call.stream('print', function* () {
+        yield 'paid';
+        query();
+      });
+      let receipt = '';
+      for await (const line of lines) receipt += line;
+      return receipt;
+    }
+  }
+  const server = await serve('Carts', Cart, {
+    registrars,
+    strict: true,
+    methods: ['pay'],
+    around: telemetry,
+    log: silent,
+  });
+  onTestFinished(() => server.abort());
+  await using carts = connect<typeof Cart>('Carts', { registrars });
+  const cart = carts.session();
+  await expect(cart.pay()).rejects.toMatchObject({ code: 'unfinished' });
+  expect(await cart.pay()).toBe('paid');
+  expect(tree()).toEqual([
+    [
+      'SERVER Carts/pay: unfinished',
+      ['INTERNAL step quote', 'INTERNAL query'],
+      ['INTERNAL step reserve', 'INTERNAL query'],
+      'INTERNAL step charge: RangeError',
+    ],
+    ['SERVER Carts/pay', 'INTERNAL step charge', ['INTERNAL step print', 'INTERNAL query']],
+  ]);
+  const names = spans.getFinishedSpans().flatMap(({ attributes }) => attributes['rserpool.step'] ?? []);
+  expect(names).toEqual(['quote', 'reserve', 'charge', 'charge', 'print']);
 });
 
 test("with compatibility '0.1' too, a stream runs inside the span of its call", async () => {
