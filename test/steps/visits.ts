@@ -90,8 +90,16 @@ async function importTwice({ user, imports, pass }: Visitor): Promise<Audit> {
 type Visit = readonly [name: string, play: (visitor: Visitor) => Promise<Audit>, points: readonly string[]];
 
 export const visits: readonly Visit[] = [
-  ['checkout', (visitor) => checkOut(visitor, 'mug'), ['quote', 'charge', 'ship', 'mail']],
-  ['refund', (visitor) => checkOut(visitor, 'piano'), ['quote', 'charge', 'ship', 'refund']],
+  [
+    'checkout',
+    (visitor: Visitor): Promise<Audit> => checkOut(visitor, 'mug'),
+    ['quote', 'charge', 'ship', 'mail'],
+  ],
+  [
+    'refund',
+    (visitor: Visitor): Promise<Audit> => checkOut(visitor, 'piano'),
+    ['quote', 'charge', 'ship', 'refund'],
+  ],
   [
     'agent',
     ask,
