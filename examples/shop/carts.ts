@@ -11,6 +11,10 @@ const context = {
   ]),
 };
 
+function quote(items: ReadonlyMap<string, number>, prices: ReadonlyMap<string, bigint>): bigint {
+  return [...items].reduce((cents, [sku, count]) => cents + BigInt(count) * (prices.get(sku) ?? 0n), 0n);
+}
+
 export class Cart {
   items = new Map<string, number>();
   couponCents: bigint | undefined = 100n;
@@ -22,14 +26,23 @@ export class Cart {
 
   async checkOut(_: undefined, call: Call<typeof context>): Promise<string> {
     if (this.items.size === 0) throw new CallError('empty', 'the cart is empty');
-    let cents = -(this.couponCents ?? 0n);
-    for (const [sku, count] of this.items) cents += BigInt(count) * (call.context.prices.get(sku) ?? 0n);
+    // The next server may have other prices, so the quote is a step.
+    const totalCents = await call.step('quote', () => quote(this.items, call.context.prices));
+    const cents = totalCents - (this.couponCents ?? 0n);
+    // With `parent`, the charge has the same key however often this step runs.
+    const receipt = await call.step('charge', (step) =>
+      call.context.payments.charge(cents, { parent: step }),
+    );
     this.items.clear();
     this.couponCents = undefined;
-    // With `parent`, the charge has the same key however often this handler runs.
-    return call.context.payments.charge(cents, { parent: call });
+    return receipt;
   }
 }
 
-await serve('carts', Cart, { methods: ['add', 'checkOut'], context, maxTokenAgeMs: 86_400_000 });
+await serve('carts', Cart, {
+  strict: true,
+  methods: ['add', 'checkOut'],
+  context,
+  maxTokenAgeMs: 86_400_000,
+});
 process.send?.('ready');

@@ -14,8 +14,14 @@ async function withCart<T>(
   use: (cart: Methods<Cart>) => Promise<T>,
 ): Promise<T> {
   const cart = carts.session({ from: /(?:^|; )cart=([^;]+)/.exec(request.headers.cookie ?? '')?.[1] });
-  const result = await use(cart);
-  reply.header('set-cookie', `cart=${await cart.save()}; ${attributes}`);
+  const save = async (): Promise<void> =>
+    void reply.header('set-cookie', `cart=${await cart.save()}; ${attributes}`);
+  const result = await use(cart).catch(async (error: unknown) => {
+    // This token has the steps so far, and the next checkout goes on behind them.
+    if (error instanceof CallError && error.code === 'unfinished') await save();
+    throw error;
+  });
+  await save();
   return result;
 }
 
@@ -30,7 +36,8 @@ app.setErrorHandler((error, _, reply) => {
   if (!(error instanceof CallError)) throw error;
   if (error.code === 'token-expired' || error.code === 'state-refused')
     reply.header('set-cookie', `cart=; Max-Age=0; ${attributes}`);
-  return reply.code(['timeout', 'overloaded'].includes(error.code) ? 503 : 400).send({ code: error.code });
+  const mayRetry = ['timeout', 'overloaded', 'unfinished'].includes(error.code);
+  return reply.code(mayRetry ? 503 : 400).send({ code: error.code });
 });
 
 const address = await app.listen({ host: '127.0.0.1', port: 0 });

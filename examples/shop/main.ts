@@ -41,16 +41,17 @@ async function start(program: string): Promise<{ program: string; child: ChildPr
   return { program, child };
 }
 
-/** Like a browser behind a load balancer: a request that fails goes to any front end again, with the same cookie. */
+/** Like a browser behind a load balancer: a request that fails goes to any front end again, with the last cookie. */
 async function post(path: string, jar: { cookie: string }): Promise<unknown> {
   counts.requests++;
   for (let tries = 0; tries < 10; tries++, counts.retries++) {
     const address = [...frontEnds.values()][randomInt(frontEnds.size)] ?? '';
     const response = await fetch(address + path, { method: 'POST', headers: jar }).catch(() => undefined);
     const body = await response?.json().catch(() => undefined);
-    if (response === undefined || body === undefined || response.status === 503) continue;
+    if (response === undefined || body === undefined) continue;
+    jar.cookie = response.headers.get('set-cookie')?.split(';')[0] ?? jar.cookie;
+    if (response.status === 503) continue;
     assert.equal(response.status, 200, JSON.stringify(body));
-    jar.cookie = response.headers.get('set-cookie')?.split(';')[0] ?? '';
     return body;
   }
   throw new Error(`no answer to ${path}`);

@@ -20,5 +20,9 @@ export const payments = {
   },
 };
 
-await serve('payments', payments, { methods: ['charge'], context: { ledger: process.env['LEDGER'] ?? '.' } });
+await serve('payments', payments, {
+  strict: true,
+  methods: ['charge'],
+  context: { ledger: process.env['LEDGER'] ?? '.' },
+});
 process.send?.('ready');

@@ -208,3 +208,14 @@ test.each([
   await Promise.all([waits(1, 1.7 * patienceMs), others(), vi.advanceTimersByTimeAsync(10 * patienceMs)]);
   expect(found).toEqual(kinds);
 });
+
+test.each([
+  ['overloaded', ['overloaded', 'overloaded']],
+  ['failed', ['failed']],
+  [undefined, ['unfinished']],
+])('an order that is unfinished because of %s is reported as %j', async (cause, codes) => {
+  const error = Object.assign(new Error('unfinished'), { code: 'unfinished', data: { cause } });
+  const order = { pool: 'carts', text: 'checkOut()' };
+  const reports = await reportsOf(async (exam) => exam.insist(order, () => Promise.reject(error), 2));
+  expect(reports).toMatchObject(codes.map((code) => ({ event: 'mishap', code })));
+});

@@ -298,8 +298,10 @@ function isFailure(thrown: unknown): boolean {
   return ['timeout', 'overloaded', 'gave-up'].includes(codeOf(thrown) ?? '');
 }
 
+/** An unfinished call is judged by what has happened to its step, so only late payments have an excuse. */
 function codeOf(thrown: unknown): string | undefined {
-  return (thrown as { code?: string } | undefined)?.code;
+  const { code, data } = Object(thrown) as { code?: string; data?: { cause?: string } };
+  return code === 'unfinished' ? (data?.cause ?? code) : code;
 }
 
 function shown(outcome: Outcome<unknown>): string {

@@ -59,8 +59,10 @@ export function httpEpisodes(report: (what: Report) => void): Record<'requests' 
       );
       if (response.statusCode === 408) throw failure('hung-up', 'status 408');
       const answer: unknown = JSON.parse(String(body));
-      if (response.statusCode !== 200)
-        throw failure((answer as { error: { code: string } }).error.code, String(body));
+      if (response.statusCode !== 200) {
+        const { code, data } = (answer as { error: { code: string; data?: unknown } }).error;
+        throw failure(code, String(body), data);
+      }
       token = response.headers['rserpool-session'];
       return answer;
     };
@@ -85,6 +87,6 @@ export function httpEpisodes(report: (what: Report) => void): Record<'requests' 
   };
 }
 
-function failure(code: string, text: string): Error {
-  return Object.assign(new Error(text), { code });
+function failure(code: string, text: string, data?: unknown): Error {
+  return Object.assign(new Error(text), { code, data });
 }

@@ -14,6 +14,7 @@ const prices = new Map([
 const orderTries = 4;
 /** The call of a local cart. Its receipt is the amount that it would charge. */
 const local = {
+  step: (_name: string, act: () => unknown) => Promise.resolve(act()),
   context: { prices, payments: { charge: (cents: bigint) => Promise.resolve(String(cents)) } },
 } as unknown as Parameters<Cart['add']>[1];
 
