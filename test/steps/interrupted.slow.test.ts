@@ -61,7 +61,7 @@ async function securedPools(outside: Outside) {
   });
   const startServer = async (...args: readonly string[]): Promise<CliProcess> => {
     const server = new CliProcess(args, {
-      program: join(import.meta.dirname, 'server.ts'),
+      program: join(import.meta.dirname, 'main.ts'),
       nodeOptions: ['--import', 'tsx'],
       within: ['env', `RSERPOOL_REGISTRAR=${asap}`, `RSERPOOL_CREDENTIAL=${join(keys, 'server')}`],
     });

@@ -1,4 +1,4 @@
-// server.ts [changed]: serves the three services. The changed classes have a new field, and a new step before all others.
+// main.ts [changed]: serves the three services. The changed classes have a new field, and a new step before all others.
 import { connect, serve } from 'rserpool';
 import type { Outside, Part } from './outside.ts';
 import { Agent, Cart, Import } from './services.ts';
