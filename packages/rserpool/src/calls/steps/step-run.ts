@@ -9,7 +9,7 @@ import type { Cancellation } from '../cancellation.ts';
 import { isVerdict } from '../inner-errors.ts';
 import type { ReplayCheck } from './replay-check.ts';
 import { RunningStep } from './running-step.ts';
-import type { Source } from './running-step.ts';
+import type { CallFacts, Source } from './running-step.ts';
 import { StepLog, valueOf } from './step-log.ts';
 import type { Outcome } from './step-log.ts';
 import type { Step } from './step-types.ts';
@@ -27,6 +27,7 @@ export type HandlerEnd = { readonly value: unknown } | { readonly thrown: unknow
 
 export interface StepRunParts {
   readonly served: ServedCall;
+  readonly call: CallFacts;
   readonly journal: Journal;
   /** The handler's `this`, if that is a state. */
   readonly state: object | undefined;
@@ -95,7 +96,7 @@ export class StepRun {
     if (!this.#admits(name, act, 'value')) return never();
     this.#openSteps++;
     const outcome = await this.#outcome(name, this.#log.outcomesOf(name)[0], () => {
-      const step = new RunningStep(this.#parts.served, name);
+      const step = new RunningStep(this.#parts, name);
       void this.#perform(step, 'value', async () => await act(step));
     });
     this.#openSteps--;
@@ -119,7 +120,7 @@ export class StepRun {
     };
     const produce = (): void => {
       if (step !== undefined) return demand?.resolve();
-      const own = (step = new RunningStep(this.#parts.served, name, [...this.#log.outcomesOf(name)]));
+      const own = (step = new RunningStep(this.#parts, name, [...this.#log.outcomesOf(name)]));
       void this.#perform(own, 'end', () => pump(own));
     };
     try {
@@ -338,7 +339,7 @@ export class StepRun {
   /** Does in a test what a failover before the source's last part would do. */
   async #checkRepeats(name: string, source: Source): Promise<void> {
     const recorded = this.#log.outcomesOf(name).filter(({ kind }) => kind === 'part');
-    const step = new RunningStep(this.#parts.served, name, recorded.slice(0, -1));
+    const step = new RunningStep(this.#parts, name, recorded.slice(0, -1));
     const parts = step.newParts(source);
     this.#openSteps++;
     try {
