@@ -128,6 +128,17 @@ describe.each(olds)('steps: $version', ({ old, hasTokens }) => {
     expect([await order(), new Set(keys).size]).toEqual(['paid', 1]);
   });
 
+  test.each(shapes)('as the last server may have paid, so no step follows: %s, %s', async (kind, method) => {
+    const { keys, serveCarts, open } = await startShop(kind);
+    const first = await serveCarts(old);
+    const ordered = outcomeOf(() => buy(open(today), method));
+    await until(() => keys.length > 0);
+    await serveCarts(today);
+    await first.abort();
+    expect(await ordered).toMatch(/^perhaps-done/);
+    expect(keys).toHaveLength(1);
+  });
+
   test('does not continue the token of an unfinished call', async () => {
     const { keys, serveCarts, connect } = await startShop();
     const first = await serveCarts(today, {}, () => Promise.reject(new Error('the bank is away')));

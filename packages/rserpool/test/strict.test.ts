@@ -1,7 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Call, ServerHook } from '../src/index.ts';
-import { all, servedPool } from './calls-world.ts';
+import { all, failureOf, servedPool } from './calls-world.ts';
 
 class Log {
   line = 0;
@@ -48,4 +48,20 @@ test('a hook may print or keep the end of a stream, and fails if it filters', as
   await expect(all(log.lines('none', { meta: { hook: 'filters' } }))).rejects.toThrow("'mapItems'");
   for (const hook of ['prints', 'keeps', 'keeps'])
     expect(await all(log.lines('none', { meta: { hook } }))).toEqual([0, 1]);
+});
+
+test('a stream that times out commits nothing', async () => {
+  class Meter {
+    count = 0;
+    async *run(): AsyncGenerator<number> {
+      for (;;) yield await turn(++this.count);
+    }
+    view(): number {
+      return this.count;
+    }
+  }
+  const meter = (await servedPool(Meter, { strict: true, methods: ['run', 'view'] })).pool.session();
+  await meter.view();
+  const [code] = await failureOf(all(meter.run(undefined, { timeoutMs: 50 })));
+  expect([code, await meter.view()]).toEqual(['timeout', 0]);
 });

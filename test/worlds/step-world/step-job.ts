@@ -166,6 +166,9 @@ export class StepJob {
       );
       return (hasAsked && index >= 0) || items === 0 ? { items, index } : { items };
     });
+    // Before its first step a stream is a plain generator, whose `return` waits behind a `next`.
+    if (held.length === 0)
+      for (const { items, hasAsked } of this.#departures) if (hasAsked) leavings.push({ items, index: 0 });
     return stop < 0 ? [...leavings, { items: Infinity }] : leavings;
   }
 }

@@ -131,7 +131,7 @@ export class PageCall implements CallObserver {
     this.#isPaced = paced !== undefined;
     if (before.leftAt !== undefined) {
       this.#hasLeft = position?.checksum === before.leftAt;
-      this.#pending?.cancel();
+      this.#pending?.cancel(position?.items);
       return;
     }
     if (this.#frame?.item !== undefined) this.#flush();

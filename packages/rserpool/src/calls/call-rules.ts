@@ -36,6 +36,8 @@ export interface CallRules {
   /** Members of the Call whose names a program uses for something else. */
   readonly takenNames: (method: Method, hooks: readonly ServerHook[]) => readonly string[];
   readonly isClass: (handlers: unknown) => handlers is SessionClass;
+  /** A stream that times out commits nothing, also before its first step. */
+  readonly undoesTimedOutStreams: boolean;
   /** A signal that comes again during a drain can end the process. */
   readonly heedsSecondSignal: boolean;
   /** A handler may take any time after its signal has fired. */
@@ -65,6 +67,7 @@ export const strictRules: CallRules = {
   hidesCode: wouldMislead,
   resumesByHand: false,
   trustsReruns: false,
+  undoesTimedOutStreams: true,
   heedsSecondSignal: true,
   waitsForHandlers: false,
   holdsIdleSessions: false,

@@ -22,6 +22,7 @@ export class Handlers implements CallService {
   readonly waitsForHandlers: boolean;
   readonly trustsReruns: boolean;
   readonly maxStateBytes: number | undefined;
+  readonly undoesTimedOutStreams: boolean;
   readonly busy = { runs: 0 };
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
@@ -87,6 +88,7 @@ export class Handlers implements CallService {
     this.codec = rules.codec;
     this.waitsForHandlers = rules.waitsForHandlers;
     this.trustsReruns = rules.trustsReruns;
+    this.undoesTimedOutStreams = rules.undoesTimedOutStreams;
     this.#pool = pool;
     this.#context = options.context;
     this.#warnsOfSessions = Session === undefined && ancestryOf(target).own.length > 1;

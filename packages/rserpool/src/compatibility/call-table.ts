@@ -33,6 +33,7 @@ const release03: CallRules = {
   countOuterHooks,
   newGuard: () => new StreamGuard(),
   resumesByHand: true,
+  undoesTimedOutStreams: false,
 };
 
 const release02: CallRules = {

@@ -153,6 +153,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return (this.#encoded?.length ?? 0) + waitingCallBytes;
   }
 
+  /** Older clients do not say whether a reader has left. */
+  get #isUndone(): boolean {
+    const { options, dialect } = this.#link;
+    const isGivenUp =
+      this.#phase === 'streaming' && this.#cancelledAtMs < Infinity && this.#departure === undefined;
+    return isGivenUp && dialect.keepsJournals && options.service.undoesTimedOutStreams === true;
+  }
+
   get #isOver(): boolean {
     return this.#phase === 'over';
   }
@@ -314,6 +322,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   done(result: unknown): void {
     this.journal?.flush();
+    if (this.#isUndone)
+      this.fail({ code: callFailures.withdrawn, message: 'given up before its end', done: 'perhaps' });
     if (this.#isOver) return;
     const isText = typeof result === 'string' && this.#link.dialect.takesAsText(result);
     let value: EncodedValue;

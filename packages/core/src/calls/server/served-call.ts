@@ -119,5 +119,7 @@ export interface CallService {
   readonly waitsForHandlers?: boolean;
   /** A stream that runs again may commit any state, and its inner calls have no places. Default: it is checked. */
   readonly trustsReruns?: boolean;
+  /** A stream that times out commits nothing, so that it can be repeated. Default: it commits as if its reader had left. */
+  readonly undoesTimedOutStreams?: boolean;
   run(call: ServedCall, state: object): RunningCall;
 }
