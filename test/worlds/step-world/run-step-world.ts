@@ -88,7 +88,7 @@ class StepWorld {
     while (books.isDisturbed) {
       const isStream = draw.chance(0.6);
       const program = drawProgram(draw, isStream);
-      let work = (by: Customer): Promise<void> => new StepJob(by, program, isStream).run();
+      let work = (by: Customer): Promise<void> => new StepJob(by, program, isStream, this.#isStrict).run();
       if (this.#hasState && draw.chance(this.#isStrict ? 0.1 : 0.5))
         work = this.#isStrict
           ? tipFromToken

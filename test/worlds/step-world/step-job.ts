@@ -1,3 +1,4 @@
+import type { CallError } from 'rserpool';
 import { passingCodes } from './customer.ts';
 import type { Customer } from './customer.ts';
 import { listed, runLocally } from './local-run.ts';
@@ -10,6 +11,7 @@ export class StepJob {
   readonly #customer: Customer;
   readonly #program: Program;
   readonly #isStream: boolean;
+  readonly #isStrict: boolean;
   readonly #key: string | undefined;
   /** The reader leaves its loop after so many items. */
   readonly #wanted: number;
@@ -20,7 +22,8 @@ export class StepJob {
   /** The last reader has left before its client knew of any step. It waits for no end, and so hears of no failure. */
   #hasLeftEarly = false;
 
-  constructor(customer: Customer, program: Program, isStream: boolean) {
+  constructor(customer: Customer, program: Program, isStream: boolean, isStrict: boolean) {
+    this.#isStrict = isStrict;
     const { draw } = customer.books;
     this.#customer = customer;
     this.#program = program;
@@ -106,6 +109,13 @@ export class StepJob {
         hasAsked = true;
         if (!stop.signal.aborted) job.asked = Math.max(job.asked, items + 1);
       }
+    } catch (thrown) {
+      // Without `strict`, a stream that times out before its first step commits, as in the releases, and `done` says so.
+      const mayCommit = this.#isStream && !this.#isStrict && customer.hasState && !job.hasStartedSteps;
+      timer?.cancel();
+      if (!mayCommit || codeOf(thrown) !== 'timeout' || (await (thrown as CallError).done) !== true)
+        throw thrown;
+      leave();
     } finally {
       timer?.cancel();
     }

@@ -79,7 +79,7 @@ export interface CountingOptions {
   readonly hasState: boolean;
   readonly isNewer: boolean;
   /** Of the format of calls. */
-  readonly version: 1 | 2 | 3;
+  readonly version: 1 | 2 | 3 | 4;
   /** Kills the server. */
   readonly kill: () => void;
 }

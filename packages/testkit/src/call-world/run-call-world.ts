@@ -34,7 +34,7 @@ const settlingMs = 120_000;
 /**
  * Servers die, hang, leave, come back and are cut off, while sessions call them. What callers know as done must be what the state says.
  * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state. One user speaks
- * version 1 of the format, and some servers speak version 1 or 2.
+ * version 1 of the format, and some servers speak version 1, 2 or 3.
  * @throws WorldViolation when a promise is broken
  */
 export function runCallWorld(
@@ -194,7 +194,7 @@ class CallWorld {
       service: (context) =>
         new CountingCalls(context, {
           ...{ ledger: this.#ledger, counts: this.#counts, hasState: this.#hasState },
-          version: this.#draw.oneOf(1, 2, 3, 3, 3),
+          version: this.#draw.oneOf(1, 2, 3, 4, 4),
           isNewer: this.#draw.chance(0.5),
           kill: () => this.#kill(name),
         }),

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { runCallWorld } from '../../src/index.ts';
 
 /** Quick ones, in which together everything happens; the last one is over our own SCTP. */
-const seeds = [1, 5, 10, 8];
+const seeds = [1, 5, 6, 10, 8];
 
 it('every call counts once, whatever happens to servers (more worlds: npm run call-worlds)', () => {
   const totals = new Map<string, number>();
