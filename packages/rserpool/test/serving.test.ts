@@ -3,7 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
 import type { Call, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
-import { fromLoad, surplus, toLoad } from '../src/calls/balance.ts';
+import { surplus } from '../src/calls/balance.ts';
 import { newUser, startRegistrar } from './world.ts';
 
 class Counter {
@@ -108,9 +108,10 @@ test.each([
   ],
   ['it is much busier', [0.8, 10], [[0, 10]], 0.5],
   ['it is busy, but so are the others', [0.6, 30], [[0.5, 0]], 0],
+  ['the other has fewer sessions, but is busier', [0.12, 40], [[0.3, 0]], 0],
+  ['the other does not tell its sessions', [0, 40], [[0]], 0],
   ['it has nothing', [0, 0], [[0, 10]], 0],
 ])('a server hands over sessions: %s', (_, [busy = 0, sessions = 0], others, expected) => {
-  const load = ([part = 0, count = 0]: readonly number[]) =>
-    fromLoad(toLoad({ busy: part, sessions: count / 10_000 }));
+  const load = ([part = 0, count]: readonly number[]) => ({ busy: part, sessions: count });
   expect(surplus(load([busy, sessions]), others.map(load))).toBeCloseTo(expected, 2);
 });

@@ -9,35 +9,27 @@ import { spread } from '../waiting.ts';
 const measureIntervalMs = 1_000;
 /** Sessions that a server hands over before it looks again. */
 const mostHandedOver = 200;
-/** This part of a reported load only says how many sessions there are. It decides between servers that are equally busy. */
-const sessionsPart = 0.001;
+/** What a session adds to the load of an idle server, so that equally busy servers take turns. */
+const leastDegradation = 1e-7;
 
-/** What a server tells the others by its load. Both values are from 0 to 1. */
+/** What a server tells the others. */
 export interface ServerLoad {
-  /** In tenths, since finer differences are chance. */
+  /** From 0 to 1. */
   readonly busy: number;
-  /** Its sessions, as a part of `maxSessions`. */
-  readonly sessions: number;
-}
-
-export function toLoad({ busy, sessions }: ServerLoad): number {
-  return Math.min(1, busy + sessionsPart * sessions);
-}
-
-export function fromLoad(load: number): ServerLoad {
-  const busy = tenths(load);
-  return { busy, sessions: Math.max(0, load - busy) / sessionsPart };
+  /** Undefined if the server does not tell, or a registrar does not pass it on. */
+  readonly sessions: number | undefined;
 }
 
 /** The part of its sessions that a server should hand over to the others of its pool. */
 export function surplus(own: ServerLoad, others: readonly ServerLoad[]): number {
-  const mean = (value: (load: ServerLoad) => number): number =>
-    [own, ...others].reduce((sum, load) => sum + value(load), 0) / (others.length + 1);
-  const tooBusy = own.busy - mean(({ busy }) => busy);
+  const mean = (values: number[]): number => values.reduce((sum, value) => sum + value) / values.length;
+  const all = [own, ...others];
+  const tooBusy = own.busy - mean(all.map(({ busy }) => busy));
   if (tooBusy > 0.15) return tooBusy / own.busy;
   // Busy servers would pass sessions to and fro.
-  if (own.busy > 0.15 || own.sessions === 0) return 0;
-  return Math.max(0, 1 - mean(({ sessions }) => sessions) / own.sessions);
+  if (own.busy > 0.15 || own.sessions === undefined || own.sessions === 0) return 0;
+  const counts = all.flatMap(({ busy, sessions }) => (busy > own.busy ? [] : (sessions ?? [])));
+  return Math.max(0, 1 - mean(counts) / own.sessions);
 }
 
 /** @returns a function that tells how busy this event loop or this machine was since its last call, whichever was more */
@@ -51,11 +43,12 @@ interface Balanced {
   /** How busy the server is, from 0 to 1. With anything else, the last value stays. */
   readonly busy: () => number | Promise<number> | undefined;
   readonly scheduler: CallScheduler;
+  readonly hasState: boolean;
 }
 
 /** Keeps the registrar informed about the load of a server, until it leaves. */
-export async function reportLoad({ element, busy, scheduler }: Balanced): Promise<void> {
-  const { maxSessions } = scheduler.limits;
+export async function reportLoad({ element, busy, scheduler, hasState }: Balanced): Promise<void> {
+  if (hasState) element.tellSessions(0);
   let average = 0;
   let told = { busy: 0, sessions: 0 };
   while (await pause(measureIntervalMs, element.signal)) {
@@ -66,16 +59,17 @@ export async function reportLoad({ element, busy, scheduler }: Balanced): Promis
     const count = scheduler.sessions.size;
     const now = {
       busy: Math.abs(average - told.busy) > 0.075 ? tenths(average) : told.busy,
-      sessions: Math.min(1, count / maxSessions),
+      sessions: count,
     };
     const isNews = now.busy !== told.busy || Math.abs(now.sessions - told.sessions) > told.sessions / 20;
     if (!isNews || !('load' in policy)) continue;
     told = now;
+    if (hasState) element.tellSessions(count);
     // What one more session adds, so that not all new ones go to the same server until the next report.
-    const degradation = Math.max(sessionsPart / maxSessions, now.busy / Math.max(10, count));
+    const degradation = Math.max(leastDegradation, now.busy / Math.max(10, count));
     element.updatePolicy({
       ...policy,
-      load: toLoad(now),
+      load: now.busy,
       ...('degradation' in policy ? { degradation } : {}),
     });
   }
@@ -98,12 +92,15 @@ export async function shareSessions(shared: Shared): Promise<void> {
   while (await pause(intervalMs * (0.5 + Math.random()), element.signal)) {
     if (sessions.size === 0) continue;
     const elements = await user.resolve(pool).catch(() => []); // without a registrar, everything stays as it is
-    const others = elements.flatMap(({ elementId, policy }) =>
-      elementId !== element.id && 'load' in policy ? fromLoad(policy.load) : [],
+    const others = elements.flatMap(({ elementId, policy, description }) =>
+      elementId !== element.id && 'load' in policy
+        ? { busy: policy.load, sessions: description?.sessions }
+        : [],
     );
     const { policy } = element.state;
     if (!('load' in policy)) break;
-    const tooMany = Math.floor(sessions.size * surplus(fromLoad(policy.load), others) + 0.01); // for rounding errors
+    const own = { busy: policy.load, sessions: sessions.size };
+    const tooMany = Math.floor(sessions.size * surplus(own, others) + 0.01); // for rounding errors
     const count = Math.ceil(tooMany / 2); // others hand over theirs too
     if (count === 0) continue;
     log('info', 'sessions handed over', { text: 'other servers have less to do', pool, count });
@@ -115,6 +112,7 @@ export async function shareSessions(shared: Shared): Promise<void> {
   await user.close();
 }
 
+/** Finer differences are chance. */
 function tenths(value: number): number {
   return Math.round(10 * value) / 10;
 }

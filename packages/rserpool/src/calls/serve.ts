@@ -136,7 +136,7 @@ function balance(
   const { pool } = elementOptions;
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
   if (load !== undefined || options.policy === undefined)
-    void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler });
+    void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler, hasState });
   if (hasState && intervalMs < Infinity && 'load' in element.state.policy)
     void shareSessions({
       element,

@@ -44,6 +44,7 @@ export class ElementService {
   #remainder = '';
   #sickness: string | undefined;
   #isLeaving = false;
+  #sessions: number | undefined;
   /** Clients check no certificate of an existing server, or of one that speaks SCTP. */
   #showsCertificate = false;
   /** Calls off the drain of an element that is drained or sick. */
@@ -79,6 +80,11 @@ export class ElementService {
   /** An expired server keeps its sessions and takes those who trust it, since no other server may be left. */
   get acceptsSessions(): boolean {
     return this.#order === 'serving' && this.#sickness === undefined && !this.#isLeaving;
+  }
+
+  holds(sessions: number): void {
+    this.#sessions = sessions;
+    this.#update();
   }
 
   listensWithTls(): void {
@@ -168,6 +174,7 @@ export class ElementService {
     return {
       labels: this.#labels,
       ...(this.#takesOrders && { state: this.#order }),
+      ...(this.#sessions !== undefined && { sessions: this.#sessions }),
       ...(unfit && { unfit }),
       ...(reason !== '' && { reason }),
       ...(validity && { certificateExpiresAtMs: validity.untilMs }),

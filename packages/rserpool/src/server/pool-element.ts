@@ -281,6 +281,11 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#registration.updatePolicy(policy);
   }
 
+  /** Lets the other servers of the pool compare their number of sessions. @internal */
+  tellSessions(count: number): void {
+    this.#service.holds(count);
+  }
+
   /**
    * Shuts the server down gracefully. The server leaves its pool and accepts no new sessions. Within a quarter of the time it emits 'drain'
    * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from

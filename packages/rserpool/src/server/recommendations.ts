@@ -30,7 +30,7 @@ function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions 
 export function userOfEquals(element: PoolElementOptions): PoolUser {
   const { labels = {} } = withClientEnvironment(element, elementVariables);
   const shared = Object.entries(labels).filter(([name]) => name !== 'host');
-  return userLike(element, { requireLabels: Object.fromEntries(shared) });
+  return userLike(element, { requireLabels: Object.fromEntries(shared), withLabels: true });
 }
 
 /**

@@ -28,6 +28,8 @@ export interface ElementDescription {
   readonly unfit?: 'sick' | 'expired' | 'leaving';
   /** Why it is drained or unfit, in at most 200 bytes. */
   readonly reason?: string;
+  /** About how many sessions of `serve` it holds. */
+  readonly sessions?: number;
   /** When its certificate expires, in milliseconds since 1970. */
   readonly certificateExpiresAtMs?: number;
 }
@@ -64,7 +66,14 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
   (text) => {
     const labels = fields('', text);
     if (labelsProblem(labels) !== undefined) return undefined;
-    const { owner, state: stateText, unfit: unfitText, reason, expires = '' } = fields('@', text);
+    const {
+      owner,
+      state: stateText,
+      unfit: unfitText,
+      reason,
+      sessions = '',
+      expires = '',
+    } = fields('@', text);
     const state = serviceStates.find((known) => known === stateText);
     // An element that is unfit in a way of a later version must not be selected either.
     const unfit = unfitText && (unfitStates.find((known) => known === unfitText) ?? 'sick');
@@ -72,6 +81,7 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       labels,
       ...(owner !== undefined && { owner }),
       ...(state && { state }),
+      ...(/^\d{1,9}$/.test(sessions) && { sessions: Number(sessions) }),
       ...(unfit && { unfit }),
       ...(reason !== undefined && { reason: reasonText(reason) }),
       ...(/^\d{1,15}$/.test(expires) && { certificateExpiresAtMs: Number(expires) }),
@@ -97,7 +107,7 @@ export function descriptionSizeBytes(description: ElementDescription | undefined
   return description === undefined ? 0 : descriptionParameter.textSizeBytes(description) + 8;
 }
 
-function lines(mark: string, values: Labels): string {
+function lines(mark: string, values: Readonly<Record<string, string | number>>): string {
   return Object.entries(values)
     .map(([name, value]) => `${mark}${name}=${value}\n`)
     .join('');

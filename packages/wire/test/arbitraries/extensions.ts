@@ -16,6 +16,7 @@ export const description = fc.record(
     state: fc.constantFrom('serving', 'draining', 'drained'),
     unfit: fc.constantFrom('sick', 'expired', 'leaving'),
     reason: fc.string({ unit: 'binary' }).map(reasonText),
+    sessions: fc.nat(1_000_000),
     certificateExpiresAtMs: fc.integer({ min: 0, max: 2 ** 48 }),
   },
   { requiredKeys: ['labels'] },
