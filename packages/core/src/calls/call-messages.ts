@@ -140,6 +140,8 @@ export interface Welcome {
   readonly hidesSave?: boolean | undefined;
   /** From version 3 on: the service has a method that must not run twice. */
   readonly hasOnce?: boolean | undefined;
+  /** Whether a client may compare this server with others, and overrule the policy. Releases before 0.4 do not say. */
+  readonly compare?: boolean | undefined;
 }
 
 /** What a server says of a call. It counts when the caller holds the state with that number. */

@@ -45,6 +45,8 @@ interface Tier<C> {
   size: number;
   /** Nobody has been picked from it yet. */
   isUnused: boolean;
+  /** Made when somebody asks, and dropped at the next ranking. */
+  candidates?: readonly C[] | undefined;
 }
 
 /**
@@ -74,6 +76,7 @@ export class Picker<Key, C extends Candidate<Key>> {
   /** The earliest end in `#avoided`. */
   #nextRankingMs = Infinity;
   #suspects: ReadonlySet<IpAddress> = new Set();
+  #avoidedKeys: ReadonlySet<Key> = new Set();
 
   /** @param maxAvoided for one more avoided server, the oldest is forgotten */
   constructor(host: Host, policies: PolicyRegistry, maxAvoided = Infinity) {
@@ -146,10 +149,24 @@ export class Picker<Key, C extends Candidate<Key>> {
     return members.filter(({ tier }) => tier === best).map(({ candidate }) => candidate);
   }
 
-  /** Makes a server the last choice for a while; 0 ends that. */
-  avoid(key: Key, forMs: number): void {
+  /** The servers of the same rank as this one, with itself. An avoided server has no equals. */
+  equalsOf(key: Key): readonly C[] {
+    const tier = this.isAvoided(key) ? undefined : this.#members.get(key)?.tier;
+    if (tier === undefined) return [];
+    return (tier.candidates ??= [...this.#members.values()].flatMap((member) =>
+      member.tier === tier ? member.candidate : [],
+    ));
+  }
+
+  get avoided(): ReadonlySet<Key> {
+    this.#rankIfDue();
+    return this.#avoidedKeys;
+  }
+
+  /** Makes a server the last choice for a while; 0 ends that. @param hasFailed false if nothing speaks against its machine */
+  avoid(key: Key, forMs: number, hasFailed = true): void {
     this.#avoided.delete(key);
-    const addresses = this.#members.get(key)?.candidate.addresses ?? [];
+    const addresses = (hasFailed ? this.#members.get(key)?.candidate.addresses : undefined) ?? [];
     this.#avoided.set(key, { untilMs: this.#host.nowMs() + forMs, addresses });
     for (const oldest of this.#avoided.keys()) {
       if (this.#avoided.size <= this.#maxAvoided) break;
@@ -159,8 +176,7 @@ export class Picker<Key, C extends Candidate<Key>> {
   }
 
   isAvoided(key: Key): boolean {
-    this.#rankIfDue();
-    return this.#avoided.has(key);
+    return this.avoided.has(key);
   }
 
   /** Whether several servers have failed at its address. The machine is gone, or somebody registers servers that do not exist. */
@@ -223,6 +239,7 @@ export class Picker<Key, C extends Candidate<Key>> {
   /** Ends what has been avoided long enough, and puts each member into the tier of its rank. */
   #rank(): void {
     if (this.#avoided.size > 0) this.#reviewAvoided();
+    for (const tier of this.#tiers) tier.candidates = undefined;
     for (const [key, member] of this.#members) {
       const { candidate } = member;
       const rank =
@@ -250,6 +267,7 @@ export class Picker<Key, C extends Candidate<Key>> {
       }
     }
     this.#suspects = twice;
+    this.#avoidedKeys = new Set(this.#avoided.keys());
   }
 
   #tierOf(rank: number): Tier<C> | undefined {

@@ -14,7 +14,7 @@ import type { Channel } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
 import { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
 import type { RegistrarUserHost } from '../registrar-hunt/registrar-hunt-options.ts';
-import type { ElementSelector, SelectedElement, Selection } from '../session/element-selector.ts';
+import type { ElementSelector, Ranking, SelectedElement, Selection } from '../session/element-selector.ts';
 import { FailureReports } from './failure-reports.ts';
 import type { PoolUserEvent, PoolUserEngineOptions, PoolUserSettings } from './pool-user-options.ts';
 import { poolUserDefaults } from './pool-user-options.ts';
@@ -137,6 +137,10 @@ export class PoolUserEngine implements ElementSelector {
   /** All that is known of a pool, however old: in the order of the newest answer, then the unconfirmed elements. */
   members(poolHandle: PoolHandle): readonly PoolMember[] {
     return this.#views.get(poolHandle)?.members ?? [];
+  }
+
+  rankingOf(poolHandle: PoolHandle): Ranking | undefined {
+    return this.#views.get(poolHandle)?.ranking;
   }
 
   /** See {@link PoolView.outOfService}. */

@@ -2,6 +2,7 @@ import { hasLabels } from '@rserpool/wire';
 import type { HandleResolutionResponse, Policy, PoolElementParameter, ServerState } from '@rserpool/wire';
 import { addressesOf } from '../port/addresses.ts';
 import type { Host } from '../port/host.ts';
+import type { Ranking } from '../session/element-selector.ts';
 import { sessionDefaults } from '../session/session-options.ts';
 import { Picker } from './picker.ts';
 import type { Candidate } from './picker.ts';
@@ -77,6 +78,10 @@ export class PoolView {
 
   get members(): readonly PoolMember[] {
     return this.#members;
+  }
+
+  get ranking(): Ranking {
+    return this.#picker;
   }
 
   /** Only a registrar can select as the pool's policy does, and its last answer is too old to stand in for that. */

@@ -20,6 +20,14 @@ export type SelectionFailure =
   /** No registrar answers. */
   | 'no-registrar';
 
+/** How a pool user ranks the elements of one pool, before the policy selects among the best. */
+export interface Ranking {
+  /** Identifiers of the elements that are the last choice. */
+  readonly avoided: ReadonlySet<number>;
+  avoid(elementId: number, forMs: number, hasFailed: boolean): void;
+  equalsOf(elementId: number): readonly { readonly element: SelectedElement }[];
+}
+
 /** What a session needs from a pool user. */
 export interface ElementSelector {
   /** True if only some elements of the pool will do: a business card may name any of them. */
@@ -39,6 +47,8 @@ export interface ElementSelector {
    * @param onResult called once unless cancelled, perhaps inside this call
    */
   listAll?(poolHandle: PoolHandle, onResult: (elements: readonly SelectedElement[]) => void): Timer;
+  /** Undefined for a pool that was not resolved. */
+  rankingOf?(poolHandle: PoolHandle): Ranking | undefined;
   /** Resolves an unknown pool in advance, for later selections (RFC 5352 section 3.9, BC1). */
   prepare(poolHandle: PoolHandle): void;
   /** Reports an unreachable element to the registrar and makes it the last choice (RFC 5352 section 3.5). */

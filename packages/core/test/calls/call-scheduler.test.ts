@@ -1,6 +1,7 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
 import { CallScheduler } from '../../src/calls/server/call-scheduler.ts';
+import type { Room } from '../../src/calls/server/call-scheduler.ts';
 
 test.each([0.9, 2, 10])(
   'at %d times its capacity, a server works only on calls that it answers in time',
@@ -12,15 +13,15 @@ test.each([0.9, 2, 10])(
     const counts = { inTime: 0, late: 0, shed: 0 };
     while (clock.nowMs < forMs) {
       const deadlineMs = host.nowMs() + timeoutMs;
-      const end = (): void => {
+      const end = (room: Room): void => {
         counts[host.nowMs() < deadlineMs ? 'inTime' : 'late']++;
-        scheduler.finish('work', workMs);
+        scheduler.finish(room, timeoutMs);
       };
       scheduler.add({
         method: 'work',
         readyAtMs: host.nowMs(),
         deadlineMs,
-        start: () => host.setTimer(workMs, end),
+        start: (room) => host.setTimer(workMs, () => end(room)),
         shed: () => counts.shed++,
       });
       clock.runFor(workMs / load);

@@ -1,6 +1,7 @@
 import { CallClient } from '@rserpool/core';
 import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
+import type { PoolHandle } from '@rserpool/wire';
 import { pick } from '../options/check-options.ts';
 import type { Given } from '../options/check-options.ts';
 import type { ElementAttempts } from '../client/element-attempts.ts';
@@ -106,7 +107,12 @@ export class CallingPool implements ElementSelector {
   }
 
   listAll(...request: Parameters<Required<ElementSelector>['listAll']>): Timer {
-    return this.#attempts?.selector.listAll?.(...request) ?? { cancel: () => undefined };
+    const selector = this.#isResting ? undefined : this.#attempts?.selector;
+    return selector?.listAll?.(...request) ?? { cancel: () => undefined };
+  }
+
+  rankingOf(handle: PoolHandle): ReturnType<Required<ElementSelector>['rankingOf']> {
+    return this.#attempts?.selector.rankingOf?.(handle);
   }
 
   prepare(...request: Parameters<ElementSelector['prepare']>): void {
@@ -177,11 +183,13 @@ export class CallingPool implements ElementSelector {
   #explain(): void {
     const links = [...this.client.links.usable.values()];
     const waiting = [...this.client.searching, ...links.flatMap((link) => [...link.sessions.values()])];
+    const leftMs = this.client.links.lastReadyAtMs + explainAfterMs - this.host.nowMs();
     this.#explanation = undefined;
     if (links.some(({ isReady }) => isReady)) {
       this.#hasExplained = false;
       this.#attempts?.found();
-    } else if (!this.#hasExplained && waiting.some(({ obstacle }) => obstacle === undefined)) {
+    } else if (leftMs > 0) this.#explanation = this.host.setTimer(leftMs, () => this.#explain());
+    else if (!this.#hasExplained && waiting.some(({ obstacle }) => obstacle === undefined)) {
       const { event, text } = (this.#attempts ?? this.#user).obstacle;
       this.#hasExplained = true;
       this.host.log('warn', event, { text: `${text}; still trying`, for: `pool '${this.name}'` });

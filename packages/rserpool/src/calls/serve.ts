@@ -94,13 +94,15 @@ export async function startServer(
     const drain = (): Promise<void> => Promise.resolve(void waiting.abort());
     for (const signal of drainSignals) drainOn(signal, { signal: started.signal, drain }, 0);
   };
+  const invitesComparison = options.policy === undefined && options.load === undefined;
   const elementOptions: PoolElementOptions = {
     policy: hasState ? policies.sessions : policies.calls,
     ...pick(options, Object.keys(poolElementChecks) as (keyof ServeOptions & keyof PoolElementOptions)[]),
     pool,
     log,
     cookies: 'plain', // the engine of calls seals them itself
-    serve: (connection) => serveCalls(connection, { ...engine, ...testing, meter }, drainTimeoutMs),
+    serve: (connection) =>
+      serveCalls(connection, { ...engine, ...testing, meter, invitesComparison }, drainTimeoutMs),
   };
   const guard = (isOnlyHere: boolean): void => {
     isReachable = !isOnlyHere;

@@ -101,6 +101,7 @@ export class ElementAttempts {
           options,
         ),
       ...(selector.listAll && { listAll: selector.listAll.bind(selector) }),
+      rankingOf: (pool) => selector.rankingOf?.(pool),
       prepare: (pool) => selector.prepare(pool),
       reportFailure: (pool, elementId) => selector.reportFailure(pool, elementId),
     };

@@ -7,12 +7,16 @@ import type { SavedSession } from './held-state.ts';
 import { KeyRenewal } from './key-renewal.ts';
 import { MethodSurvey } from './method-survey.ts';
 import type { PendingCall } from './pending-call.ts';
+import { RetryBudget } from './retry-budget.ts';
+import { ServerChoice } from './server-choice.ts';
 import { ServerLinks } from './server-links.ts';
 
 /** The client of a pool that serves calls. */
 export class CallClient implements ClientParts {
   readonly options: CallClientOptions;
   readonly links: ServerLinks;
+  readonly choice: ServerChoice;
+  readonly retries = new RetryBudget();
   readonly renewal: KeyRenewal;
   readonly survey: MethodSurvey;
   readonly shelf = new JournalShelf();
@@ -24,6 +28,7 @@ export class CallClient implements ClientParts {
     this.options = options;
     this.links = new ServerLinks(options, {
       onReady: (link) => {
+        this.choice.onReady(link);
         this.renewal.onServer(link);
         this.survey.onReady(link);
       },
@@ -36,6 +41,7 @@ export class CallClient implements ClientParts {
       // A rolling restart must not overtake the renewal of cookies.
       letsServersGo: () => !this.renewal.isBusy,
     });
+    this.choice = new ServerChoice(options, this.links);
     this.renewal = new KeyRenewal(options, this.links);
     this.survey = new MethodSurvey(options, this.links);
   }

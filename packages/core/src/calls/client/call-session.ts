@@ -249,7 +249,8 @@ export class CallSession implements CallOwner {
       call.renewal === undefined &&
       options.host.nowMs() - (this.#freshAtMs ?? -Infinity) < tokenAlong.forMs;
     if (hasToken) this.#saved(call);
-    else if (link === undefined) return this.#findServer();
+    else if (link === undefined) return this.#findServer(call);
+    else if (link.record.mayBeFailing && this.#flee(call, link)) return true;
     else if (!link.hasRoomFor(this)) return false;
     else if (link.version < this.#minVersion(call, link)) {
       if (this.#calls.awaitsAnswer) return false;
@@ -272,14 +273,14 @@ export class CallSession implements CallOwner {
   }
 
   /** @returns false if that takes time */
-  #findServer(): boolean {
+  #findServer({ method }: PendingCall): boolean {
     const home = this.#home;
     if (home !== undefined && home.leftFor === undefined && this.#search === undefined) {
       this.#attach(home);
       return true;
     }
     const search = (this.#search ??= new ServerSearch(this.#client, this));
-    search.start();
+    search.start(method);
     return !search.isWaiting;
   }
 
@@ -295,11 +296,29 @@ export class CallSession implements CallOwner {
     }
     if (able === undefined) return !survey.delays(this, 'method') && this.#send(call, link);
     if (this.#calls.awaitsAnswer) return false;
-    const streams = this.#calls.unsend();
-    this.#detach(streams.length > 0 ? 'now' : 'soon');
-    this.#attach(able);
-    for (const stream of streams) stream.onLost('requested');
+    this.#moveTo(able);
     return true;
+  }
+
+  /** Leaves a home that keeps failing, unless somebody waits for a call there. @returns whether it has moved */
+  #flee({ method }: PendingCall, link: ServerLink): boolean {
+    if (this.#search !== undefined || method === sealMethod || !this.#releasesWhenIdle) return false;
+    if (
+      this.#calls.all.some(
+        ({ phase, isCancelled }) => phase === 'streaming' || (phase === 'sent' && !isCancelled),
+      )
+    )
+      return false;
+    const refuge = this.#client.choice.refugeFrom(link, method);
+    if (refuge !== undefined) this.#moveTo(refuge);
+    return refuge !== undefined;
+  }
+
+  #moveTo(link: ServerLink): void {
+    const sent = this.#calls.unsend();
+    this.#detach(sent.length > 0 ? 'now' : 'soon');
+    this.#attach(link);
+    for (const call of sent) call.onLost('requested');
   }
 
   /** @returns false if the call has to wait */

@@ -2,6 +2,8 @@ import type { CallClientOptions } from './client-options.ts';
 import type { JournalShelf } from './held-journal.ts';
 import type { KeyRenewal } from './key-renewal.ts';
 import type { MethodSurvey } from './method-survey.ts';
+import type { RetryBudget } from './retry-budget.ts';
+import type { ServerChoice } from './server-choice.ts';
 import type { ServerLink } from './server-link.ts';
 import type { ServerLinks } from './server-links.ts';
 
@@ -26,6 +28,8 @@ export interface Searcher {
 export interface ClientParts {
   readonly options: CallClientOptions;
   readonly links: ServerLinks;
+  readonly choice: ServerChoice;
+  readonly retries: RetryBudget;
   readonly renewal: KeyRenewal;
   readonly survey: MethodSurvey;
   readonly shelf: JournalShelf;

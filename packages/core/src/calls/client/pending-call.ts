@@ -66,6 +66,7 @@ export class PendingCall {
   isFinished = false;
   /** It had steps when its application was told that it failed. So it must stay unfinished, or the same call would pay again. */
   mustNotFinish = false;
+  awaitedSinceMs: number | undefined;
   #phase: 'queued' | 'sent' | 'streaming' | 'ended' = 'queued';
   #link: ServerLink | undefined;
   #isSave: boolean;
@@ -229,7 +230,12 @@ export class PendingCall {
 
   /** The application reads it as a stream, which may take as long as it likes. */
   expectStream(): void {
-    if (this.order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
+    if (this.order.isDeadlineExplicit !== true && this.#deadlineMs < Infinity) {
+      this.#deadlineMs = Infinity;
+      // The call has left with its deadline, and may be waiting in the server's queue.
+      if (this.#phase === 'sent' && (this.#link?.version ?? 0) >= versionWith.journals)
+        this.#link?.send({ type: 'take', id: this.id, taken: this.#takenTold });
+    }
     this.session.exempt(this);
   }
 
@@ -325,7 +331,7 @@ export class PendingCall {
       ranOld: this.#oldAttempt <= this.#attempts || undefined,
       departure: this.#departure,
     };
-    link.sendCall(head, input, this);
+    link.sendCall(head, input, this, nowMs);
     this.#phase = 'sent';
     this.#link = link;
     this.#attempts++;

@@ -12,16 +12,21 @@ import { sessionDefaults } from '../../session/session-options.ts';
 import { bulkBytes } from '../../session/silence-watchdog.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import type { BusyValues } from '../../structures/busy-map.ts';
+import { failureOf } from '../call-failures.ts';
 import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';
 import { callVersion } from '../call-versions.ts';
 import type { Answer, Away, CallHead, CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
+import type { CallOrder } from './call-order.ts';
 import type { CallClientOptions } from './client-options.ts';
 import { dialectOf } from './dialect.ts';
 import type { ServerDialect } from './dialect.ts';
+import { ServerRecord, countsAgainstServer } from './server-record.ts';
 import { Version1Server } from '../compatibility/version-1-server.ts';
 
 const longestWorkingMs = 60_000;
+/** A server that has not greeted after this time is overdue. */
+const overdueMs = 1_000;
 /** A server holds a session for one to two such times after its last call, so that calls in a row need not bring the state. */
 const idleMs = 1_000;
 /** Sessions that one message releases. */
@@ -49,6 +54,10 @@ export interface LinkedCall {
   /** Servers in a row that were lost with it. */
   readonly losses: number;
   readonly session: LinkedSession;
+  readonly order: CallOrder;
+  readonly isCancelled: boolean;
+  /** The link sets it, while somebody waits for the first answer. */
+  awaitedSinceMs: number | undefined;
   onPull(taken: number): void;
 }
 
@@ -76,6 +85,8 @@ export interface SoleSession {
  */
 export class ServerLink implements AssociationHandler {
   readonly element: SessionElement;
+  readonly record = new ServerRecord();
+  readonly #madeAtMs: number;
   readonly #options: CallClientOptions;
   readonly #clientName: string;
   readonly #owner: LinkOwner;
@@ -113,6 +124,7 @@ export class ServerLink implements AssociationHandler {
     this.#owner = owner;
     this.element = element;
     this.#sole = sole;
+    this.#madeAtMs = host.nowMs();
     this.#association = options.connectElement(element.transport, this);
     this.#association.setIdleCheck?.(() => this.#isIdle);
     const handler = {
@@ -128,9 +140,13 @@ export class ServerLink implements AssociationHandler {
     return this.#phase === 'ready';
   }
 
-  /** It is ready, but its server has missed a heartbeat. */
+  get ageMs(): number {
+    return this.#options.host.nowMs() - this.#madeAtMs;
+  }
+
+  /** Its server has missed a heartbeat, or is late with its greeting. */
   get isOverdue(): boolean {
-    return this.isReady && this.#association.isPeerOverdue === true;
+    return this.isReady ? this.#association.isPeerOverdue === true : this.ageMs >= overdueMs;
   }
 
   /** It is ready, but its server's certificate has expired since. */
@@ -193,6 +209,7 @@ export class ServerLink implements AssociationHandler {
   }
 
   send(request: CallRequest, value?: EncodedValue, cookie?: Uint8Array): void {
+    if (request.type === 'cancel') this.#recordCancel(request.id);
     const message = this.#dialect ? this.#dialect.write(request, value, cookie) : callMessage(request);
     if (message !== undefined && !this.#association.send(message)) this.#isCongested = true;
   }
@@ -211,10 +228,12 @@ export class ServerLink implements AssociationHandler {
   }
 
   /** @throws TransportError message-size */
-  sendCall(head: CallHead, input: EncodedValue, call: LinkedCall): void {
+  sendCall(head: CallHead, input: EncodedValue, call: LinkedCall, nowMs: number): void {
     const { host, silenceTimeoutMs } = this.#options;
     this.send(head, input);
-    if (this.#calls.size === 0) this.#heardAtMs = host.nowMs();
+    if (this.#calls.size === 0) this.#heardAtMs = nowMs;
+    call.awaitedSinceMs = nowMs;
+    this.record.awaitedCalls++;
     this.#calls.set(head.id, call);
     if (this.#timer === undefined) this.#watch(silenceTimeoutMs);
     this.#idleTimer ??= host.setTimer(idleMs, () => this.#releaseIdle());
@@ -222,6 +241,7 @@ export class ServerLink implements AssociationHandler {
 
   /** Answers to this call are ignored from now on. */
   forgetCall(id: number): void {
+    this.#endWait(this.#calls.get(id), 0);
     this.#calls.delete(id);
   }
 
@@ -310,13 +330,46 @@ export class ServerLink implements AssociationHandler {
 
   #route(reply: Received<CallReply>): void {
     const { head, cookie } = reply;
-    if ('state' in head) this.#calls.get(head.id)?.session.onAnswer(reply as Received<Answer>);
+    if (head.type === 'away' && head.reason === 'overloaded')
+      this.record.onFailure('refusal', 0, this.#heardAtMs);
+    if ('state' in head) this.#onAnswer(reply as Received<Answer>);
     else if (head.type === 'cookie' && cookie !== undefined)
       this.#sessions.get(head.session)?.onCookie(cookie);
     else if (head.type === 'away') this.#sessions.get(head.id)?.onAway(head);
     else if (head.type === 'pull') this.#calls.get(head.id)?.onPull(head.taken);
     else if (head.type === 'welcome') this.#greeted(head);
     else if (head.type === 'leaving') this.#leave('closed');
+  }
+
+  #onAnswer(answer: Received<Answer>): void {
+    const { type, id } = answer.head;
+    const call = this.#calls.get(id);
+    if (call?.isCancelled === false && type !== 'progress' && type !== 'journal') {
+      const nowMs = this.#heardAtMs;
+      const tookMs = this.#endWait(call, nowMs);
+      if (type === 'result' && tookMs > 0) this.record.onLatency(call.order.method, tookMs, nowMs);
+      if (type === 'error' && countsAgainstServer(failureOf(answer.value)))
+        this.record.onFailure('failure', tookMs, nowMs);
+      else if (type === 'error' || type === 'result') this.record.onSuccess();
+    }
+    call?.session.onAnswer(answer);
+  }
+
+  /** A call that is cancelled at its deadline has timed out. Timers can fire a little early. */
+  #recordCancel(id: number): void {
+    const [call, nowMs] = [this.#calls.get(id), this.#options.host.nowMs()];
+    const tookMs = this.#endWait(call, nowMs);
+    if (tookMs > 0 && nowMs + tookMs / 10 >= (call?.order.deadlineMs ?? Infinity))
+      this.record.onFailure('failure', tookMs, nowMs);
+  }
+
+  /** @returns how long the call was awaited; 0 if that had ended before */
+  #endWait(call: LinkedCall | undefined, nowMs: number): number {
+    if (call?.awaitedSinceMs === undefined) return 0;
+    const tookMs = nowMs - call.awaitedSinceMs;
+    call.awaitedSinceMs = undefined;
+    this.record.awaitedCalls--;
+    return tookMs;
   }
 
   #onControlMessage(message: AsapMessage): void {

@@ -1,13 +1,15 @@
+import type { Timer } from '../../port/host.ts';
 import type { SessionElement } from '../../session/element-connection.ts';
-import type { SelectedElement } from '../../session/element-selector.ts';
+import type { Ranking, SelectedElement } from '../../session/element-selector.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
-import { sessionDefaults } from '../../session/session-options.ts';
 import type { CallClientOptions } from './client-options.ts';
 import { ServerLink } from './server-link.ts';
 import type { LinkOwner, SoleSession } from './server-link.ts';
 
 /** How long a server is avoided that has closed or refused its connection: until the pool user's cache no longer lists it. */
 const avoidLeftServerMs = 2_000;
+/** A failed server is tried again so early that the attempt ends while the pool user still avoids it. No call has to find out. */
+const reconnectMs = 15_000;
 const nobody: ReadonlySet<number> = new Set();
 
 /** Reasons to leave a server that mean that it has failed, perhaps through a call. */
@@ -34,13 +36,15 @@ export class ServerLinks {
   readonly #usable = new Map<number, ServerLink>();
   /** Shared ones that take no further sessions. No link is both here and in `#usable`. */
   readonly #leaving = new Set<ServerLink>();
-  /** Until when, by the identifier of the server. */
-  readonly #avoided = new Map<number, number>();
+  /** By the identifier of the server. */
+  readonly #reconnections = new Map<number, Timer>();
+  #lastReadyAtMs = -Infinity;
   #onClosed: (() => void) | undefined;
 
   readonly #ofShared: LinkOwner = {
     onReady: (link) => {
-      this.#avoided.delete(link.element.elementId);
+      const { elementId } = link.element;
+      if (this.ranking?.avoided.has(elementId) === true) this.ranking.avoid(elementId, 0, false);
       this.#observer.onReady(link);
     },
     onLeft: (link, reason) => this.#onLeft(link, reason),
@@ -68,6 +72,15 @@ export class ServerLinks {
     return this.#usable;
   }
 
+  get ranking(): Ranking | undefined {
+    return this.#options.selector.rankingOf?.(this.#options.poolHandle);
+  }
+
+  /** When the last link left that had been ready. */
+  get lastReadyAtMs(): number {
+    return this.#lastReadyAtMs;
+  }
+
   get isClosed(): boolean {
     return this.#onClosed !== undefined;
   }
@@ -87,10 +100,8 @@ export class ServerLinks {
 
   /** Servers not to select. */
   excluded(tried: readonly number[], avoidsFailed: boolean): ReadonlySet<number> {
-    if (tried.length === 0 && this.#avoided.size === 0) return nobody;
-    const nowMs = this.#options.host.nowMs();
-    for (const [elementId, untilMs] of this.#avoided) if (untilMs <= nowMs) this.#avoided.delete(elementId);
-    return new Set(avoidsFailed ? [...tried, ...this.#avoided.keys()] : tried);
+    const avoided = (avoidsFailed ? this.ranking?.avoided : undefined) ?? nobody;
+    return tried.length === 0 ? avoided : new Set([...tried, ...avoided]);
   }
 
   /** Lets the servers go that leave and have none of this client's sessions. */
@@ -102,6 +113,7 @@ export class ServerLinks {
   /** Closes the sessions on them too. @param onClosed all are down */
   close(onClosed: () => void): void {
     this.#onClosed = onClosed;
+    for (const timer of this.#reconnections.values()) timer.cancel();
     for (const link of this.#all) {
       for (const session of link.sessions.values()) session.close();
       link.close();
@@ -118,7 +130,8 @@ export class ServerLinks {
   #onLeft(link: ServerLink, reason: FailoverReason): void {
     if (this.isClosed) return;
     const { elementId } = link.element;
-    if (!this.#noteFailure(link, reason)) this.#avoid(elementId, avoidLeftServerMs);
+    if (!this.#noteFailure(link, reason)) this.ranking?.avoid(elementId, avoidLeftServerMs, false);
+    if (link.version > 0) this.#lastReadyAtMs = this.#options.host.nowMs();
     this.#options.host.log('info', 'failover', { elementId, reason, calls: link.openCalls });
     this.#usable.delete(elementId);
     this.#leaving.add(link);
@@ -130,12 +143,20 @@ export class ServerLinks {
   #noteFailure({ element: { elementId }, denial }: ServerLink, reason: FailoverReason): boolean {
     if (this.isClosed || !suspicious.has(reason) || denial !== undefined) return false;
     this.#options.selector.reportFailure(this.#options.poolHandle, elementId);
-    this.#avoid(elementId, sessionDefaults.avoidFailedElementMs);
+    this.#reconnections.get(elementId)?.cancel();
+    this.#reconnections.set(
+      elementId,
+      this.#options.host.setTimer(reconnectMs, () => this.#reconnect(elementId)),
+    );
     return true;
   }
 
-  #avoid(elementId: number, forMs: number): void {
-    this.#avoided.set(elementId, this.#options.host.nowMs() + forMs);
+  #reconnect(elementId: number): void {
+    this.#reconnections.delete(elementId);
+    this.#options.selector.listAll?.(this.#options.poolHandle, (elements) => {
+      const listed = elements.find((element) => element.elementId === elementId);
+      if (listed !== undefined && !this.isClosed) this.linkTo(listed);
+    });
   }
 
   #onDown(link: ServerLink): void {

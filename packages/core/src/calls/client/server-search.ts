@@ -4,16 +4,12 @@ import type { FailoverReason } from '../../session/session-handler.ts';
 import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
 import { callFailures } from '../call-failures.ts';
 import type { ClientParts, Refusal, Searcher } from './client-parts.ts';
+import { greetingMs } from './server-choice.ts';
 import type { ServerLink } from './server-link.ts';
 import { suspicious } from './server-links.ts';
 
 /** Pause when no server is left to try. It doubles, and is shortened at random by up to half. Callers wait for seconds, not for minutes. */
 const retryDelayMs = { min: 100, max: 1_000 };
-/**
- * After a failure, the next server has this long to greet before a further one is tried. It may be on the same silent machine, and a second
- * full wait would use up the call's timeout.
- */
-const hedgeMs = 1_000;
 
 const { stateRefused } = callFailures;
 const refusals = new Map<string, Refusal>([
@@ -52,7 +48,7 @@ const refusals = new Map<string, Refusal>([
 
 /**
  * Looks for a server for a session, until one has answered. Each round tries every server once. If some of them refuse and none accepts, the
- * call fails. If there are none, it waits.
+ * call fails, as it does when the budget for retries is spent. If there are none, it waits.
  */
 export class ServerSearch {
   readonly #client: ClientParts;
@@ -63,12 +59,10 @@ export class ServerSearch {
   #rounds = 0;
   /** For a selection, or for the next round. */
   #waiting: Timer | undefined;
-  /** Runs while the session is attached to a link that has not greeted: first {@link hedgeMs}, then the selection of another server. */
-  #hedge: Timer | undefined;
-  /** Servers that were slow to greet, or overdue. They have neither failed nor refused, so they only come last. */
-  readonly #slow: number[] = [];
-  /** Links that have not greeted within {@link hedgeMs}. The first that does so gets the session back, since all servers may be that slow. */
-  readonly #late = new Set<ServerLink>();
+  /** Runs while the session is attached to a link that has not greeted. */
+  #review: Timer | undefined;
+  /** Of the call that needs a server. */
+  #method = '';
   #lastReason: FailoverReason | undefined;
   /** The server that had the session before. */
   #left: { readonly link: ServerLink; readonly reason: FailoverReason } | undefined;
@@ -78,6 +72,7 @@ export class ServerSearch {
     const { home: link } = session;
     this.#client = client;
     this.#session = session;
+    client.retries.earn('search');
     if (link?.leftFor !== undefined) this.#left = { link, reason: link.leftFor };
   }
 
@@ -97,41 +92,35 @@ export class ServerSearch {
   }
 
   /** Goes on, unless it waits for something. */
-  start(): void {
+  start(method: string): void {
     if (this.isWaiting) return;
     const client = this.#client;
-    const { host, selector, poolHandle } = client.options;
-    // Before a call fails or waits, servers that have failed get another chance.
-    const exclude = this.#excluded(this.#rounds === 0 && this.#refusal === undefined);
+    this.#method = method;
+    // Before a call waits, or fails for its state, servers that have failed get another chance.
+    const exclude = this.#excluded(this.#isOverloaded || (this.#rounds === 0 && this.#refusal === undefined));
     const recommended = this.#left?.link.recommended.find(({ elementId }) => !exclude.has(elementId));
     const preferred = recommended ?? (this.#left && client.renewal.takeSpare(exclude));
-    if (this.#left !== undefined) this.#startedAtMs ??= host.nowMs();
-    if (this.#isFinal) this.#endRound();
-    else if (preferred !== undefined) this.#try(preferred);
+    if (this.#left !== undefined) this.#startedAtMs ??= client.options.host.nowMs();
+    if (this.#isFinal || (this.#isOverloaded && !client.retries.spend())) this.#endRound();
+    else if (preferred !== undefined) this.#try(preferred, exclude);
     else {
-      const asked = { isOver: false };
-      const selection = selector.select(
-        poolHandle,
-        (selected) => {
-          asked.isOver = true;
-          this.#wait(undefined);
-          if (selected.ok && !exclude.has(selected.element.elementId)) this.#try(selected.element);
-          else this.#tryExpired(exclude);
-        },
-        { exclude },
-      );
-      if (!asked.isOver) this.#wait(selection);
+      const selection = this.#select(exclude, (element) => {
+        this.#wait(undefined);
+        if (element === undefined) this.#tryExpired(exclude);
+        else this.#try(element, exclude);
+      });
+      if (selection !== undefined) this.#wait(selection);
     }
   }
 
   stop(): void {
-    this.#hedge?.cancel();
+    this.#review?.cancel();
     this.#waiting?.cancel();
     this.#wait(undefined);
   }
 
   onLeft(link: ServerLink, reason: FailoverReason, hasWorked: boolean): void {
-    this.#hedge?.cancel();
+    this.#review?.cancel();
     // A server that an idle session has lost can be back by its next call, and may be the only one with its key.
     if (this.#session.openCalls > 0 || link.leftFor === undefined) this.#tried.push(link.element.elementId);
     this.#lastReason = reason;
@@ -143,8 +132,9 @@ export class ServerSearch {
   onRefusal(reason: string, isToken: boolean): void {
     if (reason === 'moved') return;
     this.#isFinal = isToken && ['expired', 'forged', 'malformed'].includes(reason);
+    if (reason === 'overloaded' && !this.#isOverloaded) this.#client.retries.earn('refusal');
     // A server without room may have the key: the application must not take the state for lost.
-    if (this.#isFinal || this.#refusal?.code !== callFailures.overloaded)
+    if (this.#isFinal || !this.#isOverloaded)
       this.#refusal = refusals.get(reason) ?? {
         code: callFailures.failed,
         text: `no state was made: ${reason}`,
@@ -159,7 +149,7 @@ export class ServerSearch {
   }
 
   onArrived({ element: to }: ServerLink, cookieEchoed: boolean): void {
-    this.#hedge?.cancel();
+    this.#review?.cancel();
     if (this.#left === undefined) return;
     const { host, onFailover } = this.#client.options;
     const { link, reason } = this.#left;
@@ -174,26 +164,62 @@ export class ServerSearch {
     return reason !== undefined && suspicious.has(reason);
   }
 
-  #excluded(avoidsDoubtful: boolean): ReadonlySet<number> {
-    const hasSlow = avoidsDoubtful && this.#slow.length > 0;
-    return this.#client.links.excluded(
-      hasSlow ? [...this.#tried, ...this.#slow] : this.#tried,
-      avoidsDoubtful,
-    );
+  get #isOverloaded(): boolean {
+    return this.#refusal?.code === callFailures.overloaded;
   }
 
-  #try(element: SelectedElement): void {
-    const { elementId } = element;
+  #excluded(avoidsDoubtful: boolean): ReadonlySet<number> {
+    const { links, retries } = this.#client;
+    const skipsOverdue = avoidsDoubtful && this.#followsFailure;
+    // The last retries go to servers that may have room.
+    const skipsFull = this.#isOverloaded && retries.isLow;
+    if (!skipsOverdue && !skipsFull) return links.excluded(this.#tried, avoidsDoubtful);
+    const skipped = [...links.usable].flatMap(([elementId, { isOverdue, record }]) =>
+      (skipsOverdue && isOverdue) || (skipsFull && record.isFull) ? elementId : [],
+    );
+    return links.excluded([...this.#tried, ...skipped], avoidsDoubtful);
+  }
+
+  /** @returns undefined if the selection has ended already */
+  #select(exclude: ReadonlySet<number>, onEnd: (element?: SelectedElement) => void): Timer | undefined {
+    const { selector, poolHandle } = this.#client.options;
+    const asked = { isOver: false };
+    const selection = selector.select(
+      poolHandle,
+      (selected) => {
+        asked.isOver = true;
+        onEnd(selected.ok && !exclude.has(selected.element.elementId) ? selected.element : undefined);
+      },
+      { exclude },
+    );
+    return asked.isOver ? undefined : selection;
+  }
+
+  #try(element: SelectedElement, exclude: ReadonlySet<number>): void {
     const link = this.#client.links.linkTo(element);
-    if (link === undefined) this.#tried.push(elementId);
-    else if (this.#followsFailure && link.isOverdue && !this.#slow.includes(elementId))
-      this.#slow.push(elementId);
-    else {
-      if (this.#followsFailure && !link.isReady) this.#startHedge(link);
-      this.#session.onFound(link);
-      return;
-    }
+    if (link !== undefined) return this.#propose(link, exclude);
+    this.#tried.push(element.elementId);
     this.#session.pump();
+  }
+
+  #propose(proposed: ServerLink, exclude: ReadonlySet<number>): void {
+    const { choice, options } = this.#client;
+    const { home } = this.#session;
+    const giver = this.#lastReason === 'closed' && home?.leftFor === undefined ? home : undefined;
+    const link = choice.choose(proposed, this.#method, exclude, giver);
+    if (!link.isReady) this.#review = options.host.setTimer(greetingMs, () => this.#reconsider(link));
+    this.#session.onFound(link);
+  }
+
+  /** After a failure, an overdue server may be on the same silent machine, so the policy is asked again even if the program has named it. */
+  #reconsider(link: ServerLink): void {
+    if (link.isReady) return;
+    const exclude = this.#excluded(true);
+    if (!exclude.has(link.element.elementId)) return this.#propose(link, exclude);
+    const selection = this.#select(exclude, (element) => {
+      if (!link.isReady) this.#propose((element && this.#client.links.linkTo(element)) ?? link, exclude);
+    });
+    if (selection !== undefined) this.#review = selection;
   }
 
   /** Registrars offer no expired server, since nobody can connect to it. An open connection still works, and is better than none. */
@@ -204,35 +230,6 @@ export class ServerSearch {
     const [link] = links.sort((one, other) => one.sessions.size - other.sessions.size);
     if (link === undefined) this.#endRound();
     else this.#session.onFound(link);
-  }
-
-  #startHedge(link: ServerLink): void {
-    const { host, selector, poolHandle } = this.#client.options;
-    this.#hedge = host.setTimer(hedgeMs, () => {
-      if (link.isReady) return;
-      for (const late of this.#late) {
-        if (late.leftFor !== undefined || this.#tried.includes(late.element.elementId))
-          this.#late.delete(late);
-        else if (late.isReady && !late.isOverdue) return this.#session.onFound(late);
-      }
-      this.#late.add(link);
-      this.#slow.push(link.element.elementId);
-      const { links } = this.#client;
-      for (const [elementId, other] of links.usable) if (other.isOverdue) this.#slow.push(elementId);
-      const exclude = this.#excluded(true);
-      const asked = { isOver: false };
-      const selection = selector.select(
-        poolHandle,
-        (selected) => {
-          asked.isOver = true;
-          if (link.isReady) return;
-          if (selected.ok && !exclude.has(selected.element.elementId)) this.#try(selected.element);
-          else if (this.#late.size > 1) this.#startHedge(link);
-        },
-        { exclude },
-      );
-      if (!asked.isOver) this.#hedge = selection;
-    });
   }
 
   #endRound(): void {

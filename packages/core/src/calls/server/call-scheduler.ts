@@ -1,6 +1,7 @@
 import type { Host, Timer } from '../../port/host.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import type { BusyValues } from '../../structures/busy-map.ts';
+import { MethodLoad } from './method-load.ts';
 import { StallWatch } from './stall-watch.ts';
 
 /** Limits of a server, over all its clients. */
@@ -25,6 +26,14 @@ export const callLimitDefaults: CallLimits = {
 const sliceMs = 10;
 const orphanCheckMs = 100;
 
+/** What a handler holds while it runs. */
+export interface Room {
+  readonly load: MethodLoad;
+  readonly takenAtMs: number;
+  /** Handlers of the same method at that time, with this one. */
+  readonly running: number;
+}
+
 /** A call that waits for nothing but room. */
 export interface ScheduledCall {
   readonly method: string;
@@ -33,7 +42,7 @@ export interface ScheduledCall {
   readonly deadlineMs: number;
   /** @returns true if it cannot run for a reason of its own; it is then added again later */
   defer?(): boolean;
-  start(): void;
+  start(room: Room): void;
   /** It will not run here. */
   shed(): void;
 }
@@ -54,10 +63,9 @@ export class CallScheduler {
   readonly #sessions = new BusyMap<HeldSession, HeldSession>();
   #streams = 0;
   readonly #queue = new BusyMap<ScheduledCall, ScheduledCall>();
-  /** Moving average, by method. */
-  readonly #durationsMs = new Map<string, number>();
+  readonly #loads = new Map<string, MethodLoad>();
   /** Handlers that run although their call is over, and until when each counts in `#running`. One that hangs must not take room for ever. */
-  readonly #orphans = new Map<object, number>();
+  readonly #orphans = new Map<Room, number>();
   /** Runs only while calls wait, so that it keeps no process alive. */
   #orphanTimer: Timer | undefined;
   #running = 0;
@@ -68,6 +76,14 @@ export class CallScheduler {
     this.#host = host;
     this.stalls = new StallWatch(host);
     this.limits = { ...callLimitDefaults, ...limits };
+  }
+
+  get runningCalls(): number {
+    return this.#running;
+  }
+
+  get queuedCalls(): number {
+    return this.#queue.size;
   }
 
   /** Oldest first. */
@@ -107,7 +123,7 @@ export class CallScheduler {
 
   /** Starts or sheds the call, now or later. */
   add(call: ScheduledCall): void {
-    if (this.#orphans.size > 0 && !this.#hasRoom) this.#expireOrphans();
+    if (this.#orphans.size > 0) this.#expireOrphans();
     const { maxConcurrentCalls, maxQueuedCalls } = this.limits;
     if (this.#running + this.#queue.size >= maxConcurrentCalls + maxQueuedCalls) call.shed();
     else if (this.#queue.size === 0 && this.#hasRoom && !this.#isStarting) this.#startNext(call);
@@ -122,24 +138,25 @@ export class CallScheduler {
     this.#queue.delete(call);
   }
 
-  /** A call that was started needs its room no longer. */
-  finish(method: string, tookMs: number): void {
-    const usualMs = this.#durationsMs.get(method) ?? tookMs;
-    this.#durationsMs.set(method, usualMs + (tookMs - usualMs) / 4);
-    this.#running--;
-    if (this.#queue.size > 0) this.#startNext();
+  /** A handler needs its room no longer. @param allowedMs how long its caller was willing to wait */
+  finish(room: Room, allowedMs: number, nowMs = this.#host.nowMs()): void {
+    room.load.measure(room.running, nowMs - room.takenAtMs, allowedMs, nowMs);
+    this.#free(room);
   }
 
-  addOrphan(call: object, untilMs: number): void {
-    this.#orphans.set(call, untilMs);
-    this.#running++;
+  addOrphan(room: Room, untilMs: number): void {
+    this.#orphans.set(room, untilMs);
     if (this.#queue.size > 0) this.#expireOrphans();
   }
 
-  onOrphanEnd(call: object): void {
-    if (!this.#orphans.delete(call)) return;
+  onOrphanEnd(room: Room, allowedMs: number): void {
+    if (this.#orphans.delete(room)) this.finish(room, allowedMs);
+  }
+
+  #free({ load }: Room): void {
+    load.running--;
     this.#running--;
-    this.#startNext();
+    if (this.#queue.size > 0) this.#startNext();
   }
 
   #expireOrphans(): void {
@@ -149,7 +166,8 @@ export class CallScheduler {
       if (this.#queue.size > 0 && this.#orphans.size > 0) this.#expireOrphans();
     });
     const nowMs = this.#host.nowMs();
-    for (const [call, untilMs] of this.#orphans) if (untilMs <= nowMs) this.onOrphanEnd(call);
+    for (const [room, untilMs] of this.#orphans)
+      if (untilMs <= nowMs && this.#orphans.delete(room)) this.#free(room);
   }
 
   get #hasRoom(): boolean {
@@ -176,20 +194,23 @@ export class CallScheduler {
 
   #giveTurn(call: ScheduledCall): void {
     if (call.defer?.() === true) return;
-    const usualMs = this.#durationsMs.get(call.method) ?? sliceMs;
-    if (this.#isTooLate(call, usualMs)) call.shed();
-    else this.#start(call, usualMs);
+    let load = this.#loads.get(call.method);
+    if (load === undefined) this.#loads.set(call.method, (load = new MethodLoad()));
+    const { usualMs = sliceMs } = load;
+    const nowMs = this.#host.nowMs();
+    if (this.#isTooLate(call, usualMs, nowMs) || !load.admits(call.deadlineMs - call.readyAtMs, nowMs))
+      call.shed();
+    else this.#start(call, usualMs, { load, takenAtMs: nowMs, running: ++load.running });
   }
 
   /** A call that has hardly waited gets its chance however slow its method is. A tenth of its time is kept for the way back. */
-  #isTooLate({ readyAtMs, deadlineMs }: ScheduledCall, usualMs: number): boolean {
-    const nowMs = this.#host.nowMs();
+  #isTooLate({ readyAtMs, deadlineMs }: ScheduledCall, usualMs: number, nowMs: number): boolean {
     const marginMs = (deadlineMs - readyAtMs) / 10;
     const hasWaited = nowMs - readyAtMs > Math.max(marginMs, 5 * sliceMs);
     return nowMs >= deadlineMs || (hasWaited && nowMs + usualMs + marginMs > deadlineMs);
   }
 
-  #start(call: ScheduledCall, usualMs: number): void {
+  #start(call: ScheduledCall, usualMs: number, room: Room): void {
     this.#running++;
     this.#begunMs += usualMs;
     if (this.#begunMs >= sliceMs)
@@ -197,6 +218,6 @@ export class CallScheduler {
         this.#begunMs = 0;
         this.#startNext();
       });
-    call.start();
+    call.start(room);
   }
 }

@@ -91,11 +91,19 @@ export class CallServer implements ServedSessionHandler {
   }
 
   #introduce(): void {
-    const { service, sealing } = this.#options;
+    const { service, sealing, invitesComparison: compare } = this.#options;
     const { methods = [], hidesSave } = service;
     const keys = sealing?.keys.map(({ fingerprint }) => fingerprint) ?? [];
     const hasOnce = service.once.size > 0 || undefined;
-    this.#link?.send({ type: 'welcome', version: this.#link.version, methods, keys, hidesSave, hasOnce });
+    this.#link?.send({
+      type: 'welcome',
+      version: this.#link.version,
+      methods,
+      keys,
+      hidesSave,
+      hasOnce,
+      compare,
+    });
   }
 
   #take(link: ClientLink, request: Received<CallRequest> | undefined): void {
@@ -104,7 +112,7 @@ export class CallServer implements ServedSessionHandler {
     if (head.type === 'call') this.#accept(link, request as Received<CallHead>);
     else if (head.type === 'open') this.#open(link, head, cookie);
     else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
-    else if (head.type === 'take') link.callOf(head.id)?.onCredit(head.taken);
+    else if (head.type === 'take') link.callOf(head.id)?.onTake(head.taken);
     else if (head.type === 'ack') link.callOf(head.id)?.onAck();
     else if (head.type === 'cancel') link.callOf(head.id)?.cancel(head.departure);
     else if (head.type === 'segment') link.callOf(head.id)?.journal?.onSegment(request.encoded);

@@ -34,6 +34,7 @@ export interface LinkedCall extends ScheduledCall {
   /** Calls of its session are waiting. */
   readonly blocksOthers: boolean;
   readonly journal: Journal | undefined;
+  onTake(taken: number): void;
   onCredit(taken: number): void;
   onAck(): void;
   onPart(part: Received<unknown>, done: boolean): void;

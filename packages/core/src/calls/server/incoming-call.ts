@@ -6,6 +6,7 @@ import type { CallHead, CallMeta, Departure, Received } from '../call-messages.t
 import { losslessCodec } from '../value-codec.ts';
 import { decodeText } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
+import type { Room } from './call-scheduler.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
@@ -40,7 +41,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #phase: CallPhase = 'waiting';
   #readyAtMs: number;
   #deadlineMs: number;
-  #startedAtMs = 0;
+  #room: Room | undefined;
   #cancelledAtMs = Infinity;
   #departure: Departure | undefined;
   /** It counts as refused, whether it then fails or moves. */
@@ -185,10 +186,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#session.shed(this);
   }
 
-  start(): void {
+  start(room: Room): void {
     const handsOver = this.#session.owesDefaults && this.method !== sealMethod;
-    this.#startedAtMs = this.#link.options.host.nowMs();
-    this.#enter(handsOver ? 'starting' : 'running', this.#startedAtMs);
+    this.#room = room;
+    this.#enter(handsOver ? 'starting' : 'running', room.takenAtMs);
     if (handsOver) this.#session.answer('progress', this.head.id, undefined, { commit: 'defaults' });
     else this.#run();
   }
@@ -204,6 +205,12 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   // What its client sends.
+
+  /** Only the reader of a stream sends that, who waits without limit. */
+  onTake(taken: number): void {
+    if (this.head.firm !== true && this.#phase === 'waiting') this.#deadlineMs = Infinity;
+    this.onCredit(taken);
+  }
 
   onCredit(taken: number): void {
     if (taken < Infinity) this.journal?.onTaken(taken);
@@ -424,9 +431,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   #freeRoom(nowMs: number): void {
     const { scheduler } = this.#link.options;
-    if (this.#isOver && this.#handler?.outlives?.(() => scheduler.onOrphanEnd(this)) === true)
-      scheduler.addOrphan(this, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
-    scheduler.finish(this.method, nowMs - this.#startedAtMs);
+    const room = this.#room;
+    if (room === undefined) return;
+    // The client of a call with steps keeps the deadline itself.
+    const allowedMs =
+      (this.#deadlineMs < Infinity ? this.#deadlineMs : this.#cancelledAtMs) - this.#readyAtMs;
+    if (this.#isOver && this.#handler?.outlives?.(() => scheduler.onOrphanEnd(room, allowedMs)) === true)
+      scheduler.addOrphan(room, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
+    else scheduler.finish(room, allowedMs, nowMs);
   }
 
   #encode(value: unknown, name: string): EncodedValue {
