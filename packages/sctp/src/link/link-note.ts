@@ -4,10 +4,11 @@ import { PacketReader } from '../packet/packet-reader.ts';
 import { PacketWriter } from '../packet/packet-writer.ts';
 
 /*
- * A note is up to four bytes from one link to another, outside any association: a probe, its answer, or a marker. It travels in a PAD chunk
+ * A note is up to four bytes from one link to another, outside any association, such as a probe or its answer. It travels in a PAD chunk
  * (RFC 4820) with verification tag 0. Analysers decode that, and other stacks discard it (RFC 9260 section 8.5.1 A).
  */
 const discardPort = 9;
+const lifelineMark = 1;
 const header = { sourcePort: discardPort, destinationPort: discardPort, verificationTag: 0 };
 const packetBytes = commonHeaderBytes + chunkHeaderBytes + 4;
 
@@ -29,4 +30,14 @@ export function noteOf(datagram: Uint8Array): Uint8Array | undefined {
   const packet = PacketReader.open(datagram);
   if (typeof packet === 'string' || packet.verificationTag !== 0 || !packet.next()) return undefined;
   return datagram.subarray(packet.start + chunkHeaderBytes, packet.end);
+}
+
+/** @param port the TCP port of an offer; 0 asks for one */
+export function lifelineNote(port: number): Uint8Array {
+  return packetOfNote(Uint8Array.of(lifelineMark, port >> 8, port & 0xff));
+}
+
+/** @returns undefined for other notes */
+export function lifelinePortOf(note: Uint8Array | undefined): number | undefined {
+  return note?.length === 3 && note[0] === lifelineMark ? ((note[1] ?? 0) << 8) | (note[2] ?? 0) : undefined;
 }

@@ -2,7 +2,9 @@ import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { releasePacket } from '../packet/packet-writer.ts';
 import type { PathAddress, ProcessWatch } from '../port/packet-link.ts';
-import { isBareNote, noteOf, packetOfNote } from './link-note.ts';
+import { Lifeline } from './lifeline.ts';
+import { isBareNote, lifelineNote, lifelinePortOf, noteOf, packetOfNote } from './link-note.ts';
+import { machine } from './machine.ts';
 import { RefusedPorts } from './refused-ports.ts';
 
 /** Time between two probes of a peer while a link has at most {@link peersAtFullPace} peers. It doubles whenever their number does. */
@@ -33,6 +35,7 @@ const probeBytes = 4;
  * - We report the first refusal, and others only after an answered probe, because some firewalls refuse all probes.
  * - One probe serves both sides: the receiver postpones its own. Each side announces how often it wants to get probes, so that thousands of
  *   peers do not keep a process busy.
+ * - Between machines, refusals are scarce. So one serves all links of the process, and a {@link Lifeline} stands in for them.
  */
 export class PeerWatch {
   readonly #udpPort: number;
@@ -125,8 +128,8 @@ export class PeerWatch {
     this.#use(peer);
     const nowMs = performance.now();
     if (nowMs - peer.heardAtMs < answerMs || peer.doubt !== undefined || !peer.isAnswering) return;
-    if (nowMs - Math.max(peer.sentAtMs, peer.askedAtMs) > this.#intervalOf(peer) / paceWithData)
-      peer.doubt = setTimeout(() => this.#probe(peer), answerMs).unref();
+    const dueAtMs = Math.max(peer.sentAtMs, peer.askedAtMs) + this.#intervalOf(peer) / paceWithData;
+    peer.doubt = setTimeout(() => this.#probe(peer), Math.max(answerMs, Math.ceil(dueAtMs - nowMs))).unref();
   }
 
   /** Data passes, so somebody may wait for the peer again. Most calls are over before that costs a probe. */
@@ -200,6 +203,14 @@ export class PeerWatch {
 
 /** Of all links, since each client of a pool has a link of its own. */
 const allPeers = new Set<WatchedPeer>();
+/** The same, by their keys. */
+const peersByKey = new Map<string, Set<WatchedPeer>>();
+
+/** @param isCertain it is no ICMP message from the network, which anybody can send */
+function tellRefusal(key: string, isCertain: boolean): void {
+  refusedPorts.add(key);
+  for (const peer of [...(peersByKey.get(key) ?? [])]) peer.onRefused(isCertain);
+}
 
 /** @param load the number of peers, as a multiple of those that get the full pace */
 function intervalMsAt(load: number): number {
@@ -249,6 +260,8 @@ class WatchedPeer {
   #isRefused = false;
   /** Undefined before the first answer. */
   #roundTripMs: number | undefined;
+  #leastRoundTripMs: number | undefined;
+  #answersWithoutLifeline = 0;
 
   constructor(localAddress: string, { address, udpPort }: PathAddress) {
     const remote = { address, udpPort }; // a path's own may change
@@ -256,6 +269,7 @@ class WatchedPeer {
     this.localAddress = localAddress;
     this.#remote = remote;
     allPeers.add(this);
+    peersByKey.set(this.key, (peersByKey.get(this.key) ?? new Set<WatchedPeer>()).add(this));
   }
 
   /** Whether it has no listeners. */
@@ -291,6 +305,32 @@ class WatchedPeer {
     clearTimeout(this.doubt);
     allPeers.delete(this);
     this.#close();
+    const equals = peersByKey.get(this.key);
+    if (equals?.delete(this) !== true || equals.size > 0) return;
+    peersByKey.delete(this.key);
+    Lifeline.drop(this.key);
+  }
+
+  /** Load stretches the last round trip. Only a peer that may be alive needs that much time to answer. */
+  onRefused(isCertain: boolean): void {
+    this.isAnswering = false;
+    const isNews = !this.#isRefused;
+    this.#isRefused = true;
+    const roundTripMs = (isCertain ? this.#leastRoundTripMs : undefined) ?? this.#roundTripMs;
+    for (const onRefused of [...this.callers]) onRefused();
+    if (isNews) for (const { onRefused } of [...this.watchers]) onRefused(roundTripMs);
+  }
+
+  /** Ever more rarely, since clients and earlier releases offer none, and a firewall may block it. */
+  #askForLifeline(socket: Socket): void {
+    if (!Lifeline.isWanted(this.key) || !Number.isInteger(Math.log2(++this.#answersWithoutLifeline))) return;
+    if (!machine.isOwn(this.#remote.address))
+      socket.send(lifelineNote(0), (error) => error && this.#failed(error));
+  }
+
+  #holdLifeline(port: number): void {
+    const { key, localAddress } = this;
+    Lifeline.hold(key, { localAddress, host: this.#remote.address, port }, () => tellRefusal(key, true));
   }
 
   /** @returns undefined if the process has no file descriptor left, or the machine does not have the address */
@@ -304,13 +344,19 @@ class WatchedPeer {
     socket.on('error', (error) => this.#failed(error));
     socket.on('message', (datagram) => {
       const answer = noteOf(datagram);
+      const port = lifelinePortOf(answer) ?? 0;
+      if (port > 0 && this.#answersWithoutLifeline > 0) this.#holdLifeline(port);
       if (answer?.length !== 2) return;
       this.intervalMs = readUint16(answer, 0);
       this.#roundTripMs = performance.now() - this.sentAtMs;
+      // With several probes on their way, the answer may be that of an earlier one.
+      if (this.unanswered === 1)
+        this.#leastRoundTripMs = Math.min(this.#leastRoundTripMs ?? Infinity, this.#roundTripMs);
       this.isAnswering = true;
       this.#isRefused = false;
       this.unanswered = 0;
       refusedPorts.delete(this.key);
+      this.#askForLifeline(socket);
     });
     socket.bind({ address: this.localAddress, port: 0, exclusive: true });
     socket.connect(this.#remote.udpPort, this.#remote.address);
@@ -331,16 +377,9 @@ class WatchedPeer {
 
   /** Other errors concern this machine or the route, so the next probe gets a new socket. */
   #failed(error: Error): void {
-    if (!('code' in error && error.code === 'ECONNREFUSED')) {
-      this.#close();
-      return;
-    }
-    refusedPorts.add(this.key);
-    this.isAnswering = false;
-    const isNews = !this.#isRefused;
-    this.#isRefused = true;
-    for (const onRefused of [...this.callers]) onRefused();
-    if (isNews) for (const { onRefused } of [...this.watchers]) onRefused(this.#roundTripMs);
+    if ('code' in error && error.code === 'ECONNREFUSED')
+      tellRefusal(this.key, machine.isOwn(this.#remote.address));
+    else this.#close();
   }
 }
 

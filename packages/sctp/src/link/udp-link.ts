@@ -7,7 +7,8 @@ import { commonHeaderBytes } from '../packet/packet-layout.ts';
 import { keepPacket } from '../packet/packet-writer.ts';
 import { SctpError } from '../sctp-error.ts';
 import { limitedErrorLog } from './limited-error-log.ts';
-import { noteOf } from './link-note.ts';
+import { LifelineListener } from './lifeline.ts';
+import { isBareNote, lifelineNote, lifelinePortOf, noteOf } from './link-note.ts';
 import { isWildcard, localAddressesOf, standsFor } from './local-addresses.ts';
 import type { LocalAddress } from './local-addresses.ts';
 import { anyDynamicPort, machine } from './machine.ts';
@@ -42,6 +43,8 @@ export interface UdpLinkOptions extends CompatibilityOptions {
   readonly peerUdpPorts?: PeerUdpPorts;
   /** The largest IP packet, 1,280 to 65,535. Default: 1,280, which gets through tunnels, and 1,500 on loopback; more where probes show it. */
   readonly mtuBytes?: number;
+  /** Lets peers on other machines hold an idle TCP connection, at any free port, whose end tells them that this process has died. Default: false. */
+  readonly offersLifelines?: boolean;
   /** Logs packets that could not be sent, at debug level, once per second for each kind of error. Default: no log. */
   readonly log?: SctpHost['log'];
 }
@@ -67,6 +70,7 @@ export class UdpLink extends SharedLink {
   readonly #endFollowing: () => void;
   readonly #socketHandler: UdpSocketHandler;
   readonly #watch: PeerWatch;
+  readonly #lifelines: LifelineListener | undefined;
   readonly #rules: SctpRules;
   #isReferenced = true;
   #isClosed = false;
@@ -109,6 +113,7 @@ export class UdpLink extends SharedLink {
     this.#sockets = new Map(sockets.map((socket) => [socket.address, socket]));
     this.udpPort = sockets[0]?.udpPort ?? udpPort;
     this.#watch = new PeerWatch(this.udpPort);
+    if (options.offersLifelines === true) this.#lifelines = new LifelineListener();
     this.#wildcards = addresses.map(canonicalAddress).filter(isWildcard);
     this.isWildcard = this.#wildcards.length > 0;
     this.#endFollowing = this.isWildcard ? machine.watch(() => this.#followMachine()) : () => undefined;
@@ -206,6 +211,7 @@ export class UdpLink extends SharedLink {
     this.#isClosed = true;
     this.#endFollowing();
     this.#watch.close();
+    this.#lifelines?.close();
     for (const socket of this.#sockets.values()) socket.close();
   }
 
@@ -255,6 +261,10 @@ export class UdpLink extends SharedLink {
   #answerProbe(packet: Uint8Array, localAddress: string, from: PathAddress): void {
     const answer = this.#watch.answer(packet, from);
     if (answer !== undefined) this.send(answer, localAddress, from);
+    else if (!isBareNote(packet) && lifelinePortOf(noteOf(packet)) === 0) {
+      const asker = { ...from };
+      this.#lifelines?.portAt(localAddress, (port) => this.send(lifelineNote(port), localAddress, asker));
+    }
   }
 
   /** One socket for each address, all at the same port. */

@@ -155,3 +155,10 @@ test('data gets no probe if data of the peer has just come, or answers it', asyn
   ask();
   expect(probesIn(10)).toBe(1);
 });
+
+test('data that follows a probe closely gets its own as soon as the pace allows', async () => {
+  const { watches, probesIn } = await watching(1, () => false);
+  expect(probesIn(11)).toBe(1);
+  watches[0]?.ask();
+  expect([probesIn(20), probesIn(20)]).toEqual([0, 1]);
+});

@@ -48,7 +48,7 @@ export class UdpLinks implements SctpLinks {
       peerUdpPorts: { conventions: conventionsBeside(udpPort), ...peerUdpPorts },
       ...(mtuBytes === undefined ? {} : { mtuBytes }),
     };
-    this.#clients = new LinkShare(() => this.#openLink(clientAddresses, 0), clientLingerMs);
+    this.#clients = new LinkShare(() => this.#openLink(clientAddresses, 0, false), clientLingerMs);
   }
 
   forClient(): TakenPort {
@@ -72,11 +72,12 @@ export class UdpLinks implements SctpLinks {
     return share;
   }
 
-  #openLink(addresses: readonly IpAddress[] | undefined, udpPort: number): UdpLink {
+  #openLink(addresses: readonly IpAddress[] | undefined, udpPort: number, offersLifelines = true): UdpLink {
     const link = new UdpLink({
       ...this.#linkOptions,
       ...(addresses === undefined ? {} : { addresses }),
       udpPort,
+      offersLifelines,
     });
     link.attachDefault(new SctpEndpoint(this.#host, link, { port: 0 }));
     return link;
