@@ -77,6 +77,7 @@ spec:
             capabilities: { drop: [ALL] }
           resources:
             requests: { cpu: 100m, memory: 128Mi }
+            limits: { memory: 512Mi }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -84,6 +85,7 @@ metadata:
   name: registrar
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow # a broken pod must not block the drain of its node
   selector:
     matchLabels: { app: registrar }
 ---
@@ -177,6 +179,7 @@ spec:
             capabilities: { drop: [ALL] }
           resources:
             requests: { cpu: 100m, memory: 128Mi }
+            limits: { memory: 512Mi }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -184,6 +187,7 @@ metadata:
   name: orders
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow # a broken pod must not block the drain of its node
   selector:
     matchLabels: { app: orders }
 ---
@@ -235,3 +239,4 @@ spec:
             capabilities: { drop: [ALL] }
           resources:
             requests: { cpu: 100m, memory: 128Mi }
+            limits: { memory: 512Mi }

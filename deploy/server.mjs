@@ -15,5 +15,8 @@ class Order {
   }
 }
 
-const server = await serve('orders', Order, { methods: ['add', 'track'] });
+const server = await serve('orders', Order, {
+  methods: ['add', 'track'],
+  maxConcurrentCalls: 100, // write how many your database takes at once; further calls wait, or go to another server
+});
 console.log(`serving orders at ${server.address}`);
