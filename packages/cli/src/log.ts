@@ -1,4 +1,5 @@
 import { limitedLog } from '@rserpool/transport';
+import { idText } from '@rserpool/wire';
 import { logLine } from 'rserpool';
 import type { Log } from 'rserpool';
 import { lossyStream } from './output/lossy-stream.ts';
@@ -28,5 +29,14 @@ function readableLine(...[level, event, fields = {}]: Parameters<Log>): string {
 }
 
 function jsonLine(...[level, event, fields]: Parameters<Log>): string {
-  return jsonText({ level: levelNumbers[level], time: Date.now(), pid: process.pid, ...fields, msg: event });
+  const id = fields?.['elementId'];
+  const name = typeof id === 'number' && { server: idText(id) };
+  return jsonText({
+    level: levelNumbers[level],
+    time: Date.now(),
+    pid: process.pid,
+    ...name,
+    ...fields,
+    msg: event,
+  });
 }

@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import type { LogLevel } from '@rserpool/core';
+import { idText } from '@rserpool/wire';
 import { addressText } from './network/address.ts';
 
 /**
@@ -35,7 +36,10 @@ export const consoleLog: Log = (level, event, fields = {}) => {
 
 /** A log entry as one readable line. @internal */
 export function logLine(event: string, { text, ...fields }: Readonly<Record<string, unknown>>): string {
-  const others = Object.entries(fields).map(([name, value]) => `${name} ${valueText(value)}`);
+  const others = Object.entries(fields).map(
+    ([name, value]) =>
+      `${name} ${name === 'elementId' && typeof value === 'number' ? idText(value) : valueText(value)}`,
+  );
   const end = others.length === 0 ? '' : ` (${others.join(', ')})`;
   return `${event}${text === undefined ? '' : `: ${valueText(text)}`}${end}`;
 }

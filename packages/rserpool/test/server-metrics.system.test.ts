@@ -1,9 +1,10 @@
 import { spawnSync } from 'node:child_process';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
+import { idText } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
-import type { PoolElement } from '../src/index.ts';
+import type { Call, PoolElement } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 
@@ -58,6 +59,12 @@ test('a server counts calls, errors and durations by method', async () => {
     'call_errors_total method="refuse",code="sold-out"': 1,
     'call_duration_seconds_bucket method="hello",le="+Inf"': 2,
     'call_duration_seconds_count method="crash"': 1,
+    'call_outcomes_total method="hello",outcome="ok"': 2,
+    'call_outcomes_total method="hello",outcome="moved"': 0,
+    'call_outcomes_total method="crash",outcome="failed"': 1,
+    'call_outcomes_total method="refuse",outcome="declined"': 1,
+    'call_wait_seconds_count method="hello"': 2,
+    'call_wait_seconds_count method="crash"': 0,
     'call_failovers_total method="hello"': 0,
   });
 });
@@ -110,6 +117,7 @@ test('the next server counts a failover, and the session that came with it', asy
   expect(await valuesOf(server)).toMatchObject({
     'call_failovers_total method="slow"': 1,
     'call_duration_seconds_count method="slow"': 1,
+    'call_wait_seconds_count method="slow"': 0,
     'call_failovers_total method="add"': 0,
     sessions_resumed_total: 1,
   });
@@ -123,6 +131,42 @@ test('a call that finds no room counts as overloaded, and has no duration', asyn
   const refused = async () => (await valuesOf(server))['call_errors_total method="work",code="overloaded"'];
   await until(async () => expect(await refused()).toBeGreaterThan(0));
   expect((await valuesOf(server))['call_duration_seconds_count method="work"']).toBe(0);
+  expect((await valuesOf(server))['call_outcomes_total method="work",outcome="refused"']).toBeGreaterThan(0);
   end.resolve();
   await calls;
+});
+
+test('a call counts once, when its caller gives up, although its handler goes on', async () => {
+  const end = deferred();
+  const options = { maxConcurrentCalls: 2 };
+  const { pool, server } = await measuredPool({ ...handlers, work: () => end.promise }, options);
+  const has = (values: object) => until(async () => expect(await valuesOf(server)).toMatchObject(values));
+  const countOf = (outcome: string) => `call_outcomes_total method="work",outcome="${outcome}"`;
+  await pool.hello();
+  const leaving = new AbortController();
+  const calls = Promise.allSettled(
+    [1, 2, 3].map(() => pool.work(undefined, { signal: leaving.signal, timeoutMs: 600_000 })),
+  );
+  await has({ calls_running: 2, calls_queued: 1 });
+  leaving.abort();
+  await calls;
+  await has({ [countOf('cancelled')]: 3, calls_running: 2 });
+  end.resolve();
+  await has({ [countOf('cancelled')]: 3, [countOf('ok')]: 0, calls_running: 0 });
+});
+
+test.each([
+  ['a plain call', () => deferred().promise],
+  ['a step', (_: unknown, call: Call) => call.step('wait', () => deferred().promise)],
+])('%s that hangs counts as a timeout, and the error names the server with its host', async (_, work) => {
+  const { pool, server } = await measuredPool({ ...handlers, work }, { labels: { host: 'web-3' } });
+  await pool.hello();
+  await until(async () => {
+    await expect(pool.work(undefined, { timeoutMs: 200 })).rejects.toThrow(
+      `server ${idText(server.id)} on web-3`,
+    );
+    expect((await valuesOf(server))['call_outcomes_total method="work",outcome="timeout"']).toBeGreaterThan(
+      0,
+    );
+  });
 });

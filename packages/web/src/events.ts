@@ -50,13 +50,13 @@ export class EventLog {
     return this.#nowMs();
   }
 
-  add(who: string, event: PoolEvent): void {
-    this.note(who, moodOf(event), sentenceOf(event));
+  add(who: string, event: PoolEvent, title?: string): void {
+    this.note(who, moodOf(event), sentenceOf(event), title);
   }
 
   /** For what only developers see, such as the faults of a test. */
-  note(who: string, mood: Note['mood'], text: string): void {
-    this.notes.push({ atMs: this.nowMs, who, mood, text });
+  note(who: string, mood: Note['mood'], text: string, title?: string): void {
+    this.notes.push({ atMs: this.nowMs, who, mood, text, ...(title && { title }) });
     if (this.notes.length > keptNotes) this.notes.shift();
   }
 }

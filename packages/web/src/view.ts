@@ -63,6 +63,11 @@ export interface ComponentView {
     /** When its certificate expires, if that is near or past. */
     readonly certificateExpiry: string;
     readonly isDrained: boolean;
+    /** Of its recent calls, such as `3 %` and `12 ms`. */
+    readonly errors?: string;
+    readonly latency?: string;
+    /** Its calls often fail, or take much longer than at the other servers of its pool. */
+    readonly trouble?: 'failing' | 'slow' | undefined;
   };
   /** Name of an element's home registrar. */
   readonly home?: string;
@@ -76,6 +81,8 @@ export interface ComponentView {
 export interface Note {
   readonly atMs: number;
   readonly who: string;
+  /** Of a server in a real network: its identifier with its host. */
+  readonly title?: string;
   readonly mood: 'bad' | 'good' | 'plain';
   readonly text: string;
 }

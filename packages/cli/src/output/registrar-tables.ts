@@ -37,14 +37,37 @@ export function printView(view: RegistrarView, output: Output): void {
   }
 }
 
-/** The last two columns are there only if a server has something to say in them. */
+/** The last four columns are there only if a server has something to say in them. */
 function printDescriptions(servers: readonly ServerEntry[], output: Output): void {
-  const head = ['element', 'host', 'version', 'state', 'identity', 'labels', 'certificate expires', 'reason'];
+  const head = [
+    'element',
+    'host',
+    'version',
+    'state',
+    'identity',
+    'labels',
+    'errors',
+    'latency',
+    'certificate expires',
+    'reason',
+  ];
   const rows = servers.map((server) => {
-    const { host, version, stateText, owner, labels, certificateExpiry, reason } = descriptionTexts(server);
-    return [idText(server.elementId), host, version, stateText, owner, labels, certificateExpiry, reason];
+    const { host, version, stateText, owner, labels, errors, latency, certificateExpiry, reason } =
+      descriptionTexts(server);
+    return [
+      idText(server.elementId),
+      host,
+      version,
+      stateText,
+      owner,
+      labels,
+      errors,
+      latency,
+      certificateExpiry,
+      reason,
+    ];
   });
-  const used = head.map((_, column) => column < head.length - 2 || rows.some((row) => row[column] !== ''));
+  const used = head.map((_, column) => column < head.length - 4 || rows.some((row) => row[column] !== ''));
   const cellsOf = (row: readonly string[]): string[] =>
     row.filter((_, column) => used[column]).map((cell) => cell || '-');
   output.table(cellsOf(head), rows.map(cellsOf));

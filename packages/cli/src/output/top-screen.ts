@@ -23,13 +23,15 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
     ),
     ...idleLines(view, Math.ceil(rows / 4)),
   ];
-  const foot = events.map(({ atMs, who, text }) => [agoText(view.nowMs - atMs), who, text]);
+  const foot = events.map(({ atMs, who, title = who, text }) => [agoText(view.nowMs - atMs), title, text]);
   const last = foot.length === 0 ? [] : ['', ...tableLines(['EVENT', '', ''], foot)];
   const space = rows - head.length - last.length - 2; // an empty line and the head of the table
   const titles = [
     'POOL',
     'SERVER',
     'LOAD',
+    'ERRORS',
+    'LATENCY',
     'SESSIONS',
     'HOME',
     'HOST',
@@ -75,7 +77,7 @@ function idleLines({ components, unfit = [] }: PoolView, most: number): readonly
   return ['', ...tableLines(['NOT SERVING', 'SERVER', 'HOST', 'STATE', 'REASON'], shown), ...more];
 }
 
-/** Each pool gets as many lines as the others, the busiest servers first. */
+/** Each pool gets as many lines as the others. Failing and slow servers come first, since they look idle, and then the busiest. */
 function poolRows(components: readonly ComponentView[], space: number): readonly (readonly string[])[] {
   const pools = new Map<string, ComponentView[]>();
   for (const component of components) {
@@ -85,24 +87,29 @@ function poolRows(components: readonly ComponentView[], space: number): readonly
     pool.push(component);
   }
   const sessions = sessionsOf(components);
+  const rank = ({ load = 0, server }: ComponentView): number => load + (server?.trouble ? 2 : 0);
   const servers = Math.max(0, Math.floor(space / pools.size) - 1);
   return Array.from(pools, ([pool, elements]) => {
     const loads = elements.flatMap(({ load }) => load ?? []);
     const load = loads.length === 0 ? undefined : loads.reduce((sum, one) => sum + one, 0) / loads.length;
     const all = elements.reduce((sum, { name }) => sum + (sessions.get(name) ?? 0), 0);
     const count = `${elements.length}${servers > 0 && elements.length > servers ? ', the busiest:' : ''}`;
-    const busiest = elements.toSorted((one, other) => (other.load ?? 0) - (one.load ?? 0)).slice(0, servers);
+    const busiest = elements.toSorted((one, other) => rank(other) - rank(one)).slice(0, servers);
     return [
-      [pool, count, loadText(load), sessionsText(all), '', ''],
+      [pool, count, loadText(load), '', '', sessionsText(all)],
       ...busiest.map(({ name, title, load: own, home, detail, server }) => [
         '',
         title,
         loadText(own),
+        server?.errors ?? '',
+        server?.latency ?? '',
         sessionsText(sessions.get(name) ?? 0),
         home ?? '',
         server?.host ?? '',
         server?.version ?? '',
-        server?.state === 'serving' ? `serving, ${detail}` : detail,
+        server?.state === 'serving'
+          ? `serving, ${server.trouble ? `${server.trouble}, ` : ''}${detail}`
+          : detail,
         server?.labels ?? '',
         server?.certificateExpiry ?? '',
       ]),

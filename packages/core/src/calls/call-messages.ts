@@ -140,6 +140,8 @@ export interface Welcome {
   readonly hidesSave?: boolean | undefined;
   /** From version 3 on: the service has a method that must not run twice. */
   readonly hasOnce?: boolean | undefined;
+  /** The server's label `host`, for error messages. */
+  readonly hostName?: string | undefined;
   /** Whether a client may compare this server with others, and overrule the policy. Releases before 0.4 do not say. */
   readonly compare?: boolean | undefined;
 }
@@ -277,7 +279,7 @@ function isReply(head: Fields): head is Fields & CallReply {
     case 'welcome': {
       const { version, methods, keys } = head;
       const isKnown = isCount(version) && version >= versionWith.tokens && version <= callVersion;
-      return isKnown && isList(methods, isText) && isList(keys, isText);
+      return isKnown && isList(methods, isText) && isList(keys, isText) && isMaybe(head['hostName'], isText);
     }
     case 'away':
       return isCount(id) && isText(head['reason']) && isList(head['begun'], isCount);

@@ -17,6 +17,8 @@ export { KeptState } from './server/kept-state.ts';
 export type { KeyOrder } from './server/key-scheme.ts';
 export { repeatsEffects } from './server/resume.ts';
 export type { CallKind, CallService, CheckpointEnd, RunningCall, ServedCall } from './server/served-call.ts';
+export { callEndings } from './server/call-ending.ts';
+export type { CallEnding } from './server/call-ending.ts';
 export type { CallMeter, CallServerOptions, JournalCiphers } from './server/server-options.ts';
 export type { StateKey, StateSealing } from './server/state-cookies.ts';
 export { isPlainJson } from './state-fields.ts';

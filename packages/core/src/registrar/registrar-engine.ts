@@ -1,5 +1,6 @@
 import type { AsapMessage, EnrpMessage, MessageTransport, ServerAnnounce } from '@rserpool/wire';
 import type { AccessRules } from '../access/access-rules.ts';
+import type { Element } from '../handlespace/element.ts';
 import type { Handlespace } from '../handlespace/handlespace.ts';
 import type { ChannelAcceptor } from '../port/channel.ts';
 import type { PeerState } from './enrp/peer.ts';
@@ -51,6 +52,12 @@ export class RegistrarEngine {
   /** Read-only: only the engine may change it. */
   get handlespace(): Handlespace {
     return this.#core.handlespace;
+  }
+
+  /** For how long users have kept reporting that they cannot reach an element; undefined if they do not. */
+  reportedForMs(element: Element): number | undefined {
+    const series = this.#core.asap.failureReports.seriesOf(element);
+    return series && series.lastAtMs - series.firstAtMs;
   }
 
   get statistics(): RegistrarStatistics {

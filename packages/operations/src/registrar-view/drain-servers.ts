@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { hasLabels, idText, type Labels, poolHandle, poolHandleText, printable } from '@rserpool/wire';
+import { hasLabels, serverName, type Labels, poolHandle, poolHandleText } from '@rserpool/wire';
 import { ErrorCode } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
 import type { ServerEntry, RegistrarView } from './registrar-view.ts';
@@ -68,7 +68,7 @@ export function chosenBy({ pool, server, labels = {} }: Choice): (listed: Server
 /** `orders 0x00001001 on web-1` */
 export function serverText({ poolHandle: handle, elementId, description }: ServerEntry): string {
   const host = description?.labels['host'];
-  return `${poolHandleText(handle)} ${idText(elementId)}${host === undefined ? '' : ` on ${printable(host)}`}`;
+  return `${poolHandleText(handle)} ${serverName(elementId, host)}`;
 }
 
 function chooseServers(all: readonly ServerEntry[], order: DrainOrder): readonly ServerEntry[] {

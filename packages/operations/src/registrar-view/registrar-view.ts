@@ -83,12 +83,22 @@ export function descriptionTexts({ description }: PoolElementParameter): Descrip
     // Whoever reads "drained" may switch the machine off.
     stateText: state === 'drained' && description?.state === 'draining' ? 'draining' : state,
     reason: printable(reason),
+    errors: description?.errorPercent === undefined ? '' : `${description.errorPercent} %`,
+    latency: description?.latencyMs === undefined ? '' : `${description.latencyMs} ms`,
     certificateExpiry: nearExpiryText(description?.certificateExpiresAtMs),
   };
 }
 
 type DescriptionTexts = Record<
-  'host' | 'version' | 'labels' | 'owner' | 'stateText' | 'reason' | 'certificateExpiry',
+  | 'host'
+  | 'version'
+  | 'labels'
+  | 'owner'
+  | 'stateText'
+  | 'reason'
+  | 'certificateExpiry'
+  | 'errors'
+  | 'latency',
   string
 >;
 

@@ -12,6 +12,7 @@ import type { StatusBoard } from '../component-status/status-board.ts';
 import { sessionsText } from '../component-status/status-reporter.ts';
 import { descriptionTexts, isFit, stateCounts, userAddressText } from '../registrar-view/registrar-view.ts';
 import type { NetworkWatch, WatchedElement, WatchedRegistrar } from './network-watch.ts';
+import { troubleAmong } from './trouble.ts';
 
 /** What the live page shows of a network. Users are known only if they send status reports. */
 export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
@@ -27,13 +28,14 @@ export function networkView(watch: NetworkWatch, board: StatusBoard): PoolView {
   const users = board.of(ComponentGroup.poolUser).map((report) => userView(report, names));
   const working = watch.registrars.filter(({ state }) => state === 'works').length;
   const viewOf = ([name, watched]: readonly [string, WatchedElement]): ComponentView =>
-    elementView(name, watched, watch, {
+    elementView(name, watched, watch, troubleOf(watched.element), {
       report: reports.get(BigInt(watched.element.elementId)),
       sessions: users.reduce((sum, { sessions }) => sum + (sessions?.[name] ?? 0), 0),
     });
   const all = [...watch.elements];
   const fit = all.filter(([, { element }]) => isFit(element));
   const servers = all.map(([, { element }]) => element);
+  const troubleOf = troubleAmong(servers);
   const [expiry] = servers.flatMap((server) => descriptionTexts(server).certificateExpiry || []).sort();
   return {
     nowMs: watch.nowMs,
@@ -72,6 +74,7 @@ function elementView(
   name: string,
   { pool, element }: WatchedElement,
   watch: NetworkWatch,
+  trouble: 'failing' | 'slow' | undefined,
   { report, sessions }: { readonly report: ComponentStatusReport | undefined; readonly sessions: number },
 ): ComponentView {
   const { elementId, homeRegistrarId, policy, userTransport, state } = element;
@@ -92,7 +95,7 @@ function elementView(
     policy: policy.name === 'other' ? policyText(policy) : policy.name,
     title: idText(elementId),
     detail: state === 'serving' ? activity : `${texts.stateText}, ${activity}`,
-    server: { ...texts, state, isDrained: (element.description?.state ?? 'serving') !== 'serving' },
+    server: { ...texts, state, trouble, isDrained: (element.description?.state ?? 'serving') !== 'serving' },
     ...(load !== undefined && { load }),
     ...(home !== undefined && { home }),
   };

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { shareAddress } from '@rserpool/core';
-import { type MessageTransport, poolHandleText } from '@rserpool/wire';
+import { type MessageTransport, poolHandleText, serverName } from '@rserpool/wire';
 import { EventLog } from '@rserpool/web/events';
 import { ErrorCode, type Log, type Network } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
@@ -171,16 +171,20 @@ export class NetworkWatch {
       const known = before.get(name);
       const home = this.nameOfRegistrar(element.homeRegistrarId);
       const { stateText: state, reason } = descriptionTexts(element);
-      if (known === undefined) this.events.add(name, { type: 'registered', pool, home });
+      if (known === undefined) this.events.add(name, { type: 'registered', pool, home }, titleOf(element));
       // A reason can change with every check, for example if it has a number.
       if (state !== (known === undefined ? 'serving' : descriptionTexts(known.element).stateText))
-        this.events.add(name, { type: 'state', state, reason });
+        this.events.add(name, { type: 'state', state, reason }, titleOf(element));
       else if (known !== undefined && known.element.homeRegistrarId !== element.homeRegistrarId)
-        this.events.add(name, { type: 'new-home', home });
+        this.events.add(name, { type: 'new-home', home }, titleOf(element));
     }
-    for (const [name, { pool }] of before)
-      if (!now.has(name)) this.events.add(name, { type: 'removed', pool });
+    for (const [name, { pool, element }] of before)
+      if (!now.has(name)) this.events.add(name, { type: 'removed', pool }, titleOf(element));
   }
+}
+
+function titleOf({ elementId, description }: ServerEntry): string {
+  return serverName(elementId, description?.labels['host']);
 }
 
 function byName(servers: readonly ServerEntry[]): ReadonlyMap<string, WatchedElement> {

@@ -2,6 +2,8 @@ import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
 import type { CallServerOptions } from '@rserpool/core';
 import { checkOptions, pick, poolName } from '../options/check-options.ts';
 import type { Given } from '../options/check-options.ts';
+import { elementVariables, withClientEnvironment } from '../options/environment.ts';
+import { serverLabels } from '../options/labels.ts';
 import { callRulesOf } from '../compatibility/call-table.ts';
 import { CallMetrics } from '../http/call-metrics.ts';
 import type { OnProbes } from '../http/element-probes.ts';
@@ -87,9 +89,10 @@ export async function startServer(
   const engine = { host, service, digest, scheduler, sealing, ciphers, maxVersion: rules.maxVersion };
   const drainSignals = signals === true ? (['SIGTERM'] as const) : signals === false ? [] : signals;
   const started = new AbortController();
-  let meter: CallMetrics | undefined;
+  const meter = new CallMetrics(service.methods);
+  const hostName = serverLabels(withClientEnvironment(options, elementVariables).labels)['host'];
   const onProbes: OnProbes = (registry, waiting) => {
-    meter = new CallMetrics(registry, service.methods);
+    meter.addTo(registry, scheduler);
     // It now waits without limit, and the first process of a container ignores signals that it does not handle.
     const drain = (): Promise<void> => Promise.resolve(void waiting.abort());
     for (const signal of drainSignals) drainOn(signal, { signal: started.signal, drain }, 0);
@@ -102,7 +105,7 @@ export async function startServer(
     log,
     cookies: 'plain', // the engine of calls seals them itself
     serve: (connection) =>
-      serveCalls(connection, { ...engine, ...testing, meter, invitesComparison }, drainTimeoutMs),
+      serveCalls(connection, { ...engine, ...testing, meter, hostName, invitesComparison }, drainTimeoutMs),
   };
   const guard = (isOnlyHere: boolean): void => {
     isReachable = !isOnlyHere;
@@ -115,6 +118,7 @@ export async function startServer(
     PoolElement.registerGuarded(elementOptions, guard, undefined, onProbes);
   const starting = origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
   const element = await starting.finally(() => started.abort());
+  meter.recent.report((figures) => element.tellCalls(figures), element.signal);
   element.isBusy = () => service.busy.runs > 0;
   // Where idle sessions are forgotten, a connection stands for at least one.
   element.countSessions = (connections) =>

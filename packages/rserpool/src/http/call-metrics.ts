@@ -1,5 +1,6 @@
-import { callFailures } from '@rserpool/core';
-import type { CallMeter } from '@rserpool/core';
+import { callEndings, callFailures } from '@rserpool/core';
+import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/core';
+import { RecentCalls } from './recent-calls.ts';
 import { numberText } from './metric-registry.ts';
 import type { MetricRegistry, Sample } from './metric-registry.ts';
 
@@ -17,9 +18,9 @@ class MethodCounts {
   calls = 0;
   failovers = 0;
   readonly errors: Map<string, number>;
-  /** Calls up to each bound, and above the one before. */
-  readonly durations = boundsSeconds.map(() => 0);
-  sumSeconds = 0;
+  readonly outcomes = new Map(callEndings.map((outcome) => [outcome, 0]));
+  readonly durations = new Histogram();
+  readonly waits = new Histogram();
 
   constructor(likeliestCode: string) {
     this.errors = new Map([[likeliestCode, 0]]);
@@ -28,12 +29,16 @@ class MethodCounts {
 
 /** Counts the calls of a server by method. */
 export class CallMetrics implements CallMeter {
+  readonly recent = new RecentCalls();
   readonly #methods: ReadonlyMap<string, MethodCounts>;
   readonly #unknown = new MethodCounts(callFailures.unknownMethod);
   #resumed = 0;
 
-  constructor(registry: MetricRegistry, methods: readonly string[]) {
+  constructor(methods: readonly string[]) {
     this.#methods = new Map(methods.map((method) => [method, new MethodCounts(callFailures.failed)]));
+  }
+
+  addTo(registry: MetricRegistry, scheduler: CallScheduler): void {
     const all = new Map([...this.#methods, [unknownMethod, this.#unknown]]);
     registry.add('counter', 'calls_total', 'Calls that have arrived, by method', () =>
       [...all].map(([method, { calls }]) => [{ method }, calls]),
@@ -51,7 +56,7 @@ export class CallMetrics implements CallMeter {
       'histogram',
       'call_duration_seconds',
       'From the arrival of a call to its answer or the end of its stream, by method',
-      () => [...this.#methods].flatMap(([method, counts]) => histogramOf(method, counts)),
+      () => [...this.#methods].flatMap(([method, counts]) => counts.durations.samples(method)),
     );
     registry.add(
       'counter',
@@ -65,6 +70,28 @@ export class CallMetrics implements CallMeter {
       'Sessions that have arrived with a state, for example from another server or from a token',
       () => this.#resumed,
     );
+    registry.add(
+      'counter',
+      'call_outcomes_total',
+      'Calls by method, and by how they ended for their caller',
+      () =>
+        [...all].flatMap(([method, { outcomes }]) =>
+          [...outcomes].map(([outcome, count]): Sample => [{ method, outcome }, count]),
+        ),
+    );
+    registry.add(
+      'histogram',
+      'call_wait_seconds',
+      'How long callers waited until they had a result or gave up, by method; without streams and uploads',
+      () => [...this.#methods].flatMap(([method, { waits }]) => waits.samples(method)),
+    );
+    registry.add(
+      'gauge',
+      'calls_running',
+      'Calls that count against maxConcurrentCalls',
+      () => scheduler.runningCalls,
+    );
+    registry.add('gauge', 'calls_queued', 'Calls that wait for room', () => scheduler.queuedCalls);
   }
 
   onCall(method: string, attempt: number): void {
@@ -83,11 +110,14 @@ export class CallMetrics implements CallMeter {
   }
 
   onAnswer(method: string, tookMs: number): void {
-    const counts = this.#countsOf(method);
-    const seconds = tookMs / 1_000;
-    const bucket = boundsSeconds.findIndex((bound) => seconds <= bound);
-    counts.durations[bucket] = (counts.durations[bucket] ?? 0) + 1;
-    counts.sumSeconds += seconds;
+    this.#countsOf(method).durations.add(tookMs);
+  }
+
+  onOutcome(method: string, outcome: CallEnding, waitedMs: number | undefined): void {
+    const { outcomes, waits } = this.#countsOf(method);
+    outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
+    if (waitedMs !== undefined) waits.add(waitedMs);
+    this.recent.onOutcome(outcome, waitedMs);
   }
 
   onResume(): void {
@@ -99,11 +129,24 @@ export class CallMetrics implements CallMeter {
   }
 }
 
-function histogramOf(method: string, { durations, sumSeconds }: MethodCounts): Sample[] {
-  let count = 0;
-  const buckets = boundsSeconds.map((bound, index): Sample => {
-    count += durations[index] ?? 0;
-    return [{ method, le: numberText(bound) }, count, '_bucket'];
-  });
-  return [...buckets, [{ method }, sumSeconds, '_sum'], [{ method }, count, '_count']];
+class Histogram {
+  /** Calls up to each bound, and above the one before. */
+  readonly #counts = boundsSeconds.map(() => 0);
+  #sumSeconds = 0;
+
+  add(tookMs: number): void {
+    const seconds = tookMs / 1_000;
+    const bucket = boundsSeconds.findIndex((bound) => seconds <= bound);
+    this.#counts[bucket] = (this.#counts[bucket] ?? 0) + 1;
+    this.#sumSeconds += seconds;
+  }
+
+  samples(method: string): Sample[] {
+    let count = 0;
+    const buckets = boundsSeconds.map((bound, index): Sample => {
+      count += this.#counts[index] ?? 0;
+      return [{ method, le: numberText(bound) }, count, '_bucket'];
+    });
+    return [...buckets, [{ method }, this.#sumSeconds, '_sum'], [{ method }, count, '_count']];
+  }
 }

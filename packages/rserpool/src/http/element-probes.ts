@@ -1,5 +1,5 @@
 import { idText, serverStates } from '@rserpool/wire';
-import type { ServerState } from '@rserpool/wire';
+import type { Labels, ServerState } from '@rserpool/wire';
 import type { PoolElement } from '../server/pool-element.ts';
 import type { Security } from '../security/security.ts';
 import { MetricRegistry } from './metric-registry.ts';
@@ -23,7 +23,7 @@ let elementCount = 0;
  * A server is ready when it has joined its pool, and until it leaves for good. Readiness steers rollouts, and the pool steers calls. So a
  * server stays ready without a registrar, and while it is sick or drained: one outage would otherwise make all servers unready at once.
  */
-export function elementProbes(element: PoolElement, facts: ElementFacts): Probed {
+export function elementProbes(element: PoolElement, labels: Labels, facts: ElementFacts): Probed {
   const { pool, security, hasJoined, onProbes } = facts;
   const isReady = (): boolean => hasJoined() && !element.signal.aborted;
   const state = (): ServerState | 'joining' =>
@@ -51,6 +51,13 @@ export function elementProbes(element: PoolElement, facts: ElementFacts): Probed
     'When its certificate or that of its authority expires; +Inf without one',
     () => (security.validity?.untilMs ?? Infinity) / 1_000,
   );
+  const { host = '', version = '' } = labels;
+  registry.add('gauge', 'info', 'Always 1, with its labels host and version', () => [[{ host, version }, 1]]);
+  registry.add('gauge', 'load', 'The load that it reports, from 0 to 1, if its policy has one', () => {
+    const policy = hasJoined() ? element.state.policy : undefined;
+    return policy !== undefined && 'load' in policy ? policy.load : [];
+  });
+  registry.add('gauge', 'memory_bytes', 'Resident memory of its process', () => process.memoryUsage.rss());
   onProbes?.(registry, element);
   // Without the reason, which may quote the application's errors: these paths answer everybody.
   return { readiness: () => ({ isReady: isReady(), text: state() }), registry };

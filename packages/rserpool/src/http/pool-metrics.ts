@@ -1,10 +1,12 @@
 import type { Pool } from '@rserpool/core';
-import { type PoolHandle, poolHandleText, serverStates } from '@rserpool/wire';
+import { idText, type PoolHandle, poolHandleText, serverStates } from '@rserpool/wire';
 import type { Registrar } from '../registrar/registrar.ts';
 import type { MetricRegistry, Sample } from './metric-registry.ts';
 
 /** Pools with series of their own. Clients choose the names, so there must be a limit. */
 const maxNamedPools = 200;
+/** The same for the unreachable servers of a pool. */
+const maxNamedServers = 20;
 /** A pool that has vanished is reported as empty for this long. */
 const rememberMs = 3_600_000;
 
@@ -61,6 +63,18 @@ export function addPoolMetrics(registry: MetricRegistry, { engine }: Pick<Regist
     'pool_resolutions_total',
     'Resolutions of a pool, and changes sent to its subscribers',
     ofPools((pool) => [[{}, pool?.selectionCount ?? 0]]),
+  );
+  registry.add(
+    'gauge',
+    'server_unreachable_seconds',
+    `For how long clients have kept reporting a listed server as unreachable; at most ${maxNamedServers} servers of a pool`,
+    ofPools((pool) => {
+      const reported = [...(pool?.elements() ?? [])].flatMap((element): Sample[] => {
+        const [forMs, host = ''] = [engine.reportedForMs(element), element.description?.labels['host']];
+        return forMs === undefined ? [] : [[{ server: idText(element.elementId), host }, forMs / 1_000]];
+      });
+      return reported.sort((one, other) => other[1] - one[1]).slice(0, maxNamedServers);
+    }),
   );
   registry.add(
     'gauge',

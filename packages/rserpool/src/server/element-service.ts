@@ -45,6 +45,7 @@ export class ElementService {
   #sickness: string | undefined;
   #isLeaving = false;
   #sessions: number | undefined;
+  #callFigures: Partial<ElementDescription> = {};
   /** Clients check no certificate of an existing server, or of one that speaks SCTP. */
   #showsCertificate = false;
   /** Calls off the drain of an element that is drained or sick. */
@@ -84,6 +85,11 @@ export class ElementService {
 
   holds(sessions: number): void {
     this.#sessions = sessions;
+    this.#update();
+  }
+
+  measured(callFigures: Partial<ElementDescription>): void {
+    this.#callFigures = callFigures;
     this.#update();
   }
 
@@ -175,6 +181,7 @@ export class ElementService {
       labels: this.#labels,
       ...(this.#takesOrders && { state: this.#order }),
       ...(this.#sessions !== undefined && { sessions: this.#sessions }),
+      ...this.#callFigures,
       ...(unfit && { unfit }),
       ...(reason !== '' && { reason }),
       ...(validity && { certificateExpiresAtMs: validity.untilMs }),

@@ -182,7 +182,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       element.#probes = await openProbes(
         options,
         (...entry) => network.host.log(...entry),
-        () => elementProbes(element, facts),
+        () => elementProbes(element, element.#service.description.labels, facts),
       );
       if (service === undefined) {
         const where = await element.#listen(registrars, guard);
@@ -279,6 +279,11 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     if (phase !== 'rejected' && !isSamePolicy(current, policy))
       throw wrongArgument('policy', `values for the pool's policy, '${current.name}'`, policy);
     this.#registration.updatePolicy(policy);
+  }
+
+  /** Lets operators see how its calls fare. @internal */
+  tellCalls(figures: Pick<ElementDescription, 'errorPercent' | 'latencyMs'>): void {
+    this.#service.measured(figures);
   }
 
   /** Lets the other servers of the pool compare their number of sessions. @internal */

@@ -152,9 +152,9 @@ function Group({ members, areCells, filter, selected, onSelect }: GroupPropertie
 
 /** `, 2 sick, 1 drained` */
 function idleText(members: readonly ComponentView[]): string {
-  const states = members
-    .flatMap(({ server }) => server?.stateText ?? [])
-    .filter((state) => state !== 'serving');
+  const states = members.flatMap(
+    ({ server }) => (server?.state === 'serving' ? server.trouble : server?.stateText) ?? [],
+  );
   return [...new Set(states)]
     .map((state) => `, ${states.filter((each) => each === state).length} ${state}`)
     .join('');
@@ -172,6 +172,7 @@ function textOf({ name, title, detail, pool, machine, server }: ComponentView): 
     server?.labels,
     server?.state,
     server?.reason,
+    server?.trouble,
   ]
     .join(' ')
     .toLowerCase();
@@ -190,7 +191,7 @@ function Component({ component, isCell, isOwned, isSelected, onSelect }: Compone
   const { name, title, kind, detail, state, load, server } = component;
   // Colours tell the painters of a picture apart. In a real network they would look like states.
   const isColoured = kind === 'element' && !isCell && server === undefined;
-  const look = server === undefined ? state : `server ${server.state}`;
+  const look = server === undefined ? state : `server ${server.state}${server.trouble ? ' troubled' : ''}`;
   return (
     <button
       type="button"
@@ -227,9 +228,14 @@ function Title({ title, name }: Pick<ComponentView, 'title' | 'name'>): JSX.Elem
 }
 
 function ServerFacts({ server }: { readonly server: NonNullable<ComponentView['server']> }): JSX.Element {
-  const { state, reason, certificateExpiry, labels } = server;
+  const { state, reason, certificateExpiry, labels, errors, latency, trouble } = server;
   return (
     <>
+      {errors && (
+        <span
+          class={trouble && 'reason'}
+        >{`${trouble ? `${trouble}: ` : ''}${errors} errors${latency && `, ${latency}`}`}</span>
+      )}
       {reason !== '' && <span class="reason">{reason}</span>}
       {certificateExpiry !== '' && state !== 'expired' && (
         <span class="reason">certificate until {certificateExpiry}</span>

@@ -53,6 +53,8 @@ function aboutText({ pool, policy, server }: ComponentView): string {
   const facts = {
     state: server?.stateText,
     reason: server?.reason,
+    errors: server?.errors,
+    latency: server?.latency,
     'certificate until': server?.certificateExpiry,
     pool,
     policy,
@@ -81,9 +83,9 @@ export function Notes({ notes, beganAtMs }: NotesProperties): JSX.Element {
         {notes
           .slice(-shownNotes)
           .reverse()
-          .map(({ atMs, who, mood, text }, index) => (
+          .map(({ atMs, who, title = who, mood, text }, index) => (
             <li key={index} class={mood}>
-              <time>{timeOf(atMs)}</time> <b>{who}</b> {text}
+              <time>{timeOf(atMs)}</time> <b>{title}</b> {text}
             </li>
           ))}
       </ol>

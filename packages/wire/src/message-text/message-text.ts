@@ -55,6 +55,11 @@ export function idText(id: number): string {
   return `0x${id.toString(16).padStart(8, '0')}`;
 }
 
+/** How errors, tables and alerts name a server: `0x1225af66 on web-3`. */
+export function serverName(elementId: number, host: string | undefined): string {
+  return host ? `${idText(elementId)} on ${printable(host)}` : idText(elementId);
+}
+
 /** A transport address: `sctp/10.1.1.1,10.1.2.1:3863`, with `+control` where it carries the control channel. */
 export function transportText(
   transport: Transport,

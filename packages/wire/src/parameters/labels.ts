@@ -30,6 +30,10 @@ export interface ElementDescription {
   readonly reason?: string;
   /** About how many sessions of `serve` it holds. */
   readonly sessions?: number;
+  /** About how many of its recent calls have failed, timed out or been refused. */
+  readonly errorPercent?: number;
+  /** About how long its recent callers have waited, on average. */
+  readonly latencyMs?: number;
   /** When its certificate expires, in milliseconds since 1970. */
   readonly certificateExpiresAtMs?: number;
 }
@@ -72,6 +76,8 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       unfit: unfitText,
       reason,
       sessions = '',
+      errorPercent = '',
+      latencyMs = '',
       expires = '',
     } = fields('@', text);
     const state = serviceStates.find((known) => known === stateText);
@@ -82,6 +88,8 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       ...(owner !== undefined && { owner }),
       ...(state && { state }),
       ...(/^\d{1,9}$/.test(sessions) && { sessions: Number(sessions) }),
+      ...(/^\d{1,3}$/.test(errorPercent) && { errorPercent: Number(errorPercent) }),
+      ...(/^\d{1,9}$/.test(latencyMs) && { latencyMs: Number(latencyMs) }),
       ...(unfit && { unfit }),
       ...(reason !== undefined && { reason: reasonText(reason) }),
       ...(/^\d{1,15}$/.test(expires) && { certificateExpiresAtMs: Number(expires) }),

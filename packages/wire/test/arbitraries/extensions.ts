@@ -17,6 +17,8 @@ export const description = fc.record(
     unfit: fc.constantFrom('sick', 'expired', 'leaving'),
     reason: fc.string({ unit: 'binary' }).map(reasonText),
     sessions: fc.nat(1_000_000),
+    errorPercent: fc.nat(100),
+    latencyMs: fc.nat(1_000_000),
     certificateExpiresAtMs: fc.integer({ min: 0, max: 2 ** 48 }),
   },
   { requiredKeys: ['labels'] },

@@ -1,4 +1,5 @@
 // Longer than most files, because it is one state machine: its invariants can only be checked in one place.
+import { serverName } from '@rserpool/wire';
 import { TransportError } from '../../port/transport-error.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures, failureOf } from '../call-failures.ts';
@@ -99,7 +100,8 @@ export class CallSession implements CallOwner {
 
   /** What its calls wait for, unless that is a registrar or a connection. */
   get obstacle(): string | undefined {
-    if (this.#link?.isReady === true) return `server ${this.#link.element.elementId} has not answered`;
+    if (this.#link?.isReady === true)
+      return `server ${serverName(this.#link.element.elementId, this.#link.welcome?.hostName)} has not answered`;
     return this.#search?.obstacle;
   }
 

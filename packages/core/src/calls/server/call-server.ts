@@ -100,6 +100,7 @@ export class CallServer implements ServedSessionHandler {
       version: this.#link.version,
       methods,
       keys,
+      hostName: this.#options.hostName,
       hidesSave,
       hasOnce,
       compare,
@@ -199,6 +200,7 @@ export class CallServer implements ServedSessionHandler {
     if (refusal === undefined) session.add(new IncomingCall(request, link, session));
     else {
       meter?.onError(head.method, refusal.code);
+      meter?.onOutcome(head.method, 'declined', undefined);
       session.answer('error', id, JSON.stringify(refusal));
     }
   }

@@ -7,6 +7,8 @@ import { losslessCodec } from '../value-codec.ts';
 import { decodeText } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Room } from './call-scheduler.ts';
+import { endingOf } from './call-ending.ts';
+import type { CallEnding } from './call-ending.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
@@ -37,6 +39,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   readonly #work: CallWork;
   readonly #encoded: EncodedValue;
   readonly #readAtMs: number;
+  readonly #sentAtMs: number;
   #input: unknown;
   #phase: CallPhase = 'waiting';
   #readyAtMs: number;
@@ -47,6 +50,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   /** It counts as refused, whether it then fails or moves. */
   #isShed = false;
   #handler: RunningCall | undefined;
+  #hasOutcome = false;
+  /** Its handler streams. A call that only reads is in the phase `streaming` without that. */
+  #yields = false;
   /** Parts of an upload that have come, and the credit for them. */
   #parts = 0;
   #partsAllowed = 0;
@@ -61,7 +67,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#input = value;
     this.#departure = head.departure;
     this.#readAtMs = link.options.host.nowMs();
-    this.#readyAtMs = link.sentAtMs(head.at, this.#readAtMs);
+    this.#readyAtMs = this.#sentAtMs = link.sentAtMs(head.at, this.#readAtMs);
     this.#deadlineMs = this.#readyAtMs + (head.left ?? Infinity);
     link.addCall(this, this.#sizeBytes);
   }
@@ -183,6 +189,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     }
     this.#link.meterOf(this.method)?.onError(this.method, callFailures.overloaded);
     this.#isShed = true;
+    this.#count('refused');
     this.#session.shed(this);
   }
 
@@ -239,6 +246,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   cancel(departure?: Departure): void {
+    this.#count('cancelled');
     this.#departure = departure;
     if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
       this.journal.outcome = 'withdrawn';
@@ -294,7 +302,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.#work.restart(runsAgain);
   }
 
-  beginStream(isPaced: boolean): boolean {
+  beginStream(isPaced: boolean, yields = true): boolean {
+    this.#yields = yields;
     if (this.#phase !== 'running') return !this.#isOver;
     const { scheduler } = this.#link.options;
     if (!scheduler.addStream()) {
@@ -361,6 +370,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       value = JSON.stringify({ code, message: text, done });
     }
     if (!this.#isShed) this.#link.meterOf(this.method)?.onError(this.method, code);
+    this.#count(endingOf(failure));
     this.#end('error', value);
   }
 
@@ -399,7 +409,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       return;
     }
     if (this.method === sealMethod) this.#seal();
-    else if (this.#session.kept === undefined || this.kind !== 'read' || this.beginStream(false))
+    else if (this.#session.kept === undefined || this.kind !== 'read' || this.beginStream(false, false))
       this.#handler = this.#link.options.service.run(this, state);
   }
 
@@ -408,8 +418,23 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#session.onEnd(this, type, value, isText ? { ...details, isText } : details);
     const nowMs = this.#link.options.host.nowMs();
     if (!this.#isShed) this.#link.meterOf(this.method)?.onAnswer(this.method, nowMs - this.#readAtMs);
+    this.#count('ok', nowMs);
     this.#enter('over', nowMs);
     this.#session.goOn();
+  }
+
+  /** The first outcome counts. A client does not say why it leaves, and its timer can fire a little early. */
+  #count(ending: CallEnding, nowMs = this.host.nowMs()): void {
+    if (this.#hasOutcome) return;
+    this.#hasOutcome = true;
+    const { left = Infinity, firm, upload } = this.head;
+    const isStream = this.#yields || upload !== undefined;
+    const waitedMs = nowMs - this.#sentAtMs;
+    const hasLeft = ending === 'cancelled' || (ending === 'moved' && this.#deadlineMs < Infinity);
+    const isLate = hasLeft ? waitedMs >= 0.9 * left : nowMs > this.#deadlineMs;
+    const outcome = isLate && (firm === true || !isStream) ? 'timeout' : ending;
+    const isTimed = !isStream && (outcome === 'ok' || outcome === 'timeout' || outcome === 'cancelled');
+    this.#link.meterOf(this.method)?.onOutcome(this.method, outcome, isTimed ? waitedMs : undefined);
   }
 
   /** Gives back the room that the last phase took. */
@@ -417,6 +442,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const link = this.#link;
     const { scheduler } = link.options;
     const last = this.#phase;
+    if (phase === 'over') this.#count('moved', nowMs);
     this.#phase = phase;
     if (phase === 'over') {
       link.removeCall(this);

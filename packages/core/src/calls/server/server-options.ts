@@ -1,4 +1,5 @@
 import type { Host } from '../../port/host.ts';
+import type { CallEnding } from './call-ending.ts';
 import type { CallScheduler } from './call-scheduler.ts';
 import type { JournalCipher } from './journal.ts';
 import type { CallService } from './served-call.ts';
@@ -15,6 +16,11 @@ export interface CallMeter {
   onError(method: string, code: string): void;
   /** A call that was accepted has got its result or its error. */
   onAnswer(method: string, tookMs: number): void;
+  /**
+   * Its caller waits for this server no longer, although its handler may go on. It is called once for each call.
+   * @param waitedMs undefined where the time says nothing about the server's speed: for errors, streams and uploads
+   */
+  onOutcome(method: string, outcome: CallEnding, waitedMs: number | undefined): void;
   /** A session has arrived with a state. */
   onResume(): void;
 }
@@ -36,6 +42,7 @@ export interface CallServerOptions {
   /** Needed for steps. */
   readonly ciphers?: JournalCiphers | undefined;
   readonly meter?: CallMeter | undefined;
+  readonly hostName?: string | undefined;
   /** Clients may overrule the pool's policy by what they have seen of its servers. */
   readonly invitesComparison?: boolean | undefined;
   /** The newest version of the format that it speaks. Default: the newest there is. */

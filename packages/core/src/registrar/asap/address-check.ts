@@ -1,4 +1,4 @@
-import { CauseCode, encodeTransport } from '@rserpool/wire';
+import { CauseCode, encodeTransport, idText } from '@rserpool/wire';
 import type {
   ErrorCause,
   IpAddress,
@@ -35,7 +35,7 @@ export function checkAddresses(
       ok: false,
       cause: { code: CauseCode.invalidValues, data },
       text:
-        `registration of element ${element.elementId}: expected user transport addresses out of ` +
+        `registration of element ${idText(element.elementId)}: expected user transport addresses out of ` +
         `${allowed.join(', ')}, got ${addressesOf(element.userTransport).join(', ')}`,
     };
   }

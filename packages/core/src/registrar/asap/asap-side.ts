@@ -36,7 +36,7 @@ export class AsapSide {
   readonly #registrations: Registrations;
   readonly #deregistrations: Deregistrations;
   readonly #resolutions: Resolutions;
-  readonly #failureReports: FailureReports;
+  readonly failureReports: FailureReports;
   readonly #held: { link: AsapLink; message: AsapMessage }[] = [];
 
   constructor(core: RegistrarCore) {
@@ -53,7 +53,7 @@ export class AsapSide {
     this.#registrations = new Registrations(core);
     this.#deregistrations = new Deregistrations(core);
     this.#resolutions = new Resolutions(core);
-    this.#failureReports = new FailureReports(core);
+    this.failureReports = new FailureReports(core);
   }
 
   /** Initialization is over. A registrar that was restarted calls the elements that its mentor still lists as its own. */
@@ -130,7 +130,7 @@ export class AsapSide {
         this.inquiries.acknowledged(link, message);
         break;
       case 'endpoint-unreachable':
-        this.#failureReports.report(link, message);
+        this.failureReports.report(link, message);
         break;
       case 'error':
         this.#core.statistics.errorsReceived++;

@@ -4,6 +4,12 @@ import { isInService } from '../../handlespace/pool.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { AsapLink } from './asap-link.ts';
 
+/** A user that cannot reach an element reports it again within this time. */
+const reportGapMs = 60_000;
+
+/** Reports about one element, without such a gap. */
+type ReportSeries = Readonly<Record<'firstAtMs' | 'lastAtMs', number>>;
+
 /**
  * Reports of unreachable elements (RFC 5352 section 3.5). The registrar sends the element a keep-alive at once, and
  * removes it if it does not answer. If it answers, it stays, however many reports arrive: with MAX-BAD-PE-REPORT
@@ -18,6 +24,7 @@ export class FailureReports {
   readonly #foreignProbes = new Set<Element>();
   /** Where reports alone remove an element. */
   readonly #counts = new WeakMap<Element, number>();
+  readonly #series = new WeakMap<Element, ReportSeries>();
 
   constructor(core: RegistrarCore) {
     this.#core = core;
@@ -31,9 +38,17 @@ export class FailureReports {
       return;
     }
     statistics.failureReports++;
+    const nowMs = this.#core.host.nowMs();
+    const firstAtMs = this.seriesOf(element)?.firstAtMs ?? nowMs;
+    this.#series.set(element, { firstAtMs, lastAtMs: nowMs });
     if (settings.reportsUntilRemoval !== 'ask') this.#count(element, settings.reportsUntilRemoval);
     else if (element.homeRegistrarId === this.#core.id) this.#core.asap.monitor.probe(element);
     else this.#probeForeign(element);
+  }
+
+  seriesOf(element: Element): ReportSeries | undefined {
+    const series = this.#series.get(element);
+    return series && this.#core.host.nowMs() - series.lastAtMs < reportGapMs ? series : undefined;
   }
 
   #count(element: Element, limit: number): void {

@@ -1,4 +1,4 @@
-import { CauseCode } from '@rserpool/wire';
+import { CauseCode, idText } from '@rserpool/wire';
 import type { ElementDescription, ErrorCause, PoolElementParameter, Registration } from '@rserpool/wire';
 import { hasLoopback } from '../../access/loopback.ts';
 import type { Element } from '../../handlespace/element.ts';
@@ -70,7 +70,7 @@ export class Registrations {
     return {
       ok: false,
       cause: { code: CauseCode.invalidValues, data: new Uint8Array() },
-      text: `registration of element ${elementId}: expected a life above 0, got ${registrationLifeMs} ms`,
+      text: `registration of element ${idText(elementId)}: expected a life above 0, got ${registrationLifeMs} ms`,
     };
   }
 
@@ -81,7 +81,7 @@ export class Registrations {
         ? `expected at most ${elementsPerChannel} elements of an association, got one more`
         : element === undefined && this.#core.asap.monitor.refusalOf(link);
     if (typeof reason !== 'string') return undefined;
-    const text = `registration of element ${message.element.elementId}: ${reason}`;
+    const text = `registration of element ${idText(message.element.elementId)}: ${reason}`;
     return { ok: false, cause: lackOfResources, text };
   }
 
@@ -299,6 +299,6 @@ function identifierTaken(message: Registration): Refusal {
   return {
     ok: false,
     cause: { code: CauseCode.nonUniquePoolElementId, data: new Uint8Array() },
-    text: `registration: element ${message.element.elementId} is registered by another association`,
+    text: `registration: element ${idText(message.element.elementId)} is registered by another association`,
   };
 }
