@@ -1,4 +1,4 @@
-# Scrape your registrars as the job "rserpool", and your servers as another one. docs/metrics.md says what to do about each alert.
+# Scrape your registrars as the job "rserpool", and your servers as "rserpool-servers". docs/metrics.md says what to do about each alert.
 groups:
   - name: rserpool
     rules:
@@ -107,3 +107,103 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The registrar {{ $labels.instance }} refuses requests ({{ $labels.cause }})
+
+  # Clients send a bad server only a call now and then, so these rules look at the share of its own calls, and not of the pool's.
+  - name: rserpool-servers
+    rules:
+      - record: server:rserpool_host:info
+        expr: topk by (pool, server) (1, max by (pool, server, host) (rserpool_server_info))
+
+      - record: server:rserpool_last_seen:timestamp
+        expr: max by (instance, pool, server, host) (timestamp(rserpool_server_info))
+
+      - record: outcome:rserpool_calls:increase1m
+        expr: sum by (pool, server, method, outcome) (increase(rserpool_server_call_outcomes_total{outcome!="moved"}[1m]))
+
+      - record: outcome:rserpool_calls:increase10m
+        expr: sum by (pool, server, method, outcome) (increase(rserpool_server_call_outcomes_total{outcome!="moved"}[10m]))
+
+      # Of the server's worst method, in the last minute, or in ten if that had no calls. One or two mishaps do not count.
+      - record: outcome:rserpool_calls:share
+        expr: >-
+          max without (method) (
+            (
+              outcome:rserpool_calls:increase1m / ignoring (outcome) group_left () (sum without (outcome) (outcome:rserpool_calls:increase1m) > 0)
+              or outcome:rserpool_calls:increase10m / ignoring (outcome) group_left () sum without (outcome) (outcome:rserpool_calls:increase10m)
+            ) and outcome:rserpool_calls:increase10m >= 3
+          ) * on (pool, server) group_left (host) server:rserpool_host:info
+
+      - record: le:rserpool_call_wait_seconds:increase1m
+        expr: sum by (pool, server, method, le) (increase(rserpool_server_call_wait_seconds_bucket[1m]))
+
+      - alert: CallsFail
+        expr: outcome:rserpool_calls:share{outcome="failed"} > 0.05
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of a method's calls fail at the server {{ $labels.server }} on {{ $labels.host }}
+
+      - alert: CallsTimeOut
+        expr: outcome:rserpool_calls:share{outcome="timeout"} > 0.05
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of a method's calls time out at the server {{ $labels.server }} on {{ $labels.host }}
+
+      - alert: ServerOverloaded
+        expr: outcome:rserpool_calls:share{outcome="refused"} > 0.05
+        for: 15s
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of a method's calls find no room at the server {{ $labels.server }} on {{ $labels.host }}
+
+      - alert: PoolFails
+        expr: >-
+          sum by (pool) (outcome:rserpool_calls:increase1m{outcome=~"failed|timeout"})
+          / sum by (pool) (outcome:rserpool_calls:increase1m{outcome!="refused"}) > 0.05
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of all calls fail or time out
+
+      # The median of a method is over 10 ms, and four times that of the pool's other servers.
+      - alert: ServerSlow
+        expr: >-
+          max without (method) (
+            histogram_quantile(0.5, le:rserpool_call_wait_seconds:increase1m) > 0.01
+            > 4 * histogram_quantile(0.5,
+              sum without (server) (le:rserpool_call_wait_seconds:increase1m) - ignoring (server) group_right () le:rserpool_call_wait_seconds:increase1m
+            )
+            and on (pool, server, method) increase(rserpool_server_call_wait_seconds_count[2m]) >= 3
+          ) * on (pool, server) group_left (host) server:rserpool_host:info
+        for: 30s
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, calls take {{ $value | humanizeDuration }} at the server {{ $labels.server }} on {{ $labels.host }}
+
+      - alert: ServerUnreachable
+        expr: max by (pool, server, host) (rserpool_registrar_server_unreachable_seconds) >= 30
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, clients cannot reach the server {{ $labels.server }} on {{ $labels.host }}
+
+      - alert: ServerWithoutRegistrar
+        expr: >-
+          (rserpool_server_registrar_connected == 0) * on (instance, pool, server) group_left (host) rserpool_server_info
+          and on () max(rserpool_registrar_ready) == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, the server {{ $labels.server }} on {{ $labels.host }} reaches no registrar
+
+      # It names the servers that the target had last, or else only the target.
+      - alert: ServerDown
+        expr: >-
+          max_over_time(server:rserpool_last_seen:timestamp[1h])
+          == on (instance) group_left () max by (instance) (max_over_time(server:rserpool_last_seen:timestamp[1h]))
+          and on (instance) up{job="rserpool-servers"} == 0
+          or on (instance) up{job="rserpool-servers"} == 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The server {{ if $labels.server }}{{ $labels.server }} on {{ $labels.host }} {{ end }}at {{ $labels.instance }} does not answer

@@ -15,6 +15,18 @@ const up = (instance: string): string => `up{job="rserpool",instance="${instance
 const orders = 'pool_elements{pool="orders",state="serving"}';
 const ordersExpiry = 'pool_certificate_expiry_timestamp_seconds{pool="orders"}';
 const gone = '1x10 stale';
+const ofServer = (name: string, server: string, labels = ''): string =>
+  `rserpool_server_${name}{pool="orders",server="${server}",instance="${server}",${labels}}`;
+const calls = (server: string, outcome: string) =>
+  ofServer('call_outcomes_total', server, `method="add",outcome="${outcome}"`);
+const waits = (server: string, fast: string, all: string) => ({
+  [ofServer('call_wait_seconds_bucket', server, 'method="add",le="0.025"')]: fast,
+  [ofServer('call_wait_seconds_bucket', server, 'method="add",le="0.25"')]: all,
+  [ofServer('call_wait_seconds_bucket', server, 'method="add",le="+Inf"')]: all,
+  [ofServer('call_wait_seconds_count', server, 'method="add"')]: all,
+});
+const [many, few] = ['0+1000x20', '0+2x20'];
+const unreachable = 'server_unreachable_seconds{pool="orders",server="0x2",host="b"}';
 
 /** Twenty minutes of each series. */
 const healthy = {
@@ -23,6 +35,10 @@ const healthy = {
   [orders]: '3x20',
   'pool_elements{pool="other",state="serving"}': '9x20',
   ready: '1x20',
+  [ofServer('info', '0x1', 'host="a"')]: '1x20',
+  [ofServer('info', '0x2', 'host="b"')]: '1x20',
+  [calls('0x1', 'ok')]: many,
+  ...waits('0x1', many, many),
   peers: '1x20',
   certificate_expiry_timestamp_seconds: '9000000x20',
   [ordersExpiry]: '9000000x20',
@@ -45,6 +61,19 @@ const situations: readonly (readonly [firing: string | undefined, changes: Recor
   ['ServerCertificateExpires', { [ordersExpiry]: '90000x20' }],
   ['ServersSick', { 'pool_servers{pool="orders",state="sick"}': '0x10 1x10' }],
   ['ServersExpired', { 'pool_servers{pool="orders",state="expired"}': '0x19 1' }],
+  ['CallsFail', { [calls('0x2', 'failed')]: few }],
+  ['CallsTimeOut', { [calls('0x2', 'timeout')]: few }],
+  ['ServerOverloaded', { [calls('0x2', 'refused')]: many }],
+  [undefined, { [calls('0x2', 'declined')]: many, [calls('0x1', 'failed')]: few }],
+  [undefined, { [calls('0x2', 'failed')]: '0x17 1x3' }],
+  ['PoolFails', { [calls('0x3', 'failed')]: many }],
+  ['ServerSlow', waits('0x2', '0x20', few)],
+  [undefined, { ...waits('0x1', '0x20', many), ...waits('0x2', '0x20', many) }],
+  ['ServerUnreachable', { [unreachable]: '0+60x20' }],
+  [undefined, { [unreachable]: '_x19 10 10' }],
+  ['ServerWithoutRegistrar', { [ofServer('registrar_connected', '0x2')]: '0x20' }],
+  ['ServerDown', { 'up{job="rserpool-servers",instance="0x2"}': '0x20' }],
+  ['ServerDown', { 'up{job="rserpool-servers",instance="never-seen"}': '0x20' }],
   ['ReloadFailed', { reload_failed: '1x20' }],
   ['AccessDenied', { access_denials_total: '0x15 1x5' }],
   ['AccessDenied', { scope_conflicts_total: '0x15 1x5' }],
@@ -56,7 +85,7 @@ test.skipIf(noPromtool)('in each situation promtool fires its alert and no other
   const tests = situations.map(([firing, changes]) => ({
     interval: '1m',
     input_series: Object.entries({ ...healthy, ...changes }).map(([name, values]) => ({
-      series: name.startsWith('up{') ? name : `rserpool_registrar_${name}`,
+      series: /^(up{|rserpool_)/.test(name) ? name : `rserpool_registrar_${name}`,
       values,
     })),
     promql_expr_test: [

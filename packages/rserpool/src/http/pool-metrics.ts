@@ -68,13 +68,7 @@ export function addPoolMetrics(registry: MetricRegistry, { engine }: Pick<Regist
     'gauge',
     'server_unreachable_seconds',
     `For how long clients have kept reporting a listed server as unreachable; at most ${maxNamedServers} servers of a pool`,
-    ofPools((pool) => {
-      const reported = [...(pool?.elements() ?? [])].flatMap((element): Sample[] => {
-        const [forMs, host = ''] = [engine.reportedForMs(element), element.description?.labels['host']];
-        return forMs === undefined ? [] : [[{ server: idText(element.elementId), host }, forMs / 1_000]];
-      });
-      return reported.sort((one, other) => other[1] - one[1]).slice(0, maxNamedServers);
-    }),
+    ofPools((pool) => unreachableServers(pool, engine)),
   );
   registry.add(
     'gauge',
@@ -82,4 +76,12 @@ export function addPoolMetrics(registry: MetricRegistry, { engine }: Pick<Regist
     `Pools without series of their own, because ${maxNamedPools} others have them`,
     () => [...handlespace.pools()].length - namedPools().filter((handle) => handlespace.pool(handle)).length,
   );
+}
+
+function unreachableServers(pool: Pool | undefined, engine: Registrar['engine']): Sample[] {
+  const reported = [...(pool?.elements() ?? [])].flatMap((element): Sample[] => {
+    const [forMs, host = ''] = [engine.reportedForMs(element), element.description?.labels['host']];
+    return forMs === undefined ? [] : [[{ server: idText(element.elementId), host }, forMs / 1_000]];
+  });
+  return reported.sort((one, other) => other[1] - one[1]).slice(0, maxNamedServers);
 }

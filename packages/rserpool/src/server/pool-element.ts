@@ -110,6 +110,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   countSessions = (connections: number): number => connections;
   /** A handler of `serve` can outlive its connection. @internal */
   isBusy = (): boolean => false;
+  /** Lets operators see the errors and the latency of `serve`. @internal */
+  readonly tellCalls = (figures: Partial<ElementDescription>): void => this.#service.measured(figures);
 
   private constructor(options: Given<PoolElementOptions>, network: Network) {
     if (!(network instanceof Network)) throw wrongConstructor('new PoolElement', 'PoolElement.register');
@@ -279,11 +281,6 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     if (phase !== 'rejected' && !isSamePolicy(current, policy))
       throw wrongArgument('policy', `values for the pool's policy, '${current.name}'`, policy);
     this.#registration.updatePolicy(policy);
-  }
-
-  /** Lets operators see how its calls fare. @internal */
-  tellCalls(figures: Pick<ElementDescription, 'errorPercent' | 'latencyMs'>): void {
-    this.#service.measured(figures);
   }
 
   /** Lets the other servers of the pool compare their number of sessions. @internal */

@@ -92,7 +92,8 @@ export class Lifeline {
     socket.setTimeout(connectTimeoutMs, () => setImmediate(() => socket.connecting && socket.destroy()));
     return socket.on('close', () => {
       if (held.get(this.#key) !== this) return;
-      const isRefused = (socket.errored as NodeJS.ErrnoException | null)?.code === 'ECONNREFUSED';
+      const error: NodeJS.ErrnoException | null = socket.errored;
+      const isRefused = error?.code === 'ECONNREFUSED';
       const brief = performance.now() - startMs < briefMs ? tries : 0;
       if (this.#wasUp && !isRefused && brief < maxBriefConnections) this.#socket = this.#connect(brief + 1);
       else held.delete(this.#key);
