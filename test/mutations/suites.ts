@@ -1,4 +1,5 @@
 import { callMutations } from './call-mutations.ts';
+import { choiceMutations } from './choice-mutations.ts';
 import { clientMutations } from './client-mutations.ts';
 import { handlespaceMutations } from './handlespace-mutations.ts';
 import type { Mutation } from './mutation.ts';
@@ -47,7 +48,7 @@ export const sctpSuite: MutationSuite = {
 
 export const callSuite: MutationSuite = {
   package: 'core',
-  mutations: callMutations,
+  mutations: [...callMutations, ...choiceMutations],
   worlds: 'calls',
   length: 40,
   seeds: 300,

@@ -3,6 +3,22 @@
 import type { AcceptedFailure } from './judge.ts';
 
 export const acceptedFailures: readonly AcceptedFailure[] = [
+  ...['6cb51ea1', '1cb8fd47', '2e7a7749'].flatMap((release) =>
+    [
+      'all idle, and it has the most sessions',
+      'all idle, and it has one more than the others',
+      'it is much busier',
+      'it is busy, but so are the others',
+      'it has nothing',
+    ].map((row): AcceptedFailure => ({
+      file: `${release} rserpool/serving`,
+      test: `a server hands over sessions: ${row}`,
+      error: 'is not a function',
+      kind: 'test of internals',
+      reason:
+        "It calls toLoad, which hid the number of sessions in the load. Today's test has the same rows.",
+    })),
+  ),
   {
     file: '6cb51ea1 rserpool/options',
     test: '{"policy":{"name":"random","load":1}}',

@@ -10,7 +10,7 @@ export type { SavedSession } from './client/held-state.ts';
 export type { PendingCall } from './client/pending-call.ts';
 export { historyNameOf, keyMarkOf, stepKeyMark, tokenNameOf } from './history-name.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
-export type { HeldSession } from './server/call-scheduler.ts';
+export type { CallLimits, HeldSession } from './server/call-scheduler.ts';
 export { CallServer } from './server/call-server.ts';
 export type { Journal, JournalCipher } from './server/journal.ts';
 export { KeptState } from './server/kept-state.ts';

@@ -3,7 +3,7 @@ import type { CallOutcome } from '@rserpool/core';
 import type { UserProcess } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
 import type { CallingSide } from './calling-sides.ts';
-import { itemsOfStream, pageBytes } from './counting-calls.ts';
+import { brokenServer, itemsOfStream, pageBytes } from './counting-calls.ts';
 import type { CallCounts, CallMethod, CounterView } from './counting-calls.ts';
 
 export interface CountingCallerOptions {
@@ -109,6 +109,7 @@ export class CountingCaller {
     else if (code === callFailures.perhapsDone && method === 'pay' && !hasState) counts.perhapsDone++;
     else if (code === callFailures.stateRefused && this.#options.hasStranger) counts.refused++;
     else if (method === 'fail' && code === 'no') counts.failed++;
+    else if (message === brokenServer.message) counts.thrown++;
     else this.#violation('calls-fail-for-a-reason', `${method} failed: ${code}, ${message}`);
   }
 

@@ -8,6 +8,8 @@ import type { CallLedger } from './call-ledger.ts';
 export interface CallCounts {
   done: number;
   failed: number;
+  /** Failed at a broken server. */
+  thrown: number;
   /** Withdrawn in time, and too late. */
   withdrawn: number;
   doneLate: number;
@@ -23,6 +25,8 @@ export interface CallCounts {
   /** Runs of a call that another server had got before. */
   repeated: number;
 }
+
+export const brokenServer = { code: 'failed', message: 'the server is broken' };
 
 export const itemsOfStream = 100;
 /** More than a stream may have on its way. */
@@ -80,6 +84,9 @@ export interface CountingOptions {
   readonly isNewer: boolean;
   /** Of the format of calls. */
   readonly version: 1 | 2 | 3 | 4;
+  readonly invitesComparison: boolean;
+  /** Whether its handlers throw at present, after they have changed the state. */
+  readonly isBroken: () => boolean;
   /** Kills the server. */
   readonly kill: () => void;
 }
@@ -131,6 +138,7 @@ export class CountingCalls implements ElementService, CallService {
         digest,
         scheduler,
         sealing,
+        invitesComparison: this.#options.invitesComparison,
         maxVersion: this.#options.version,
       });
       this.#servers.add(server);
@@ -149,7 +157,7 @@ export class CountingCalls implements ElementService, CallService {
 
   run(call: ServedCall, state: object): RunningCall {
     const ms = Number(call.input);
-    const { ledger, counts, kill } = this.#options;
+    const { ledger, counts, kill, isBroken } = this.#options;
     if (call.attempt > 1) counts.repeated++;
     ledger.begin(call, this.once.has(call.method));
     if (call.method === 'count') return this.#stream(call);
@@ -168,6 +176,7 @@ export class CountingCalls implements ElementService, CallService {
     this.#context.host.setTimer(ms, () => {
       if (call.method === 'kill') kill();
       else if (call.method === 'fail') call.fail({ code: 'no', message: 'as it was told to' });
+      else if (isBroken()) call.fail(brokenServer);
       else this.#done(call, counter);
     });
     return handler;

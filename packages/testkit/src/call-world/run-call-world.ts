@@ -2,6 +2,7 @@ import { PoolWorld } from '@rserpool/world';
 import type { WorldObserver } from '@rserpool/world';
 import { Draw } from '../mixed-world/draw.ts';
 import { sealOf } from '../mixed-world/mixed-world.ts';
+import { ailments } from './ailments.ts';
 import { CallLedger } from './call-ledger.ts';
 import { currentSide, timeouts, version1Side } from './calling-sides.ts';
 import { CountingCaller } from './counting-caller.ts';
@@ -32,9 +33,9 @@ const slowMs = 2 * timeouts.silenceTimeoutMs;
 const settlingMs = 120_000;
 
 /**
- * Servers die, hang, leave, come back and are cut off, while sessions call them. What callers know as done must be what the state says.
+ * Servers die, hang, throw, leave, come back and are cut off, while sessions call them. What callers know as done must be what the state says.
  * In every eighth world, everything travels over our own SCTP, and packets get lost. In every fifth, calls have no state. One user speaks
- * version 1 of the format, and some servers speak version 1, 2 or 3.
+ * version 1 of the format, and some servers speak version 1, 2 or 3. Each seed also tries one of the {@link ailments}.
  * @throws WorldViolation when a promise is broken
  */
 export function runCallWorld(
@@ -44,6 +45,8 @@ export function runCallWorld(
   const run = new CallWorld(seed, observer);
   run.disturb(seconds * 1_000);
   run.settle();
+  const all = Object.values(ailments);
+  all[seed % all.length]?.(seed);
   return run.result;
 }
 
@@ -53,10 +56,11 @@ class CallWorld {
   readonly #ledger: CallLedger;
   readonly #hasState: boolean;
   readonly #isOverSctp: boolean;
+  readonly #invitesComparison: boolean;
   readonly #sessions: CountingCaller[] = [];
   readonly #counts: CallCounts = {
     ...{ done: 0, failed: 0, withdrawn: 0, doneLate: 0, gaveUp: 0, unknown: 0, perhapsDone: 0 },
-    ...{ items: 0, repeated: 0 },
+    ...{ items: 0, repeated: 0, thrown: 0 },
     refused: 0,
     failovers: 0,
   };
@@ -67,6 +71,7 @@ class CallWorld {
   constructor(seed: number, observer: CallWorldOptions['observer']) {
     const overSctp = seed % 8 === 0;
     this.#isOverSctp = overSctp;
+    this.#invitesComparison = seed % 3 !== 2;
     this.#hasState = seed % 5 !== 0;
     this.#world = new PoolWorld({
       seed,
@@ -196,6 +201,10 @@ class CallWorld {
           ...{ ledger: this.#ledger, counts: this.#counts, hasState: this.#hasState },
           version: this.#draw.oneOf(1, 2, 3, 4, 4),
           isNewer: this.#draw.chance(0.5),
+          invitesComparison: this.#invitesComparison,
+          // Each server in turn, and then none.
+          isBroken: () =>
+            this.#isDisturbed && elements[Math.floor(this.#world.clock.nowMs / 4_000) % 8] === name,
           kill: () => this.#kill(name),
         }),
     });

@@ -26,14 +26,17 @@ export class ServerChoice {
   }
 
   onReady({ welcome }: ServerLink): void {
-    this.#isInvited = welcome?.compare ?? this.#isInvited ?? false;
+    this.#isInvited = welcome?.compare ?? this.#isInvited;
   }
 
   /** @param giver has handed the session over. A server that fails looks idle to the others, so the session may have to stay. */
   choose(proposed: ServerLink, method: string, exclude: ReadonlySet<number>, giver?: ServerLink): ServerLink {
-    // Before any greeting, only a second connection can tell whether servers may be compared.
-    if (!(proposed.welcome?.compare ?? this.#isInvited ?? proposed.ageMs >= greetingMs)) return proposed;
+    const isInvited = proposed.welcome?.compare ?? this.#isInvited;
     const nowMs = this.#options.host.nowMs();
+    // Only a further connection can tell whether this call has to wait.
+    if (isInvited === undefined && !proposed.isReady && proposed.ageMs >= greetingMs)
+      this.#rivalOf(proposed, method, new Set(this.#links.usable.keys()), nowMs);
+    if (isInvited !== true) return proposed;
     const { record } = proposed;
     const isIdle = record.awaitedCalls === 0 && record.latencyMs(method, nowMs) <= slow.marginMs;
     if (isIdle && proposed.isReady && !proposed.isOverdue && !record.mayBeFailing) return proposed;
@@ -45,7 +48,10 @@ export class ServerChoice {
   /** Where a session should go because its home keeps failing. */
   refugeFrom(home: ServerLink, method: string): ServerLink | undefined {
     if (home.welcome === undefined || (home.welcome.compare ?? this.#isInvited) !== true) return undefined;
-    const nowMs = this.#options.host.nowMs();
+    const { host, selector, poolHandle } = this.#options;
+    // A client whose sessions all have a home would not learn of new servers otherwise.
+    selector.select(poolHandle, () => undefined, { exclude: nobody });
+    const nowMs = host.nowMs();
     const rival = this.#rivalOf(home, method, nobody, nowMs);
     return rival !== undefined && home.record.failsMoreThan(rival.record, nowMs) ? rival : undefined;
   }
@@ -72,6 +78,9 @@ export class ServerChoice {
       if (!other.record.failsMoreThan(undefined, nowMs)) return other;
       failing ??= other;
     }
+    // All fail. Otherwise the first to recover would get all calls until the others' penalties end.
+    if (failing !== undefined && link.record.failsMoreThan(undefined, nowMs))
+      for (const { record } of [link, failing]) record.shortenPenalty(nowMs);
     return failing;
   }
 }

@@ -62,6 +62,11 @@ export class ServerRecord {
     this.#penaltyEndMs = nowMs + this.#penaltyMs;
   }
 
+  shortenPenalty(nowMs: number): void {
+    this.#penaltyMs = 0;
+    this.#penaltyEndMs = Math.min(this.#penaltyEndMs, nowMs + penaltyMs.min);
+  }
+
   /** After the penalty, one call at a time finds out whether the server has healed. */
   #rateAt(nowMs: number): number {
     const isOnTrial = this.#last !== 'success' && this.awaitedCalls > 0;

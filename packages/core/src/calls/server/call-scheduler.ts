@@ -41,7 +41,7 @@ export interface ScheduledCall {
   readonly readyAtMs: number;
   readonly deadlineMs: number;
   /** @returns true if it cannot run for a reason of its own; it is then added again later */
-  defer?(): boolean;
+  defer?(nowMs: number): boolean;
   start(room: Room): void;
   /** It will not run here. */
   shed(): void;
@@ -193,11 +193,11 @@ export class CallScheduler {
   }
 
   #giveTurn(call: ScheduledCall): void {
-    if (call.defer?.() === true) return;
+    const nowMs = this.#host.nowMs();
+    if (call.defer?.(nowMs) === true) return;
     let load = this.#loads.get(call.method);
     if (load === undefined) this.#loads.set(call.method, (load = new MethodLoad()));
     const { usualMs = sliceMs } = load;
-    const nowMs = this.#host.nowMs();
     if (this.#isTooLate(call, usualMs, nowMs) || !load.admits(call.deadlineMs - call.readyAtMs, nowMs))
       call.shed();
     else this.#start(call, usualMs, { load, takenAtMs: nowMs, running: ++load.running });

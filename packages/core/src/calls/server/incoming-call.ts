@@ -46,6 +46,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #departure: Departure | undefined;
   /** It counts as refused, whether it then fails or moves. */
   #isShed = false;
+  /** Its default time is over, and it waits for the client's next word: a call is cancelled, and a stream is taken. */
+  #isParked = false;
   #handler: RunningCall | undefined;
   /** Parts of an upload that have come, and the credit for them. */
   #parts = 0;
@@ -172,8 +174,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#readyAtMs = nowMs;
   }
 
-  defer(): boolean {
-    return this.#link.defer(this);
+  defer(nowMs: number): boolean {
+    this.#isParked = this.head.firm !== true && this.#link.dialect.keepsJournals && nowMs >= this.#deadlineMs;
+    return this.#isParked || this.#link.defer(this);
   }
 
   shed(): void {
@@ -210,6 +213,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   onTake(taken: number): void {
     if (this.head.firm !== true && this.#phase === 'waiting') this.#deadlineMs = Infinity;
     this.onCredit(taken);
+    if (!this.#isParked) return;
+    this.#isParked = false;
+    this.#link.options.scheduler.add(this);
   }
 
   onCredit(taken: number): void {
