@@ -94,11 +94,12 @@ const crowd = (pool: string, atMs = 20_000): [Party, TimedReport] => [
 ];
 
 test.each<[boolean, string, number, Fault]>([
-  [true, 'carts', 14_000, server('stop', 'carts-2')],
-  [true, 'folders', 14_000, server('kill', 'files-2')],
+  [false, 'carts', 14_000, server('stop', 'carts-2')],
+  [false, 'folders', 14_000, server('kill', 'files-2')],
   [true, 'carts', 20_000, onClient('client-1')],
-  [true, 'carts', 20_000, line('cut', 3)],
-  [true, 'carts', 14_000, line('throttle', 3)],
+  [true, 'carts', 20_000, line('cut', 1)],
+  [false, 'carts', 20_000, line('cut', 3)],
+  [false, 'carts', 14_000, line('throttle', 3)],
   [false, 'carts', 16_000, line('throttle', 3)],
   [false, 'carts', 16_000, server('stop', 'carts-2')],
   [false, 'carts', 14_000, server('drain', 'carts-2')],
@@ -111,6 +112,22 @@ test.each<[boolean, string, number, Fault]>([
   expect(complaints({ event: 'outage', pool, sinceMs, atMs: sinceMs + 6_000 }, [fault])).toEqual(
     isExcused ? [] : [`client-1: no answer from the healthy pool ${pool} for 6000 ms`],
   );
+});
+
+test('a silent pool needs two bad servers', () => {
+  const silence: TimedReport = { event: 'outage', pool: 'carts', sinceMs: 14_000, atMs: 20_000 };
+  expect(complaints(silence, [server('hang', 'carts-2'), line('cut', 3)])).toEqual([]);
+  expect(complaints(silence, [server('hang', 'carts-2'), line('cut', 2)])).toHaveLength(1);
+});
+
+test('a server that throws excuses a few failed calls of its pool, while it does so', () => {
+  const faults = [server('throw', 'carts-2')];
+  const knock = { code: 'failed', pool: 'carts', episode: 'knock 1', sinceMs: 14_000 };
+  const many = Array.from({ length: 10 }, (): [Party, TimedReport] => [client, mishap(knock)]);
+  expect(complaints(mishap(knock), faults)).toEqual([]);
+  expect(complaints(mishap(knock), faults, ...many)).toHaveLength(1);
+  expect(complaints(mishap({ ...knock, pool: 'files' }), faults)).toHaveLength(1);
+  expect(complaints(mishap({ ...knock, sinceMs: 16_000 }), faults)).toHaveLength(1);
 });
 
 test('neither a burst nor a starved stranger excuses a silent pool', () => {
@@ -143,9 +160,9 @@ test('the check for outages is armed for each client and pool that no fault touc
       elements: new Map(),
     });
   expect(share(outage)).toBe(1);
-  expect(share(server('stop', 'carts-1'))).toBe(2 / 3);
+  expect(share(server('stop', 'carts-1'))).toBe(1);
   expect(share(onClient('client-1'))).toBe(1 / 2);
-  expect(share(line('cut', 1))).toBe(0);
+  expect(share(line('cut', 1))).toBe(1 / 2);
 });
 
 test.each<[boolean, Partial<Mishap>, Fault]>([
@@ -158,7 +175,7 @@ test.each<[boolean, Partial<Mishap>, Fault]>([
   [false, {}, server('stop', 'carts-2')],
   [false, {}, onClient('client-2')],
   [false, {}, outage],
-  [true, { isStream: true, text: 'its time was over before its turn came' }, server('stop', 'files-2')],
+  [false, { isStream: true, text: 'its time was over before its turn came' }, server('stop', 'files-2')],
   [false, { isStream: true }, server('stop', 'files-2')],
   [false, { kind: 'wrong' }, server('stop', 'files-2')],
 ])('it is %s that a call with %j may time out through %j', (isExcused, more, fault) => {

@@ -1,6 +1,6 @@
 // Decides whether a fault accounts for what a process has reported. README.md has the rules.
 import type { Mishap, Proxied, TimedReport } from './events.ts';
-import { clientHosts } from './schedule.ts';
+import { clientHosts, hosts } from './schedule.ts';
 import type { Fault, Transport } from './schedule.ts';
 import { outageMs } from './traffic/examiner.ts';
 import { gatewayPool } from './traffic/http-episodes.ts';
@@ -12,6 +12,8 @@ const keptUploadBytes = 16 * 1_048_576;
 const crowdIntervalMs = 1_000;
 /** The pools whose silence is judged. Behind the gateway, a few calls can all wait at one busy server. */
 const watchedPools = ['carts', 'files', 'folders'];
+/** Of a client's small, steady calls, so many may fail at a server that throws: three to find it out, one after each penalty, and as many again. */
+const maxProbes = 10;
 
 export interface Span {
   readonly fromMs: number;
@@ -49,7 +51,7 @@ export function unexcused(history: History): readonly Problem[] {
   const arrivals = new Map<string, Party[]>();
   for (const { by, report } of history.reports)
     if (report.event === 'arrived') arrivals.set(report.id, [...(arrivals.get(report.id) ?? []), by]);
-  return history.reports.flatMap(({ by, report }) => {
+  const problems = history.reports.flatMap(({ by, report }) => {
     if (!('sinceMs' in report)) return [];
     const span = { fromMs: report.sinceMs, toMs: report.atMs };
     const around = new Circumstances(causes, span);
@@ -65,6 +67,31 @@ export function unexcused(history: History): readonly Problem[] {
     seen.add(key);
     return { ...span, text: `${by.name}: ${text}` };
   });
+  return [...problems, ...unavoided(history)];
+}
+
+/** Clients that have gone on calling a server that throws, although the others were well. */
+function unavoided(history: History): readonly Problem[] {
+  const causes = causesIn(history);
+  return history.faults.flatMap(({ fault, ...span }) =>
+    (fault.kind === 'throw' ? clientHosts : []).flatMap((host) => {
+      const { length } = history.reports.filter(({ by, report }) => {
+        if (by.host !== host || report.event !== 'mishap' || report.code !== 'failed') return false;
+        const call = { fromMs: report.sinceMs, toMs: report.atMs };
+        return (
+          /knock|glance/.test(report.episode) &&
+          overlaps(span, call, 0) &&
+          !new Circumstances(causes, call).maySilence(by, report.pool)
+        );
+      });
+      return length > maxProbes
+        ? {
+            ...span,
+            text: `client-${host}: ${length} small calls have failed at one server, allowed ${maxProbes}`,
+          }
+        : [];
+    }),
+  );
 }
 
 /** How many calls have run out of time only through the trial's own bursts, without any fault. */
@@ -117,12 +144,9 @@ function servicesOf({ pool, isOrder }: Mishap): readonly string[] {
   ];
 }
 
-/** Whether a call has run out of time. A server says `overloaded` if it foresees that. */
-function isLate({ kind, code, isStream, text }: Mishap): boolean {
-  if (kind !== 'lost') return false;
-  // Streams have no timeout, but a server's queue takes one for a call until its handler runs.
-  if (isStream === true) return code === 'timeout' && text.endsWith('before its turn came');
-  return code === 'timeout' || code === 'overloaded';
+/** Whether a call has run out of time. A server says `overloaded` if it foresees that. Streams have no timeout. */
+function isLate({ kind, code, isStream }: Mishap): boolean {
+  return kind === 'lost' && isStream !== true && (code === 'timeout' || code === 'overloaded');
 }
 
 /** @param servers those at which the request has arrived */
@@ -185,6 +209,7 @@ function complaint(around: Circumstances, client: Party, report: TimedReport): s
     (server) => server.name.startsWith('files') && around.mayPart(client, server),
   );
   if (code === 'upload-lost' && uploadBytes > keptUploadBytes && mayLoseServer) return undefined;
+  if (code === 'failed' && around.hasThrown(serviceOf(report.pool))) return undefined;
   // The gateway gives the head of a request only some seconds.
   if (code === 'hung-up' && around.hasStalled(client, 'gateway')) return undefined;
   // Only these faults break one connection after the other.
@@ -235,26 +260,34 @@ class Circumstances {
     );
   }
 
+  hasThrown(service: string): boolean {
+    return this.history.faults.some(
+      ({ fault, ...span }) =>
+        fault.kind === 'throw' && kindOf(fault.member) === service && overlaps(span, this.#span, 0),
+    );
+  }
+
   /**
-   * Whether the client may have heard nothing from a whole pool. One server that does not answer is enough, since the client may send all
-   * calls there. One that leaves in order is not. Only what breaks the client's connections unnoticed has an aftermath.
+   * Whether the client may have heard nothing from a whole pool. One bad server, or one behind a bad line, is not enough: the client has to
+   * find the others. Only what breaks the client's connections unnoticed has an aftermath.
    */
   maySilence(client: Party, pool: string): boolean {
-    const isServer = (name: string): boolean => kindOf(name) === serviceOf(pool);
-    const silences = ({ fault, ...span }: History['faults'][number]): boolean => {
-      if (fault.on === 'line') return overlaps(span, this.#span, fault.kind === 'throttle' ? 0 : aftermathMs);
-      if (!('member' in fault)) return false;
-      if (fault.member === client.name) return overlaps(span, this.#span);
-      return (
-        isServer(fault.member) && !['restart', 'drain'].includes(fault.kind) && overlaps(span, this.#span, 0)
-      );
+    const isOut = (host: number): boolean => {
+      const server = `${serviceOf(pool)}-${host}`;
+      const harms = ({ fault, ...span }: History['faults'][number]): boolean => {
+        if (fault.on !== 'line')
+          return 'member' in fault && fault.member === server && overlaps(span, this.#span, 0);
+        const isBetween = host !== client.host && (fault.host === host || fault.host === client.host);
+        return isBetween && overlaps(span, this.#span, fault.kind === 'throttle' ? 0 : aftermathMs);
+      };
+      return this.history.faults.some(harms) || this.hasStarved(({ name }) => name === server, 0);
     };
     return (
-      this.history.faults.some(silences) ||
+      hosts.filter(isOut).length > 1 ||
+      this.faults.some((fault) => 'member' in fault && fault.member === client.name) ||
       // On a busy host, SCTP carries so little that a burst fills the client's queues to all servers.
       (this.history.transport === 'sctp-udp' && this.isCrowded(pool, client)) ||
-      this.hasStarved(({ name }) => name === client.name) ||
-      this.hasStarved(({ name }) => isServer(name), 0)
+      this.hasStarved(({ name }) => name === client.name)
     );
   }
 
@@ -279,7 +312,7 @@ class Circumstances {
   mayPart(client: Party, server: Party): boolean {
     const isEither = (name: string): boolean => name === client.name || name === server.name;
     const parts = (fault: Fault): boolean => {
-      if (fault.kind === 'slow' || fault.kind === 'throttle') return false;
+      if (['slow', 'throttle', 'throw', 'hang'].includes(fault.kind)) return false;
       if (fault.on !== 'line') return 'member' in fault && isEither(fault.member);
       return client.host !== server.host && (fault.host === client.host || fault.host === server.host);
     };

@@ -1,4 +1,5 @@
 // Carries out the faults of a schedule.
+import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Machine } from '@rserpool/testkit/lan';
 import { nowMs } from './events.ts';
@@ -89,6 +90,11 @@ async function harmProcess(site: Site, member: Member, kind: ProcessFaultKind, l
     const timer = setInterval(() => member.signal(tick++ % 5 === 4 ? 'SIGCONT' : 'SIGSTOP'), 100);
     await last().finally(() => clearInterval(timer));
     member.signal('SIGCONT');
+  } else if (kind === 'throw' || kind === 'hang') {
+    const file = `${site.ailmentPath(member.name)}.${kind}`;
+    writeFileSync(file, '');
+    await last();
+    rmSync(file);
   } else if (kind === 'drain') {
     await steer(site, member);
     await last();

@@ -12,7 +12,7 @@ test.each(transports)(
     const kinds = Object.entries({
       'all registrars': ['kill'],
       registrar: ['kill', 'replace', 'stop', 'slow', 'restart'],
-      server: ['kill', 'stop', 'slow', 'restart', 'drain'],
+      server: ['kill', 'stop', 'slow', 'restart', 'drain', 'throw', 'hang'],
       client: ['kill', 'stop'],
       machine: transport === 'tls' ? ['kill', 'stop'] : [],
       line: lineFaults(transport),

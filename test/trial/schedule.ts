@@ -18,7 +18,7 @@ export const frontHost = lastingHost;
 export const machineHosts = (transport: Transport): readonly number[] => (transport === 'tls' ? [2, 3] : []);
 export const runHost = lastingHost;
 
-export type ProcessFaultKind = 'kill' | 'replace' | 'stop' | 'slow' | 'restart' | 'drain';
+export type ProcessFaultKind = 'kill' | 'replace' | 'stop' | 'slow' | 'restart' | 'drain' | 'throw' | 'hang';
 export type LineFaultKind = 'throttle' | 'cut' | 'cut-inward' | 'cut-outward' | 'loss' | 'corrupt' | 'reset';
 
 export type Fault = { readonly atMs: number; readonly durationMs: number } & (
@@ -64,15 +64,18 @@ function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boo
   const afterOutageMs = leadMs + outageSlotMs;
   // In every other round nothing else happens during the outage, so that nothing excuses a pause.
   const fromMs = hasOutage && round % 2 === 0 ? afterOutageMs : leadMs;
-  const slots = <Kind>(
+  const slots = <Kind extends string>(
     kinds: readonly Kind[],
     startMs = fromMs,
   ): { kind: Kind; atMs: number; durationMs: number }[] => {
     const slotMs = Math.floor((roundMs - calmMs - startMs) / kinds.length);
     return draw.shuffled(kinds).map((kind, index) => {
       const longestMs = Math.min(14_000, slotMs - 2_000);
-      // A line must be slow for longer than any timeout for silence, and a stop is most telling if it is.
-      const durationMs = draw.integer(kind === 'throttle' || kind === 'stop' ? 8_000 : 2_000, longestMs);
+      // A line must be slow for longer than any timeout for silence, and a stop or a bad handler is most telling if it lasts as long.
+      const durationMs = draw.integer(
+        ['throttle', 'stop', 'throw', 'hang'].includes(kind) ? 8_000 : 2_000,
+        longestMs,
+      );
       return { kind, atMs: startMs + index * slotMs + draw.integer(0, longestMs - durationMs), durationMs };
     });
   };
@@ -113,6 +116,12 @@ function roundOf(draw: Draw, transport: Transport, round: number, hasOutage: boo
       ...slot,
       on: 'machine',
       member: `machine-${draw.oneOf(machines)}`,
+    })),
+    // Only the handlers are bad, in whichever process has that name meanwhile.
+    slots<ProcessFaultKind>(['throw', 'hang']).map((slot) => ({
+      ...slot,
+      on: 'server',
+      member: `carts-${draw.oneOf(hosts)}`,
     })),
   ];
 }

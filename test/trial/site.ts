@@ -135,6 +135,11 @@ export class Site {
     return machine;
   }
 
+  /** While a file has this path and the ending `.throw` or `.hang`, the server's handlers do so. */
+  ailmentPath(name: string): string {
+    return join(this.#options.folder, name);
+  }
+
   /** @throws Error if a process does not start */
   async start(): Promise<void> {
     const { folder, transport } = this.#options;
@@ -209,6 +214,7 @@ export class Site {
       ...(role === 'server' && {
         TRIAL_POOLS: pools.join(),
         TRIAL_ADDRESS: this.machine(host).address,
+        TRIAL_AILMENT: this.ailmentPath(name),
         LEDGER: join(folder, 'ledger'),
         RSERPOOL_LABEL: `name=${name}`,
       }),

@@ -1,4 +1,6 @@
 // `serve` and `connect` with observers. The bundler gives examples/shop this module for 'rserpool', so the shop runs unchanged.
+import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as library from 'rserpool';
 import type { Log, Pool, ServeOptions, Sessions } from 'rserpool';
 import { nowMs, report } from '../events.ts';
@@ -15,6 +17,10 @@ const log: Log = (level, event, fields) => {
   if (event === 'failover') reportLeft(Number(fields?.['elementId']), String(fields?.['reason']));
   if (level !== 'debug') console.error(level, event, JSON.stringify(fields));
 };
+
+function hasAilment(kind: 'throw' | 'hang'): boolean {
+  return existsSync(`${process.env['TRIAL_AILMENT'] ?? ''}.${kind}`);
+}
 
 /** @returns a function to call for each call that a server of the pool gets */
 export function workReporter(pool: string): () => void {
@@ -37,7 +43,12 @@ export async function serve(
 ): Promise<AbortSignal | undefined> {
   if (process.env['TRIAL_POOLS']?.split(',').includes(pool) !== true) return undefined;
   const onWork = workReporter(pool);
-  const around: library.ServerHook = (_, next) => (onWork(), next());
+  const around: library.ServerHook = async (_, next) => {
+    onWork();
+    if (hasAilment('throw')) throw new Error('the trial has broken this server');
+    while (hasAilment('hang')) await sleep(250);
+    return next();
+  };
   // The file service reports its work itself, so that servers without hooks are tried too.
   const hooks = pool === 'carts' || pool === 'payments' ? { around } : {};
   const { id: elementId, signal } = await library.serve<object>(pool, handlers, {
