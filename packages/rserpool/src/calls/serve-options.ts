@@ -111,7 +111,7 @@ export interface ServeOptions<H = object, Context = never>
   /**
    * How many calls run at the same time, not counting streams. A handler whose call has ended counts for up to 30 s more.
    * Set it to what your bottleneck can take, such as the size of a database
-   * pool. The server cannot see queues inside handlers, so it would otherwise keep calls that another server could answer. Default: 1,000.
+   * pool. Otherwise the server notices a queue inside handlers only when calls are about to time out. Default: 1,000.
    */
   readonly maxConcurrentCalls?: number | undefined;
   /**
@@ -135,7 +135,7 @@ export interface ServeOptions<H = object, Context = never>
   /**
    * Returns how busy this server is, from 0 to 1, and may be async. The server calls the function once a second, and clients prefer less busy servers.
    * Default: the part of the last second in which the event loop or the host's processors were busy, whichever is more. If you set
-   * `policy`, no load is measured unless you also set `load`.
+   * `policy`, no load is measured unless you also set `load`. With either option, clients follow the policy even to a server that fails.
    */
   readonly load?: LoadFunction | undefined;
   /**
