@@ -25,7 +25,7 @@ export interface CallRules {
   readonly styleOf: (method: Method, mayPace: boolean) => RunStyle;
   /** For how many hooks, from the outermost, `next` ends with a stream. The others get the stream itself. */
   readonly countOuterHooks: (hooks: readonly ServerHook[]) => number;
-  /** Makes what stands between the former hooks of one server and the ends of its streams. */
+  /** Makes what stands between those outer hooks of one server and the ends of its streams. */
   readonly newGuard: () => HookGuard;
   /** Whether the caller gets 'failed' in place of this error of an inner call. */
   readonly hidesCode: (error: CallError, hasState: boolean) => boolean;

@@ -51,7 +51,7 @@ export class HandlerCall implements RunningCall, ParentCall {
     this.context = context;
   }
 
-  /** Static, as is the next, since applications own all other names on a Call. */
+  /** This and `rest` are static, since applications own all other names on a Call. */
   static stepsOf(call: HandlerCall): CallSteps {
     return call.#steps;
   }

@@ -1,3 +1,4 @@
+import { Socket } from 'node:net';
 import { encodeValue } from '@rserpool/core';
 import type { PendingCall } from '@rserpool/core';
 import { isStream } from './hooks.ts';
@@ -52,11 +53,13 @@ export class Upload {
   /** Lets the source free what it holds, as leaving a loop does. @param isDone otherwise a program may use an unread one again */
   close(isDone = false): void {
     const source = this.#source as AsyncIterable<unknown> & { destroy?: () => unknown };
+    // The program may still have to answer on the connection that the source comes from.
+    const closesUnread = isDone && !(source instanceof Socket || 'socket' in source || 'respond' in source);
     // The iterator of a Node stream closes nothing before its first item.
     const closeUnread = (): unknown =>
       source.destroy ? source.destroy() : source[Symbol.asyncIterator]().return?.();
     Promise.resolve()
-      .then(() => (this.#parts === undefined ? isDone && closeUnread() : this.#parts.return?.()))
+      .then(() => (this.#parts === undefined ? closesUnread && closeUnread() : this.#parts.return?.()))
       .catch(() => undefined); // the call has its outcome already
   }
 }

@@ -71,10 +71,10 @@ const release01: CallRules = {
 };
 
 /** Defaults must be JSON. What only 0.2 refuses, such as a dependency under a symbol, gets a warning. */
-function checkClass(Session: SessionClass): ReadonlySet<PropertyKey> | undefined {
+function checkClass(Session: SessionClass, maxStateBytes?: number): ReadonlySet<PropertyKey> | undefined {
   let outside;
   try {
-    outside = checkStateClass(Session);
+    outside = checkStateClass(Session, maxStateBytes);
   } catch (thrown) {
     if (privateFieldsOf(Session).length > 0) throw thrown;
     warnOnce(messageOf(thrown), 'Warning');

@@ -69,9 +69,18 @@ export function takenNames(method: Method, hooks: readonly unknown[]): string[] 
     ...hooks.map(tokensOf).map((own) => ({ code: own.join(' '), call: parametersOf(own)[0]?.[0] })),
   ];
   const isOptions = second.includes('=') && second[0] !== 'call';
+  // `model.stream(…)` says nothing about the Call.
+  const isCalled = (name: string): boolean =>
+    tokens.some(
+      (token, at) =>
+        token === name &&
+        at > parametersAt(tokens) &&
+        tokens[at + 1] === '(' &&
+        (!isDot(tokens[at - 1]) || tokens[at - 2] === second[0]),
+    );
   return stepNames.filter(
     (name) =>
-      !code.includes(` ${name} ( `) &&
+      !isCalled(name) &&
       (isOptions ||
         users.some((user) =>
           ['=', '?? =', '|| ='].some((sign) => user.code.includes(` ${user.call} . ${name} ${sign} `)),

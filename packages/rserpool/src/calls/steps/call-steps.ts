@@ -1,5 +1,5 @@
 import type { ServedCall } from '@rserpool/core';
-import { CallError } from '../call-error.ts';
+import { CallError, errorOfCall } from '../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
 import { ReplayCheck } from './replay-check.ts';
 import type { CallFacts, Source } from './running-step.ts';
@@ -131,7 +131,15 @@ export class CallSteps {
     const { journal } = served;
     if (refusal !== undefined || journal === undefined) {
       this.wasRefused = true;
-      onOver({ thrown: new CallError('failed', `${served.method}: ${refusal ?? 'the call has ended'}`) });
+      const error = new CallError('failed', `${served.method}: ${refusal ?? 'the call has ended'}`);
+      // As the application's own error, it would pass for a verdict with a step that has made this call.
+      onOver({
+        thrown: errorOfCall(
+          { target: { pool: { name: this.#call.pool } }, method: served.method },
+          error,
+          'server',
+        ),
+      });
       return undefined;
     }
     journal.outcome = undefined;
