@@ -95,7 +95,14 @@ export interface CallHead {
   readonly ranOld?: boolean | undefined;
   /** The stream has steps, and runs again only to end where its reader has left. */
   readonly departure?: Departure | undefined;
+  /** The caller only relays the call for a web page, which holds the state and the journal. */
+  readonly page?: PageRouting | undefined;
+  /** For a service with owners, in place of `key`, into which a gateway has put its own idea of who calls. */
+  readonly ownerKey?: string | undefined;
 }
+
+/** Whether a page can expect to reach the same relay again. If it is `roaming`, the call runs again whenever the page confirms its journal. */
+export type PageRouting = 'returning' | 'roaming';
 
 /** Brings a session to this server, under a number that is never used again. Carries its cookie, unless it is new. */
 export interface Open {
@@ -106,6 +113,8 @@ export interface Open {
   readonly maxAgeMs?: number | undefined;
   /** The name of its history, if the caller knows one. */
   readonly history?: string | undefined;
+  /** The caller wants only what differs from the whole cookie that it brings, whatever its `hello` has said. */
+  readonly joins?: boolean | undefined;
 }
 
 /** What a caller sends. */
@@ -173,6 +182,8 @@ export interface AnswerDetails {
   readonly ofState?: boolean | undefined;
   /** In `journal`: the handler waits for `held`, and for `take` with this many items. */
   readonly awaits?: number | undefined;
+  /** With `awaits`: `held` has to cover all segments so far. */
+  readonly awaitsAll?: boolean | undefined;
   /** At the end of a call: its journal is of no further use. */
   readonly finished?: boolean | undefined;
 }
@@ -248,10 +259,10 @@ function isRequest(head: Fields): head is Fields & CallRequest {
 
 function isCall(head: Fields): boolean {
   const { id, attempt, received, taken, session = 0, repeats = 0, at = 0, left = 0 } = head;
-  const { method, checksum = '', key = '', upload = '', resume = '', meta } = head;
+  const { method, checksum = '', key = '', upload = '', resume = '', ownerKey = '', meta } = head;
   return (
     [id, attempt, received, taken, session, repeats, at, left].every(isCount) &&
-    [method, checksum, key, upload, resume].every(isText) &&
+    [method, checksum, key, upload, resume, ownerKey].every(isText) &&
     isMaybe(meta, isMeta) &&
     isMaybe(head['departure'], isDeparture)
   );

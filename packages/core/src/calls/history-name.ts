@@ -1,7 +1,7 @@
 // The name of a session's history stands in the readable header of its whole cookies, so a client knows it from a token alone. Servers of
 // version 2 count the header's sequence up, which takes the name away again (docs/formats/calls.md).
 import type { CookieOrder } from '../session/cookie-seal.ts';
-import { decodeHeader, nameOf } from '../session/sealed-cookie-format.ts';
+import { decodeHeader, nameOf, partsOf } from '../session/sealed-cookie-format.ts';
 import { fromBase64, toBase64 } from './value-notes.ts';
 
 /** A `sorted` call whose key begins with this shares the key only with calls of its own session. */
@@ -33,7 +33,7 @@ export function orderWithName(name: string): CookieOrder {
 
 /** @returns undefined for a cookie of version 2 */
 export function historyNameOf(cookie: Uint8Array): string | undefined {
-  const header = decodeHeader(cookie);
+  const header = decodeHeader(partsOf(cookie)[0]);
   if (typeof header === 'string' || header.sequence < named || header.sequence % zeros !== 0)
     return undefined;
   view.setBigUint64(0, header.sessionId);
@@ -43,7 +43,7 @@ export function historyNameOf(cookie: Uint8Array): string | undefined {
 
 /** What keeps a given key to the session of this cookie. Servers of version 2 ignore the mark, but keep the session's number in the header. */
 export function keyMarkOf(cookie: Uint8Array): string {
-  const header = decodeHeader(cookie);
+  const header = decodeHeader(partsOf(cookie)[0]);
   const isOld = typeof header !== 'string' && historyNameOf(cookie) === undefined;
   return isOld ? `${sessionKeyMark}${header.sessionId}` : sessionKeyMark;
 }

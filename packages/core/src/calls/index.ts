@@ -1,6 +1,6 @@
 export { callFailures, diverged, failureOf } from './call-failures.ts';
 export type { CallFailure } from './call-failures.ts';
-export { callMessage, maxJournalBytes, readReply, streamWindow } from './call-messages.ts';
+export { callMessage, maxJournalBytes, readReply, renewalOf, streamWindow } from './call-messages.ts';
 export type { CallMeta, CallReply, CallRequest, Departure, Received } from './call-messages.ts';
 export { CallClient } from './client/call-client.ts';
 export type { CallAttempt, CallObserver, CallOrder, CallOutcome, CallPosition } from './client/call-order.ts';
@@ -15,7 +15,7 @@ export { CallServer } from './server/call-server.ts';
 export type { Journal, JournalCipher } from './server/journal.ts';
 export { KeptState } from './server/kept-state.ts';
 export type { KeyOrder } from './server/key-scheme.ts';
-export { repeatsEffects } from './server/resume.ts';
+export { isAtPaidCheckpoint, repeatsEffects } from './server/resume.ts';
 export type { CallKind, CallService, CheckpointEnd, RunningCall, ServedCall } from './server/served-call.ts';
 export type { CallMeter, CallServerOptions, JournalCiphers } from './server/server-options.ts';
 export type { StateKey, StateSealing } from './server/state-cookies.ts';

@@ -23,7 +23,12 @@ export function shortMessage(
 ): Message | undefined {
   if (typeof value === 'object') return undefined;
   if (head.type === 'result') return shortResult(head, value, cookie);
-  if (head.type === 'open' && version >= versionWith.checkpoints && head.maxAgeMs !== 0) {
+  if (
+    head.type === 'open' &&
+    version >= versionWith.checkpoints &&
+    head.maxAgeMs !== 0 &&
+    head.joins !== true
+  ) {
     writer
       .begin(shortType.open)
       .number(head.session)
@@ -62,7 +67,7 @@ function isOrdinary(head: CallHead): boolean {
     attempt === 1 &&
     received + taken === 0 &&
     left !== undefined &&
-    (meta ?? repeats ?? upload ?? resume ?? journal ?? head.departure) === undefined
+    (meta ?? repeats ?? upload ?? resume ?? journal ?? head.departure ?? head.page) === undefined
   );
 }
 

@@ -137,6 +137,13 @@ export function cookieText(
   return removed === '' ? plain : `${plain}\n{${removed.slice(1)}}`;
 }
 
+/** The fields that a cookie sets or removes. */
+export function namesInCookieText(text: string): string[] {
+  const names: string[] = [];
+  for (const line of text.split('\n', 3).slice(1)) forEachMember(line, (name) => names.push(name));
+  return names;
+}
+
 /** Adds what a cookie says to the fields. @returns the rest of what it says */
 export function readCookieText(
   text: string,

@@ -14,6 +14,12 @@ export interface CookieOrder {
   readonly sequence: number;
 }
 
+/** What a new cookie says of itself. */
+export interface CookieLabel extends CookieOrder {
+  /** Backdates it, in milliseconds since 1970. Default: now. */
+  readonly datedMs?: number | undefined;
+}
+
 /** What a sealed cookie contains in addition to the state. */
 export interface CookieOrigin extends CookieOrder {
   /** Milliseconds since 1970 on the clock of the element that issued the cookie. */

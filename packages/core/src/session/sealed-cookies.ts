@@ -2,6 +2,7 @@ import { textBytes } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import type {
   ChangedParts,
+  CookieLabel,
   CookieOrder,
   CookieOrigin,
   CookieRefusal,
@@ -173,13 +174,13 @@ export class SealedCookies implements CookieSeal {
     return concatenate(content, crypto.hmacSha256(this.#sealingKey.signing, signed));
   }
 
-  #header(form: number, order: CookieOrder, whole: Uint8Array | undefined, version?: number): Uint8Array {
+  #header(form: number, order: CookieLabel, whole: Uint8Array | undefined, version?: number): Uint8Array {
     const header = {
       sessionId: order.sessionId,
       sequence: order.sequence,
       form: whole === undefined ? form : form | changeForm,
       keyId: this.#options.sealingKeyId,
-      issuedAtMs: this.#options.wallClockMs(),
+      issuedAtMs: order.datedMs ?? this.#options.wallClockMs(),
     };
     return encodeHeader(header, version);
   }

@@ -1,15 +1,16 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { isLoopback } from '@rserpool/core';
-import { isOwnHost } from 'rserpool/internal';
+import type { Log } from 'rserpool';
+import { allowingHeaders, ApiError, isOwnHost, readOrigin, refusingHeaders } from 'rserpool/internal';
 import { invalid } from '../gateway-error.ts';
 import type { ListenAddress } from '../listener.ts';
-import { ApiError } from './api-error.ts';
 import { type PermissionOptions, Permissions } from './permissions.ts';
 
 /** Some permission has to be given unless only this machine can connect. */
 export interface GuardOptions extends PermissionOptions {
   readonly listen: ListenAddress;
+  readonly log: Log;
   /** Names for the Host header, beside IP addresses and localhost. */
   readonly hostNames?: readonly string[];
   /** Web pages that may use the API, such as `https://shop.example`. */
@@ -25,6 +26,7 @@ export class ApiGuard {
   readonly #hostNames: readonly string[];
   readonly #origins: ReadonlySet<string>;
   readonly #forwardsLogins: boolean;
+  readonly #log: Log;
 
   /**
    * @param forwardsLogins servers go by headers, which a browser may add to a request that another site has made
@@ -38,7 +40,8 @@ export class ApiGuard {
     if (this.permissions.isOpen && !isLocal)
       throw invalid(`other machines can reach ${host}, so the API needs a token (--token-file)`);
     this.#hostNames = [host, ...hostNames];
-    this.#origins = new Set(origins.map(originOf));
+    this.#origins = new Set(origins.map(readOrigin));
+    this.#log = options.log;
     this.#forwardsLogins = forwardsLogins;
   }
 
@@ -47,14 +50,18 @@ export class ApiGuard {
    * @param pool that the request names, if it is one of the gateway's
    * @throws ApiError
    */
-  admit({ headers, method }: IncomingMessage, response: ServerResponse, pool?: string): void {
+  admit({ headers, method, url = '' }: IncomingMessage, response: ServerResponse, pool?: string): void {
     // A page can point its own name at our address (DNS rebinding), and then sends no Origin.
     if (!isOwnHost(headers.host, { names: this.#hostNames, admitsDotless: false }))
       throw new ApiError(421, 'wrong-host', 'use an IP address, localhost, or a name given by --http-name');
     if (headers.origin !== undefined) {
-      if (!this.#origins.has(headers.origin))
+      if (!this.#origins.has(headers.origin)) {
+        response.setHeaders(refusingHeaders(headers.origin, url, this.#log));
         throw new ApiError(403, 'wrong-origin', 'this origin is not given by --allow-origin');
-      this.#allow(headers.origin, headers['access-control-request-headers'], response);
+      }
+      response.setHeaders(
+        allowingHeaders(headers.origin, headers['access-control-request-headers'], this.#forwardsLogins),
+      );
     } else if (this.#forwardsLogins && method === 'POST') {
       // Browsers add cookies and Basic or Negotiate logins by themselves. Without an Origin, only the type tells such a request from a form's.
       const hasLogin = headers.cookie !== undefined || !/^Bearer /i.test(headers.authorization ?? 'Bearer ');
@@ -67,24 +74,4 @@ export class ApiGuard {
     }
     if (method !== 'OPTIONS') this.permissions.check(headers, method === 'POST' ? 'call' : 'list', pool);
   }
-
-  /** In a request with cookies, `*` is no wildcard, so the headers are named too. */
-  #allow(origin: string, asked: string | undefined, response: ServerResponse): void {
-    const withLogins = this.#forwardsLogins;
-    response.setHeader('Access-Control-Allow-Origin', origin);
-    response.setHeader(
-      'Access-Control-Allow-Headers',
-      (withLogins ? asked : undefined) ?? 'Authorization, *',
-    );
-    response.setHeader('Access-Control-Expose-Headers', withLogins ? 'RSerPool-Session, *' : '*');
-    response.setHeader('Access-Control-Max-Age', 600);
-    if (withLogins) response.setHeader('Access-Control-Allow-Credentials', 'true');
-  }
-}
-
-function originOf(text: string): string {
-  const origin = URL.canParse(text) ? new URL(text).origin : 'null';
-  if (origin === 'null' || origin.includes('*'))
-    throw invalid(`expected an origin such as https://shop.example, got '${text}'`);
-  return origin;
 }

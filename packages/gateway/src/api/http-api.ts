@@ -1,13 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { ConnectOptions } from 'rserpool';
+import { ApiError, type CallerOptions, Callers, withoutAddresses } from 'rserpool/internal';
 import { gatewayRulesOf } from '../compatibility.ts';
 import { invalid } from '../gateway-error.ts';
 import { httpServer, listenHttp } from '../http-listener.ts';
 import type { Listener, ListenOptions } from '../listener.ts';
 import type { FollowedPool } from '../pools/followed-pool.ts';
-import { ApiError, withoutAddresses } from './api-error.ts';
 import { ApiGuard, type GuardOptions } from './api-guard.ts';
-import { type CallerOptions, Callers } from './callers.ts';
 import { listServers, prometheusTargets, selectServer, serversFor } from './discovery.ts';
 import { HttpCalls } from './http-calls.ts';
 import { jsonLine } from './json.ts';

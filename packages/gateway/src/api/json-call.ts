@@ -4,8 +4,15 @@ import type { ServerResponse } from 'node:http';
 import { callFailures, keyMarkOf } from '@rserpool/core';
 import { CallError } from 'rserpool';
 import type { CallOptions } from 'rserpool';
-import { callByName, type CallingPool, cookieOf, saveParts, sessionOf } from 'rserpool/internal';
-import { ApiError, isUnfinished } from './api-error.ts';
+import {
+  ApiError,
+  callByName,
+  type CallingPool,
+  cookieOf,
+  isUnfinished,
+  saveParts,
+  sessionOf,
+} from 'rserpool/internal';
 import { jsonLine } from './json.ts';
 
 export const sessionHeader = 'RSerPool-Session';

@@ -1,77 +1,108 @@
 import { decodeText, textOfValue } from '@rserpool/core';
 import { CallError } from './call-error.ts';
-import { framesOf, timerOf } from './frames.ts';
-import type { PageSession } from './page-session.ts';
+import { CallRecord } from './call-record.ts';
+import { Lost, timerOf } from './page-link.ts';
+import type { PageLink } from './page-link.ts';
+import { PageSession, sleep } from './page-session.ts';
 import type { Frame } from './protocol.ts';
-import type { CallOptions, ConnectOptions } from './types.ts';
+import type { CallOptions } from './types.ts';
+
+/** Where calls go. */
+export interface Target {
+  readonly url: string;
+  readonly link: PageLink;
+  /** The signals of its pool and its session. */
+  readonly closings: readonly AbortSignal[];
+  readonly session: PageSession | undefined;
+  /** The journals of unfinished calls that have a key and no session. */
+  readonly shelf: Map<string, PageSession>;
+}
+
+/** Lets a stream with steps end where its reader has left, if there is one. The caller has the turn. */
+async function finishLeft(target: Target, holder: PageSession): Promise<void> {
+  const { call, leftAt } = holder.entry.head.steps ?? {};
+  if (call && leftAt) await new PageCall(target, call.method, decodeText(call.input), call, holder).answer();
+}
 
 /**
  * A call, whose request is repeated until it has ended. A call of a session has the turn until it ends or turns out to be a stream. A stream
- * then takes a turn for each frame, and uses it only when its reader asks: so the token always fits the items that were taken.
+ * then takes a turn for each frame, and uses it only when its reader asks: so what is stored always fits the items that were taken.
  */
 export class PageCall {
+  readonly #target: Target;
   readonly #method: string;
-  readonly #session: PageSession | undefined;
-  readonly #steps: AsyncGenerator<unknown, unknown>;
+  readonly #values: AsyncGenerator<unknown, unknown>;
   readonly #ended = new AbortController();
-  readonly #timer: ReturnType<typeof setTimeout>;
-  /** The application has set the deadline, so it also holds for a stream. */
+  /** It only ends a stream that was left, in another's turn. */
+  readonly #isFinishing: boolean;
+  /** The application has set the deadline, so it also holds for a stream, and steps do not renew it. */
   readonly #isFirm: boolean;
-  #deadlineMs: number;
+  /** Its session, or without one a holder of its own for a journal. */
+  #holder: PageSession;
+  #record: CallRecord | undefined;
+  #limitMs: number;
+  #deadlineMs = Infinity;
+  #timer: ReturnType<typeof timerOf> | undefined;
   #tries = 0;
-  /** Before the next request. It doubles until an item arrives. */
-  #pauseMs = 0;
-  #position: string | undefined;
+  /** Before the next request. It doubles until the call gets on. */
+  #backOffMs = 0;
+  /** The relay has said so. */
   #isStream = false;
-  #request: AbortController | undefined;
+  #isIterated = false;
+  #run: AbortController | undefined;
+  /** Why the last request has failed, until another one is answered. */
+  #lost: Error | undefined;
   #failure: CallError | undefined;
-  #rejectStep: ((error: unknown) => void) | undefined;
+  #rejectNext: ((error: unknown) => void) | undefined;
   #endTurn: (() => void) | undefined;
   #isLeaving = false;
+  /** Settles when a stream with steps has ended behind its reader. */
+  #left: Promise<void> | undefined;
 
-  /** @param closings the signals of its pool and its session */
+  /** @param finishing holds the stream that this call only ends */
   constructor(
-    url: string,
-    options: ConnectOptions,
-    closings: readonly AbortSignal[],
-    session: PageSession | undefined,
+    target: Target,
     method: string,
     value: unknown,
     { timeoutMs, signal, key }: CallOptions = {},
+    finishing?: PageSession,
   ) {
-    const limitMs = timeoutMs ?? options.timeoutMs ?? 10_000;
+    this.#target = target;
     this.#method = method;
-    this.#session = session;
+    this.#holder = finishing ?? target.session ?? new PageSession();
+    this.#isFinishing = !!finishing;
     this.#isFirm = timeoutMs !== undefined;
-    this.#deadlineMs = performance.now() + limitMs;
-    this.#timer = timerOf(() => this.#stop('timeout', `no answer after ${limitMs} ms`), limitMs);
-    for (const each of [signal, ...closings]) {
+    this.#limitMs = timeoutMs ?? target.link.options.timeoutMs ?? 10_000;
+    this.#startTimer();
+    for (const each of [signal, ...target.closings]) {
       const code = each === signal ? 'aborted' : 'closed';
       const abort = (): unknown => this.#stop(code, code, each?.reason);
       if (each?.aborted) abort();
       each?.addEventListener('abort', abort, { signal: this.#ended.signal });
     }
-    this.#steps = this.#run(url, options, value, key);
+    this.#values = this.#call(value, key);
   }
 
   /** Begins the call. @returns a promise of the result, which can also be iterated. To await a stream gives the stream. */
   answer(): Promise<unknown> & AsyncIterable<unknown> {
-    const start = this.#step();
+    const start = this.#next();
     let isAtItem = false;
     const iterator: AsyncIterator<unknown> = {
       next: async () => {
         isAtItem = false;
         const first = await start;
         // The result of a method that is no stream is its only item.
-        const next = first.value === undefined ? await this.#step() : { done: false, value: first.value };
+        const next = first.value === undefined ? await this.#next() : { done: false, value: first.value };
         first.value = undefined;
         isAtItem = !next.done;
         return next;
       },
       return: async () => {
+        const hasFailed = !!this.#failure;
         this.#isLeaving = true;
-        if (isAtItem && this.#failure?.code !== 'aborted') await this.#step();
+        if (isAtItem && !this.#record?.hasSteps && this.#failure?.code !== 'aborted') await this.#next();
         else this.#stop('aborted', 'aborted');
+        if (!hasFailed) await this.#left;
         return { done: true, value: undefined };
       },
     };
@@ -87,100 +118,93 @@ export class PageCall {
   }
 
   /** Yields once if the call is a stream, and then its items. */
-  async *#run(
-    url: string,
-    options: ConnectOptions,
-    value: unknown,
-    key?: string,
-  ): AsyncGenerator<unknown, unknown> {
-    const id = crypto.getRandomValues(new Uint32Array(4)).join();
+  async *#call(value: unknown, key?: string): AsyncGenerator<unknown, unknown> {
+    const { url, link } = this.#target;
+    const patience = { ms: 0 };
     let code = 'invalid-argument';
     try {
       const input = textOfValue(value, 'input');
-      const call = this.#method + ' ' + input;
       code = 'failed';
-      await this.#takeTurn();
-      this.#position = this.#session?.positionOf(call, this.#ended.signal);
+      const record = await this.#begin(input, key);
       for (;;) {
         this.#throwIfStopped();
+        const leftMs = this.#deadlineMs - performance.now();
         const request = {
-          id,
-          input,
-          key,
+          ...record.request(this.#isStream),
           tries: this.#tries++,
-          token: this.#session?.token,
-          position: this.#position,
-          leftMs: this.#deadlineMs - performance.now(),
+          leftMs,
           firm: this.#isFirm,
         };
-        this.#pauseMs = Math.min(2 * this.#pauseMs + 100, 2_000);
-        this.#request = new AbortController();
-        const frames = framesOf(
-          `${url}/${encodeURIComponent(this.#method)}`,
-          request,
-          options,
-          this.#request,
-        );
-        const end = yield* this.#follow(frames, call);
-        if (end) return end[0];
-        this.#request.abort();
+        const { signal } = (this.#run = new AbortController());
+        this.#backOffMs = Math.min(2 * this.#backOffMs + 100, 2_000);
+        try {
+          const run = { url: `${url}/${encodeURIComponent(this.#method)}`, request, signal, patience };
+          const end = yield* this.#follow(link.frames(run), record);
+          if (end) return end[0];
+          this.#backOffMs = 0;
+        } catch (thrown) {
+          if (this.#failure || !(thrown instanceof Lost)) throw thrown;
+          link.report(this, (this.#lost = thrown));
+        }
+        this.#run.abort();
         if (this.#isStream) this.#passTurn();
-        if (this.#pauseMs && !this.#failure)
-          await new Promise<void>((resolve) => timerOf(resolve, this.#pauseMs * (1 - Math.random() / 2)));
+        if (this.#backOffMs) await sleep(this.#backOffMs * (1 - Math.random() / 2));
       }
     } catch (thrown) {
-      throw this.#stop(code, (thrown as Error).message, thrown);
+      throw this.#stop(thrown instanceof CallError ? thrown.code : code, (thrown as Error).message, thrown);
     } finally {
       this.#passTurn();
-      this.#rejectStep = undefined;
+      this.#rejectNext = undefined;
       this.#stop('closed', 'closed');
     }
   }
 
-  /** Uses the frames of one request. @returns undefined if the call needs another request */
+  async #begin(input: string, key: string | undefined): Promise<CallRecord> {
+    const { session, shelf } = this.#target;
+    const [call, { signal }] = [{ method: this.#method, input, key }, this.#ended];
+    if (key && !session && !this.#isFinishing) {
+      const name = JSON.stringify(call);
+      this.#holder = shelf.get(name) ?? this.#holder;
+      shelf.delete(name);
+      signal.addEventListener(
+        'abort',
+        () => this.#holder.entry.head.steps && !this.#left && shelf.set(name, this.#holder),
+      );
+    }
+    const record = (this.#record = new CallRecord(this.#holder, !!session, call, signal));
+    await this.#takeTurn();
+    // If that fails, this call can still read, or learns that the session is unfinished.
+    if (!this.#isFinishing) await finishLeft(this.#target, this.#holder).catch(() => undefined);
+    record.begin(this.#isFinishing);
+    return record;
+  }
+
+  /** Uses the frames of one run. @returns undefined if the call needs another at once */
   async *#follow(
     frames: AsyncIterable<Frame>,
-    call: string,
+    record: CallRecord,
   ): AsyncGenerator<unknown, [result?: unknown] | undefined> {
-    const session = this.#session;
-    let changes = session?.changes;
     for await (const frame of frames) {
-      const { first, item, token = first, changed, result, error, leave, spent = '' } = frame;
+      const { first, item, result, error, segments } = frame;
+      if (frame.full ?? first) this.#tries = first ? 0 : this.#tries - 1;
+      if (frame.full) throw new Lost(error?.message);
+      this.#target.link.report(this, (this.#lost = undefined));
       await this.#takeTurn();
-      if (first) this.#pauseMs = this.#tries = 0;
-      // Another call has changed the state, so the stream goes on from there, as after a failover.
-      if (frame.bound && changes !== session?.changes) {
-        this.#pauseMs = 0;
-        break;
-      }
-      this.#position = frame.position ?? this.#position;
-      if (error) session?.keep((token ?? session.token) + spent, call, '', changed);
-      else if (token || result)
-        session?.keep(
-          token ?? session.token,
-          call,
-          result ? '' : this.#position,
-          changed,
-          this.#ended.signal,
-        );
-      if (changed) changes = session?.changes;
+      if (!record.take(frame, this.#isStream) || first) break;
+      if (item ?? segments) this.#backOffMs = 0;
+      if (segments && !this.#isFirm) this.#startTimer();
       if (this.#isStream || frame.stream) this.#passTurn();
-      if (frame.stream && !this.#isStream) {
+      if (frame.stream && !this.#isStream && !this.#isFinishing) {
         this.#isStream = true;
         this.#expectStream();
         yield;
       }
       if (item) {
-        this.#pauseMs = 0;
         yield decodeText(item);
         this.#throwIfStopped();
         if (this.#isLeaving) {
-          this.#position = leave;
-          if (leave) break;
-          // The retry of another call must have the same token as its first request.
-          if (spent) await this.#takeTurn();
-          session?.keep(session.token + spent, call);
-          return [];
+          await this.#takeTurn();
+          return record.leaveAt(frame) ? [] : undefined;
         }
       }
       if (result) return [decodeText(result)];
@@ -196,41 +220,66 @@ export class PageCall {
     return undefined;
   }
 
-  /** Does not wait for a turn or a pause if the call is given up. */
-  #step(): Promise<IteratorResult<unknown, unknown>> {
+  /** Does not wait for a turn or a back-off if the call is given up. */
+  #next(): Promise<IteratorResult<unknown, unknown>> {
     return new Promise((resolve, reject) => {
-      this.#rejectStep = reject;
-      this.#steps.next().then(resolve, reject);
+      this.#rejectNext = reject;
+      this.#values.next().then(resolve, reject);
     });
   }
 
   /** @returns why the call has stopped first */
   #stop(code: string, text: string, cause?: unknown): CallError {
     const [method, done] = [this.#method, Promise.resolve(this.#tries ? undefined : false)];
+    if (!this.#failure && code === 'aborted' && this.#isIterated && this.#record?.hasSteps) {
+      this.#left = this.#leaveSteps(this.#record);
+      this.#left.catch(() => undefined); // after a signal nobody waits, and the session's next call tries again
+    }
     this.#failure ??= new CallError(code, `${method}: ${text}`, { done, cause, method });
     clearTimeout(this.#timer);
+    this.#target.link.report(this);
     this.#ended.abort();
-    this.#request?.abort();
-    this.#rejectStep?.(this.#failure);
+    this.#run?.abort();
+    this.#rejectNext?.(this.#failure);
     return this.#failure;
+  }
+
+  async #leaveSteps(record: CallRecord): Promise<void> {
+    const endTurn = await this.#holder.turn();
+    try {
+      record.leaveSteps();
+      await finishLeft(this.#target, this.#holder);
+    } finally {
+      endTurn();
+    }
   }
 
   #throwIfStopped(): void {
     if (this.#failure) throw this.#failure;
   }
 
-  #expectStream(): void {
-    if (this.#isFirm) return;
+  #startTimer(): void {
+    const limitMs = this.#limitMs;
+    const expire = (): unknown =>
+      this.#stop(
+        'timeout',
+        `no answer after ${limitMs} ms${this.#lost ? `: ${this.#lost.message}` : ''}`,
+        this.#lost,
+      );
     clearTimeout(this.#timer);
-    this.#deadlineMs = Infinity;
+    this.#deadlineMs = performance.now() + limitMs;
+    if (limitMs < Infinity) this.#timer = timerOf(expire, limitMs);
+  }
+
+  #expectStream(): void {
+    this.#isIterated = true;
+    if (this.#isFirm) return;
+    this.#limitMs = Infinity;
+    this.#startTimer();
   }
 
   async #takeTurn(): Promise<void> {
-    if (this.#session && !this.#endTurn) {
-      const before = this.#session.turn;
-      this.#session.turn = new Promise((resolve) => (this.#endTurn = resolve));
-      await before;
-    }
+    if (!this.#isFinishing) this.#endTurn ??= await this.#holder.turn();
     this.#throwIfStopped();
   }
 

@@ -1,49 +1,152 @@
-import type { SessionOptions } from './types.ts';
+import { StoredEntry } from './stored-entry.ts';
+import type { Head } from './stored-entry.ts';
+import type { SessionOptions, SessionStore } from './types.ts';
 
-/** A call that has made a checkpoint and has not ended: its method with its input, and its position. */
-type OpenCall = readonly [call: string, position: string];
-
-/** The state of a session, which only the page holds. */
-export interface PageSession {
-  /** Empty until a gateway has given it one. */
-  token: string;
-  /** Counts the changes of the state. */
-  changes: number;
+/** What the sessions of one entry share within a page. */
+interface Shared {
   /** Resolves when all calls so far have had their turn. */
-  turn?: Promise<void>;
-  /**
-   * Takes over a token, and notes in the storage how far the call is. If the storage throws, nothing has changed.
-   * @param position undefined if the call has ended
-   * @param ended tells when the call has stopped. The next change then makes its position void.
-   */
-  keep(token: string, call: string, position?: string, isChange?: boolean, ended?: AbortSignal): void;
-  /** The position at which a page before this one has left the same call. It is given out once, and not after another change. */
-  positionOf(call: string, ended: AbortSignal): string | undefined;
+  turn?: Promise<unknown>;
+  exists: boolean;
+  /** How often the entry has been seen to go. */
+  removals: number;
 }
 
-export function pageSession(url: string, { from, storage, name = url }: SessionOptions = {}): PageSession {
-  // The entry is a token, and behind it a line for each part of the open call. Neither has line feeds of its own.
-  const [first = '', ...stored] = (from ?? storage?.getItem(name) ?? '').trim().split('\n');
-  let open: OpenCall | readonly string[] = stored;
-  /** That of the open call; undefined if it is from a page before this one. */
-  let openEnded: AbortSignal | undefined;
-  const session: PageSession = {
-    token: first,
-    changes: 0,
-    keep(token, call, position, isChange, ended) {
-      const isVoid = open[0] === call || (isChange && (openEnded?.aborted ?? true));
-      const next = position ? [call, position] : isVoid ? [] : open;
-      storage?.setItem(name, [token, ...next].join('\n'));
-      open = next;
-      session.token = token;
-      if (position) openEnded = ended;
-      if (isChange) session.changes++;
-    },
-    positionOf(call, ended) {
-      if (openEnded || open[0] !== call) return undefined;
-      openEnded = ended;
-      return open[1];
-    },
-  };
-  return session;
+interface Locks {
+  request(name: string, options: { mode?: 'shared' }, hold: () => Promise<unknown>): Promise<unknown>;
+  query(): Promise<{ held: { name: string }[] }>;
+}
+
+const page = globalThis as {
+  document?: unknown;
+  sessionStorage?: unknown;
+  navigator?: { locks?: Locks };
+  addEventListener?(type: 'storage', listener: (event: Record<string, unknown>) => void): void;
+};
+const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
+/** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
+const outdatedMs = 2_000;
+const lookAgainMs = 5;
+
+/** One user's access to a session: its turns, and what others have done to it meanwhile. */
+export class PageSession {
+  readonly entry: StoredEntry;
+  /** Counts the changes of the state, whoever has made them. */
+  changes = 0;
+  /** Tells when the call in the head has stopped; undefined if another session or page has made it. */
+  checkpointed: AbortSignal | undefined;
+  readonly #name: string;
+  readonly #storage: SessionStore | undefined;
+  readonly #shared: Shared;
+  readonly #locks: Locks | undefined;
+  /** Replaces the entry at the first turn. */
+  #from: string | undefined;
+
+  constructor(url = '', { from, storage, name = url }: SessionOptions = {}) {
+    this.entry = new StoredEntry(storage, name);
+    this.#name = name;
+    this.#storage = storage;
+    this.#from = from ?? undefined;
+    this.#shared = storage ? sharedOf(storage, name) : { exists: false, removals: 0 };
+    this.#locks = storage && page.document && !isOfTab(storage) ? page.navigator?.locks : undefined;
+  }
+
+  /** Grows when the entry is removed, as at a logout. What was begun before must not go on in the next user's session. */
+  get removals(): number {
+    const shared = this.#shared;
+    const exists = !!this.#storage?.getItem(this.#name);
+    if (shared.exists && !exists) shared.removals++;
+    shared.exists = exists;
+    return shared.removals;
+  }
+
+  /** Waits until nobody else uses the entry, in any tab. @returns what ends the turn */
+  turn(): Promise<() => void> {
+    const [shared, locks, { entry }] = [this.#shared, this.#locks, this];
+    return new Promise((onTurn, onError) => {
+      let hasBegun = false;
+      const hold = async (held?: Locks): Promise<void> => {
+        hasBegun = true;
+        for (;;) {
+          const outdated = (await held?.query())?.held;
+          this.read();
+          if (!outdated?.some(({ name }) => name === entry.stamp)) break;
+          await sleep(lookAgainMs);
+        }
+        const before = held && entry.stamp;
+        if (this.#from !== undefined) this.#beginFrom(this.#from);
+        await new Promise<void>((end) => onTurn(end));
+        if (before && before !== entry.stamp)
+          void held.request(before, { mode: 'shared' }, () => sleep(outdatedMs));
+      };
+      // A sandboxed page is refused all locks.
+      const locked = (): Promise<unknown> =>
+        locks
+          ?.request(`rserpool ${this.#name}`, {}, () => hold(locks))
+          .catch((thrown: unknown) => (hasBegun ? onError(thrown) : hold())) ?? hold();
+      shared.turn = Promise.resolve(shared.turn).then(locked).catch(onError);
+    });
+  }
+
+  read(): void {
+    const before = this.entry.head;
+    this.entry.read();
+    const { head } = this.entry;
+    if (head !== before && versionOf(head) !== versionOf(before)) this.changes++;
+    if (head.position !== before.position) this.checkpointed = undefined;
+  }
+
+  write(head: Head, isChange = false, beginsJournal = false): void {
+    this.entry.write(head, beginsJournal);
+    this.#shared.exists = !!this.#storage?.getItem(this.#name);
+    if (isChange) this.changes++;
+  }
+
+  #beginFrom(from: string): void {
+    const head = this.entry.parse(from);
+    const [, token = head.token, journal] = /^(s2\.[^.]+|s3\.[^.]+\.[^.]+)\.(.+)/.exec(head.token) ?? [];
+    const bare = { ...head, token: token.replace(/^s2/, 's1'), steps: undefined };
+    if (head.steps)
+      throw new TypeError("from: expected a token from 'save', since an entry lacks its journal");
+    this.write(bare, true);
+    if (journal) {
+      this.write({ ...bare, steps: {} });
+      this.entry.append(journal);
+    }
+    this.#from = undefined;
+    this.read();
+  }
+}
+
+function sharedOf(storage: SessionStore, name: string): Shared {
+  const byName = sharedByStorage.get(storage) ?? new Map<string, Shared>();
+  const shared = byName.get(name) ?? { exists: false, removals: 0 };
+  // Another tab may log out and in again before a call here looks.
+  if (!byName.has(name))
+    page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
+      if (storageArea !== storage || (key ?? name) !== name || newValue || !shared.exists) return;
+      shared.exists = false;
+      shared.removals++;
+    });
+  sharedByStorage.set(storage, byName.set(name, shared));
+  return shared;
+}
+
+function isOfTab(storage: SessionStore): boolean {
+  try {
+    return storage === page.sessionStorage;
+  } catch {
+    return false; // the browser blocks its storages, so this is the application's own
+  }
+}
+
+/** Is the same for tokens that differ only in their age: the start of the history's name, and which call is unfinished. */
+function versionOf({ token, steps }: Head): string {
+  const [, whole = '', change] = token.split('.');
+  const [text = ''] = /^[\w-]{16}/.exec(change ?? whole) ?? [];
+  const bytes = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
+  return (change ? bytes.slice(0, 8) : bytes.slice(4)) + (steps?.call?.id ?? '');
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }

@@ -1,8 +1,14 @@
-// What a page and a gateway tell each other (docs/formats/calls.md). The page holds all that a call needs, so any gateway can continue it.
-// Values are texts of core's codec.
+// What a page and a relay, which is a gateway or a `handler`, tell each other (docs/formats/calls.md). The page holds all that a call needs,
+// so any relay can continue it. Values are texts of core's codec.
 
 export const requestType = 'application/vnd.rserpool.call+json';
-/** One {@link Frame} on each line. */
+/** One {@link Frame} in each event. Most proxies do not buffer this type. */
+export const eventType = 'text/event-stream';
+/** In a frame's token, this stands for the whole cookie that the page has sent or got last in this run. */
+export const sameWhole = '=';
+/** The query of a request that only asks whether its origin is allowed. Any page may read the refusal. */
+export const originQuery = '?origin';
+/** As rserpool 0.3 has it: one frame on each line. */
 export const frameType = 'application/vnd.rserpool.frames';
 
 /** The body of `POST /v1/calls/POOL/METHOD`. */
@@ -21,6 +27,23 @@ export interface PageRequest {
   readonly leftMs?: number | null | undefined;
   /** The application has set the deadline, so it also holds for a stream. */
   readonly firm?: boolean | undefined;
+  /** Drawn at random for each request. Pages of 0.3 send none, and know nothing of what follows. */
+  readonly run?: string | undefined;
+  /** The segments of the unfinished call, with dots between them. Empty if this call cannot be that one. */
+  readonly journal?: string | undefined;
+  /** The reader has left that call at `position`. */
+  readonly leaves?: boolean | undefined;
+  /** The page does not expect its lookups to find this relay again. */
+  readonly roams?: boolean | undefined;
+}
+
+/**
+ * A small request that only the relay which has the run can serve. With the ticket of a pause, it confirms all frames before that, and gets
+ * the next ones. Without, it asks for a pause, which makes a buffering proxy deliver the response so far.
+ */
+export interface Lookup {
+  readonly run: string;
+  readonly ticket?: string;
 }
 
 /** The members of a frame count together or not at all. One without any is a sign of life. */
@@ -40,6 +63,18 @@ export interface Frame {
   readonly leave?: string | undefined;
   /** The call has had an effect that no token shows. If it ends here, the page appends this to its token, and the next call gets another key. */
   readonly spent?: string | undefined;
+  /** The call has steps: it begins a journal, or continues the one that the page has sent. */
+  readonly opens?: 'new' | 'held';
+  /** New segments of the journal, with dots between them. */
+  readonly segments?: string;
+  /** The journal is of no further use. */
+  readonly finished?: boolean;
+  /** The response ends here, and the run pauses until a lookup brings this. */
+  readonly ticket?: string;
+  /** The answer to a lookup: another relay may have the run, or it was here and has ended. */
+  readonly miss?: 'elsewhere' | 'gone';
+  /** Beside an error: this relay has no room, and has not made the call. */
+  readonly full?: boolean;
   /** Either of these ends the call. */
   readonly result?: string;
   readonly error?: {

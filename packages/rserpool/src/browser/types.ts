@@ -5,12 +5,22 @@ import type { ApiTag } from '../calls/api-tag.ts';
 export interface ConnectOptions {
   /** For calls without a `timeoutMs` of their own. Default 10,000. */
   readonly timeoutMs?: number | undefined;
-  /** A request is made again if nothing arrives for this time. A gateway sends a sign of life every two seconds. Default 5,000. */
+  /** A request is made again if nothing arrives for this time, unless its gateway says that a proxy only holds it up. Default 5,000. */
   readonly silenceTimeoutMs?: number | undefined;
-  /** They are read for each request. Servers get those that the gateway forwards. */
-  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** They are read for each request, so a function can refresh an access token. Servers get those that the gateway forwards. */
+  readonly headers?: PageHeaders | (() => PageHeaders | Promise<PageHeaders>) | undefined;
+  /** Called with true and the cause when a call has lost its connection and tries again, and with false when none does any more. */
+  readonly onReconnect?: ((isReconnecting: boolean, cause?: Error) => void) | undefined;
   /** Makes the requests in place of the global `fetch`, for example with `credentials: 'include'`. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
+}
+
+type PageHeaders = Readonly<Record<string, string>> | Headers;
+
+/** A call with steps that has not come to its end. The same method with the same input continues it. */
+export interface UnfinishedCall {
+  readonly method: string;
+  readonly input: unknown;
 }
 
 /** Options of a call. */
@@ -27,7 +37,7 @@ export interface CallOptions {
 export interface SessionOptions {
   /** A token from `save`, also one of the Node client. Default: what `storage` has, or else a new session. */
   readonly from?: string | null | undefined;
-  /** Keeps the session through a reload, such as `sessionStorage`. */
+  /** Holds the session, such as `localStorage`. All who open the same entry share it, and removing the entry ends it. */
   readonly storage?: SessionStore | undefined;
   /** The session's name there. Default: the address given to `connect`. */
   readonly name?: string | undefined;
@@ -39,6 +49,8 @@ export interface SessionStore {
   getItem(name: string): string | null;
   /** If it throws, the call fails. */
   setItem(name: string, value: string): void;
+  /** Without it, entries that are no longer needed are emptied. */
+  removeItem?(name: string): void;
 }
 
 /** What a page sees of a pool: for a class its sessions, else the methods. H is the type of the handlers, or of what `serve` returns. */
@@ -60,10 +72,14 @@ export interface Sessions<S> {
 }
 
 /** A session whose class has no `save` of its own. */
+/* eslint-disable @typescript-eslint/unified-signatures -- programs pass `save` as a callback, whatever that gets */
 export interface Savable {
+  /** As the Node client's: `fresh` begins a new history, and `abandon` also gives up the unfinished call. */
+  save(options: { readonly fresh?: boolean; readonly abandon?: boolean }): Promise<string>;
   /** The state after all calls made so far, as a token. */
   save(): Promise<string>;
 }
+/* eslint-enable @typescript-eslint/unified-signatures */
 
 /** A pool or a session. */
 export interface Closable {

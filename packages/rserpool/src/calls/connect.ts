@@ -183,9 +183,9 @@ export function sessionOf(
     ? given
     : checkOptions<ResumeOptions>('session', { ...given }, resumeChecks);
   if (typeof from !== 'string') return { pool, around, session: pool.client.session() };
-  const { cookie, journal } = readToken(from) ?? {};
+  const { cookie, since, journal } = readToken(from) ?? {};
   const limitMs = maxAgeMs < Number.MAX_SAFE_INTEGER ? Math.floor(maxAgeMs) : undefined;
-  const session = pool.client.session(cookie && { cookie, journal, maxAgeMs: limitMs });
+  const session = pool.client.session(cookie && { cookie, since, journal, maxAgeMs: limitMs });
   const refusal = cookie
     ? undefined
     : new CallError(callFailures.stateRefused, 'from: this is not the token of a session');

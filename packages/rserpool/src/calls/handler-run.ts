@@ -38,6 +38,7 @@ export interface Handler extends RunStyle, CallSettings {
   readonly guard: HookGuard;
   readonly hidesCode: CallRules['hidesCode'];
   readonly mapItems: ItemMapper | undefined;
+  readonly ownerOf: ((call: HandlerCall) => unknown) | undefined;
   readonly log: Log;
   /** Counts the runs of all methods that have neither ended nor begun a stream. */
   readonly busy: { runs: number };
@@ -142,6 +143,19 @@ export class HandlerRun {
   }
 
   #invoke(): unknown {
+    return this.#handler.ownerOf === undefined ? this.#callMethod() : this.#invokeAsOwner();
+  }
+
+  async #invokeAsOwner(): Promise<unknown> {
+    const owner = await this.#handler.ownerOf?.(this.#call);
+    if (this.#served.claim(nameOfOwner(owner))) return this.#callMethod();
+    throw new CallError(
+      'wrong-owner',
+      `${this.#call.method}: the session or the call belongs to another user`,
+    );
+  }
+
+  #callMethod(): unknown {
     const { method, target, schema, secondArgument } = this.#handler;
     if (this.#last !== 'none') this.#state = this.#served.restart(true);
     this.#last = 'running';
@@ -227,4 +241,13 @@ export class HandlerRun {
     const message = thrown instanceof CallError ? innerMessageOf(thrown) : messageOf(thrown);
     return { code: callFailures.failed, message, done };
   }
+}
+
+/** @throws TypeError for what would give all users one name, such as an object or NaN */
+function nameOfOwner(owner: unknown): string | undefined {
+  if (owner === undefined || owner === null || owner === '') return undefined;
+  if (typeof owner === 'string') return owner;
+  if (typeof owner === 'bigint' || (typeof owner === 'number' && Number.isSafeInteger(owner)))
+    return String(owner);
+  throw new TypeError(`'owner' must return a string, an integer or undefined, got ${messageOf(owner)}`);
 }

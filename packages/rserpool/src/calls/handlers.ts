@@ -23,6 +23,7 @@ export class Handlers implements CallService {
   readonly trustsReruns: boolean;
   readonly maxStateBytes: number | undefined;
   readonly undoesTimedOutStreams: boolean;
+  readonly hasOwners: boolean;
   readonly busy = { runs: 0 };
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
@@ -73,11 +74,13 @@ export class Handlers implements CallService {
         guard,
         hidesCode: rules.hidesCode,
         mapItems: options.mapItems,
+        ownerOf: options.owner,
         log,
         busy: this.busy,
       });
     }
     this.maxStateBytes = options.maxStateBytes;
+    this.hasOwners = options.owner !== undefined;
     this.once = new Set(once);
     this.methods = [...methods.keys()];
     this.hidesSave =

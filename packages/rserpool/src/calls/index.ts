@@ -16,4 +16,11 @@ export { saveSession } from './remote-object.ts';
 export type { Step, StepFunction, StreamFunction, StreamStep } from './steps/step-types.ts';
 export { serve } from './serve.ts';
 export type { ServeOptions, ServiceOptions } from './serve-options.ts';
-export type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';
+export type {
+  Checked,
+  CheckedOptions,
+  ContextOf,
+  PoolServer,
+  ServedApi,
+  StrictlyChecked,
+} from './serve-types.ts';

@@ -176,7 +176,7 @@ export class OutgoingCall implements CallObserver {
       this.#result.reject(CallError.from(outcome.failure, outcome.done, this.#request));
     else {
       if (target.session !== undefined) target.pool.onSaved(target.session);
-      this.#result.resolve(tokenOf(outcome.saved, outcome.journal));
+      this.#result.resolve(tokenOf({ cookie: outcome.saved, journal: outcome.journal }));
     }
   }
 

@@ -15,6 +15,7 @@ import {
 import type { Checks } from '../options/check-options.ts';
 import { poolElementChecks } from '../server/pool-element-options.ts';
 import type { PoolElementOptions } from '../server/pool-element-options.ts';
+import type { Call } from './call-types.ts';
 import type { Inputs } from './contracts.ts';
 import { hookOrList } from './hooks.ts';
 import type { ItemMapper, ServerHook } from './hooks.ts';
@@ -65,6 +66,12 @@ export interface ServiceOptions<H = object, Context = never> {
    */
   readonly around?: ServerHook | readonly ServerHook[] | undefined;
   /**
+   * Returns whose call this is, such as `(call) => call.user?.id`, or `undefined` for a visitor who has not logged in. It runs after the
+   * hooks, and may be async. A session belongs to the first owner who calls it, so a cart survives the login. Calls of anybody else then
+   * fail with 'wrong-owner'. No two owners share an idempotency key or a journal. Default: a token serves whoever has it.
+   */
+  readonly owner?: ((call: Call) => Owner | Promise<Owner>) | undefined;
+  /**
    * Gets each item of every stream before it is sent, and returns what to send, or `undefined` to drop the item. The function may be async,
    * and does not get the results of other calls. Dropping an item fails a stream that reads `call.received`, because its handler would skip
    * too few items after a failover. Default: items are sent as they are.
@@ -89,6 +96,7 @@ export interface ServiceOptions<H = object, Context = never> {
   readonly migrate?: Migration<H> | undefined;
 }
 
+type Owner = string | number | bigint | null | undefined;
 type LoadFunction = WidenedOptions['load'];
 type Migration<H> = (state: InstanceOf<H> & Record<string, unknown>, stored: Record<string, unknown>) => void;
 /** For a generic H this counts as `unknown`. So the compiler sees no variance, and the options for one class pass for those of another. */
@@ -160,6 +168,7 @@ export const serveChecks: Checks<ServeOptions> = {
   context: (value) => value,
   inputs: anObject,
   around: hookOrList,
+  owner: callback,
   mapItems: callback,
   once: methodNames,
   readAhead: methodNames,

@@ -136,7 +136,7 @@ type Listed<Options, Option extends string> =
 export type CheckedOptions<Declared, H, Options, Schemas, Exact = H> = Declared &
   Noted<Options> &
   MethodNames<H> &
-  IfStrict<Options, StrictOptions<Misfits<Served<Exact>, Listed<Options, 'methods'>>>> &
+  IfStrict<Options, StrictlyChecked<Exact, Options>> &
   Partial<Record<'inputs', Noted<Schemas>>>;
 /** Infers T and demands nothing. A plain T would let unknown properties pass. */
 type Noted<T> = [T] extends [never] ? T | object : unknown;
@@ -159,6 +159,8 @@ type Strictness<Options> = 0 extends 1 & Options
     ? // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler ignores such a branch until it knows Options
       any
     : 'loose';
+/** What `strict` demands of the options for these handlers. */
+export type StrictlyChecked<H, Options> = StrictOptions<Misfits<Served<H>, Listed<Options, 'methods'>>>;
 /** A missing property is how the compiler comes to print the text. */
 type StrictOptions<Misfit extends string> = { readonly methods: object } & Record<
   `'${Misfit}' must take one input, and then only the Call`,

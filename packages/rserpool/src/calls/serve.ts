@@ -148,7 +148,7 @@ function balance(
     });
 }
 
-function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, unknown>>): CallScheduler {
+export function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, unknown>>): CallScheduler {
   const {
     maxConcurrentCalls = callLimitDefaults.maxConcurrentCalls,
     maxQueuedCalls = 10 * maxConcurrentCalls,

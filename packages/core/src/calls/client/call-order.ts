@@ -2,7 +2,7 @@
 import type { SessionElement } from '../../session/element-connection.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import type { CallFailure } from '../call-failures.ts';
-import type { CallMeta } from '../call-messages.ts';
+import type { CallMeta, PageRouting } from '../call-messages.ts';
 import type { KeyOrder } from '../server/key-scheme.ts';
 import type { EncodedValue } from '../values.ts';
 
@@ -25,8 +25,20 @@ export interface CallOrder {
   readonly isDeadlineExplicit?: boolean;
   /** The property of the input that comes in parts; empty for the input itself. */
   readonly upload?: string | undefined;
-  /** Another client has begun the call. */
-  readonly continues?: CallPosition | undefined;
+  /** Defined if this client only relays the call. */
+  readonly page?: PageOrder | undefined;
+}
+
+/** What a web page has of its call. */
+export interface PageOrder {
+  readonly routing: PageRouting;
+  readonly position: CallPosition;
+  /** The segments that it holds. With a state, they are also those of the saved session. */
+  readonly journal: readonly Uint8Array[] | undefined;
+  /** Its reader has left at that position, and the call has steps. */
+  readonly hasLeft: boolean;
+  /** `key` without what tells callers apart. */
+  readonly ownerKey: string | undefined;
 }
 
 /** How far a call has come. With this, its key and the session's cookie, any client can continue it. */
@@ -70,7 +82,9 @@ export interface CallObserver {
   /** The session's state has changed before the call's end: by a checkpoint, or by the defaults of new fields. */
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
-  onJournal?(): void;
+  onJournal?(opens: 'new' | 'held' | undefined): void;
+  /** A step waits until the page confirms the journal so far. */
+  onAwaitsPage?(): void;
   /** An upload has credit for more parts. */
   onPull?(): void;
   /** The last callback. */

@@ -5,6 +5,7 @@ import { callFailures, failureOf } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
+import { historyNameOf } from '../history-name.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
@@ -71,7 +72,7 @@ export class CallSession implements CallOwner {
     this.#client = client;
     this.#isSession = isSession;
     this.#state = new HeldState(from);
-    if (from !== undefined) this.#onToken(from.cookie);
+    if (from !== undefined) this.#onToken(from);
   }
 
   /** Number of calls that have not ended. */
@@ -91,6 +92,16 @@ export class CallSession implements CallOwner {
 
   get cookie(): Uint8Array | undefined {
     return this.#state.cookie;
+  }
+
+  /** What another client needs to go on from its present state, apart from a journal. */
+  get saved(): SavedSession | undefined {
+    const { whole: cookie, change, keepsWhole } = this.#state;
+    const history = this.#history;
+    if (cookie === undefined || keepsWhole === undefined || history === undefined)
+      return cookie && { cookie };
+    const isWhole = change === undefined && (historyNameOf(cookie) ?? history) === history;
+    return isWhole ? { cookie } : { cookie, since: { change, history } };
   }
 
   get home(): ServerLink | undefined {
@@ -267,7 +278,7 @@ export class CallSession implements CallOwner {
   #minVersion(call: PendingCall, { dialect }: ServerLink): number {
     // Without histories, each new token has new keys anyway.
     if (call.renewal !== undefined && dialect?.movesHistory === true) return versionWith.journals;
-    if (this.#state.journal !== undefined) return versionWith.journals;
+    if ((this.#state.journal ?? this.#state.from?.since) !== undefined) return versionWith.journals;
     return Math.max(call.minVersion, this.#keys === undefined ? 1 : versionWith.tokens);
   }
 
@@ -325,7 +336,9 @@ export class CallSession implements CallOwner {
       call.send({
         link,
         session: this.#isSession ? this.#number : undefined,
-        wantsWhole: isSeal || (keys !== undefined && keys.calls <= tokenAlong.calls),
+        wantsWhole:
+          isSeal ||
+          (keys !== undefined && keys.calls <= tokenAlong.calls && this.#state.keepsWhole !== 'always'),
         keyOrder: keys?.order ?? link.dialect?.keyOrder,
         nowMs: this.#client.options.host.nowMs(),
       });
@@ -402,14 +415,14 @@ export class CallSession implements CallOwner {
 
   #saved(call: PendingCall): void {
     const saved = this.#state.whole ?? new Uint8Array(0);
-    this.#onToken(saved);
+    this.#onToken({ cookie: saved });
     if (call.renewal === 'abandon') this.#state.journal = undefined;
     this.end(call, { saved, journal: this.#state.journal?.segments.slice() });
     if (this.openCalls === 0) this.#detach('soon'); // it will probably go on elsewhere
   }
 
-  #onToken(cookie: Uint8Array): void {
-    this.#keys = keysOfToken(cookie, this.#client.options.maxVersion);
+  #onToken(token: SavedSession): void {
+    this.#keys = keysOfToken(token, this.#client.options.maxVersion);
     this.#history = this.#keys.history;
   }
 
@@ -423,12 +436,19 @@ export class CallSession implements CallOwner {
 
   /** attached → open */
   #open(link: ServerLink): void {
-    const { from, cookie } = this.#state;
+    const { from, cookie, keepsWhole } = this.#state;
     const [session, history] = [this.#number, this.#history];
     this.#phase = 'open';
     if (this.#isSession)
       link.send(
-        { type: 'open', session, token: from && true, maxAgeMs: from?.maxAgeMs, history },
+        {
+          type: 'open',
+          session,
+          token: from && true,
+          maxAgeMs: from?.maxAgeMs,
+          history,
+          joins: keepsWhole && true,
+        },
         undefined,
         cookie,
       );

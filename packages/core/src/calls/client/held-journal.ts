@@ -43,7 +43,7 @@ export class JournalShelf {
   #sizeBytes = 0;
 
   put(order: CallOrder, journal: HeldJournal): void {
-    if (order.key === undefined) return;
+    if (order.key === undefined || order.page !== undefined) return;
     const name = nameOf(order);
     this.#remove(name);
     this.#journals.set(name, journal);
@@ -55,7 +55,9 @@ export class JournalShelf {
   }
 
   take(order: CallOrder): HeldJournal | undefined {
-    return this.#journals.size === 0 || order.key === undefined ? undefined : this.#remove(nameOf(order));
+    return this.#journals.size === 0 || order.key === undefined || order.page !== undefined
+      ? undefined
+      : this.#remove(nameOf(order));
   }
 
   #remove(name: string): HeldJournal | undefined {

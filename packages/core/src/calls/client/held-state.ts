@@ -5,6 +5,10 @@ import { HeldJournal } from './held-journal.ts';
 /** A session as it was saved. */
 export interface SavedSession {
   readonly cookie: Uint8Array;
+  /** What has happened since that whole cookie was sealed: the fields that differ, and the new name of the history. */
+  readonly since?: { readonly change: Uint8Array | undefined; readonly history: string } | undefined;
+  /** It keeps that cookie as long as it can: `in-calls` until a call ends, `always` also then. Default: each server sends a new one. */
+  readonly keepsWhole?: 'in-calls' | 'always' | undefined;
   /** The segments of its unfinished call. */
   readonly journal?: readonly Uint8Array[] | undefined;
   /** Servers refuse it if it was saved longer ago. */
@@ -17,6 +21,7 @@ const noAnswers: readonly Received<Answer>[] = [];
 export class HeldState {
   /** Of the unfinished call that the cookie names. */
   journal: HeldJournal | undefined;
+  readonly keepsWhole: SavedSession['keepsWhole'];
   /** The token that the state is from, until a server has accepted it. */
   #from: SavedSession | undefined;
   #whole: Uint8Array | undefined;
@@ -31,6 +36,8 @@ export class HeldState {
     if (from === undefined) return;
     this.#from = from;
     this.#whole = from.cookie;
+    this.#change = from.since?.change;
+    this.keepsWhole = from.keepsWhole;
     this.#number = -1;
     this.journal = from.journal && new HeldJournal(from.journal);
   }
@@ -46,6 +53,10 @@ export class HeldState {
   /** The last cookie that had all fields. */
   get whole(): Uint8Array | undefined {
     return this.#whole;
+  }
+
+  get change(): Uint8Array | undefined {
+    return this.#change;
   }
 
   /** What the next server gets. */
@@ -79,8 +90,9 @@ export class HeldState {
   /** The session has left its server, so nobody has the state that early answers tell of. */
   detach(): void {
     this.#early = undefined;
-    // A copy, so that the message around it can be freed. A server's first cookie is whole.
-    this.#whole = this.cookie?.slice();
-    this.#change = undefined;
+    if (this.keepsWhole !== undefined) return;
+    // Copies, so that the messages around them can be freed.
+    this.#whole = this.#whole?.slice();
+    this.#change = this.#change?.slice();
   }
 }

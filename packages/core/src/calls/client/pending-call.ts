@@ -1,3 +1,4 @@
+// Longer than most files, because it is one state machine: its invariants can only be checked in one place.
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
@@ -10,8 +11,8 @@ import { ItemChecksum } from '../item-checksum.ts';
 import type { KeyOrder } from '../server/key-scheme.ts';
 import { needsNotes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
-import type { CallObserver, CallOrder, CallOutcome, CallPosition } from './call-order.ts';
-import type { HeldJournal } from './held-journal.ts';
+import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageOrder } from './call-order.ts';
+import { HeldJournal } from './held-journal.ts';
 import type { LinkedSession, ServerLink } from './server-link.ts';
 import { UploadSender, maxKeptUploadBytes } from './upload-sender.ts';
 
@@ -106,6 +107,10 @@ export class PendingCall {
   #takenAwaited = 0;
   /** While the server loads the journal: the segments that it has been sent. */
   #segmentsSent: number | undefined;
+  /** The present server has begun the journal, or has asked for it. */
+  #isJournalOpen = false;
+  /** Segments that the page is known to hold. Infinity if this client is the holder. */
+  #segmentsAtPage = Infinity;
   #paced: Answer['paced'];
   readonly #upload: UploadSender | undefined;
 
@@ -125,7 +130,7 @@ export class PendingCall {
     this.#key = order.key;
     this.#deadlineMs = order.deadlineMs ?? Infinity;
     if (order.upload !== undefined) this.#upload = new UploadSender();
-    if (order.continues !== undefined) this.#continueAt(order.continues);
+    if (order.page !== undefined) this.#continueFor(order.page);
     if (repeats === undefined) return;
     this.#firstId = repeats.#firstId ?? repeats.id;
     this.#key = repeats.#key;
@@ -258,6 +263,12 @@ export class PendingCall {
     else this.#link.send({ type: 'cancel', id: this.id, departure: this.#departure });
   }
 
+  /** The page holds this many segments of the journal. */
+  confirm(segments: number): void {
+    this.#segmentsAtPage = segments;
+    if (this.#segmentsSent === undefined && this.#isJournalOpen) this.#sendHeld();
+  }
+
   /** Adds to an upload, or ends it. */
   addPart(part: IteratorResult<EncodedValue, unknown>): void {
     if (this.#isCancelled) return;
@@ -298,7 +309,7 @@ export class PendingCall {
 
   /** queued → sent. @throws TransportError message-size */
   send({ link, session, wantsWhole, keyOrder, nowMs }: Dispatch): void {
-    const { input, meta, isDeadlineExplicit, upload } = this.order;
+    const { input, meta, isDeadlineExplicit, upload, page } = this.order;
     const hasDeadline = this.#deadlineMs < Number.MAX_SAFE_INTEGER;
     // A call that an older server may have begun keeps the key that it had there.
     this.#keyOrder ??= this.#key === undefined || this.order.keyOrder === 'kept' ? 'kept' : keyOrder;
@@ -324,6 +335,8 @@ export class PendingCall {
       journal: this.journal && true,
       ranOld: this.#oldAttempt <= this.#attempts || undefined,
       departure: this.#departure,
+      page: page?.routing,
+      ownerKey: page?.ownerKey,
     };
     link.sendCall(head, input, this);
     this.#phase = 'sent';
@@ -340,6 +353,7 @@ export class PendingCall {
   detach(phase: 'queued' | 'ended'): void {
     this.#link?.forgetCall(this.id);
     this.#link = this.#segmentsSent = undefined;
+    this.#isJournalOpen = false;
     this.#phase = phase;
   }
 
@@ -347,21 +361,24 @@ export class PendingCall {
     this.#resume = resume;
   }
 
-  onJournal({ head: { opens, awaits }, encoded }: Received<Answer>): void {
-    const { journal, id } = this;
+  onJournal({ head: { opens, awaits, awaitsAll }, encoded }: Received<Answer>): void {
+    const { journal } = this;
     if (journal === undefined) return;
     if (this.order.isDeadlineExplicit !== true) this.#deadlineMs = Infinity;
+    this.#isJournalOpen = true;
+    if (opens === 'new' && this.order.page !== undefined) this.#segmentsAtPage = 0;
     if (opens === 'held') this.#segmentsSent = 0;
     if (encoded !== undefined) {
       if (!journal.add(encoded)) this.#link?.abort('misbehaved');
       else if (++this.#checkpointsHere > 1) this.#losses = 0;
     }
-    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.();
+    if ((encoded ?? opens) !== undefined) this.observer.onJournal?.(opens);
     this.#sendSegments();
     if (awaits === undefined) return;
     this.#takenAwaited = Math.max(this.#takenAwaited, awaits);
     this.giveCredit(this.#taken);
-    this.#link?.send({ type: 'held', id, segments: journal.segments.length });
+    this.#sendHeld();
+    if (awaitsAll === true && this.#segmentsAtPage < journal.segments.length) this.observer.onAwaitsPage?.();
   }
 
   /** Takes an answer that does not end the call. */
@@ -427,14 +444,22 @@ export class PendingCall {
       const segments = this.#segmentsSent;
       const next = this.journal?.segments[segments];
       this.#segmentsSent = next && segments + 1;
-      this.#link.send(
-        next ? { type: 'segment', id: this.id } : { type: 'held', id: this.id, segments },
-        next,
-      );
+      if (next === undefined) this.#sendHeld();
+      else this.#link.send({ type: 'segment', id: this.id }, next);
     }
   }
 
-  #continueAt({ attempts, items, checksum, resume, hasCheckpoint }: CallPosition): void {
+  #sendHeld(): void {
+    const segments = Math.min(this.journal?.segments.length ?? 0, this.#segmentsAtPage);
+    this.#link?.send({ type: 'held', id: this.id, segments });
+  }
+
+  #continueFor({ position, journal, hasLeft }: PageOrder): void {
+    const { attempts, items, checksum, resume, hasCheckpoint } = position;
+    this.journal = journal && new HeldJournal(journal);
+    this.#segmentsAtPage = journal?.length ?? 0;
+    this.#isCancelled = hasLeft;
+    this.#departure = hasLeft ? { items } : undefined;
     this.#attempts = attempts;
     this.#items = items > 0 ? ItemChecksum.behind(items, checksum) : undefined;
     this.#taken = items;

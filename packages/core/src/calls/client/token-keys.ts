@@ -3,6 +3,7 @@ import { Version2TokenKeys } from '../compatibility/version-2-server.ts';
 import { historyNameOf } from '../history-name.ts';
 import type { KeyOrder } from '../server/key-scheme.ts';
 import type { CallQueue } from './call-queue.ts';
+import type { SavedSession } from './held-state.ts';
 
 /**
  * Makes the idempotency keys of a session that has a token, so that each holder of the token makes the same keys for the same calls. A key is
@@ -22,8 +23,8 @@ export interface TokenKeys {
 }
 
 /** @param maxVersion the client's */
-export function keysOfToken(token: Uint8Array, maxVersion = callVersion): TokenKeys {
-  const history = maxVersion < versionWith.checkpoints ? undefined : historyNameOf(token);
+export function keysOfToken({ cookie: token, since }: SavedSession, maxVersion = callVersion): TokenKeys {
+  const history = maxVersion < versionWith.checkpoints ? undefined : (since?.history ?? historyNameOf(token));
   return history === undefined ? new Version2TokenKeys(token) : new HistoryKeys(history);
 }
 

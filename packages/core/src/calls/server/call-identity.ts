@@ -22,6 +22,9 @@ export class CallIdentity {
   readonly scheme: KeyScheme;
   readonly #parts: IdentityParts;
   #key: string | undefined;
+  /** That of the unfinished call which it continues. */
+  #adoptedKey: string | undefined;
+  #owner: string | undefined;
   /** The handler has read the key. */
   #isKeyRead = false;
   /** Inner calls that are not known to be reads. */
@@ -64,20 +67,32 @@ export class CallIdentity {
 
   /** It continues an unfinished call. */
   adopt(key: string): void {
-    this.#key = key;
+    this.#key = this.#adoptedKey = key;
     this.#isKeyRead = true;
   }
 
-  /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */
+  /** The digest of its owner, which goes into its key. */
+  get owner(): string | undefined {
+    return this.#owner;
+  }
+
+  set owner(owner: string | undefined) {
+    this.#owner = owner;
+    this.#key = this.#adoptedKey;
+  }
+
   key(isForHandler: boolean): string {
+    this.#isKeyRead ||= isForHandler;
+    return (this.#key ??= this.keyFor(this.#owner));
+  }
+
+  /** Without the input, a caller could go back to an older state and use the key of a small payment for a large one. */
+  keyFor(owner: string | undefined): string {
     const { head, input, clientName, digest, keying } = this.#parts;
     const { id, repeats = id, method } = head;
-    this.#isKeyRead ||= isForHandler;
-    if (this.#key !== undefined) return this.#key;
-    const name = JSON.stringify(
-      keying.name === undefined ? [clientName, repeats, method] : [keying.name, method],
-    );
-    return (this.#key = digest(concatenate(textBytes(name), bytesOf(this.scheme.formOf(input)))));
+    const names = keying.name === undefined ? [clientName, repeats, method] : [keying.name, method];
+    const name = JSON.stringify(owner === undefined ? names : [names, owner]);
+    return digest(concatenate(textBytes(name), bytesOf(this.scheme.formOf(input))));
   }
 
   countInnerEffects(calls: number): void {

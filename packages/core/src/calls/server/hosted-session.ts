@@ -11,9 +11,6 @@ import type { OpenedState } from './opened-state.ts';
 import type { CallKind } from './served-call.ts';
 import type { SessionHistory } from './session-history.ts';
 
-/** An answer of this length leaves room for a cookie in its message. */
-const maxLengthBesideCookie = 262_144;
-
 export type CallPhase = 'waiting' | 'starting' | 'running' | 'streaming' | 'over';
 
 /** A call as its session sees it. */
@@ -60,7 +57,11 @@ export class HostedSession implements HeldSession {
   readonly #waiting: HostedCall[] = [];
   readonly #commits: (() => void)[] = [];
   /** At first, so that a state which is only read also gets the newest key. */
-  #owesWhole = true;
+  #owesCookie = true;
+  /** The next cookie is due, and must have all fields. */
+  #owesWhole: boolean;
+  /** Its client takes changes. */
+  readonly #joins: boolean;
   #owesDefaults: boolean;
   /** A timer will send the cookie. */
   #isSaving = false;
@@ -72,6 +73,8 @@ export class HostedSession implements HeldSession {
     this.#id = id;
     this.#state = state;
     this.#onGone = onGone;
+    this.#owesWhole = state?.keepsWhole !== true;
+    this.#joins = link.hello.joins === true || !this.#owesWhole;
     this.#owesDefaults = state?.hasRandomDefaults === true;
   }
 
@@ -147,6 +150,11 @@ export class HostedSession implements HeldSession {
     for (const other of this.#calls.values()) if (other !== call) other.onOthers();
   }
 
+  /** Only a call that passes the hooks may make a page's token younger. */
+  keepAge(): void {
+    this.#state?.cookies.keepAge();
+  }
+
   onDefaultsHeld(): void {
     this.#owesDefaults = false;
   }
@@ -176,31 +184,25 @@ export class HostedSession implements HeldSession {
     const state = this.kept?.number ?? 0;
     const head = details === undefined ? { type, id, state } : { type, id, state, ...details };
     // A client without changes takes each cookie for a token, whose header has to name the history.
-    if (details?.history !== undefined && this.#link.hello.joins !== true) this.#owesWhole = true;
+    if (details?.history !== undefined && !this.#joins) this.#owesWhole = true;
     const isLast = bringsCookie && !this.hasWaiting;
-    const { maxStateBytes = 0 } = this.#link.options.service;
-    if (
-      isLast &&
-      (value?.length ?? 0) <= Math.min(maxLengthBesideCookie, (maxValueBytes - 2 * maxStateBytes) / 3)
-    ) {
-      this.#link.send(head, value, this.#seal());
-      return;
-    }
-    this.#link.send(head, value);
-    if (isLast) this.save();
-    else if (bringsCookie) this.#saveSoon();
+    const cookie = isLast ? this.#seal() : undefined;
+    // A character may take three bytes. The answer to a save has no value, and must bring its cookie itself.
+    const fits = value === undefined || 3 * value.length + (cookie?.length ?? 0) <= maxValueBytes;
+    this.#link.send(head, value, fits ? cookie : undefined);
+    if (!fits) this.#sendCookie(cookie);
+    if (bringsCookie && !isLast) this.#saveSoon();
   }
 
   /** Sends a cookie, if one is due. */
   save(): void {
-    const cookie = this.#seal();
-    if (cookie !== undefined) this.#link.send({ type: 'cookie', session: this.#id ?? 0 }, undefined, cookie);
+    this.#sendCookie(this.#seal());
   }
 
   sealAgain(): void {
     if (this.#owesWhole) return; // it comes with the next answer
     this.#owesWhole = true;
-    this.save();
+    if (!this.#owesCookie) this.save();
   }
 
   /** The server has no room or no time for a call. Another one may have, but a session can only go there as a whole. */
@@ -270,6 +272,10 @@ export class HostedSession implements HeldSession {
     this.drop(true);
   }
 
+  #sendCookie(cookie: Uint8Array | undefined): void {
+    if (cookie !== undefined) this.#link.send({ type: 'cookie', session: this.#id ?? 0 }, undefined, cookie);
+  }
+
   #saveSoon(): void {
     if (this.#isSaving) return;
     this.#isSaving = true;
@@ -282,10 +288,10 @@ export class HostedSession implements HeldSession {
   #seal(): Uint8Array | undefined {
     if (this.#state === undefined) return undefined;
     const { kept, cookies, history } = this.#state;
-    if (!this.#owesWhole && kept.sentNumber === kept.number) return undefined;
+    if (!this.#owesWhole && !this.#owesCookie && kept.sentNumber === kept.number) return undefined;
     cookies.nameHistory(history?.name);
-    kept.save(cookies, this.#link.hello.joins === true && !this.#owesWhole, history?.line);
-    this.#owesWhole = false;
+    kept.save(cookies, this.#joins && !this.#owesWhole, history?.line);
+    this.#owesWhole = this.#owesCookie = false;
     return cookies.cookie;
   }
 }

@@ -1,4 +1,6 @@
+// Longer than most files, because it is one state machine: its invariants can only be checked in one place.
 import type { Host } from '../../port/host.ts';
+import { encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, uploadWindow } from '../call-messages.ts';
@@ -45,13 +47,15 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #departure: Departure | undefined;
   /** It counts as refused, whether it then fails or moves. */
   #isShed = false;
+  #awaitsOwner: boolean;
   #handler: RunningCall | undefined;
   /** Parts of an upload that have come, and the credit for them. */
   #parts = 0;
   #partsAllowed = 0;
 
   constructor({ head, value, encoded }: Received<CallHead>, link: ClientLink, session: HostedSession) {
-    this.head = head;
+    this.#awaitsOwner = link.options.service.hasOwners === true;
+    this.head = this.#awaitsOwner ? { ...head, key: head.ownerKey ?? head.key } : head;
     this.kind = link.options.service.kindOf(head.method);
     this.#link = link;
     this.#session = session;
@@ -118,6 +122,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   get key(): string {
+    if (this.#awaitsOwner)
+      throw new TypeError(
+        `${this.method}: 'call.key' depends on the owner, so a hook has it only after 'next'`,
+      );
     return this.#work.identity.key(true);
   }
 
@@ -263,6 +271,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return { key: identity.key(false), place: progress.position.placeOf(digest) };
   }
 
+  claim(owner: string | undefined): boolean {
+    if (this.#isOver) return false;
+    const name = owner === undefined ? owner : this.#link.options.digest(encodeUtf8(owner));
+    this.#awaitsOwner = false;
+    this.#work.identity.owner = name;
+    return (this.#session.kept ?? this.journal)?.claim(name) !== false;
+  }
+
   beginJournal(): void {
     const failure = this.#isOver ? undefined : this.#work.beginJournal();
     if (failure !== undefined) this.abandon(failure);
@@ -378,6 +394,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       });
       return;
     }
+    if (this.head.page !== undefined) this.#session.keepAge();
     if (renewal === 'abandon') kept?.setOpenCalls({ unfinished: undefined });
     if (renewal !== undefined) history?.renew(this.host);
     this.done(undefined);

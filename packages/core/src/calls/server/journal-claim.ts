@@ -61,6 +61,7 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
     },
   });
   journal.begin(kept !== undefined);
+  if (kept === undefined) journal.claim(identity.owner);
   return journal;
 }
 
@@ -72,14 +73,16 @@ function journalOf({ call, identity, link, session }: Claimant, secret?: string)
     const message = `${method}: steps need rserpool 0.4 at the client, and neither side may have compatibility '0.2'`;
     return { code: callFailures.failed, message };
   }
+  const holder = head.page === undefined ? link.connection.identity : { page: true }; // any gateway may relay for a page
   const cipher =
     secret === undefined
-      ? ciphers.ofCall(JSON.stringify([identity.key(true), identity.inputDigest, link.connection.identity]))
+      ? ciphers.ofCall(JSON.stringify([identity.keyFor(undefined), identity.inputDigest, holder]))
       : ciphers.ofSecret(secret);
   if (typeof cipher === 'string') return { code: callFailures.failed, message: `${method}: ${cipher}` };
   return new Journal({
     cipher,
     taken: head.taken,
+    isRoaming: head.page === 'roaming',
     send: (segment, details) => session.answer('journal', head.id, segment, details),
     fail: (failure) => call.abandon(failure),
   });

@@ -20,6 +20,8 @@ export interface JournalParts {
   readonly cipher: JournalCipher;
   /** Items that the reader is through with when the call arrives. */
   readonly taken: number;
+  /** Its holder can confirm segments only by making the call again, which ends this run. */
+  readonly isRoaming: boolean;
   readonly send: (segment: Uint8Array | undefined, details: AnswerDetails) => void;
   readonly fail: (failure: CallFailure) => void;
 }
@@ -56,10 +58,14 @@ export class Journal {
   #held = 0;
   #taken: number;
   #waits: Wait[] = [];
+  /** Until the holder has confirmed a segment to this run. */
+  #isRoaming: boolean;
+  #isSettling = false;
 
   constructor(parts: JournalParts) {
     this.#parts = parts;
     this.#taken = parts.taken;
+    this.#isRoaming = parts.isRoaming;
   }
 
   /** It is new, and its caller has confirmed nothing, so no step has started. */
@@ -70,6 +76,23 @@ export class Journal {
   /** Items that the reader is known to be through with. */
   get taken(): number {
     return this.#taken;
+  }
+
+  /** A step waits for a roaming holder, who is not asked before {@link askHolder}, so that other steps can end first. */
+  get isSettling(): boolean {
+    return this.#isSettling;
+  }
+
+  /** Somebody waits only for the reader, and will soon go on. */
+  get awaitsReader(): boolean {
+    return this.#waits.some(({ segments }) => segments <= this.#held);
+  }
+
+  /** Without a state, the first entry names the owner. @returns false if that is another */
+  claim(owner: string | undefined): boolean {
+    const entry = `owner ""\t${JSON.stringify(owner ?? null)}`;
+    if (this.entries.length === 0) this.append(entry);
+    return this.entries[0] === entry;
   }
 
   /** The first segment may be empty: the caller must know that the call has steps before one of them runs. */
@@ -91,8 +114,8 @@ export class Journal {
     this.#unsent += `\n${entry}`;
   }
 
-  /** Sends the new entries. @param awaits as in {@link AnswerDetails} */
-  flush(awaits?: number): void {
+  /** Sends the new entries. The parameters are those of {@link AnswerDetails}. */
+  flush(awaits?: number, awaitsAll?: boolean): void {
     if (this.#phase !== 'open') return;
     const opening = this.#opening;
     const hasNews = this.#unsent !== '' || opening !== undefined;
@@ -100,13 +123,25 @@ export class Journal {
     this.#unsent = '';
     this.#opening = undefined;
     if (segment === undefined ? awaits !== undefined : this.#add(segment))
-      this.#parts.send(segment, { ...opening, awaits });
+      this.#parts.send(segment, { ...opening, awaits, awaitsAll });
   }
 
-  /** Calls back, never at once, when the caller holds all entries so far, and its reader has asked for what follows this many items. */
-  whenHeld(items: number, onHeld: () => void): void {
+  /** Calls back, never at once, when the reader has asked for what follows this many items. */
+  whenRead(items: number, onHeld: () => void): void {
     this.flush(items);
+    this.#waits.push({ segments: 0, items, onHeld });
+  }
+
+  /** The same, and the caller also holds all entries so far. */
+  whenHeld(items: number, onHeld: () => void): void {
+    this.flush(items, !this.#isRoaming);
+    this.#isSettling ||= this.#isRoaming && this.#held < this.#segments;
     this.#waits.push({ segments: this.#segments, items, onHeld });
+  }
+
+  askHolder(): void {
+    this.#isSettling = false;
+    this.flush(0, true);
   }
 
   close(): void {
@@ -127,6 +162,7 @@ export class Journal {
   }
 
   onHeld(segments: number): void {
+    if (this.#phase === 'open' && segments > this.#held) this.#isRoaming = false;
     this.#held = Math.min(segments, this.#segments);
     this.onTaken(0);
     if (this.#phase !== 'loading') return;

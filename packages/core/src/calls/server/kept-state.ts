@@ -9,6 +9,7 @@ import {
   changedNames,
   cookieText,
   hidesMember,
+  namesInCookieText,
   readCookieText,
   shapeOf,
   withoutFields,
@@ -20,7 +21,7 @@ import { blockedBy } from './open-calls.ts';
 import type { OpenCalls } from './open-calls.ts';
 
 /** Room for the session's state in a cookie with its seal. */
-export const defaultMaxStateBytes = maxCookieBytes - 512;
+const defaultMaxStateBytes = maxCookieBytes - 512;
 const noCalls: OpenCalls = {};
 
 export type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
@@ -108,8 +109,27 @@ export class KeptState {
   /** Counts as a change, so the next answer brings a cookie. */
   setOpenCalls(change: OpenCalls): void {
     const calls = { ...this.#openCalls, ...change };
-    this.#openCalls = (calls.unfinished ?? calls.places) === undefined ? noCalls : calls;
+    this.#openCalls = (calls.unfinished ?? calls.places ?? calls.owner) === undefined ? noCalls : calls;
     this.#number++;
+  }
+
+  /** A state without an owner gets this one. @returns false if it has another */
+  claim(owner: string | undefined): boolean {
+    if (owner === this.#openCalls.owner) return true;
+    if (this.#openCalls.owner !== undefined) return false;
+    this.setOpenCalls({ owner });
+    this.#budget.sentWhole(0); // a holder can drop a change, so the owner goes into a whole cookie
+    return true;
+  }
+
+  /** Changes go on from the cookies that it was opened with, unless their change has grown too large to travel with each call. */
+  joinTo([whole, change]: readonly Uint8Array[]): void {
+    if (whole === undefined || 8 * (change?.length ?? 0) > whole.length) return;
+    const length = [...this.#fields.values()].reduce((sum, text) => sum + text.length, 0);
+    if (4 * length < whole.length) return; // most of the whole cookie is out of date
+    this.#budget.sentWhole(whole.length);
+    if (change !== undefined)
+      for (const name of namesInCookieText(decodeUtf8(change))) this.#changed.add(name);
   }
 
   /** Lets the unfinished call itself, or a newer class, change fields. */

@@ -1,4 +1,4 @@
-// What a sealed state keeps of calls that have begun and not ended well.
+// What a sealed state keeps of calls that have begun and not ended well, and of who may call.
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { decodeText } from '../values.ts';
@@ -21,6 +21,8 @@ export interface UnfinishedCall {
 export type CheckpointPlace = readonly [key: string, items: number, step: number];
 
 export interface OpenCalls {
+  /** The digest of the only owner whose calls the state takes. */
+  readonly owner?: string | undefined;
   readonly unfinished?: UnfinishedCall | undefined;
   /** Newest last. */
   readonly places?: readonly CheckpointPlace[] | undefined;

@@ -16,6 +16,8 @@ export interface OpenedState {
   readonly history: SessionHistory | undefined;
   /** The constructor has drawn a default that another server would draw differently. */
   readonly hasRandomDefaults: boolean;
+  /** Its client keeps the whole cookie that it has brought, so even the first one from here may be a change. */
+  readonly keepsWhole?: boolean;
 }
 
 /** By field, the first default that a service has drawn; undefined once it has drawn another. */
@@ -28,7 +30,7 @@ const usualDefaults = new WeakMap<CallService, Map<string, string | undefined>>(
 export function openState(
   { host, service, digest, sealing }: CallServerOptions,
   newState: () => object,
-  { token, maxAgeMs = Infinity, history: name }: Open,
+  { token, maxAgeMs = Infinity, history: name, joins }: Open,
   cookie: Uint8Array | undefined,
   dialect: ClientDialect,
 ): OpenedState | CookieRefusal {
@@ -52,7 +54,9 @@ export function openState(
   if (isOldToken) history = SessionHistory.fromToken(digest, tokenNameOf(cookie), opened);
   else if (kept.historyLine === undefined) history = SessionHistory.begin(digest, host);
   else history = SessionHistory.continue(digest, host, kept.historyLine, name);
-  return { kept, cookies, history, hasRandomDefaults: areRandom(service, kept) };
+  const keepsWhole = joins === true && history.line === kept.historyLine;
+  if (keepsWhole) kept.joinTo(opened);
+  return { kept, cookies, history, keepsWhole, hasRandomDefaults: areRandom(service, kept) };
 }
 
 /** Of the first session that draws a default, nobody can tell. */

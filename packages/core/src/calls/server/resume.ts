@@ -61,6 +61,12 @@ export function repeatsEffects(text: string | undefined, items: number): boolean
   return effect === true && prologue === undefined && items > (checkpoint?.items ?? 0);
 }
 
+/** Whether a stream has effects, and its next run would begin right behind these items. */
+export function isAtPaidCheckpoint(text: string | undefined, items: number): boolean {
+  const { effect, checkpoint } = readResume(text ?? '{}');
+  return effect === true && items === checkpoint?.items;
+}
+
 const isTexts = (list: unknown): list is string[] =>
   Array.isArray(list) && list.every((text) => typeof text === 'string');
 

@@ -34,6 +34,8 @@ export interface ServedCall {
   readonly journal: Journal | undefined;
   /** Defined once its reader has left. */
   readonly departure: Departure | undefined;
+  /** Says whose call it is, if the service has owners. @returns false if the state or the journal is another's */
+  claim(owner: string | undefined): boolean;
   /** Begins the journal. If the call can have none, it fails. */
   beginJournal(): void;
   /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
@@ -121,5 +123,7 @@ export interface CallService {
   readonly trustsReruns?: boolean;
   /** A stream that times out commits nothing, so that it can be repeated. Default: it commits as if its reader had left. */
   readonly undoesTimedOutStreams?: boolean;
+  /** It names the owner of each call before the handler runs. */
+  readonly hasOwners?: boolean;
   run(call: ServedCall, state: object): RunningCall;
 }

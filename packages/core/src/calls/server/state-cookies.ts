@@ -1,8 +1,8 @@
 import type { PoolHandle } from '@rserpool/wire';
 import type { Host } from '../../port/host.ts';
 import { maxCookieBytes } from '../../session/cookie-seal.ts';
-import type { CookieOrder, CookieRefusal, CookieSeal } from '../../session/cookie-seal.ts';
-import { joinedHeaderBytes, nameOf } from '../../session/sealed-cookie-format.ts';
+import type { CookieLabel, CookieOrder, CookieRefusal, CookieSeal } from '../../session/cookie-seal.ts';
+import { joinedHeaderBytes, nameOf, partsOf } from '../../session/sealed-cookie-format.ts';
 import type { SendCookieResult } from '../../session/served-session.ts';
 import { orderWithName } from '../history-name.ts';
 import { maxValueBytes } from '../values.ts';
@@ -37,6 +37,9 @@ export class StateCookies implements CookieSender {
   #named: { readonly name: string; readonly order: CookieOrder } | undefined;
   #whole: Uint8Array | undefined;
   #cookie: Uint8Array | undefined;
+  /** When the cookie that was opened was sealed. */
+  #openedAtMs: number | undefined;
+  #datedMs: number | undefined;
 
   constructor(sealing: StateSealing, host: Host) {
     this.#sealing = sealing;
@@ -46,6 +49,11 @@ export class StateCookies implements CookieSender {
   /** The last one that was sealed. */
   get cookie(): Uint8Array | undefined {
     return this.#cookie;
+  }
+
+  /** Whole cookies are no younger than the one that was opened. */
+  keepAge(): void {
+    this.#datedMs = this.#openedAtMs;
   }
 
   /** Whole cookies show this name from now on. */
@@ -63,6 +71,9 @@ export class StateCookies implements CookieSender {
         const { origin, state, change } = opened;
         if (origin !== undefined && wallClockMs() - origin.issuedAtMs > maxAgeMs) return 'expired';
         this.#sessionId = origin?.sessionId;
+        this.#openedAtMs = origin?.issuedAtMs;
+        // A change must have the key of its whole cookie.
+        if (seal === keys[0].seal) [this.#whole] = partsOf(cookie);
         return change === undefined ? [state] : [state, change];
       }
       if (opened.reason !== 'unknown-key') refusal = opened.reason;
@@ -72,8 +83,9 @@ export class StateCookies implements CookieSender {
 
   sendCookie(state: Uint8Array): SendCookieResult {
     const { keys, poolHandle } = this.#sealing;
-    const order = this.#named?.order ?? this.#nextOrder();
-    this.#sessionId = order.sessionId;
+    const { sessionId, sequence } = this.#named?.order ?? this.#nextOrder();
+    const order: CookieLabel = { sessionId, sequence, datedMs: this.#datedMs };
+    this.#sessionId = sessionId;
     this.#whole = this.#cookie = keys[0].seal.seal(state, poolHandle, order);
     return 'sent';
   }

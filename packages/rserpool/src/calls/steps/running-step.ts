@@ -21,6 +21,8 @@ export class RunningStep implements ParentCall {
   readonly keyMark = stepKeyMark;
   readonly cancellation = new Cancellation();
   isInterrupted = false;
+  /** Of a source: lets it produce its next part. */
+  onDemand: (() => void) | undefined;
   readonly #served: ServedCall;
   readonly #recorded: readonly Outcome[];
   #parts: unknown[] | undefined;

@@ -74,7 +74,7 @@ export class StepLog {
     else if (kind === 'reached') {
       this.#reached.add(name);
       if (Number(text) >= this.#furthest.items) this.#furthest = { items: Number(text), index };
-    } else {
+    } else if (kind !== 'owner') {
       const outcomes = this.#outcomes.get(name) ?? [];
       outcomes.push({ kind: kind as Outcome['kind'], text, index });
       this.#outcomes.set(name, outcomes);

@@ -2,8 +2,6 @@ import { nextTick } from 'node:process';
 import { inspect } from 'node:util';
 import { callFailures } from '@rserpool/core';
 import type { Journal, ServedCall, Timer } from '@rserpool/core';
-import { deferred } from '../../waiting.ts';
-import type { Deferred } from '../../waiting.ts';
 import { CallError, messageOf } from '../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
 import { isVerdict } from '../inner-errors.ts';
@@ -16,6 +14,8 @@ import type { Step } from './step-types.ts';
 
 /** How long a run that halts waits for its other steps, so that they need not run again. */
 const haltGraceMs = 2_000;
+/** How long a step waits for others, where those would otherwise run again. A source may have no end. */
+const maxSettlingMs = 60_000;
 /** Before a replay in a test, so that a clock that is read outside of a step shows another time. */
 const replayPauseMs = 2;
 /** A long replay, or a source that never waits, lets the event loop turn this often. Otherwise the server would count as silent. */
@@ -110,19 +110,18 @@ export class StepRun {
     if (!this.#admits(name, source, 'part')) return never();
     const stop = this.#hasStopped ? undefined : this.#log.stop;
     let step: RunningStep | undefined;
-    let demand: Deferred<void> | undefined;
     const pump = async (own: RunningStep): Promise<void> => {
-      own.signal.addEventListener('abort', () => demand?.resolve());
+      own.signal.addEventListener('abort', () => own.onDemand?.());
       for await (const part of own.newParts(source)) {
         if (own.signal.aborted) break;
         this.#record('part', name, part);
         if (!own.hasReadParts) this.#parts.check?.repeating.add(name);
-        await (demand = deferred()).promise;
+        await new Promise<void>((resolve) => (own.onDemand = resolve));
         if (own.cancellation.hasFired) break;
       }
     };
     const produce = (): void => {
-      if (step !== undefined) return demand?.resolve();
+      if (step !== undefined) return step.onDemand?.();
       const own = (step = new RunningStep(this.#parts, name, [...this.#log.outcomesOf(name)]));
       void this.#perform(own, 'end', () => pump(own));
     };
@@ -173,7 +172,7 @@ export class StepRun {
     this.#end = end;
     this.#isReadToEnd = this.#items === 0 || this.#log.stop !== undefined;
     if (!this.#isReadToEnd)
-      void this.#held().then(() => {
+      void this.#read().then(() => {
         this.#isReadToEnd = true;
         this.schedule();
       });
@@ -193,6 +192,7 @@ export class StepRun {
     const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
     this.#phase = 'halting';
     this.#end = { thrown: new CallError(callFailures.unfinished, message, { data, cause }) };
+    this.#timer?.cancel();
     this.#timer = host.setTimer(haltGraceMs, () => this.#finish(this.#end));
     interrupt(this.#sources);
     this.schedule();
@@ -221,7 +221,20 @@ export class StepRun {
       this.schedule();
     } else if (this.#end !== undefined && this.#isReadToEnd && this.#openSteps === 0)
       this.#conclude(this.#end);
+    else if (journal.isSettling) this.#settle();
     else journal.flush();
+  }
+
+  /** Lets steps and sources run to their end before a roaming holder is asked, since its next request would start them again. */
+  #settle(): void {
+    const { journal, served } = this.#parts;
+    const sources = [...this.#sources].filter(({ cancellation }) => !cancellation.hasFired);
+    for (const source of sources) source.onDemand?.();
+    if (sources.length + this.#acts.size === 0 && !journal.awaitsReader) journal.askHolder();
+    else {
+      journal.flush();
+      this.#timer ??= served.host.setTimer(maxSettlingMs, () => journal.askHolder());
+    }
   }
 
   #conclude(end: HandlerEnd): void {
@@ -291,7 +304,7 @@ export class StepRun {
     const items = this.#items;
     if (kind === 'value') {
       // The journal names a step exactly if it may have run, so the reader has to ask first.
-      if (this.#log.stop === undefined && this.#parts.journal.taken < items) await this.#held(items);
+      if (this.#log.stop === undefined && this.#parts.journal.taken < items) await this.#read(items);
       if (this.#isRunning) this.#log.onReached(name, items);
     }
     await this.#held(items);
@@ -313,7 +326,7 @@ export class StepRun {
     } catch (thrown) {
       const { host, method } = this.#parts.served;
       host.log('error', 'step threw', { text: inspect(thrown), method, step: name });
-      if (kind === 'end') await this.#held(); // a reader may leave before it comes here
+      if (kind === 'end') await this.#read(); // a reader may leave before it comes here
       this.halt(`step '${name}': ${messageOf(thrown)}`, thrown);
     }
     running.delete(step);
@@ -328,9 +341,17 @@ export class StepRun {
     this.schedule();
   }
 
-  #held(yielded = this.#items): Promise<void> {
+  #read(yielded = this.#items): Promise<void> {
     const items = this.#log.stop === undefined ? yielded : 0;
-    return new Promise((resolve) => this.#parts.journal.whenHeld(items, resolve));
+    return new Promise((resolve) => this.#parts.journal.whenRead(items, resolve));
+  }
+
+  #held(yielded: number): Promise<void> {
+    const { journal } = this.#parts;
+    return new Promise((resolve) => {
+      journal.whenHeld(this.#log.stop === undefined ? yielded : 0, resolve);
+      if (journal.isSettling) this.schedule();
+    });
   }
 
   #pass(label: string, value?: unknown): void {

@@ -1,8 +1,7 @@
-import { CallError, type Log } from 'rserpool';
-import { isChosenFailure, originOf } from 'rserpool/internal';
-import { messageOf } from '../gateway-error.ts';
+import { CallError, isChosenFailure, messageOf, originOf } from '../calls/call-error.ts';
+import type { Log } from '../log.ts';
 
-/** An error response of the HTTP API. */
+/** An error response of a gateway or a `handler`. */
 export class ApiError extends Error {
   readonly status: number;
   readonly code: string;
@@ -43,7 +42,11 @@ export function isUnfinished(thrown: unknown): boolean {
 }
 
 /** What an HTTP caller may know of an error. The log gets the rest. */
-export function shownOf(thrown: unknown, log: Log): { code: string; message: string; data?: unknown } {
+export function shownOf(
+  thrown: unknown,
+  log: Log,
+  logger = 'gateway',
+): { code: string; message: string; data?: unknown } {
   const error = thrown instanceof CallError ? thrown : undefined;
   if (
     error !== undefined &&
@@ -55,7 +58,9 @@ export function shownOf(thrown: unknown, log: Log): { code: string; message: str
   log('error', 'call failed', { text: messageOf(thrown), code, pool: error?.pool, method: error?.method });
   return {
     code,
-    message: "the call has failed: the gateway's log says why",
+    message: isUnfinished(error)
+      ? `the call of '${(error?.data as { method: string }).method}' is unfinished, and the same call continues it: the ${logger}'s log says why`
+      : `the call has failed: the ${logger}'s log says why`,
     ...(isUnfinished(error) && { data: error?.data }),
   };
 }

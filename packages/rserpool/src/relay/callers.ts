@@ -1,7 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { invalid } from '../gateway-error.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ApiError } from './api-error.ts';
+
+type WithHeaders = Pick<IncomingMessage, 'headersDistinct'>;
 
 export interface CallerOptions {
   /** These reach the servers as `call.meta['http.NAME']`. */
@@ -30,15 +32,15 @@ export class Callers {
   readonly #forwarded: readonly string[];
   readonly #identifying: readonly string[];
 
-  /** @throws RSerPoolError invalid-argument */
-  constructor({ forwardHeaders = [], callerHeaders = [] }: CallerOptions) {
+  /** @param goesByLogins forwarded headers tell callers apart @throws RSerPoolError invalid-argument */
+  constructor({ forwardHeaders = [], callerHeaders = [] }: CallerOptions, goesByLogins = true) {
     this.#forwarded = forwardHeaders.map((name) => checkName('--forward-header', name).toLowerCase());
     const given = callerHeaders.map((name) =>
       name.toLowerCase().startsWith(cookiePrefix)
         ? cookiePrefix + checkName('--caller-header', name.slice(cookiePrefix.length))
         : checkName('--caller-header', name).toLowerCase(),
     );
-    const logins = this.#forwarded.filter((name) => !differsInRetry.test(name));
+    const logins = this.#forwarded.filter((name) => goesByLogins && !differsInRetry.test(name));
     // Gateways that list them in another order must make the same keys.
     this.#identifying = [...new Set(given.length > 0 ? given : logins)].sort();
   }
@@ -49,7 +51,7 @@ export class Callers {
   }
 
   /** @param secrets the gateway's own tokens: a header that has one counts as absent @throws ApiError */
-  of(request: IncomingMessage, secrets: readonly string[]): Caller {
+  of(request: WithHeaders, secrets: readonly string[]): Caller {
     const unlessSecret = (value: string | undefined): string | undefined =>
       secrets.some((secret) => value?.includes(secret)) ? undefined : value;
     const valueOf = (name: string): string | undefined => {
@@ -77,7 +79,7 @@ export class Callers {
 }
 
 /** The first one that is not empty. */
-export function headerOf(request: IncomingMessage, name: string): string | undefined {
+export function headerOf(request: WithHeaders, name: string): string | undefined {
   return request.headersDistinct[name.toLowerCase()]?.find((value) => value !== '');
 }
 
@@ -90,5 +92,8 @@ function cookiesNamed(name: string, header = ''): string {
 /** RFC 9110 section 5.6.2, without the star, which users would take for a wildcard. */
 function checkName(option: string, name: string): string {
   if (/^[\w!#$%&'+.^`|~-]+$/.test(name)) return name;
-  throw invalid(`${option}: expected a name such as Authorization, got '${name}'`);
+  throw new RSerPoolError(
+    ErrorCode.invalidArgument,
+    `${option}: expected a name such as Authorization, got '${name}'`,
+  );
 }

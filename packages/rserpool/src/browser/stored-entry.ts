@@ -1,0 +1,130 @@
+import type { SessionStore } from './types.ts';
+
+/** A call with steps that has not come to its end. */
+export interface OpenSteps {
+  /** Undefined if it has come in a token, which does not show it. */
+  readonly call?: {
+    readonly id: string;
+    readonly method: string;
+    readonly input: string;
+    readonly key?: string | undefined;
+  };
+  /** Names the only reader who may add to its journal. */
+  readonly reader?: string;
+  /** The position at which that one has left. The call has yet to end there. */
+  readonly leftAt?: string | undefined;
+}
+
+/** All of a session but the segments of its journal. */
+export interface Head {
+  /** Empty until a relay has given it one. */
+  readonly token: string;
+  /** A call that has made a checkpoint and has not ended: its method with its input, and its position. */
+  readonly call?: string | undefined;
+  readonly position?: string | undefined;
+  readonly steps?: OpenSteps | undefined;
+}
+
+/** The whole cookie in a token, behind the version. */
+export const wholePart = /^(s\d\.)([^.~]*)/;
+/** No token of rserpool 0.3 was longer. Programs may expect such a token in the entry. */
+const maxInlineLength = 90_000;
+/** The end of a cookie stays in the entry. It tells one cookie from another, and the rest is of no use once the entry is removed. */
+const tailLength = 24;
+
+/**
+ * A session in a storage (docs/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
+ * is large and seldom changes stands beside it: the whole cookie in `NAME#a` or `NAME#b`, and the journal in `NAME#0` and following.
+ */
+export class StoredEntry {
+  head: Head = { token: '' };
+  journal: string[] = [];
+  readonly #storage: SessionStore | undefined;
+  readonly #name: string;
+  /** The entry as it was last seen. */
+  #text = '';
+
+  constructor(storage: SessionStore | undefined, name: string) {
+    this.#storage = storage;
+    this.#name = name;
+  }
+
+  /** Differs after each write. */
+  get stamp(): string {
+    const { token, position, steps } = this.head;
+    const parts = token.split('.').map((part) => part.slice(0, tailLength) + part.slice(-tailLength));
+    return [this.#name, parts, position, steps?.reader, steps?.leftAt, this.journal.length].join();
+  }
+
+  /** An application's own store may hold one text, whatever its name. */
+  get #hasSideEntries(): boolean {
+    return !!this.#text && !this.#get('#');
+  }
+
+  /** Takes over what others have written. */
+  read(): void {
+    const text = this.#get('');
+    if (text !== this.#text) {
+      this.head = this.parse(text);
+      this.journal = [];
+      this.#text = text;
+    }
+    if (this.head.steps && this.#hasSideEntries)
+      for (let next; (next = this.#get(`#${this.journal.length}`));) this.journal.push(next);
+  }
+
+  parse(text: string): Head {
+    const [first = '', call, position, steps] = text.trim().split('\n');
+    const token = first.replace(/#[ab]/, (slot) => this.#get(slot));
+    return { token, call, position, steps: steps ? (JSON.parse(steps) as OpenSteps) : undefined };
+  }
+
+  /** If the storage throws, nothing has changed. @param beginsJournal drops the segments so far, as a head without steps does */
+  write(head: Head, beginsJournal = false): void {
+    const { token, call, position, steps } = head;
+    const [last = ''] = /^s\d\.#[ab]/.exec(this.#text) ?? [];
+    const whole = wholePart.exec(token)?.[2] ?? '';
+    if (steps && this.#storage && !this.#hasSideEntries)
+      throw new TypeError('steps need a storage that keeps entries by their names');
+    let slot = '';
+    if (this.#hasSideEntries && (token.startsWith('s3') || token.length > maxInlineLength)) {
+      const isThere = last && whole === wholePart.exec(this.head.token)?.[2];
+      slot = isThere ? last.slice(-2) : last.endsWith('a') ? '#b' : '#a';
+      if (!isThere) this.#set(slot, whole.slice(0, -tailLength));
+    }
+    const first = slot ? token.replace(wholePart, `$1${slot}${whole.slice(-tailLength)}`) : token;
+    if (beginsJournal) this.#dropJournal();
+    this.#set('', [first, call, position, JSON.stringify(steps)].join('\n').trimEnd());
+    this.#text = this.#get('');
+    this.head = head;
+    if (!steps) this.#dropJournal();
+    for (const other of ['#a', '#b'])
+      if (other !== slot && this.#hasSideEntries && this.#get(other)) this.#remove(other);
+  }
+
+  append(segments: string): void {
+    this.#set(`#${this.journal.length}`, segments);
+    this.journal.push(segments);
+  }
+
+  /** From its end, so that whatever remains of it can be found. */
+  #dropJournal(): void {
+    let count = 0;
+    if (!this.#get('#')) while (this.#get(`#${count}`)) count++;
+    while (count-- > 0) this.#remove(`#${count}`);
+    this.journal = [];
+  }
+
+  #get(side: string): string {
+    return this.#storage?.getItem(this.#name + side) ?? '';
+  }
+
+  #set(side: string, text: string): void {
+    this.#storage?.setItem(this.#name + side, text);
+  }
+
+  #remove(side: string): void {
+    if (this.#storage?.removeItem) this.#storage.removeItem(this.#name + side);
+    else this.#set(side, '');
+  }
+}

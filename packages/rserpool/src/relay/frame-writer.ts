@@ -1,0 +1,144 @@
+import type { Writable } from 'node:stream';
+import { eventType, frameType } from '../browser/protocol.ts';
+import type { Frame } from '../browser/protocol.ts';
+
+/** Pages ask after three seconds without a sign of life, and nginx gives up after a minute. */
+const signOfLifeMs = 2_000;
+
+/** Sends the head of a response with status 200. @returns its body */
+export type Respond = (headers: Record<string, string>) => Writable;
+
+/** What a writer needs of its run. */
+export interface FrameSource {
+  /** A sign of life is due. */
+  onQuiet(): void;
+  /** The response has room for more. */
+  onRoom(): void;
+  /** The frames so far are all that the page has to confirm. @returns how long to wait for that, and what to do then */
+  onPause(): { readonly limitMs: number; readonly onConfirmed: () => void };
+  /** No further frame will reach the page. */
+  onClose(): void;
+}
+
+/**
+ * Writes the frames of one run into one response after another. A page can say nothing during a response, so that ends whenever the run
+ * needs to hear from it.
+ *
+ *     writing ⇄ paused       both can end in `closed`
+ */
+export class FrameWriter {
+  readonly #source: FrameSource;
+  /** Makes the ticket of a pause. Undefined for a page of 0.3. */
+  readonly #newTicket: (() => string) | undefined;
+  /** Defined exactly while it is `writing`. */
+  #body: Writable | undefined;
+  /** Defined exactly while it is `paused`. */
+  #pause: { readonly ticket: string; readonly onConfirmed: () => void } | undefined;
+  /** For signs of life, or for the end of a pause. */
+  #timer: NodeJS.Timeout | undefined;
+  /** Gathers what arrives in one turn of the event loop. */
+  #frame: Frame | undefined;
+  /** Complete frames that no response has taken. */
+  #unsent = '';
+  #wantsPause = false;
+  #hasLastFrame = false;
+
+  constructor(source: FrameSource, respond: Respond, newTicket: (() => string) | undefined) {
+    this.#source = source;
+    this.#newTicket = newTicket;
+    this.#begin(respond);
+  }
+
+  /** The frame that {@link add} adds to. */
+  get frame(): Frame | undefined {
+    return this.#frame;
+  }
+
+  add(more: Frame): void {
+    if (this.#hasLastFrame) return;
+    if (this.#frame === undefined) setImmediate(() => this.#write());
+    this.#frame = { ...this.#frame, ...more };
+  }
+
+  /** What is added from now on goes into another frame. */
+  split(): void {
+    if (this.#frame !== undefined) this.#unsent += textOf(this.#frame, this.#newTicket !== undefined);
+    this.#frame = undefined;
+  }
+
+  /** Has the page confirm the frames so far. */
+  pause(): void {
+    this.#wantsPause = true;
+    this.add({});
+  }
+
+  /** @returns false unless this is the ticket of the present pause */
+  resume(ticket: string, respond: Respond): boolean {
+    const pause = this.#pause;
+    if (pause?.ticket !== ticket) return false;
+    this.#pause = undefined;
+    this.#begin(respond);
+    pause.onConfirmed();
+    this.add({}); // tells the page at once that it has found its run
+    this.#write();
+    return true;
+  }
+
+  end(): void {
+    this.#hasLastFrame = true;
+    this.#write();
+  }
+
+  close(): void {
+    if ((this.#body ?? this.#pause) === undefined) return;
+    clearTimeout(this.#timer);
+    this.#body?.end();
+    this.#body = this.#pause = undefined;
+    this.#hasLastFrame = true;
+    this.#source.onClose();
+  }
+
+  #begin(respond: Respond): void {
+    const body = (this.#body = respond(headersOf(this.#newTicket !== undefined)));
+    clearTimeout(this.#timer);
+    this.#timer = setInterval(() => body.writableNeedDrain || this.#source.onQuiet(), signOfLifeMs);
+    body.on('close', () => body === this.#body && this.close());
+    body.on('drain', () => this.#write());
+  }
+
+  #write(): void {
+    this.split();
+    const [body, text] = [this.#body, this.#unsent];
+    if (body === undefined || body.writableEnded) return;
+    this.#unsent = '';
+    if (text !== '') body.write(text);
+    if (this.#hasLastFrame) body.end();
+    else if (this.#wantsPause && this.#newTicket !== undefined) {
+      const { limitMs, onConfirmed } = this.#source.onPause();
+      this.#pause = { ticket: this.#newTicket(), onConfirmed };
+      this.#wantsPause = false;
+      this.#body = undefined;
+      clearTimeout(this.#timer);
+      this.#timer = setTimeout(() => this.close(), limitMs).unref();
+      body.end(textOf({ ticket: this.#pause.ticket }, true));
+    } else if (!body.writableNeedDrain) this.#source.onRoom();
+  }
+}
+
+/** Answers with a single frame. */
+export function respondWith(respond: Respond, frame: Frame, asEvent = true): void {
+  respond(headersOf(asEvent)).end(textOf(frame, asEvent));
+}
+
+/** Without the last two, compressing servers and nginx would collect the frames. */
+function headersOf(asEvents: boolean): Record<string, string> {
+  return {
+    'Content-Type': asEvents ? eventType : frameType,
+    'Cache-Control': 'no-store, no-transform',
+    'X-Accel-Buffering': 'no',
+  };
+}
+
+function textOf(frame: Frame, asEvent: boolean): string {
+  return asEvent ? `data:${JSON.stringify(frame)}\n\n` : `${JSON.stringify(frame)}\n`;
+}

@@ -1,0 +1,106 @@
+import { CallClient, CallServer, ServedSession, checkMessage, plainCookies } from '@rserpool/core';
+import type {
+  Association,
+  AssociationHandler,
+  CallServerOptions,
+  ElementSelector,
+  Message,
+} from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import type { MessageTransport } from '@rserpool/wire';
+
+/** As the transports have it, so that what works here also works with `serve`. */
+const maxMessageBytes = 1_048_576;
+const nowhere: MessageTransport = {
+  protocol: 'tcp',
+  addresses: ['127.0.0.1'],
+  port: 0,
+  use: 'data-control',
+};
+const ignore = (): void => undefined;
+
+const onlyServer: ElementSelector = {
+  select(_, onResult) {
+    onResult({ ok: true, element: { elementId: 1, userTransport: nowhere } });
+    return { cancel: ignore };
+  },
+  prepare: ignore,
+  reportFailure: ignore,
+};
+
+/** The client of a pool whose only server is in this process. Both are the usual engines, with a queue in place of a socket. */
+export function localClient(pool: string, server: CallServerOptions): CallClient {
+  const common = { host: server.host, poolHandle: poolHandle(pool) };
+  return new CallClient({
+    ...common,
+    selector: onlyServer,
+    silenceTimeoutMs: Infinity,
+    wantsWholeCookies: true,
+    connectElement(_, handler) {
+      const near = new LocalEnd();
+      near.handler = handler;
+      near.peer.handler = new ServedSession(
+        near.peer,
+        { ...common, seal: plainCookies },
+        (connection) => new CallServer(connection, server),
+      );
+      setImmediate(() => handler.onUp());
+      return near;
+    },
+  });
+}
+
+/** One end of an association within the process. The relay's room limits what can wait in it. */
+class LocalEnd implements Association {
+  readonly local = nowhere;
+  readonly remote = nowhere;
+  readonly unreadBytes = 0;
+  readonly peer: LocalEnd;
+  /** Undefined once it is down. */
+  handler: AssociationHandler | undefined;
+  readonly #inbox: Message[] = [];
+  #isPaused = false;
+
+  constructor(peer?: LocalEnd) {
+    this.peer = peer ?? new LocalEnd(this);
+  }
+
+  send(message: Message): boolean {
+    checkMessage(message, maxMessageBytes);
+    if (this.peer.#inbox.push(message) === 1) this.peer.#deliverSoon();
+    return true;
+  }
+
+  roundTripTimeMs(): number {
+    return 0;
+  }
+
+  pause(): void {
+    this.#isPaused = true;
+  }
+
+  resume(): void {
+    this.#isPaused = false;
+    this.#deliverSoon();
+  }
+
+  close(): void {
+    setImmediate(() => {
+      for (const end of [this, this.peer]) {
+        end.handler?.onDown('closed', []);
+        end.handler = undefined;
+      }
+    });
+  }
+
+  abort(): void {
+    this.close();
+  }
+
+  #deliverSoon(): void {
+    setImmediate(() => {
+      for (let next; !this.#isPaused && (next = this.#inbox.shift()) !== undefined;)
+        this.handler?.onMessage(next);
+    });
+  }
+}

@@ -1,0 +1,371 @@
+import {
+  callFailures,
+  diverged,
+  historyNameOf,
+  isAtPaidCheckpoint,
+  keyMarkOf,
+  maxCookieBytes,
+  renewalOf,
+  repeatsEffects,
+  textOfValue,
+  tokenNameOf,
+  TransportError,
+} from '@rserpool/core';
+import type {
+  CallFailure,
+  CallObserver,
+  CallOrder,
+  CallOutcome,
+  CallSession,
+  PendingCall,
+  SavedSession,
+} from '@rserpool/core';
+import { sameWhole } from '../browser/protocol.ts';
+import type { Frame } from '../browser/protocol.ts';
+import { CallError } from '../calls/call-error.ts';
+import { wireKeyOf } from '../calls/call-request.ts';
+import type { CallingPool } from '../calls/calling-pool.ts';
+import { readToken, textOf, tokenOf } from '../calls/session-token.ts';
+import { digest } from '../calls/state-keys.ts';
+import { deferred } from '../waiting.ts';
+import { shownOf, withoutAddresses } from './api-error.ts';
+import type { Caller } from './callers.ts';
+import { FrameWriter } from './frame-writer.ts';
+import type { FrameSource, Respond } from './frame-writer.ts';
+import type { PagePosition, ReadRequest } from './page-request.ts';
+
+/** How long a run waits for its page at a pause. A plain call takes room at its server meanwhile, and a roaming page will hardly come. */
+const pauseLimitMs = { stream: 30_000, call: 5_000, roaming: 1_000 };
+/** A smaller cookie always travels whole. */
+const minKeptBytes = 2_048;
+/** Behind a page's token, one for each call that has used up its key and got no token: only a call that succeeds makes a token younger. */
+const spentMark = '~';
+const needsHistories =
+  "a gateway with compatibility '0.2' serves no pages: their retries would get other keys";
+const start: PagePosition = { attempts: 0, items: 0, hasCheckpoint: false };
+
+export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'rules' | 'client' | 'onSaved'> {
+  /** Whose log has the text of an exception. Default: the gateway's. */
+  readonly logger?: string;
+}
+
+interface RunParts {
+  readonly pool: RelayedPool;
+  readonly method: string;
+  readonly caller: Caller;
+  readonly request: ReadRequest;
+  readonly respond: Respond;
+  readonly newTicket: (() => string) | undefined;
+}
+
+/**
+ * Carries one run of a page's call: from the position that the page has, until the call or the connection ends.
+ *
+ * The relay keeps nothing that counts. Each frame has the position and the token that belong to it, and the page takes both together. So an
+ * item and its checkpoint share a frame, and whatever the servers have done beyond the page's last frame is done again, under the same keys.
+ * No step starts before the page has confirmed the journal, and it does that only when its reader has asked for what follows.
+ */
+export class RelayedCall implements CallObserver, FrameSource {
+  readonly writer: FrameWriter;
+  /** Resolves when the writer has closed. */
+  readonly ended: Promise<void>;
+  readonly #closed = deferred<void>();
+  readonly #pool: RelayedPool;
+  readonly #method: string;
+  readonly #request: ReadRequest;
+  readonly #session: CallSession | undefined;
+  /** The page's token, and the marks behind it. */
+  readonly #from: SavedSession | undefined;
+  readonly #marks: string;
+  /** Undefined until the engine has taken the call. */
+  #pending: PendingCall | undefined;
+  /** What the page has once the frames so far have arrived: the position, the whole cookie, and the number of segments if there are steps. */
+  #position: PagePosition;
+  #whole: Uint8Array | undefined;
+  #segments: number | undefined;
+  /** Items that the page's reader is known to be through with. */
+  #itemsRead: number;
+  #isStream = false;
+  /** The handler uses the state, so its items are void if that changes. */
+  #isPaced = false;
+  /** The call has come again to where its reader has left. */
+  #hasLeft = false;
+  #isOver = false;
+
+  constructor({ pool, method, caller, request, respond, newTicket }: RunParts) {
+    const { token, position = start, tries, journal } = request;
+    const [bare = ''] = token?.split(spentMark, 1) ?? [];
+    const from = readToken(bare);
+    const history = from && historyOf(from);
+    const attempts = Math.max(position.attempts, tries);
+    this.#pool = pool;
+    this.#method = method;
+    this.#request = request;
+    this.#from = from;
+    this.#whole = request.run === undefined ? undefined : from?.cookie;
+    this.#marks = token?.slice(bare.length) ?? '';
+    this.#session =
+      token === undefined
+        ? undefined
+        : pool.client.session(from && { ...from, journal, keepsWhole: keepsWhole(this.#whole) });
+    this.#position = { ...position, attempts, history };
+    this.#itemsRead = position.items;
+    this.ended = this.#closed.promise;
+    // Before the call: a browser that has had a head does not repeat the request by itself.
+    this.writer = new FrameWriter(this, respond, newTicket);
+    const notDone = attempts > 0 ? undefined : false;
+    if (pool.rules.maxVersion !== undefined)
+      this.#fail({ code: 'invalid-argument', message: needsHistories }, notDone);
+    else if (token === '') this.#session?.call({ method, isSave: true }, this);
+    else if (token !== undefined && from === undefined)
+      this.#fail({ code: callFailures.stateRefused, message: 'this is not the token of a session' }, notDone);
+    else if (position.history !== history && repeatsEffects(position.resume, position.items))
+      // No server has seen which fields the other call has changed, and a charge with another input would be a second one.
+      this.#fail(diverged(method, position.items), undefined);
+    else {
+      try {
+        this.#pending = (this.#session ?? pool.client).call(this.#orderOf(caller), this);
+      } catch (thrown) {
+        if (!(thrown instanceof TransportError)) throw thrown;
+        this.#fail({ code: 'invalid-argument', message: `${method}: ${thrown.message}` }, notDone);
+      }
+    }
+  }
+
+  /** A quiet stream that uses the state must notice another call's change too. */
+  onQuiet(): void {
+    this.#add({});
+  }
+
+  onRoom(): void {
+    const { items, resume } = this.#position;
+    // Ahead of its reader, such a stream would pay for items that nobody takes.
+    const keepsPace = this.#isPaced && this.#request.run !== undefined && isAtPaidCheckpoint(resume, items);
+    if (keepsPace && items > this.#itemsRead) this.writer.pause();
+    else this.#pending?.giveCredit(items);
+  }
+
+  onPause(): ReturnType<FrameSource['onPause']> {
+    const [{ items }, segments] = [this.#position, this.#segments];
+    return {
+      limitMs: pauseLimitMs[this.#request.roams === true ? 'roaming' : this.#isStream ? 'stream' : 'call'],
+      onConfirmed: () => {
+        this.#itemsRead = items;
+        if (segments !== undefined) this.#pending?.confirm(segments);
+      },
+    };
+  }
+
+  onClose(): void {
+    this.#isOver = true;
+    if (this.#session === undefined) this.#pending?.cancel();
+    else this.#session.close();
+    this.#closed.resolve();
+  }
+
+  onStream(): void {
+    if (this.#isStream) return;
+    this.#isStream = true;
+    this.#pending?.expectStream();
+    // Other calls may move the history from now on, so the page has to know the key that was made of it.
+    this.#position = { ...this.#position, key: this.#historyKey };
+    // Apart from the first item, which the page takes only when its reader asks.
+    this.#add({ stream: true, position: JSON.stringify(this.#position) });
+    this.writer.split();
+  }
+
+  onItem(value: unknown): void {
+    this.onStream();
+    const before = this.#position;
+    const { position, paced } = this.#pending ?? {};
+    this.#isPaced = paced !== undefined;
+    if (before.leftAt !== undefined) {
+      this.#hasLeft = position?.checksum === before.leftAt;
+      this.#pending?.cancel(position?.items);
+      return;
+    }
+    this.#splitBehindItem();
+    const leave = paced === 'changed' && { leave: JSON.stringify({ ...before, leftAt: position?.checksum }) };
+    // Servers of 0.2 do not say whether a call has had an effect.
+    const hasEffect = before.history === undefined || repeatsEffects(position?.resume, position?.items ?? 0);
+    this.#addValue('item', value, { ...leave, ...(hasEffect && this.#spent), ...this.#advance() });
+  }
+
+  onJournal(opens: 'new' | 'held' | undefined): void {
+    if (this.#request.run === undefined) {
+      this.#pending?.cancel();
+      const message = `${this.#method}: a method with steps needs 'rserpool/browser' 0.4 in the page`;
+      this.#fail({ code: 'invalid-argument', message }, false);
+      return;
+    }
+    this.#splitBehindItem();
+    if (opens === 'new' || (opens === 'held' && this.#segments === undefined)) {
+      this.#isPaced = false;
+      this.#segments = opens === 'new' ? 0 : (this.#request.journal?.length ?? 0);
+      if (this.#hasLeft) this.#position = { ...this.#position, leftAt: undefined };
+      this.writer.split();
+      // A journal is asked for before the hooks have run, so that must not make the token younger.
+      this.#add({ opens, bound: true, ...(opens === 'new' && this.#commit()), ...this.#advance() });
+    }
+    const { segments = [] } = this.#pending?.journal ?? {};
+    const texts = [this.writer.frame?.segments ?? [], segments.slice(this.#segments).map(textOf)].flat();
+    this.#segments = segments.length;
+    if (texts.length > 0) this.#add({ segments: texts.join('.') });
+  }
+
+  onAwaitsPage(): void {
+    this.writer.pause();
+  }
+
+  onCommit(): void {
+    if (this.#position.leftAt === undefined) this.#add({ ...this.#commit(), ...this.#advance() });
+  }
+
+  onEnd(outcome: CallOutcome): void {
+    if (this.#isOver) return;
+    if (this.#segments !== undefined) this.writer.split(); // a reader who leaves at the last item has not seen it end
+    if (this.#pending?.isFinished === true) this.#add({ finished: true, ...this.#commit() });
+    if ('saved' in outcome) this.#onSaved({ cookie: outcome.saved, journal: outcome.journal });
+    else if ('result' in outcome) {
+      if (this.#position.leftAt === undefined || this.#hasLeft) this.#addValue('result', outcome.result, {});
+      else this.#fail(diverged(this.#method, this.#position.items + 1), undefined);
+    } else if (this.#from !== undefined && this.#pending !== undefined && this.#isOurSave(outcome.failure)) {
+      if (renewalOf(this.#pending.order.input) !== undefined) {
+        this.#pending = this.#session?.call({ ...this.#pending.order, isSave: true, key: undefined }, this);
+        return;
+      }
+      // As it is: only a call that passes the hooks makes a token younger.
+      this.#add({ result: textOfValue(tokenOf({ ...this.#from, journal: this.#request.journal }), 'token') });
+    } else if (!isOfThisRelay(outcome.failure)) {
+      if (outcome.failure.isReply === true && outcome.isRead !== true) this.#add(this.#spent);
+      this.#fail(outcome.failure, outcome.done);
+    }
+    this.#end();
+  }
+
+  get #spent(): Frame {
+    return this.#from === undefined || this.#segments !== undefined ? {} : { spent: spentMark };
+  }
+
+  get #historyKey(): string | undefined {
+    return this.#session !== undefined && (this.#request.key ?? '') === '' ? this.#pending?.key : undefined;
+  }
+
+  #onSaved(saved: SavedSession): void {
+    if (this.#session !== undefined) this.#pool.onSaved(this.#session);
+    if (this.#from === undefined) this.#add({ first: tokenOf(saved) });
+    else
+      this.#add({
+        ...this.#commit(),
+        finished: saved.journal === undefined,
+        result: textOfValue(tokenOf(saved), 'token'),
+      });
+  }
+
+  #orderOf(caller: Caller): CallOrder {
+    const { id, input, key = '', leftMs, firm, journal, leaves, roams } = this.#request;
+    const { name, host, rules } = this.#pool;
+    const from = this.#from;
+    const mark = from && keyMarkOf(from.cookie);
+    let wireKey = from === undefined ? wireKeyOf(name, `page/${id}`) : this.#position.key;
+    if (key !== '') wireKey = wireKeyOf(name, caller.scoped(key), mark);
+    else if (from !== undefined && this.#marks !== '')
+      wireKey ??= `${historyOf(from) ?? tokenNameOf(from.cookie)}/${this.#marks.length + 1}`;
+    return {
+      method: this.#method,
+      isByName: true,
+      input: rules.codec.encode(input, 'input'),
+      meta: caller.meta,
+      key: wireKey,
+      deadlineMs: host.nowMs() + (leftMs ?? Infinity),
+      isDeadlineExplicit: firm === true,
+      page: {
+        routing: roams === true ? 'roaming' : 'returning',
+        position: this.#position,
+        journal,
+        hasLeft: leaves === true && journal !== undefined,
+        ownerKey: key === '' ? undefined : wireKeyOf(name, `owner/${digest(key)}`, mark),
+      },
+    };
+  }
+
+  #isOurSave({ code }: CallFailure): boolean {
+    return (
+      this.#method === 'save' && code === callFailures.unknownMethod && !this.#pool.client.survey.hasOwnSave
+    );
+  }
+
+  #advance(): Frame {
+    this.#position = { ...this.#position, ...this.#pending?.position, key: this.#historyKey };
+    return { position: JSON.stringify(this.#position) };
+  }
+
+  /** @param isWanted false: only if the state has changed */
+  #commit(isWanted = true): Frame {
+    const saved = this.#session?.saved;
+    if (saved === undefined) return {};
+    const history = historyOf(saved);
+    const changed = history === undefined || history !== this.#position.history;
+    if (!changed && !isWanted) return {};
+    this.#position = { ...this.#position, history };
+    const isSameHistory = !changed && history === (this.#from && historyOf(this.#from));
+    // This token takes the place of one that the frame has already, so it cannot refer to that.
+    const isKnown = saved.cookie === this.#whole && this.writer.frame?.token?.includes(sameWhole) !== false;
+    const token = tokenOf(saved, isKnown ? sameWhole : undefined) + (isSameHistory ? this.#marks : '');
+    this.#whole &&= saved.cookie;
+    // A reader that leaves at this frame's item has nothing left to commit.
+    return { token, bound: true, leave: undefined, ...(changed && { changed }) };
+  }
+
+  #addValue(name: 'item' | 'result', value: unknown, more: Frame): void {
+    try {
+      const text = textOfValue(this.#pool.rules.receive(value, name), name);
+      // A stream that has changed nothing need not run again for the sake of a younger token.
+      this.#add({ ...more, ...(name === 'result' && this.#commit(!this.#isStream)), [name]: text });
+    } catch (thrown) {
+      if (!(thrown instanceof TransportError)) throw thrown;
+      this.#fail({ code: callFailures.notData, message: thrown.message }, undefined);
+    }
+  }
+
+  #fail(failure: CallFailure, done: boolean | undefined): void {
+    const call = { target: { pool: this.#pool }, method: this.#method };
+    const { code, message, data } = shownOf(
+      withoutAddresses(CallError.from(failure, done, call)),
+      this.#pool.host.log,
+      this.#pool.logger,
+    );
+    this.#add({
+      error: { code, message, data: data === undefined ? data : textOfValue(data, 'data'), done },
+    });
+    this.#end();
+  }
+
+  #add(more: Frame): void {
+    this.writer.add(this.#isPaced ? { ...more, bound: true } : more);
+  }
+
+  /** The page stores a frame when its reader asks for the item in it. */
+  #splitBehindItem(): void {
+    if (this.writer.frame?.item !== undefined) this.writer.split();
+  }
+
+  #end(): void {
+    this.#isOver = true;
+    this.writer.end();
+  }
+}
+
+function historyOf({ cookie, since }: SavedSession): string | undefined {
+  return since?.history ?? historyNameOf(cookie);
+}
+
+/** A state that rserpool 0.3 allowed is a token of that release again after each call. */
+function keepsWhole({ length }: ArrayLike<number> = []): SavedSession['keepsWhole'] {
+  return length < minKeptBytes ? undefined : length <= maxCookieBytes ? 'in-calls' : 'always';
+}
+
+/** The relay is closing, or has lost a server as it took a stream back. The page tries again. */
+function isOfThisRelay({ code, isReply }: CallFailure): boolean {
+  return isReply !== true && (code === callFailures.closed || code === callFailures.withdrawn);
+}
