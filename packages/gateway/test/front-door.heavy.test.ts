@@ -243,7 +243,7 @@ test("compatibility '0.2' gives `save` and the text of errors only to trusted ca
   expect(await answersOf(['shop'])).toEqual({ save: 404, hasText: false });
 });
 
-test('an unfinished call hands out the token that continues it, and a page runs no step', async () => {
+test('an unfinished call hands out the token that continues it, and a page of 0.3 runs no step', async () => {
   const [charge, ship] = [vi.fn(), vi.fn().mockRejectedValueOnce(new Error('secret'))];
   const { startGateway } = await shopOf(
     class {
@@ -264,7 +264,7 @@ test('an unfinished call hands out the token that continues it, and a page runs 
     headers: { 'content-type': requestType },
     body,
   });
-  expect(await page.body.text()).toContain('a page cannot call a method with steps');
+  expect(await page.body.text()).toContain("needs 'rserpool/browser' 0.4");
   const { status, json } = await post(`${url}/buy`);
   const { session, message } = (json as unknown as { error: Record<string, string> }).error;
   expect([status, message?.includes('secret')]).toEqual([503, false]);

@@ -6,7 +6,7 @@ import { PageSession } from './browser/page-session.ts';
 import type {
   CallOptions,
   Closable,
-  ConnectOptions,
+  PageOptions,
   Pool,
   SessionOptions,
   UnfinishedCall,
@@ -23,7 +23,7 @@ const sessionKey = Symbol();
  * Gives access to the methods that the servers of a pool serve: `connect<typeof Cart>('/api/carts')`.
  * @param url leads to a `handler`, or to `/v1/calls/POOL` of any gateway
  */
-export function connect<H extends object>(url: string, options: ConnectOptions = {}): Pool<H> {
+export function connect<H extends object>(url: string, options: PageOptions = {}): Pool<H> {
   const pool = {
     url: url.replace(/\/$/, ''),
     link: new PageLink(options),

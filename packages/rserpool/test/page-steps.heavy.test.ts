@@ -82,7 +82,8 @@ test('a page finds its unfinished call, which keeps others from changing the sta
   await app.add('tea');
   world.isDown = true;
   const error = await app.checkOut('good', { key: 'a' }).catch((thrown: unknown) => thrown);
-  expect(error).toMatchObject({ code: 'unfinished', message: expect.not.stringContaining('password') });
+  expect(error).toMatchObject({ code: 'unfinished' });
+  expect(String(error)).not.toContain('password');
   world.isDown = false;
   const next = open().session({ storage });
   const copy = open().session({ from: await next.save() });
@@ -115,7 +116,7 @@ test('a call that is abandoned or refused is over, and the next one has new keys
 test('a second reader takes the call over, and the first one is told', async () => {
   const { world, open, storage } = appOf();
   const first = open().session({ storage }).ask(3)[Symbol.asyncIterator]();
-  const { value } = await first.next();
+  const value: unknown = (await first.next()).value;
   const words = await itemsOf(open().session({ storage }).ask(3));
   await expect(first.next()).rejects.toMatchObject({ code: 'state-conflict' });
   expect([words[0], world.effects]).toEqual([value, [words.at(-1), words.length]]);
@@ -128,7 +129,7 @@ test('at whichever write the storage is full, the call fails and can be continue
     await app.note('x'.repeat(100_000));
     storage.room = room;
     const outcome = await app.checkOut('good').catch((thrown: unknown) => thrown);
-    if (typeof outcome === 'string') return void expect(room).toBeGreaterThan(3);
+    if (typeof outcome === 'string') return expect(room).toBeGreaterThan(3);
     expect(outcome).toMatchObject({ code: 'failed', message: 'checkOut: quota exceeded' });
     storage.room = Infinity;
     expect([await open().session({ storage }).checkOut('good')]).toEqual(world.effects);
@@ -150,7 +151,7 @@ test('beside 500 kB of state, what is loaded and stored grows only with what is 
   const words = await itemsOf(app.ask(1_000));
   expect(length.sent).toBeLessThan(700_000);
   for (const item of 'abc') await app.add(item);
-  expect(length.loaded).toBeLessThan(450_000);
+  expect(length.loaded).toBeLessThan(300_000);
   expect(storage.writtenLength).toBeLessThan(200_000);
   const whole = { items: ['a', 'b', 'c'], said: words, noteLength: 500_000 };
   expect(await open().session({ storage }).view()).toEqual(whole);

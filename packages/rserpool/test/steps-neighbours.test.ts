@@ -14,9 +14,13 @@ test("an option 'stream' keeps its default beside another object's method of tha
 });
 
 test('an HTTP request that is an unread upload can still be answered', async () => {
-  await using pool = await testPool({ put: (_: unknown) => 'known' });
+  await using pool = await testPool({ put: (data: unknown) => typeof data });
   const request = new IncomingMessage(new Socket());
-  expect([await pool.put(request), await pool.put(1), request.destroyed]).toEqual(['known', 'known', false]);
+  expect([await pool.put(request), await pool.put(1), request.destroyed]).toEqual([
+    'object',
+    'number',
+    false,
+  ]);
 });
 
 test("another pool's refusal of steps is no verdict that a handler could catch", async () => {

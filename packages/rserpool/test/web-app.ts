@@ -1,7 +1,7 @@
 // Instances of a web app behind a balancer, without sockets.
 import { randomUUID } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
-import { type ConnectOptions, connect } from 'rserpool/browser';
+import { type PageOptions, connect, type Pool } from 'rserpool/browser';
 import { type Call, CallError, handler, type HandlerOptions } from 'rserpool/handler';
 import { onTestFinished } from 'vitest';
 
@@ -38,7 +38,7 @@ export class App {
   said: string[] = [];
   notes = '';
 
-  view() {
+  view(): { items: string[]; said: string[]; noteLength: number } {
     return { items: this.items, said: this.said, noteLength: this.notes.length };
   }
   add(item: string): number {
@@ -106,22 +106,29 @@ export class Store extends Map<string, string> {
   }
 }
 
-export type Send = NonNullable<ConnectOptions['fetch']>;
+export type Send = NonNullable<PageOptions['fetch']>;
 
 /** @param instances they take turns; Infinity for a new one with each request */
 export function appOf<H extends object = typeof App>(
   instances = 2,
   more: Partial<HandlerOptions<object, unknown>> = {},
   service: object = App,
-) {
+): { world: World; send: Send; open: (options?: PageOptions) => Pool<H>; storage: Store } {
   const world = new World();
   const routes: ((request: Request) => Promise<Response>)[] = [];
   let requests = 0;
   const send: Send = (to, init) => {
-    const options = { pool: 'app', key, methods, context: world, log: () => undefined, ...more };
+    const options = {
+      pool: 'app',
+      key,
+      context: world,
+      log: () => undefined,
+      ...more,
+      methods: more.methods ?? methods,
+    };
     return (routes[requests++ % instances] ??= handler(service, options))(new Request(to, init));
   };
-  const open = (options: ConnectOptions = {}) => {
+  const open = (options: PageOptions = {}) => {
     const pool = connect<H>(url, {
       timeoutMs: Infinity,
       silenceTimeoutMs: Infinity,

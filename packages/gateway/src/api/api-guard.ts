@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { isLoopback } from '@rserpool/core';
-import type { Log } from 'rserpool';
+import { type Log, silent } from 'rserpool';
 import { allowingHeaders, ApiError, isOwnHost, readOrigin, refusingHeaders } from 'rserpool/internal';
 import { invalid } from '../gateway-error.ts';
 import type { ListenAddress } from '../listener.ts';
@@ -10,7 +10,7 @@ import { type PermissionOptions, Permissions } from './permissions.ts';
 /** Some permission has to be given unless only this machine can connect. */
 export interface GuardOptions extends PermissionOptions {
   readonly listen: ListenAddress;
-  readonly log: Log;
+  readonly log?: Log;
   /** Names for the Host header, beside IP addresses and localhost. */
   readonly hostNames?: readonly string[];
   /** Web pages that may use the API, such as `https://shop.example`. */
@@ -41,7 +41,7 @@ export class ApiGuard {
       throw invalid(`other machines can reach ${host}, so the API needs a token (--token-file)`);
     this.#hostNames = [host, ...hostNames];
     this.#origins = new Set(origins.map(readOrigin));
-    this.#log = options.log;
+    this.#log = options.log ?? silent;
     this.#forwardsLogins = forwardsLogins;
   }
 

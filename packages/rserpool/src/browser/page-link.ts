@@ -1,7 +1,7 @@
 import { CallError } from './call-error.ts';
 import { eventType, frameType, originQuery, requestType } from './protocol.ts';
 import type { Frame, Lookup, PageRequest } from './protocol.ts';
-import type { ConnectOptions } from './types.ts';
+import type { PageOptions } from './types.ts';
 
 /** A slow line may need this long for each character of a request, and the relay says nothing until it has them all. */
 const uploadMs = 0.05;
@@ -25,11 +25,11 @@ export interface Run {
 
 /** The requests of one `connect`, and what they have shown of the way to the relays. */
 export class PageLink {
-  readonly options: ConnectOptions;
+  readonly options: PageOptions;
   #lookups = lookups.first;
   readonly #reconnecting = new Set<object>();
 
-  constructor(options: ConnectOptions) {
+  constructor(options: PageOptions) {
     this.options = options;
   }
 

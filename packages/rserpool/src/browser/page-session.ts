@@ -82,7 +82,10 @@ export class PageSession {
       const locked = (): Promise<unknown> =>
         locks
           ?.request(`rserpool ${this.#name}`, {}, () => hold(locks))
-          .catch((thrown: unknown) => (hasBegun ? onError(thrown) : hold())) ?? hold();
+          .catch((thrown: unknown) => {
+            if (hasBegun) throw thrown;
+            return hold();
+          }) ?? hold();
       shared.turn = Promise.resolve(shared.turn).then(locked).catch(onError);
     });
   }

@@ -7,12 +7,18 @@ export interface ConnectOptions {
   readonly timeoutMs?: number | undefined;
   /** A request is made again if nothing arrives for this time, unless its gateway says that a proxy only holds it up. Default 5,000. */
   readonly silenceTimeoutMs?: number | undefined;
-  /** They are read for each request, so a function can refresh an access token. Servers get those that the gateway forwards. */
+  /** They are read for each request. Servers get those that the gateway forwards. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+  /** Makes the requests in place of the global `fetch`, for example with `credentials: 'include'`. */
+  readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
+}
+
+/** All that `connect` takes. It is a type of its own because programs read the `headers` of a {@link ConnectOptions} as a record. */
+export interface PageOptions extends Omit<ConnectOptions, 'headers'> {
+  /** They are read for each request, so a function can refresh an access token. */
   readonly headers?: PageHeaders | (() => PageHeaders | Promise<PageHeaders>) | undefined;
   /** Called with true and the cause when a call has lost its connection and tries again, and with false when none does any more. */
   readonly onReconnect?: ((isReconnecting: boolean, cause?: Error) => void) | undefined;
-  /** Makes the requests in place of the global `fetch`, for example with `credentials: 'include'`. */
-  readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
 
 type PageHeaders = Readonly<Record<string, string>> | Headers;

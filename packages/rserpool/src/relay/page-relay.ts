@@ -62,7 +62,9 @@ export class PageRelay {
     const { writer, ended } = new RelayedCall({ pool, method, caller, request, respond, newTicket });
     if (run === undefined) return ended;
     this.#runs.set(run, writer);
-    return ended.then(() => void (this.#runs.get(run) === writer && this.#runs.delete(run)));
+    return ended.then(() => {
+      if (this.#runs.get(run) === writer) this.#runs.delete(run);
+    });
   }
 
   #lookUp({ run, ticket }: Lookup, respond: Respond): void {

@@ -69,7 +69,7 @@ export class RelayedCall implements CallObserver, FrameSource {
   readonly writer: FrameWriter;
   /** Resolves when the writer has closed. */
   readonly ended: Promise<void>;
-  readonly #closed = deferred<void>();
+  readonly #closed = deferred();
   readonly #pool: RelayedPool;
   readonly #method: string;
   readonly #request: ReadRequest;
@@ -297,7 +297,13 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   #advance(): Frame {
     this.#position = { ...this.#position, ...this.#pending?.position, key: this.#historyKey };
-    return { position: JSON.stringify(this.#position) };
+    const { attempts, items, checksum, hasCheckpoint } = this.#position;
+    // With steps, the token and the journal have all else.
+    return {
+      position: JSON.stringify(
+        this.#segments === undefined ? this.#position : { attempts, items, checksum, hasCheckpoint },
+      ),
+    };
   }
 
   /** @param isWanted false: only if the state has changed */

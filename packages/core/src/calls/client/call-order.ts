@@ -82,7 +82,7 @@ export interface CallObserver {
   /** The session's state has changed before the call's end: by a checkpoint, or by the defaults of new fields. */
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
-  onJournal?(opens: 'new' | 'held' | undefined): void;
+  onJournal?(opens?: 'new' | 'held'): void;
   /** A step waits until the page confirms the journal so far. */
   onAwaitsPage?(): void;
   /** An upload has credit for more parts. */
