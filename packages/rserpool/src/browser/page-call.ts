@@ -144,6 +144,8 @@ export class PageCall {
           this.#backOffMs = 0;
         } catch (thrown) {
           if (this.#failure || !(thrown instanceof Lost)) throw thrown;
+          // A page that unloads loses its requests too. It runs no more timers, and so starts no step again.
+          this.#backOffMs ||= 1;
           link.report(this, (this.#lost = thrown));
         }
         this.#run.abort();

@@ -6,7 +6,8 @@ import type { SessionOptions, SessionStore } from './types.ts';
 interface Shared {
   /** Resolves when all calls so far have had their turn. */
   turn?: Promise<unknown>;
-  exists: boolean;
+  /** The entry's, as it was last seen. */
+  id?: string | undefined;
   /** How often the entry has been seen to go. */
   removals: number;
 }
@@ -20,7 +21,6 @@ const page = globalThis as {
   document?: unknown;
   sessionStorage?: unknown;
   navigator?: { locks?: Locks };
-  addEventListener?(type: 'storage', listener: (event: Record<string, unknown>) => void): void;
 };
 const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
 /** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
@@ -35,7 +35,6 @@ export class PageSession {
   /** Tells when the call in the head has stopped; undefined if another session or page has made it. */
   checkpointed: AbortSignal | undefined;
   readonly #name: string;
-  readonly #storage: SessionStore | undefined;
   readonly #shared: Shared;
   readonly #locks: Locks | undefined;
   /** Replaces the entry at the first turn. */
@@ -44,18 +43,17 @@ export class PageSession {
   constructor(url = '', { from, storage, name = url }: SessionOptions = {}) {
     this.entry = new StoredEntry(storage, name);
     this.#name = name;
-    this.#storage = storage;
     this.#from = from ?? undefined;
-    this.#shared = storage ? sharedOf(storage, name) : { exists: false, removals: 0 };
+    this.#shared = storage ? sharedOf(storage, name) : { removals: 0 };
     this.#locks = storage && page.document && !isOfTab(storage) ? page.navigator?.locks : undefined;
   }
 
   /** Grows when the entry is removed, as at a logout. What was begun before must not go on in the next user's session. */
   get removals(): number {
     const shared = this.#shared;
-    const exists = !!this.#storage?.getItem(this.#name);
-    if (shared.exists && !exists) shared.removals++;
-    shared.exists = exists;
+    const { id } = this.entry;
+    if ((shared.id ?? id) !== id) shared.removals++;
+    shared.id = id;
     return shared.removals;
   }
 
@@ -72,11 +70,12 @@ export class PageSession {
           if (!outdated?.some(({ name }) => name === entry.stamp)) break;
           await sleep(lookAgainMs);
         }
-        const before = held && entry.stamp;
+        const replaced = new Set<string>();
+        entry.onWrite = held && (() => replaced.add(entry.stamp));
         if (this.#from !== undefined) this.#beginFrom(this.#from);
         await new Promise<void>((end) => onTurn(end));
-        if (before && before !== entry.stamp)
-          void held.request(before, { mode: 'shared' }, () => sleep(outdatedMs));
+        if (held) replaced.delete(entry.stamp);
+        for (const stamp of replaced) void held?.request(stamp, { mode: 'shared' }, () => sleep(outdatedMs));
       };
       // A sandboxed page is refused all locks.
       const locked = (): Promise<unknown> =>
@@ -100,7 +99,7 @@ export class PageSession {
 
   write(head: Head, isChange = false, beginsJournal = false): void {
     this.entry.write(head, beginsJournal);
-    this.#shared.exists = !!this.#storage?.getItem(this.#name);
+    this.#shared.id = this.entry.id;
     if (isChange) this.changes++;
   }
 
@@ -122,14 +121,7 @@ export class PageSession {
 
 function sharedOf(storage: SessionStore, name: string): Shared {
   const byName = sharedByStorage.get(storage) ?? new Map<string, Shared>();
-  const shared = byName.get(name) ?? { exists: false, removals: 0 };
-  // Another tab may log out and in again before a call here looks.
-  if (!byName.has(name))
-    page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
-      if (storageArea !== storage || (key ?? name) !== name || newValue || !shared.exists) return;
-      shared.exists = false;
-      shared.removals++;
-    });
+  const shared = byName.get(name) ?? { removals: 0 };
   sharedByStorage.set(storage, byName.set(name, shared));
   return shared;
 }

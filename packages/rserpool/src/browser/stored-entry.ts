@@ -39,6 +39,8 @@ const tailLength = 24;
 export class StoredEntry {
   head: Head = { token: '' };
   journal: string[] = [];
+  /** Is called before each write. */
+  onWrite: (() => void) | undefined;
   readonly #storage: SessionStore | undefined;
   readonly #name: string;
   /** The entry as it was last seen. */
@@ -54,6 +56,15 @@ export class StoredEntry {
     const { token, position, steps } = this.head;
     const parts = token.split('.').map((part) => part.slice(0, tailLength) + part.slice(-tailLength));
     return [this.#name, parts, position, steps?.reader, steps?.leftAt, this.journal.length].join();
+  }
+
+  /** Tells a session from the next one in the same entry, also for a page that has slept through the logout. Undefined without an entry. */
+  get id(): string | undefined {
+    return this.#get('') ? (this.#isOfBrowser ? this.#get('#id') : '') : undefined;
+  }
+
+  get #isOfBrowser(): boolean {
+    return Object.prototype.toString.call(this.#storage) === '[object Storage]';
   }
 
   /** An application's own store may hold one text, whatever its name. */
@@ -86,6 +97,8 @@ export class StoredEntry {
     const whole = wholePart.exec(token)?.[2] ?? '';
     if (steps && this.#storage && !this.#hasSideEntries)
       throw new TypeError('steps need a storage that keeps entries by their names');
+    this.onWrite?.();
+    if (!this.#text && this.#isOfBrowser) this.#set('#id', String(Math.random()));
     let slot = '';
     if (this.#hasSideEntries && (token.startsWith('s3') || token.length > maxInlineLength)) {
       const isThere = last && whole === wholePart.exec(this.head.token)?.[2];
@@ -103,6 +116,7 @@ export class StoredEntry {
   }
 
   append(segments: string): void {
+    this.onWrite?.();
     this.#set(`#${this.journal.length}`, segments);
     this.journal.push(segments);
   }
