@@ -1,4 +1,5 @@
-import { type Call } from 'rserpool';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Call } from 'rserpool';
 import { unfinished } from 'rserpool/browser';
 import { testPool } from 'rserpool/testing';
 import { describe, expect, test } from 'vitest';
@@ -200,4 +201,19 @@ test('tokens of a large state have its last change, and move between a handler a
   expect(await pool.session({ from: fresh }).add('c')).toBe(3);
   await app.add('c');
   expect(await pool.session({ from: await app.save() }).keyOf()).toBe(await app.keyOf());
+});
+
+test("a stream that is left may take longer to end than a call's timeout", async () => {
+  let bills = 0;
+  const service = {
+    async *read(_: undefined, { step }: Call) {
+      try {
+        yield await step('first', () => 1);
+      } finally {
+        await step('bill', () => sleep(50).then(() => bills++));
+      }
+    },
+  };
+  const pool = appOf<typeof service>(1, { methods: ['read'] }, service).open({ timeoutMs: 1 });
+  expect([await itemsOf(pool.read(), 1), bills]).toEqual([[1], 1]);
 });

@@ -73,6 +73,7 @@ export class PageCall {
     this.#isFinishing = !!finishing;
     this.#isFirm = timeoutMs !== undefined;
     this.#limitMs = timeoutMs ?? target.link.options.timeoutMs ?? 10_000;
+    if (finishing) this.#limitMs = Math.max(this.#limitMs, 10_000); // signs of life renew it
     this.#startTimer();
     for (const each of [signal, ...target.closings]) {
       const code = each === signal ? 'aborted' : 'closed';
@@ -125,7 +126,7 @@ export class PageCall {
     try {
       const input = textOfValue(value, 'input');
       code = 'failed';
-      const record = await this.#begin(input, key);
+      const record = await this.#begin(input, key, this.#method === 'save' && 'abandon' in Object(value));
       for (;;) {
         this.#throwIfStopped();
         const leftMs = this.#deadlineMs - performance.now();
@@ -161,7 +162,7 @@ export class PageCall {
     }
   }
 
-  async #begin(input: string, key: string | undefined): Promise<CallRecord> {
+  async #begin(input: string, key: string | undefined, abandons: boolean): Promise<CallRecord> {
     const { session, shelf } = this.#target;
     const [call, { signal }] = [{ method: this.#method, input, key }, this.#ended];
     if (key && !session && !this.#isFinishing) {
@@ -176,7 +177,7 @@ export class PageCall {
     const record = (this.#record = new CallRecord(this.#holder, !!session, call, signal));
     await this.#takeTurn();
     // If that fails, this call can still read, or learns that the session is unfinished.
-    if (!this.#isFinishing) await finishLeft(this.#target, this.#holder).catch(() => undefined);
+    if (!this.#isFinishing && !abandons) await finishLeft(this.#target, this.#holder).catch(() => undefined);
     record.begin(this.#isFinishing);
     return record;
   }
@@ -194,7 +195,8 @@ export class PageCall {
       await this.#takeTurn();
       if (!record.take(frame, this.#isStream) || first) break;
       if (item ?? segments) this.#backOffMs = 0;
-      if (segments && !this.#isFirm) this.#startTimer();
+      // The steps of a stream may take any time, also behind its reader.
+      if ((segments ?? this.#isFinishing) && !this.#isFirm) this.#startTimer();
       if (this.#isStream || frame.stream) this.#passTurn();
       if (frame.stream && !this.#isStream && !this.#isFinishing) {
         this.#isStream = true;

@@ -106,7 +106,7 @@ export class PageSession {
   #beginFrom(from: string): void {
     const head = this.entry.parse(from);
     const [, token = head.token, journal] = /^(s2\.[^.]+|s3\.[^.]+\.[^.]+)\.(.+)/.exec(head.token) ?? [];
-    const bare = { ...head, token: token.replace(/^s2/, 's1'), steps: undefined };
+    const bare = { ...head, token, steps: undefined };
     if (head.steps)
       throw new TypeError("from: expected a token from 'save', since an entry lacks its journal");
     this.write(bare, true);

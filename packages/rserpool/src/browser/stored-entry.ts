@@ -92,7 +92,9 @@ export class StoredEntry {
 
   /** If the storage throws, nothing has changed. @param beginsJournal drops the segments so far, as a head without steps does */
   write(head: Head, beginsJournal = false): void {
-    const { token, call, position, steps } = head;
+    const { call, position, steps } = head;
+    // rserpool 0.3 refuses `s2`. It would run an unfinished call again, under other keys.
+    const token = head.token.replace(/^s[12]\./, steps ? 's2.' : 's1.');
     const [last = ''] = /^s\d\.#[ab]/.exec(this.#text) ?? [];
     const whole = wholePart.exec(token)?.[2] ?? '';
     if (steps && this.#storage && !this.#hasSideEntries)
@@ -109,7 +111,7 @@ export class StoredEntry {
     if (beginsJournal) this.#dropJournal();
     this.#set('', [first, call, position, JSON.stringify(steps)].join('\n').trimEnd());
     this.#text = this.#get('');
-    this.head = head;
+    this.head = { ...head, token };
     if (!steps) this.#dropJournal();
     for (const other of ['#a', '#b'])
       if (other !== slot && this.#hasSideEntries && this.#get(other)) this.#remove(other);

@@ -119,6 +119,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     else if (token === '') this.#session?.call({ method, isSave: true }, this);
     else if (token !== undefined && from === undefined)
       this.#fail({ code: callFailures.stateRefused, message: 'this is not the token of a session' }, notDone);
+    else if (from?.journal !== undefined && request.run === undefined) this.#refuseSteps();
     else if (position.history !== history && repeatsEffects(position.resume, position.items))
       // No server has seen which fields the other call has changed, and a charge with another input would be a second one.
       this.#fail(diverged(method, position.items), undefined);
@@ -194,8 +195,7 @@ export class RelayedCall implements CallObserver, FrameSource {
   onJournal(opens: 'new' | 'held' | undefined): void {
     if (this.#request.run === undefined) {
       this.#pending?.cancel();
-      const message = `${this.#method}: a method with steps needs 'rserpool/browser' 0.4 in the page`;
-      this.#fail({ code: 'invalid-argument', message }, false);
+      this.#refuseSteps();
       return;
     }
     this.#splitBehindItem();
@@ -249,6 +249,11 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   get #historyKey(): string | undefined {
     return this.#session !== undefined && (this.#request.key ?? '') === '' ? this.#pending?.key : undefined;
+  }
+
+  #refuseSteps(): void {
+    const message = `${this.#method}: a call with steps needs 'rserpool/browser' 0.4 in the page`;
+    this.#fail({ code: 'invalid-argument', message }, false);
   }
 
   #onSaved(saved: SavedSession): void {
