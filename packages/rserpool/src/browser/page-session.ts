@@ -10,6 +10,10 @@ interface Shared {
   id?: string | undefined;
   /** How often the entry has been seen to go. */
   removals: number;
+  /** When this page has last written over the entry; undefined if it has made a new one since. */
+  overwrittenAtMs?: number | undefined;
+  /** The entry's at that write. */
+  writtenId?: string | undefined;
 }
 
 interface Locks {
@@ -21,6 +25,7 @@ const page = globalThis as {
   document?: unknown;
   sessionStorage?: unknown;
   navigator?: { locks?: Locks };
+  addEventListener?(type: 'storage', listener: (event: Record<string, unknown>) => void): void;
 };
 const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
 /** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
@@ -98,8 +103,9 @@ export class PageSession {
   }
 
   write(head: Head, isChange = false, beginsJournal = false): void {
+    this.#shared.overwrittenAtMs = this.entry.head.token ? Date.now() : undefined;
     this.entry.write(head, beginsJournal);
-    this.#shared.id = this.entry.id;
+    this.#shared.id = this.#shared.writtenId = this.entry.id;
     if (isChange) this.changes++;
   }
 
@@ -122,6 +128,14 @@ export class PageSession {
 function sharedOf(storage: SessionStore, name: string): Shared {
   const byName = sharedByStorage.get(storage) ?? new Map<string, Shared>();
   const shared = byName.get(name) ?? { removals: 0 };
+  // A logout takes no lock, so a write of this tab may have crossed it, and brought the entry back.
+  if (!byName.has(name))
+    page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
+      const isRecent = Date.now() - (shared.overwrittenAtMs ?? 0) < outdatedMs;
+      if (storageArea !== storage || (key ?? name) !== name || newValue || !isRecent) return;
+      const { id } = new StoredEntry(storage, name);
+      if (id === '' || (id && id === shared.writtenId)) storage.removeItem?.(name);
+    });
   sharedByStorage.set(storage, byName.set(name, shared));
   return shared;
 }
