@@ -1,49 +1,161 @@
-import type { SessionOptions } from './types.ts';
+import { StoredEntry } from './stored-entry.ts';
+import type { Head } from './stored-entry.ts';
+import type { SessionOptions, SessionStore } from './types.ts';
 
-/** A call that has made a checkpoint and has not ended: its method with its input, and its position. */
-type OpenCall = readonly [call: string, position: string];
-
-/** The state of a session, which only the page holds. */
-export interface PageSession {
-  /** Empty until a gateway has given it one. */
-  token: string;
-  /** Counts the changes of the state. */
-  changes: number;
+/** What the sessions of one entry share within a page. */
+interface Shared {
   /** Resolves when all calls so far have had their turn. */
-  turn?: Promise<void>;
-  /**
-   * Takes over a token, and notes in the storage how far the call is. If the storage throws, nothing has changed.
-   * @param position undefined if the call has ended
-   * @param ended tells when the call has stopped. The next change then makes its position void.
-   */
-  keep(token: string, call: string, position?: string, isChange?: boolean, ended?: AbortSignal): void;
-  /** The position at which a page before this one has left the same call. It is given out once, and not after another change. */
-  positionOf(call: string, ended: AbortSignal): string | undefined;
+  turn?: Promise<unknown>;
+  /** The entry's, as it was last seen. */
+  id?: string | undefined;
+  /** How often the entry has been seen to go. */
+  removals: number;
+  /** When this page has last written over the entry; undefined if it has made a new one since. */
+  overwrittenAtMs?: number | undefined;
+  /** The entry's at that write. */
+  writtenId?: string | undefined;
 }
 
-export function pageSession(url: string, { from, storage, name = url }: SessionOptions = {}): PageSession {
-  // The entry is a token, and behind it a line for each part of the open call. Neither has line feeds of its own.
-  const [first = '', ...stored] = (from ?? storage?.getItem(name) ?? '').trim().split('\n');
-  let open: OpenCall | readonly string[] = stored;
-  /** That of the open call; undefined if it is from a page before this one. */
-  let openEnded: AbortSignal | undefined;
-  const session: PageSession = {
-    token: first,
-    changes: 0,
-    keep(token, call, position, isChange, ended) {
-      const isVoid = open[0] === call || (isChange && (openEnded?.aborted ?? true));
-      const next = position ? [call, position] : isVoid ? [] : open;
-      storage?.setItem(name, [token, ...next].join('\n'));
-      open = next;
-      session.token = token;
-      if (position) openEnded = ended;
-      if (isChange) session.changes++;
-    },
-    positionOf(call, ended) {
-      if (openEnded || open[0] !== call) return undefined;
-      openEnded = ended;
-      return open[1];
-    },
-  };
-  return session;
+interface Locks {
+  request(name: string, options: { mode?: 'shared' }, hold: () => Promise<unknown>): Promise<unknown>;
+  query(): Promise<{ held: { name: string }[] }>;
+}
+
+const page = globalThis as {
+  document?: unknown;
+  sessionStorage?: unknown;
+  navigator?: { locks?: Locks };
+  addEventListener?(type: 'storage', listener: (event: Record<string, unknown>) => void): void;
+};
+const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
+/** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
+const outdatedMs = 2_000;
+const lookAgainMs = 5;
+
+/** One user's access to a session: its turns, and what others have done to it meanwhile. */
+export class PageSession {
+  readonly entry: StoredEntry;
+  /** Counts the changes of the state, whoever has made them. */
+  changes = 0;
+  /** Tells when the call in the head has stopped; undefined if another session or page has made it. */
+  checkpointed: AbortSignal | undefined;
+  readonly #name: string;
+  readonly #shared: Shared;
+  readonly #locks: Locks | undefined;
+  /** Replaces the entry at the first turn. */
+  #from: string | undefined;
+
+  constructor(url = '', { from, storage, name = url }: SessionOptions = {}) {
+    this.entry = new StoredEntry(storage, name);
+    this.#name = name;
+    this.#from = from ?? undefined;
+    this.#shared = storage ? sharedOf(storage, name) : { removals: 0 };
+    this.#locks = storage && page.document && !isOfTab(storage) ? page.navigator?.locks : undefined;
+  }
+
+  /** Grows when the entry is removed, as at a logout. What was begun before must not go on in the next user's session. */
+  get removals(): number {
+    const shared = this.#shared;
+    const { id } = this.entry;
+    if ((shared.id ?? id) !== id) shared.removals++;
+    shared.id = id;
+    return shared.removals;
+  }
+
+  /** Waits until nobody else uses the entry, in any tab. @returns what ends the turn */
+  turn(): Promise<() => void> {
+    const [shared, locks, { entry }] = [this.#shared, this.#locks, this];
+    return new Promise((onTurn, onError) => {
+      let hasBegun = false;
+      const hold = async (held?: Locks): Promise<void> => {
+        hasBegun = true;
+        for (;;) {
+          const outdated = (await held?.query())?.held;
+          this.read();
+          if (!outdated?.some(({ name }) => name === entry.stamp)) break;
+          await sleep(lookAgainMs);
+        }
+        const replaced = new Set<string>();
+        entry.onWrite = held && (() => replaced.add(entry.stamp));
+        if (this.#from !== undefined) this.#beginFrom(this.#from);
+        await new Promise<void>((end) => onTurn(end));
+        if (held) replaced.delete(entry.stamp);
+        for (const stamp of replaced) void held?.request(stamp, { mode: 'shared' }, () => sleep(outdatedMs));
+      };
+      // A sandboxed page is refused all locks.
+      const locked = (): Promise<unknown> =>
+        locks
+          ?.request(`rserpool ${this.#name}`, {}, () => hold(locks))
+          .catch((thrown: unknown) => {
+            if (hasBegun) throw thrown;
+            return hold();
+          }) ?? hold();
+      shared.turn = Promise.resolve(shared.turn).then(locked).catch(onError);
+    });
+  }
+
+  read(): void {
+    const before = this.entry.head;
+    this.entry.read();
+    const { head } = this.entry;
+    if (head !== before && versionOf(head) !== versionOf(before)) this.changes++;
+    if (head.position !== before.position) this.checkpointed = undefined;
+  }
+
+  write(head: Head, isChange = false, beginsJournal = false): void {
+    this.#shared.overwrittenAtMs = this.entry.head.token ? Date.now() : undefined;
+    this.entry.write(head, beginsJournal);
+    this.#shared.id = this.#shared.writtenId = this.entry.id;
+    if (isChange) this.changes++;
+  }
+
+  #beginFrom(from: string): void {
+    const head = this.entry.parse(from);
+    const [, token = head.token, journal] = /^(s2\.[^.]+|s3\.[^.]+\.[^.]+)\.(.+)/.exec(head.token) ?? [];
+    const bare = { ...head, token, steps: undefined };
+    if (head.steps)
+      throw new TypeError("from: expected a token from 'save', since an entry lacks its journal");
+    this.write(bare, true);
+    if (journal) {
+      this.write({ ...bare, steps: {} });
+      this.entry.append(journal);
+    }
+    this.#from = undefined;
+    this.read();
+  }
+}
+
+function sharedOf(storage: SessionStore, name: string): Shared {
+  const byName = sharedByStorage.get(storage) ?? new Map<string, Shared>();
+  const shared = byName.get(name) ?? { removals: 0 };
+  // A logout takes no lock, so a write of this tab may have crossed it, and brought the entry back.
+  if (!byName.has(name))
+    page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
+      const isRecent = Date.now() - (shared.overwrittenAtMs ?? 0) < outdatedMs;
+      if (storageArea !== storage || (key ?? name) !== name || newValue || !isRecent) return;
+      const { id } = new StoredEntry(storage, name);
+      if (id === '' || (id && id === shared.writtenId)) storage.removeItem?.(name);
+    });
+  sharedByStorage.set(storage, byName.set(name, shared));
+  return shared;
+}
+
+function isOfTab(storage: SessionStore): boolean {
+  try {
+    return storage === page.sessionStorage;
+  } catch {
+    return false; // the browser blocks its storages, so this is the application's own
+  }
+}
+
+/** Is the same for tokens that differ only in their age: the start of the history's name, and which call is unfinished. */
+function versionOf({ token, steps }: Head): string {
+  const [, whole = '', change] = token.split('.');
+  const [text = ''] = /^[\w-]{16}/.exec(change ?? whole) ?? [];
+  const bytes = atob(text.replaceAll('-', '+').replaceAll('_', '/'));
+  return (change ? bytes.slice(0, 8) : bytes.slice(4)) + (steps?.call?.id ?? '');
+}
+
+export function sleep(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }
