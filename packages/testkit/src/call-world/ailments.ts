@@ -146,6 +146,7 @@ export const ailments: Readonly<Record<string, (seed: number) => void>> = {
     pool.set('all', {
       workMs: draw.oneOf(
         () => 7_000,
+        () => draw.between(1_000, 2_500),
         () => draw.between(100, 9_000),
         () => Math.min(9_000, draw.exponential(1_500)),
       ),

@@ -5,13 +5,13 @@ const evidence = 8;
 /** Parts of the time that a caller allows: a shorter handler has not queued; the aim of the limit; what is kept for the way back. */
 const part = { quick: 1 / 20, target: 1 / 8, margin: 1 / 10 };
 /** Throughputs within this factor count as the same. */
-const throughputSpread = 1.5;
+const throughputSpread = 1.75;
 
 /**
  * Finds out that the handlers of a method queue for something, such as a database, and then limits how many run. There are two signs:
  *
  * - Handlers outlive their callers.
- * - Their duration has doubled while their throughput stayed the same, and the next one would outlive its caller.
+ * - Their number and their duration have doubled at a steady throughput, and the next one would outlive its caller.
  *
  * The limit is the throughput times a short duration (Little's law). It ends when it has refused nothing for as long as a caller waits.
  */
@@ -23,8 +23,8 @@ export class MethodLoad {
   #usualRunning = 0;
   #idleMs = 0;
   #lateInRow = 0;
-  /** Handlers in a row that have seen the throughput of the first. */
-  #plateau = { count: 0, perMs: 0, firstMs: 0 };
+  /** Handlers in a row that have seen about the same throughput, and the values of the first. */
+  #plateau = { count: 0, perMs: 0, running: 0, tookMs: 0, untilMs: 0 };
   #limit: { readonly allowedMs: number; untilMs: number } | undefined;
 
   /** @param allowedMs how long the caller waits. Impatient callers do not limit patient ones. */
@@ -49,8 +49,12 @@ export class MethodLoad {
     if (tookMs <= part.quick * allowedMs) return;
     const perMs = running / tookMs;
     const ratio = perMs / this.#plateau.perMs;
-    if (Math.max(ratio, 1 / ratio) > throughputSpread) this.#plateau = { count: 0, perMs, firstMs: tookMs };
-    const isQueue = ++this.#plateau.count >= evidence && tookMs >= 2 * this.#plateau.firstMs;
+    if (Math.max(ratio, 1 / ratio) > throughputSpread || nowMs > this.#plateau.untilMs)
+      this.#plateau = { count: 0, perMs, running, tookMs, untilMs: nowMs + 3 * allowedMs };
+    const plateau = this.#plateau;
+    plateau.perMs = average(plateau.perMs, perMs);
+    const isQueue =
+      ++plateau.count >= evidence && running >= 2 * plateau.running && tookMs >= 2 * plateau.tookMs;
     if (this.#lateInRow >= evidence || (isQueue && this.running / perMs > (1 - part.margin) * allowedMs))
       this.#limit = { allowedMs, untilMs: nowMs + allowedMs };
   }
