@@ -1,4 +1,4 @@
-// Next.js builds, minified as by default, and runs the recipe of docs/frameworks.md. Its development server survives edits.
+// Next.js builds, minified as by default, and runs the recipes of docs/frameworks.md. Its development server survives edits.
 import assert from 'node:assert/strict';
 import { exec } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { serve } from 'rserpool';
 import { checkReloads, setVersion, shownCommands, start } from '../lib/checking.js';
+import { checkHandler, copyForProbe } from '../lib/handler-check.js';
 import { serverOptions } from '../lib/network.js';
 import { Order } from '../lib/order.js';
 
@@ -60,11 +61,16 @@ async function running(command, check) {
   await exited;
 }
 
+const startAt = (command) => (port) => start(next, command, '--hostname', '127.0.0.1', '--port', port);
+
+copyForProbe('app/api/carts/[method]/route.js', 'app/api/probes/[method]/route.js');
 setVersion(1);
 await running('dev', checkReloads);
+await checkHandler(startAt('dev'));
 
 const build = start(next, 'build');
 await build.printed(/\/order/);
 assert.equal(await build.ended, 0);
 await running('start', async (load) => assert.equal((await load()).ids.length, 2));
+await checkHandler(startAt('start'));
 process.exit(0);
