@@ -1,9 +1,12 @@
-// Runs before `npm start` and `npm test`, so that each is complete in a fresh clone.
+// Runs before `npm start`, `npm test` and `npm run chat`, so that each is complete in a fresh clone.
+// Arguments name further folders that have their own lock file.
 import { execSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
-const run = (command) => execSync(command, { stdio: 'inherit' });
+const run = (command, cwd) => execSync(command, { cwd, stdio: 'inherit' });
 
 // npm writes this file when all packages are in place.
-if (!existsSync('node_modules/.package-lock.json')) run('npm ci --include=dev --no-audit --no-fund');
+for (const folder of ['.', ...process.argv.slice(2)])
+  if (!existsSync(`${folder}/node_modules/.package-lock.json`))
+    run('npm ci --include=dev --no-audit --no-fund', folder);
 if (!existsSync('packages/cli/dist/bundle')) run('npm run build');

@@ -1,176 +1,198 @@
-// Drives examples/chat in Chromium behind nginx, through killed servers and gateways, a deploy, a reload and a second question. Text, history and bill must agree.
-// Then the same browser runs the recipe of docs/browser.md.
-// An argument names a file for a screenshot of the end.
-// No clock decides: billing books a word in the middle of each answer, and holds its reply back until the event has happened.
+// Drives examples/chat in Chromium through kills, deploys, reloads and Stop, each during the text and during a tool.
+// The page, the stored conversation, the model's prompts and the bookings must agree.
+// No clock decides: the check writes the model's replies, and holds a booking's reply back until the event has happened.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { execSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { chromium } from 'playwright-core';
-import type { Page } from 'playwright-core';
-import type { ServerHook } from 'rserpool';
-import { startSite } from '../../examples/chat/site.ts';
-import { checkBrowserRecipe } from './browser-recipe.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { bookings } from '../../examples/chat/demo/restaurants.ts';
+import { startSite } from '../../examples/chat/demo/site.ts';
+import { limitMs, startChromium } from './chromium.ts';
+import { type Completion, nextCompletion, providerUrl } from './scripted-provider.ts';
 
-/** Only ends what hangs. */
-const limitMs = 10 * 60_000;
-const wordsPerAnswer = 40;
-/** Of an answer, these have arrived when the event comes. */
-const wordsBefore = 15;
-const executablePath = ['chromium', 'chromium-browser', 'google-chrome']
-  .flatMap((name) => (process.env['PATH'] ?? '').split(delimiter).map((folder) => join(folder, name)))
-  .find((path) => existsSync(path));
-if (
-  lacks(executablePath === undefined ? 'not installed: chromium' : undefined, missingProgram('nginx')) ||
-  executablePath === undefined
-)
-  process.exit();
+const context = await startChromium();
+for (const command of [
+  'npm ci --prefix examples/chat --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error',
+  'node node_modules/typescript-native/bin/tsc -p examples/chat',
+])
+  execSync(command, { cwd: new URL('../..', import.meta.url), stdio: 'inherit' });
 
-let awaited = 'the start';
-setTimeout(() => assert.fail(`still waiting for ${awaited}`), limitMs);
-
-/** How often each charge has come, by its key. */
-const charges = new Map<string, number>();
-/** While billing has this many charges, it replies to none. */
-let heldAt = Infinity;
-const hold: ServerHook = async (call, next) => {
-  const result = await next();
-  if (call.method !== 'charge') return result;
-  charges.set(call.key, (charges.get(call.key) ?? 0) + 1);
-  while (charges.size >= heldAt && !call.signal.aborted) await sleep(20);
-  return result;
-};
-
-process.env['WORD_MS'] = '0';
-const site = await startSite([hold]);
-// Chromium's own watchdogs would end its processes when they get little CPU time.
-const args = [`--ipc-connection-timeout=${limitMs / 1_000}`, '--disable-gpu-watchdog'];
-const browser = await chromium.launch({ executablePath, args, timeout: 0 });
-const context = await browser.newContext();
-context.setDefaultTimeout(0);
-context.on('weberror', (error) => assert.fail(error.error()));
 const page = await context.newPage();
-const questions: string[] = [];
-/** As they have appeared word by word. */
-const answers: string[] = [];
+const table = { restaurant: 'Luna', time: '19:30', guests: 2 };
+/** The texts and the states of tools that the page has to show. */
+const transcript: string[] = [];
+let shown: string[] = [];
+let bookingRequests = 0;
+let isHolding = false;
+setTimeout(() => assert.fail(`still waiting: ${JSON.stringify({ shown, transcript })}`), limitMs);
 
-const wordsIn = (text = ''): number => text.match(/\S+/g)?.length ?? 0;
-const answersOf = (tab: Page): Promise<string[]> => tab.locator('dd').allTextContents();
-const statusOf = (tab: Page): Promise<string | null> => tab.locator('[role=status]').textContent();
-
-async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  awaited = what;
-  while (!(await holds())) {
-    assert.equal(await page.locator('[role=alert]').textContent(), '', `while waiting for ${what}`);
-    await sleep(50);
-  }
+async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
+  while (!(await holds())) await sleep(20);
 }
 
-/** Resolves when the page reads the chat's answers. */
-async function load(tab: Page, navigate: () => Promise<unknown>): Promise<void> {
-  awaited = 'the page';
-  await Promise.all([tab.waitForResponse('**/answer'), navigate()]);
+async function holdBooking(tool: string): Promise<void> {
+  if (tool !== 'bookTable') return;
+  bookingRequests++;
+  await until(() => !isHolding);
 }
 
-async function ask(tab: Page, question: string): Promise<void> {
-  questions.push(question);
-  await tab.getByLabel('Question').fill(question);
-  await tab.getByLabel('Question').press('Enter');
+const read = async (): Promise<string[]> =>
+  (shown = await page.locator('article p, article small, [role=alert]').allTextContents());
+const shows = (...draft: string[]): Promise<void> =>
+  until(async () => isDeepStrictEqual(await read(), [...transcript, ...draft]));
+
+/** Resolves when the button has had its effect on the page or the server. */
+async function click(name: string): Promise<void> {
+  await Promise.all([
+    name === 'Reload' ? page.waitForEvent('load') : undefined,
+    /Kill|Deploy/.test(name) ? page.waitForResponse(/kill|deploy/) : undefined,
+    page.getByRole('button', { name }).click(),
+  ]);
 }
 
-async function askMeanwhile(): Promise<void> {
-  await ask(page, 'Is this the second question?');
-  await until('the second question', async () => (await answersOf(page)).length === questions.length);
+async function ask(question: string): Promise<Completion> {
+  await page.getByLabel('Message').fill(question);
+  await click('Send');
+  transcript.push(question);
+  return prompted();
 }
 
-function hasHeldChargeComeAgain(): boolean {
-  return ([...charges.values()][answers.length * wordsPerAnswer + wordsBefore] ?? 0) > 1;
+/** The model's next prompt has what the page keeps, and so no draft. */
+async function prompted(): Promise<Completion> {
+  const completion = await nextCompletion();
+  const prompt = completion.messages
+    .slice(1)
+    .map(({ role, content }) =>
+      role !== 'tool' ? content : content?.includes('"code":"T-') ? 'done' : 'failed',
+    );
+  assert.deepEqual(prompt.filter(Boolean), transcript);
+  return completion;
 }
 
-/** Lets the open answer grow to this length. Its next word is then paid for, but in no checkpoint. @returns its text */
-async function holdAfter(words: number): Promise<string> {
-  let text = '';
-  heldAt = answers.length * wordsPerAnswer + words + 1;
-  await until(`charge ${heldAt}`, () => charges.size >= heldAt);
-  await until(
-    `${words} words`,
-    async () => wordsIn((text = (await answersOf(page))[answers.length] ?? '')) >= words,
-  );
-  assert.equal(wordsIn(text), words);
-  return text;
+/** Resolves when the table is booked, but the server does not know it yet. */
+async function book(completion: Completion): Promise<void> {
+  bookings.clear();
+  bookingRequests = 0;
+  isHolding = true;
+  completion.useTool('bookTable', table);
+  completion.end();
+  await shows('running');
+  await until(() => bookingRequests === 1);
 }
 
-/** Lets all answers end. @param start what the open one has to begin with */
-async function finish(event: string, start: string): Promise<void> {
-  heldAt = Infinity;
-  await until(
-    'the last answer',
-    async () => (await answersOf(page))[questions.length - 1]?.endsWith('.') === true,
-  );
-  const shown = await answersOf(page);
-  assert.deepEqual(shown.slice(0, answers.length), answers);
-  assert.ok(shown[answers.length]?.startsWith(`${start} `), `the answer does not continue '${start}'`);
-  answers.push(...shown.slice(answers.length));
-  await agrees(page);
-  console.log(
-    `${event} after word ${wordsBefore} of ${wordsPerAnswer}: ${wordsIn(answers.join(' '))} words, ${charges.size} charges`,
-  );
+function releaseBooking(): void {
+  isHolding = false;
+  transcript.push('done');
 }
 
-async function agrees(tab: Page): Promise<void> {
-  const words = questions.length * wordsPerAnswer;
-  await until('the bill', async () => (await statusOf(tab))?.startsWith('Your bill') === true);
-  assert.deepEqual(await tab.locator('dt').allTextContents(), questions);
-  assert.deepEqual(await answersOf(tab), answers);
-  assert.equal(wordsIn(answers.join(' ')), words);
-  assert.equal(charges.size, words);
-  assert.equal(await statusOf(tab), `Your bill: ${words} cents, one for each word.`);
+async function finish(completion: Completion, text: string): Promise<void> {
+  completion.say(text);
+  completion.end();
+  transcript.push(text);
+  await rests();
+  console.log(text);
 }
 
-await load(page, () => page.goto(site.url));
-
-for (const [event, question, version, signal] of [
-  ['kill -9', '<b>Is</b> this <img src=x> &amp; that text?', 1, 'SIGKILL'],
-  ['deploy', 'Was geschieht beim Übergang? 🚀', 2, 'SIGTERM'],
-] as const) {
-  heldAt = 0;
-  await ask(page, question);
-  const start = await holdAfter(wordsBefore);
-  const status = await statusOf(page);
-  assert.equal(await page.locator('h1').textContent(), 'Chat');
-  awaited = `the ${event}`;
-  const { oldPid, newPid } = await site.replaceServer(version, signal);
-  assert.equal(status, `Process ${oldPid} is writing.`);
-  heldAt += 5;
-  await until('the next server', async () => (await statusOf(page)) === `Process ${newPid} is writing.`);
-  assert.ok(hasHeldChargeComeAgain(), 'the held charge has not come again');
-  await finish(event, start);
+async function rests(): Promise<void> {
+  await shows();
+  await page.locator('[aria-busy=false]').waitFor();
+  assert.deepEqual(await read(), transcript);
+  assert.equal(await page.locator('[role=status]').textContent(), '');
 }
 
-for (const [event, question, happen] of [
-  ['killed gateways', 'And without a gateway?', () => site.killGateways()],
-  ['reload', 'And after a reload?', () => load(page, () => page.reload())],
-  ['second question', 'May I ask meanwhile?', askMeanwhile],
-] as const) {
-  heldAt = 0;
-  await ask(page, question);
-  const start = await holdAfter(wordsBefore);
-  awaited = `the ${event}`;
-  await happen();
-  await until('the held charge to come again', hasHeldChargeComeAgain);
-  await finish(event, start);
+Object.assign(process.env, { MODEL: 'scripted', OPENAI_BASE_URL: providerUrl, OPENAI_API_KEY: 'none' });
+await page.goto(await startSite(0, holdBooking));
+
+for (const event of ['Kill server', 'Deploy', 'Reload']) {
+  await book(await ask(`${event}: <b>is</b> <img src=x> &amp; Übergang 🚀 text?`));
+  await click(event);
+  await until(() => bookingRequests >= 2);
+  releaseBooking();
+  const interrupted = await prompted();
+  interrupted.say('A draft');
+  interrupted.useTool('bookTable', { ...table, restaurant: 'Only in the draft' });
+  await shows('A draft', 'running');
+  await click(event);
+  await interrupted.closed;
+  await finish(await prompted(), `${event} in a tool and in the text: the turn goes on.`);
+  assert.deepEqual([bookingRequests, bookings.size], [2, 1]);
 }
 
-// A new page has only the history, which version 2 has given the title of a question to version 1.
-await load(page, () => page.reload());
-await agrees(page);
-assert.equal(await page.locator('h1').textContent(), '<b>Is</b> this <img src=x>');
+const stopped = await ask('Stop in the text?');
+stopped.say('So far');
+transcript.push('So far');
+await shows();
+await click('Stop');
+await stopped.closed;
+await rests();
+
+for (const events of [['Stop'], ['Stop', 'Reload'], ['Stop', 'Kill server']]) {
+  await book(await ask(`${events.join(' and ')} in a tool?`));
+  for (const event of events) await click(event);
+  releaseBooking();
+  await rests();
+  assert.equal(bookings.size, 1);
+  console.log(`${events.join(' and ')} in a tool: the booking is kept.`);
+}
+
+const silent = await ask('Stop before the first word?');
+await click('Stop');
+await silent.closed;
+await rests();
+
+const offline = await ask('Is the page offline?');
+await page.route('**/api/**', (route) => route.abort());
+await click('Kill server');
+await offline.closed;
+await page.getByText('Reconnecting').waitFor();
+await page.unrouteAll();
+await finish(await prompted(), 'The page says when it reconnects.');
+
+await book(await ask('Does the provider fail?'));
+releaseBooking();
+(await prompted()).refuse();
+await click('Try again');
+await finish(await prompted(), "After the provider's error, the turn goes on behind its booking.");
+assert.equal(bookingRequests, 1);
+
+bookings.clear();
+const several = await ask('Three tables?');
+for (const input of [table, { guests: 'many' }, table]) several.useTool('bookTable', input);
+several.end();
+transcript.push('done', 'failed', 'done');
+await finish(await prompted(), 'Each valid use of a tool has its own key.');
+assert.equal(bookings.size, 2);
+
+const long = await ask('A long answer?');
+for (let words = 0; words < 1_000; words++) long.say('word ');
+transcript.push('word '.repeat(1_000));
+await book(long);
+await click('Reload');
+releaseBooking();
+await finish(await prompted(), 'A reload brings 1,000 words back.');
+
+await page.reload();
+await rests();
 assert.equal(await page.locator('b, img').count(), 0);
-console.log('text, history and bill agree');
-if (process.argv[2] !== undefined) await page.screenshot({ path: process.argv[2], fullPage: true });
-awaited = 'the recipe of docs/browser.md';
-await checkBrowserRecipe(await context.newPage());
-console.log('the recipe of docs/browser.md works');
-await browser.close();
+await click('New chat');
+await page.locator('.welcome').waitFor();
+transcript.length = 0;
+await finish(await ask('Anything left?'), 'A new chat is empty.');
+
+Object.assign(process.env, { MODEL: '', WORD_MS: '0' });
+await page.goto(await startSite(0, holdBooking));
+bookings.clear();
+isHolding = true;
+await click('Book a table');
+await until(() => bookings.size === 1);
+await page.locator('[data-state=running]', { hasText: 'bookTable' }).waitFor();
+const before = (await read()).slice(0, -1);
+await click('Kill server');
+isHolding = false;
+await page.locator('[aria-busy=false]').waitFor();
+assert.deepEqual((await read()).slice(0, -1), [...before, 'done']);
+assert.match(shown.at(-1) ?? '', /T-101.*!$/s);
+assert.equal(bookings.size, 1);
+console.log('The mock model books once through a kill.');
+await context.browser()?.close();
 process.exit();

@@ -12,7 +12,7 @@ export function isComplete(answer: string): boolean {
 
 /** @returns the next word, with the space before it */
 export async function nextWord(answer: string): Promise<string> {
-  await sleep(Number(process.env['WORD_MS'] ?? 200));
+  await sleep(0);
   const word = vocabulary[randomInt(vocabulary.length)] ?? '';
   if (answer === '') return word;
   return answer.split(' ').length + 1 < wordsPerAnswer ? ` ${word}` : ` ${word}.`;

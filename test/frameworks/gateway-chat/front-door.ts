@@ -17,7 +17,7 @@ export interface FrontDoor {
   killGateways(): Promise<void>;
 }
 
-const command = fileURLToPath(new URL('../../packages/cli/bin/rserpool.js', import.meta.url));
+const command = fileURLToPath(new URL('../../../packages/cli/bin/rserpool.js', import.meta.url));
 
 const configurationOf = (folder: string, port: number): string => `
   daemon off;

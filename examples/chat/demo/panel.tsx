@@ -1,0 +1,49 @@
+// The buttons that cause faults, and the site's log.
+import { useEffect, useState } from 'react';
+import type { ReactNode } from 'react';
+import type { LogEntry } from './site.ts';
+
+export function Panel(): ReactNode {
+  const [log, setLog] = useState<LogEntry[]>([]);
+  const [isReplacing, setReplacing] = useState(false);
+  // The panel polls, because a browser has only six connections to a site for all its tabs.
+  useEffect(() => {
+    const load = async () => setLog((await (await fetch('/demo/log')).json()) as LogEntry[]);
+    const timer = setInterval(() => void load().catch(() => undefined), 250);
+    return () => clearInterval(timer);
+  }, []);
+
+  function cause(fault: 'kill' | 'deploy') {
+    setReplacing(true);
+    void fetch(`/demo/${fault}`, { method: 'POST' }).finally(() => setReplacing(false));
+  }
+
+  return (
+    <aside>
+      <h2>Interrupt it</h2>
+      <p>
+        The server has no database. This tab holds each finished step, so only the interrupted step runs
+        again.
+      </p>
+      <div className="faults">
+        <button className="fault" disabled={isReplacing} onClick={() => cause('kill')}>
+          Kill server
+        </button>
+        <button disabled={isReplacing} onClick={() => cause('deploy')}>
+          Deploy
+        </button>
+        <button onClick={() => location.reload()}>Reload</button>
+      </div>
+      <div className="scroller">
+        <ol>
+          {log.map(({ time, kind, text }, index) => (
+            <li key={index} className={kind}>
+              <time>{time}</time>
+              {text}
+            </li>
+          ))}
+        </ol>
+      </div>
+    </aside>
+  );
+}

@@ -1,0 +1,120 @@
+// A stand-in for a hosting platform: it serves the page, passes /api/ on to the current instance, and replaces that on request.
+import { fork } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer, request as forward } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream';
+import { json } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import { type Table, bookTable, findTables } from './restaurants.ts';
+
+export interface LogEntry {
+  readonly time: string;
+  readonly kind: 'plain' | 'fault' | 'booking';
+  readonly text: string;
+}
+
+interface Instance {
+  readonly child: ChildProcess;
+  readonly port: number;
+}
+
+const pathOf = (name: string): string => fileURLToPath(new URL(`../${name}`, import.meta.url));
+
+/** @param delayReply is awaited between a tool's effect and its reply @returns the site's address */
+export async function startSite(port: number, delayReply: (tool: string) => Promise<void>): Promise<string> {
+  const front = createServer().listen(port, '127.0.0.1');
+  await once(front, 'listening');
+  const url = `http://127.0.0.1:${(front.address() as AddressInfo).port}`;
+  const env = {
+    RSERPOOL_KEY: randomBytes(32).toString('hex'),
+    ...process.env,
+    RESTAURANTS_URL: `${url}/restaurants`,
+  };
+  const entries: LogEntry[] = [];
+  const log = (kind: LogEntry['kind'], text: string): void =>
+    void entries.push({ time: new Date().toTimeString().slice(0, 8), kind, text });
+  let current: Instance | undefined;
+
+  /** A kill leaves the site without a server for a moment. A deploy starts the next one first. */
+  async function replace(how: 'kill' | 'deploy'): Promise<void> {
+    const end = (signal: NodeJS.Signals): void => {
+      if (current?.child.kill(signal)) log('fault', `Server ${String(current.child.pid)} got ${signal}.`);
+      current = undefined;
+    };
+    if (how === 'kill') end('SIGKILL');
+    else await buildApp();
+    const next = await startInstance(env);
+    log('plain', `Server ${String(next.child.pid)} has started.`);
+    end('SIGTERM');
+    current = next;
+  }
+
+  async function serveTool(tool: string, request: IncomingMessage): Promise<string> {
+    const table = (await json(request)) as Table;
+    const key = String(request.headers['idempotency-key']);
+    const result =
+      tool === 'bookTable' ? bookTable(table, key, (text) => log('booking', text)) : findTables(table.guests);
+    await delayReply(tool);
+    return JSON.stringify(result);
+  }
+
+  const routes: Record<string, [type: string, (request: IncomingMessage) => unknown]> = {
+    'GET /': ['text/html', () => readFile(pathOf('page/index.html'))],
+    'GET /style.css': ['text/css', () => readFile(pathOf('page/style.css'))],
+    'GET /main.js': ['text/javascript', () => readFile(pathOf('dist/page.js'))],
+    'GET /demo/log': ['application/json', () => JSON.stringify(entries.slice(-100))],
+    'POST /demo/kill': ['text/plain', () => replace('kill')],
+    'POST /demo/deploy': ['text/plain', () => replace('deploy')],
+    'POST /restaurants/findTables': ['application/json', (request) => serveTool('findTables', request)],
+    'POST /restaurants/bookTable': ['application/json', (request) => serveTool('bookTable', request)],
+  };
+  front.on('request', (request, response) => {
+    const [path = ''] = String(request.url).split('?');
+    const route = routes[`${String(request.method)} ${path}`];
+    if (path.startsWith('/api/')) pass(request, response, current);
+    else if (route === undefined) response.writeHead(404).end();
+    else
+      Promise.resolve(route[1](request)).then(
+        (body) => response.setHeader('content-type', route[0]).end(body),
+        (error: unknown) => {
+          log('fault', String(error));
+          response.writeHead(500).end();
+        },
+      );
+  });
+  await replace('deploy');
+  return url;
+}
+
+function startInstance(env: NodeJS.ProcessEnv): Promise<Instance> {
+  const child = fork(pathOf('dist/server.js'), { env, execArgv: [] });
+  return new Promise((resolve, reject) => {
+    child.once('message', ({ port }: AddressInfo) => resolve({ child, port }));
+    child.once('exit', () => reject(new Error('the server has ended before it was ready')));
+  });
+}
+
+async function buildApp(): Promise<void> {
+  const options = { bundle: true, format: 'esm', outdir: pathOf('dist') } as const;
+  await build({ ...options, entryPoints: { page: pathOf('page/main.tsx') } });
+  await build({ ...options, entryPoints: { server: pathOf('server/main.ts') }, packages: 'external' });
+}
+
+function pass(request: IncomingMessage, response: ServerResponse, to: Instance | undefined): void {
+  if (to === undefined) {
+    response.writeHead(502).end();
+    return;
+  }
+  const { method, url: path, headers } = request;
+  const passed = forward({ host: '127.0.0.1', port: to.port, method, path, headers }, (answer) =>
+    pipeline(answer, response.writeHead(answer.statusCode ?? 502, answer.headers), () => undefined),
+  );
+  request.pipe(passed).on('error', () => response.destroy());
+  response.on('close', () => passed.destroy());
+}

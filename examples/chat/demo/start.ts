@@ -1,0 +1,8 @@
+// Starts the demonstration. The tools are slow, so that a visitor has time to kill the server during one.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { startSite } from './site.ts';
+
+const url = await startSite(Number(process.env['PORT'] ?? 0), (tool) =>
+  sleep(tool === 'bookTable' ? 3_000 : 1_000),
+);
+console.log(`Open ${url} and ask for a table. Ctrl-C ends it all.`);

@@ -1,0 +1,8 @@
+// One instance of the server. It needs no graceful shutdown, because pages take their turns to the next instance.
+import { createServer } from 'node:http';
+import { nodeListener } from 'rserpool/handler';
+import { route } from './route.ts';
+
+const server = createServer(nodeListener(route));
+server.listen(0, '127.0.0.1', () => process.send?.(server.address()));
+process.on('disconnect', () => process.exit());

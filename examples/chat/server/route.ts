@@ -1,0 +1,30 @@
+// The chat's route. It stores nothing: each page holds its own conversation, encrypted with RSERPOOL_KEY.
+import type { UIMessage, UIMessageChunk } from 'ai';
+import type { Call } from 'rserpool';
+import { handler } from 'rserpool/handler';
+import { z } from 'zod';
+import { turn } from './turn.ts';
+
+export class Conversation {
+  messages: UIMessage[] = [];
+
+  history(): UIMessage[] {
+    return this.messages;
+  }
+
+  async *answer(question: UIMessage, call: Call): AsyncGenerator<UIMessageChunk> {
+    // A known id comes from `regenerate` or an edit, which replace the rest of the conversation.
+    const at = this.messages.findIndex(({ id }) => id === question.id);
+    this.messages = [...this.messages.slice(0, at < 0 ? undefined : at), question];
+    yield* turn(this.messages, call);
+  }
+}
+
+const text = z.object({ type: z.literal('text'), text: z.string().max(4_000) });
+
+export const route = handler(Conversation, {
+  pool: 'chats',
+  methods: ['history', 'answer'],
+  inputs: { answer: z.object({ id: z.string(), role: z.literal('user'), parts: z.tuple([text]) }) },
+  maxStateBytes: 1_000_000,
+});

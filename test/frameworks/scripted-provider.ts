@@ -1,0 +1,48 @@
+// A server with OpenAI's API for chat completions, whose replies the check writes piece by piece.
+import { on, once } from 'node:events';
+import { createServer } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { json } from 'node:stream/consumers';
+
+export interface Completion {
+  readonly messages: readonly { readonly role: string; readonly content: string | null }[];
+  /** Resolves when the reply has ended, or its reader has left. */
+  readonly closed: Promise<unknown>;
+  say(text: string): void;
+  useTool(name: string, input: object): void;
+  end(): void;
+  refuse(): void;
+}
+
+const server = createServer().listen(0, '127.0.0.1');
+const requests = on(server, 'request');
+await once(server, 'listening');
+
+export const providerUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}/v1`;
+
+/** Waits for the next request. */
+export async function nextCompletion(): Promise<Completion> {
+  const [request, response] = (await requests.next()).value as [IncomingMessage, ServerResponse];
+  const closed = once(response, 'close');
+  const { messages } = (await json(request)) as Pick<Completion, 'messages'>;
+  const send = (choice: object): void =>
+    void response.write(`data: ${JSON.stringify({ choices: [{ index: 0, ...choice }] })}\n\n`);
+  let tools = 0;
+  response.setHeader('content-type', 'text/event-stream');
+  return {
+    messages,
+    closed,
+    say: (content) => send({ delta: { content } }),
+    useTool(name, input) {
+      // Ids repeat in each reply, so they would not do as idempotency keys.
+      const use = { id: `call_${tools}`, index: tools++, type: 'function' };
+      send({ delta: { tool_calls: [{ ...use, function: { name, arguments: JSON.stringify(input) } }] } });
+    },
+    end() {
+      send({ delta: {}, finish_reason: tools > 0 ? 'tool_calls' : 'stop' });
+      response.end('data: [DONE]\n\n');
+    },
+    refuse: () => void response.writeHead(400).end('{"error":{"message":"refused on purpose"}}'),
+  };
+}
