@@ -1,4 +1,6 @@
+// Longer than most files, because it is one state machine: its invariants can only be checked in one place.
 import type { Host } from '../../port/host.ts';
+import { encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, uploadWindow } from '../call-messages.ts';
@@ -49,6 +51,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #departure: Departure | undefined;
   /** It counts as refused, whether it then fails or moves. */
   #isShed = false;
+  /** Its default time is over, and it waits for the client's next word: a call is cancelled, and a stream is taken. */
+  #isParked = false;
+  #awaitsOwner: boolean;
   #handler: RunningCall | undefined;
   #hasOutcome = false;
   /** Its handler streams. A call that only reads is in the phase `streaming` without that. */
@@ -58,7 +63,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #partsAllowed = 0;
 
   constructor({ head, value, encoded }: Received<CallHead>, link: ClientLink, session: HostedSession) {
-    this.head = head;
+    this.#awaitsOwner = link.options.service.hasOwners === true;
+    this.head = this.#awaitsOwner ? { ...head, key: head.ownerKey ?? head.key } : head;
     this.kind = link.options.service.kindOf(head.method);
     this.#link = link;
     this.#session = session;
@@ -125,6 +131,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   get key(): string {
+    if (this.#awaitsOwner)
+      throw new TypeError(
+        `${this.method}: 'call.key' depends on the owner, so a hook has it only after 'next'`,
+      );
     return this.#work.identity.key(true);
   }
 
@@ -178,8 +188,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#readyAtMs = nowMs;
   }
 
-  defer(): boolean {
-    return this.#link.defer(this);
+  defer(nowMs: number): boolean {
+    this.#isParked = this.head.firm !== true && this.#link.dialect.keepsJournals && nowMs >= this.#deadlineMs;
+    return this.#isParked || this.#link.defer(this);
   }
 
   shed(): void {
@@ -217,6 +228,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   onTake(taken: number): void {
     if (this.head.firm !== true && this.#phase === 'waiting') this.#deadlineMs = Infinity;
     this.onCredit(taken);
+    if (!this.#isParked) return;
+    this.#isParked = false;
+    this.#link.options.scheduler.add(this);
   }
 
   onCredit(taken: number): void {
@@ -276,6 +290,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const failure = progress.failureOfInnerCall();
     if (failure !== undefined) this.abandon(failure); // which cancels the inner call before it is sent
     return { key: identity.key(false), place: progress.position.placeOf(digest) };
+  }
+
+  claim(owner: string | undefined): boolean {
+    if (this.#isOver) return false;
+    const name = owner === undefined ? owner : this.#link.options.digest(encodeUtf8(owner));
+    this.#awaitsOwner = false;
+    this.#work.identity.owner = name;
+    return (this.#session.kept ?? this.journal)?.claim(name) !== false;
   }
 
   beginJournal(): void {
@@ -395,6 +417,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       });
       return;
     }
+    if (this.head.page !== undefined) this.#session.keepAge();
     if (renewal === 'abandon') kept?.setOpenCalls({ unfinished: undefined });
     if (renewal !== undefined) history?.renew(this.host);
     this.done(undefined);
