@@ -223,6 +223,13 @@ const peersWithSocket = new Set<WatchedPeer>();
 
 /** Of all links. */
 const refusedPorts = new RefusedPorts();
+/** Those of them whose lifelines have ended. */
+const deadPorts = new RefusedPorts();
+
+/** Whether a process on another machine has had this port until a moment ago. */
+export function hasJustDied(remote: PathAddress): boolean {
+  return deadPorts.has(keyOf(remote));
+}
 
 interface Watcher {
   readonly onRefused: (roundTripMs?: number) => void;
@@ -330,7 +337,10 @@ class WatchedPeer {
 
   #holdLifeline(port: number): void {
     const { key, localAddress } = this;
-    Lifeline.hold(key, { localAddress, host: this.#remote.address, port }, () => tellRefusal(key, true));
+    Lifeline.hold(key, { localAddress, host: this.#remote.address, port }, () => {
+      deadPorts.add(key);
+      tellRefusal(key, true);
+    });
   }
 
   /** @returns undefined if the process has no file descriptor left, or the machine does not have the address */
@@ -356,6 +366,7 @@ class WatchedPeer {
       this.#isRefused = false;
       this.unanswered = 0;
       refusedPorts.delete(this.key);
+      deadPorts.delete(this.key);
       this.#askForLifeline(socket);
     });
     socket.bind({ address: this.localAddress, port: 0, exclusive: true });

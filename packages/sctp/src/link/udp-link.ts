@@ -13,7 +13,7 @@ import { isWildcard, localAddressesOf, standsFor } from './local-addresses.ts';
 import type { LocalAddress } from './local-addresses.ts';
 import { anyDynamicPort, machine } from './machine.ts';
 import { checkMtu, commonMtusBytes, maxPacketBytes } from './packet-size.ts';
-import { PeerWatch } from './peer-watch.ts';
+import { PeerWatch, hasJustDied } from './peer-watch.ts';
 import { SharedLink } from './shared-link.ts';
 import { hasSocketOptions } from './socket-options.ts';
 import {
@@ -166,7 +166,9 @@ export class UdpLink extends SharedLink {
   }
 
   udpPortsToTry(address: string, port: number): readonly [number, ...number[]] {
-    return udpPortsToTry(this.#peerUdpPorts, address, port);
+    const udpPorts = udpPortsToTry(this.#peerUdpPorts, address, port);
+    // The peer's own port is then known, and its machine has no ICMP errors left to refuse the others.
+    return udpPorts.includes(port) && hasJustDied({ address, udpPort: port }) ? [port] : udpPorts;
   }
 
   knownUdpPort(address: string, port: number): number | undefined {
