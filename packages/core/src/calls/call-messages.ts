@@ -197,6 +197,8 @@ export interface Away {
   /** 'moved', 'overloaded', 'no-state', or why the cookie was refused. */
   readonly reason: string;
   readonly begun: readonly number[];
+  /** The identifier of a server that has fewer sessions. */
+  readonly to?: number | undefined;
 }
 
 /** What a server sends. */

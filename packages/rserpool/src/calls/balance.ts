@@ -94,7 +94,7 @@ export async function shareSessions(shared: Shared): Promise<void> {
     const elements = await user.resolve(pool).catch(() => []); // without a registrar, everything stays as it is
     const others = elements.flatMap(({ elementId, policy, description }) =>
       elementId !== element.id && 'load' in policy
-        ? { busy: policy.load, sessions: description?.sessions }
+        ? { elementId, busy: policy.load, sessions: description?.sessions }
         : [],
     );
     const { policy } = element.state;
@@ -107,7 +107,17 @@ export async function shareSessions(shared: Shared): Promise<void> {
     const leaving = [...sessions.values()]
       .filter(({ hasStreams }) => !hasStreams)
       .slice(0, Math.min(count, mostHandedOver));
-    await spread(leaving, intervalMs / 4, (session) => session.leave());
+    // If any server is less busy, the policy finds it.
+    const takers = others.some(({ busy }) => busy < own.busy)
+      ? []
+      : others.filter(({ busy }) => busy === own.busy);
+    await spread(leaving, intervalMs / 4, (session) => {
+      const [taker] = takers.sort(
+        (one, other) => (one.sessions ?? own.sessions) - (other.sessions ?? own.sessions),
+      );
+      if (taker?.sessions !== undefined) taker.sessions++;
+      session.leave(false, taker?.elementId);
+    });
   }
   await user.close();
 }

@@ -42,6 +42,7 @@ const tokenAlong = { calls: 8, forMs: 100 };
  * - It holds a journal while its cookie names an unfinished call. A call with steps that the application has given up stays unfinished.
  */
 export class CallSession implements CallOwner {
+  successor: number | undefined;
   readonly #client: ClientParts;
   readonly #isSession: boolean;
   #phase: 'detached' | 'attached' | 'open' | 'closed' = 'detached';
@@ -213,7 +214,8 @@ export class CallSession implements CallOwner {
     for (const answer of answers) this.#take(answer);
   }
 
-  onAway({ reason, begun }: Away): void {
+  onAway({ reason, begun, to }: Away): void {
+    this.successor = to;
     this.#leave(reason === 'moved' ? 'closed' : 'rejected', ({ id }) => begun.includes(id), reason);
   }
 
@@ -449,6 +451,7 @@ export class CallSession implements CallOwner {
   #attach(link: ServerLink): void {
     this.#phase = 'attached';
     this.#link = this.#home = link;
+    this.successor = undefined;
     this.#number = (this.#isSession ? undefined : this.#calls.all[0]?.id) ?? this.#client.nextId();
     link.attach(this.#number, this);
   }

@@ -16,6 +16,8 @@ export interface Refusal {
 /** A session as its search for a server sees it. */
 export interface Searcher {
   readonly home: ServerLink | undefined;
+  /** The server that its home has named when it handed the session over. */
+  readonly successor: number | undefined;
   readonly openCalls: number;
   readonly obstacle: string | undefined;
   onFound(link: ServerLink): void;

@@ -107,7 +107,7 @@ export class ServerSearch {
       const selection = this.#select(exclude, (element) => {
         this.#wait(undefined);
         if (element === undefined) this.#tryExpired(exclude);
-        else this.#try(element, exclude);
+        else this.#try(this.#successorBeside(element, exclude) ?? element, exclude);
       });
       if (selection !== undefined) this.#wait(selection);
     }
@@ -193,6 +193,18 @@ export class ServerSearch {
       { exclude },
     );
     return asked.isOver ? undefined : selection;
+  }
+
+  /** The policy cannot tell equally busy servers apart by their sessions. */
+  #successorBeside(
+    { elementId }: SelectedElement,
+    exclude: ReadonlySet<number>,
+  ): SelectedElement | undefined {
+    const { successor } = this.#session;
+    if (successor === undefined || exclude.has(successor)) return undefined;
+    return this.#client.links.ranking
+      ?.equalsOf(elementId)
+      .find(({ element }) => element.elementId === successor)?.element;
   }
 
   #try(element: SelectedElement, exclude: ReadonlySet<number>): void {

@@ -51,8 +51,8 @@ export interface ScheduledCall {
 export interface HeldSession {
   readonly isIdle: boolean;
   readonly hasStreams: boolean;
-  /** Sends it to another server as soon as nothing of it runs. */
-  leave(): void;
+  /** Sends it to another server as soon as nothing of it runs. @param to the identifier of the server that should get it */
+  leave(cutsStreams?: boolean, to?: number): void;
 }
 
 /** Decides which calls of a server run, in the order of their arrival. It spends no time on those whose answer would come too late. */

@@ -52,6 +52,7 @@ export class HostedSession implements HeldSession {
   /** All that are not over, by their number. `#streams` of them are streaming. */
   readonly #calls = new BusyMap<number, HostedCall>();
   #streams = 0;
+  #successor: number | undefined;
   /** With a state: the call whose turn it is, those behind it, and streams that want to commit. */
   #current: HostedCall | undefined;
   readonly #waiting: HostedCall[] = [];
@@ -217,7 +218,8 @@ export class HostedSession implements HeldSession {
   }
 
   /** @param cutsStreams they then continue at the next server */
-  leave(cutsStreams = false): void {
+  leave(cutsStreams = false, to?: number): void {
+    this.#successor = to;
     if (this.#phase === 'gone' || this.#phase === 'cutting') return;
     this.#phase = cutsStreams ? 'cutting' : 'leaving';
     this.goOn();
@@ -265,7 +267,7 @@ export class HostedSession implements HeldSession {
     const id = this.#id;
     const begun = this.#begun.map(({ head }) => head.id);
     if (this.#isSaving) this.save();
-    if (id !== undefined) link.send({ type: 'away', id, reason, begun });
+    if (id !== undefined) link.send({ type: 'away', id, reason, begun, to: this.#successor });
     else
       for (const { head, phase } of this.#calls.values())
         link.send({ type: 'away', id: head.id, reason, begun: phase === 'waiting' ? [] : [head.id] });
