@@ -37,19 +37,3 @@ test('a policy that the program has named gives a broken server its turns', asyn
   await addServer({ context: 'well', policy: { name: 'priority', priority: 1 } });
   for (let call = 0; call < 30; call++) await expect(pool.session().plain()).rejects.toThrow();
 });
-
-test('a client whose servers are replaced quickly does not warn that none answers', async () => {
-  const { newClient, replace } = await servedPool(Cart, { context: 'well' });
-  const waitsMs: number[] = [];
-  let sinceMs = performance.now();
-  const cart = newClient({
-    log: (level, event) =>
-      void (level === 'warn' && event.startsWith('no element') && waitsMs.push(performance.now() - sinceMs)),
-  }).session();
-  await cart.plain();
-  for (const endMs = sinceMs + 3_200; sinceMs < endMs; sinceMs = performance.now()) {
-    await replace('abort');
-    await cart.plain();
-  }
-  expect(waitsMs.filter((waitMs) => waitMs < 1_000)).toEqual([]);
-});

@@ -79,3 +79,20 @@ test('a server that has drained is freed', async () => {
   const afterCollection = (): boolean => (runInNewContext('gc()'), server.deref() === undefined);
   await expect.poll(afterCollection, { timeout: 20_000, interval: 500 }).toBe(true);
 });
+
+test('a client whose servers are replaced quickly does not warn that none answers', async () => {
+  const { newClient, replace } = await servedPool(Counter);
+  const waitsMs: number[] = [];
+  let sinceMs = performance.now();
+  const counter = newClient({
+    log: (level, event) => {
+      if (level === 'warn' && event.startsWith('no element')) waitsMs.push(performance.now() - sinceMs);
+    },
+  }).session();
+  await counter.add();
+  for (const endMs = sinceMs + 8_000; sinceMs < endMs; sinceMs = performance.now()) {
+    await replace('abort');
+    await counter.add();
+  }
+  expect(waitsMs.filter((waitMs) => waitMs < 1_000)).toEqual([]);
+});

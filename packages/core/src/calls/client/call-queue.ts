@@ -37,6 +37,22 @@ export class CallQueue {
     return this.#calls.find(({ phase }) => phase !== 'streaming')?.phase === 'sent';
   }
 
+  /** The server has a stream, or a call that somebody waits for. */
+  get isInUse(): boolean {
+    return this.#calls.some(
+      ({ phase, isCancelled }) => phase === 'streaming' || (phase === 'sent' && !isCancelled),
+    );
+  }
+
+  /** The server has a call with steps that was cancelled. */
+  get endsSteps(): boolean {
+    return this.sent.some(({ isCancelled, journal }) => isCancelled && journal !== undefined);
+  }
+
+  get movesHistory(): boolean {
+    return this.sent.some(({ movesHistory }) => movesHistory);
+  }
+
   withId(id: number): PendingCall | undefined {
     for (const call of this.#calls) if (call.id === id) return call;
     return undefined;

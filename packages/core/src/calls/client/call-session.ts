@@ -247,11 +247,7 @@ export class CallSession implements CallOwner {
     // The keys of later calls depend on the token.
     if (before?.isSave === true || before?.method === 'save' || this.#calls.isFull) return false;
     // A call with steps that is about to end would keep this one from changing the state.
-    if (
-      this.#state.journal &&
-      this.#calls.sent.some((sent) => sent.isCancelled && sent.journal !== undefined)
-    )
-      return false;
+    if (this.#state.journal && this.#calls.endsSteps) return false;
     if (this.#mayMeanOurSave(call) && this.#home?.welcome !== undefined) {
       if (survey.delays(this, 'save')) return false;
       call.becomeSave();
@@ -316,13 +312,7 @@ export class CallSession implements CallOwner {
   /** Leaves a home that keeps failing, unless somebody waits for a call there. @returns whether it has moved */
   #flee({ method }: PendingCall, link: ServerLink): boolean {
     if (this.#search !== undefined || method === sealMethod || !this.#releasesWhenIdle) return false;
-    if (
-      this.#calls.all.some(
-        ({ phase, isCancelled }) => phase === 'streaming' || (phase === 'sent' && !isCancelled),
-      )
-    )
-      return false;
-    const refuge = this.#client.choice.refugeFrom(link, method);
+    const refuge = this.#calls.isInUse ? undefined : this.#client.choice.refugeFrom(link, method);
     if (refuge !== undefined) this.#moveTo(refuge);
     return refuge !== undefined;
   }
@@ -340,13 +330,7 @@ export class CallSession implements CallOwner {
     const isSeal = call.method === sealMethod;
     const hasHistory = link.dialect?.movesHistory === true;
     const needsKey = keys !== undefined && !isSeal && call.key === undefined;
-    if (
-      needsKey &&
-      keys.history !== undefined &&
-      hasHistory &&
-      this.#calls.sent.some((sent) => sent.movesHistory)
-    )
-      return false;
+    if (needsKey && keys.history !== undefined && hasHistory && this.#calls.movesHistory) return false;
     if (this.#phase === 'attached') this.#open(link);
     call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
     if (this.#calls.next !== call || this.#link !== link) return true; // an observer has ended it
