@@ -43,6 +43,7 @@ const tokenAlong = { calls: 8, forMs: 100 };
  * - It holds a journal while its cookie names an unfinished call. A call with steps that the application has given up stays unfinished.
  */
 export class CallSession implements CallOwner {
+  successor: number | undefined;
   readonly #client: ClientParts;
   readonly #isSession: boolean;
   #phase: 'detached' | 'attached' | 'open' | 'closed' = 'detached';
@@ -215,7 +216,8 @@ export class CallSession implements CallOwner {
     for (const answer of answers) this.#take(answer);
   }
 
-  onAway({ reason, begun }: Away): void {
+  onAway({ reason, begun, to }: Away): void {
+    this.successor = to;
     this.#leave(reason === 'moved' ? 'closed' : 'rejected', ({ id }) => begun.includes(id), reason);
   }
 
@@ -247,11 +249,7 @@ export class CallSession implements CallOwner {
     // The keys of later calls depend on the token.
     if (before?.isSave === true || before?.method === 'save' || this.#calls.isFull) return false;
     // A call with steps that is about to end would keep this one from changing the state.
-    if (
-      this.#state.journal &&
-      this.#calls.sent.some((sent) => sent.isCancelled && sent.journal !== undefined)
-    )
-      return false;
+    if (this.#state.journal && this.#calls.endsSteps) return false;
     if (this.#mayMeanOurSave(call) && this.#home?.welcome !== undefined) {
       if (survey.delays(this, 'save')) return false;
       call.becomeSave();
@@ -316,13 +314,7 @@ export class CallSession implements CallOwner {
   /** Leaves a home that keeps failing, unless somebody waits for a call there. @returns whether it has moved */
   #flee({ method }: PendingCall, link: ServerLink): boolean {
     if (this.#search !== undefined || method === sealMethod || !this.#releasesWhenIdle) return false;
-    if (
-      this.#calls.all.some(
-        ({ phase, isCancelled }) => phase === 'streaming' || (phase === 'sent' && !isCancelled),
-      )
-    )
-      return false;
-    const refuge = this.#client.choice.refugeFrom(link, method);
+    const refuge = this.#calls.isInUse ? undefined : this.#client.choice.refugeFrom(link, method);
     if (refuge !== undefined) this.#moveTo(refuge);
     return refuge !== undefined;
   }
@@ -340,13 +332,7 @@ export class CallSession implements CallOwner {
     const isSeal = call.method === sealMethod;
     const hasHistory = link.dialect?.movesHistory === true;
     const needsKey = keys !== undefined && !isSeal && call.key === undefined;
-    if (
-      needsKey &&
-      keys.history !== undefined &&
-      hasHistory &&
-      this.#calls.sent.some((sent) => sent.movesHistory)
-    )
-      return false;
+    if (needsKey && keys.history !== undefined && hasHistory && this.#calls.movesHistory) return false;
     if (this.#phase === 'attached') this.#open(link);
     call.observer.onAttempt?.({ attempt: call.attempts + 1, element: link.element });
     if (this.#calls.next !== call || this.#link !== link) return true; // an observer has ended it
@@ -451,6 +437,7 @@ export class CallSession implements CallOwner {
   #attach(link: ServerLink): void {
     this.#phase = 'attached';
     this.#link = this.#home = link;
+    this.successor = undefined;
     this.#number = (this.#isSession ? undefined : this.#calls.all[0]?.id) ?? this.#client.nextId();
     link.attach(this.#number, this);
   }
