@@ -1,5 +1,7 @@
+import { serverName } from '@rserpool/wire';
 import { TransportError } from '../port/transport-error.ts';
 import { isRecord } from './call-messages.ts';
+import type { Welcome } from './call-messages.ts';
 
 /** Why a call failed. */
 export interface CallFailure {
@@ -72,6 +74,10 @@ export function failureOf(value: unknown): CallFailure {
 export function diverged(method: string, received: number): CallFailure {
   const message = `${method}: ran again, and did not yield the same first ${received} items. A handler can continue behind 'call.received' items instead, or commit each item with 'await call.checkpoint()' right after its 'yield'`;
   return { code: callFailures.streamDiverged, message, done: 'perhaps' };
+}
+
+export function noAnswerText(link: { element: { elementId: number }; welcome: Welcome | undefined }): string {
+  return `server ${serverName(link.element.elementId, link.welcome?.hostName)} has not answered`;
 }
 
 export function overloaded(method: string): CallFailure {

@@ -1,8 +1,7 @@
 // Longer than most files, because it is one state machine: its invariants can only be checked in one place.
-import { serverName } from '@rserpool/wire';
 import { TransportError } from '../../port/transport-error.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
-import { callFailures, failureOf } from '../call-failures.ts';
+import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
@@ -112,8 +111,7 @@ export class CallSession implements CallOwner {
 
   /** What its calls wait for, unless that is a registrar or a connection. */
   get obstacle(): string | undefined {
-    if (this.#link?.isReady === true)
-      return `server ${serverName(this.#link.element.elementId, this.#link.welcome?.hostName)} has not answered`;
+    if (this.#link?.isReady === true) return noAnswerText(this.#link);
     return this.#search?.obstacle;
   }
 

@@ -1,5 +1,7 @@
+import type { Host } from '../../port/host.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
+import type { CallHead } from '../call-messages.ts';
 
 /** How a call can end at one server, as its caller sees it. docs/metrics.md explains each. */
 export const callEndings = ['ok', 'declined', 'failed', 'timeout', 'refused', 'cancelled', 'moved'] as const;
@@ -19,4 +21,44 @@ export function endingOf({ code, chosen, done }: CallFailure): CallEnding {
   if (code === callFailures.overloaded) return 'refused';
   if (code === callFailures.unfinished) return done === undefined ? 'declined' : 'failed';
   return faults.has(code) && chosen !== true ? 'failed' : 'declined';
+}
+
+interface TalliedCall {
+  readonly head: CallHead;
+  readonly host: Host;
+  readonly readyAtMs: number;
+  readonly deadlineMs: number;
+}
+
+interface OutcomeMeter {
+  onOutcome(method: string, outcome: CallEnding, waitedMs: number | undefined): void;
+}
+
+/** Tells a meter the first outcome of one call. */
+export class CallTally {
+  /** Its handler streams. A call that only reads is in the phase `streaming` without that. */
+  yields = false;
+  readonly #call: TalliedCall;
+  readonly #sentAtMs: number;
+  #meter: OutcomeMeter | undefined;
+
+  constructor(call: TalliedCall, meter: OutcomeMeter | undefined) {
+    this.#call = call;
+    this.#sentAtMs = call.readyAtMs;
+    this.#meter = meter;
+  }
+
+  /** A client does not say why it leaves, and its timer can fire a little early. */
+  count(ending: CallEnding, nowMs = this.#call.host.nowMs()): void {
+    if (this.#meter === undefined) return;
+    const { head, deadlineMs } = this.#call;
+    const isStream = this.yields || head.upload !== undefined;
+    const waitedMs = nowMs - this.#sentAtMs;
+    const hasLeft = ending === 'cancelled' || (ending === 'moved' && deadlineMs < Infinity);
+    const isLate = hasLeft ? waitedMs >= 0.9 * (head.left ?? Infinity) : nowMs > deadlineMs;
+    const outcome = isLate && (head.firm === true || !isStream) ? 'timeout' : ending;
+    const isTimed = !isStream && (outcome === 'ok' || outcome === 'timeout' || outcome === 'cancelled');
+    this.#meter.onOutcome(head.method, outcome, isTimed ? waitedMs : undefined);
+    this.#meter = undefined;
+  }
 }

@@ -9,8 +9,7 @@ import { losslessCodec } from '../value-codec.ts';
 import { decodeText } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Room } from './call-scheduler.ts';
-import { endingOf } from './call-ending.ts';
-import type { CallEnding } from './call-ending.ts';
+import { CallTally, endingOf } from './call-ending.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
@@ -41,7 +40,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   readonly #work: CallWork;
   readonly #encoded: EncodedValue;
   readonly #readAtMs: number;
-  readonly #sentAtMs: number;
+  readonly #tally: CallTally;
   #input: unknown;
   #phase: CallPhase = 'waiting';
   #readyAtMs: number;
@@ -55,9 +54,6 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #isParked = false;
   #awaitsOwner: boolean;
   #handler: RunningCall | undefined;
-  #hasOutcome = false;
-  /** Its handler streams. A call that only reads is in the phase `streaming` without that. */
-  #yields = false;
   /** Parts of an upload that have come, and the credit for them. */
   #parts = 0;
   #partsAllowed = 0;
@@ -73,8 +69,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#input = value;
     this.#departure = head.departure;
     this.#readAtMs = link.options.host.nowMs();
-    this.#readyAtMs = this.#sentAtMs = link.sentAtMs(head.at, this.#readAtMs);
+    this.#readyAtMs = link.sentAtMs(head.at, this.#readAtMs);
     this.#deadlineMs = this.#readyAtMs + (head.left ?? Infinity);
+    this.#tally = new CallTally(this, link.meterOf(head.method));
     link.addCall(this, this.#sizeBytes);
   }
 
@@ -200,7 +197,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     }
     this.#link.meterOf(this.method)?.onError(this.method, callFailures.overloaded);
     this.#isShed = true;
-    this.#count('refused');
+    this.#tally.count('refused');
     this.#session.shed(this);
   }
 
@@ -260,7 +257,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   cancel(departure?: Departure): void {
-    this.#count('cancelled');
+    this.#tally.count('cancelled');
     this.#departure = departure;
     if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
       this.journal.outcome = 'withdrawn';
@@ -325,7 +322,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   beginStream(isPaced: boolean, yields = true): boolean {
-    this.#yields = yields;
+    this.#tally.yields = yields;
     if (this.#phase !== 'running') return !this.#isOver;
     const { scheduler } = this.#link.options;
     if (!scheduler.addStream()) {
@@ -392,7 +389,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       value = JSON.stringify({ code, message: text, done });
     }
     if (!this.#isShed) this.#link.meterOf(this.method)?.onError(this.method, code);
-    this.#count(endingOf(failure));
+    this.#tally.count(endingOf(failure));
     this.#end('error', value);
   }
 
@@ -441,23 +438,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#session.onEnd(this, type, value, isText ? { ...details, isText } : details);
     const nowMs = this.#link.options.host.nowMs();
     if (!this.#isShed) this.#link.meterOf(this.method)?.onAnswer(this.method, nowMs - this.#readAtMs);
-    this.#count('ok', nowMs);
+    this.#tally.count('ok', nowMs);
     this.#enter('over', nowMs);
     this.#session.goOn();
-  }
-
-  /** The first outcome counts. A client does not say why it leaves, and its timer can fire a little early. */
-  #count(ending: CallEnding, nowMs = this.host.nowMs()): void {
-    if (this.#hasOutcome) return;
-    this.#hasOutcome = true;
-    const { left = Infinity, firm, upload } = this.head;
-    const isStream = this.#yields || upload !== undefined;
-    const waitedMs = nowMs - this.#sentAtMs;
-    const hasLeft = ending === 'cancelled' || (ending === 'moved' && this.#deadlineMs < Infinity);
-    const isLate = hasLeft ? waitedMs >= 0.9 * left : nowMs > this.#deadlineMs;
-    const outcome = isLate && (firm === true || !isStream) ? 'timeout' : ending;
-    const isTimed = !isStream && (outcome === 'ok' || outcome === 'timeout' || outcome === 'cancelled');
-    this.#link.meterOf(this.method)?.onOutcome(this.method, outcome, isTimed ? waitedMs : undefined);
   }
 
   /** Gives back the room that the last phase took. */
@@ -465,7 +448,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const link = this.#link;
     const { scheduler } = link.options;
     const last = this.#phase;
-    if (phase === 'over') this.#count('moved', nowMs);
+    if (phase === 'over') this.#tally.count('moved', nowMs);
     this.#phase = phase;
     if (phase === 'over') {
       link.removeCall(this);
