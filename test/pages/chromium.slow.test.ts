@@ -1,0 +1,136 @@
+// What only a real browser can show: its rules for origins, and its storage's quota.
+import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { judges } from './judge.ts';
+import { describe as describeEffect } from './outside.ts';
+import type { Hold } from './outside.ts';
+import type { View } from './shop.ts';
+import { startSite } from './site.ts';
+import type { Site } from './site.ts';
+import { launchChromium, Tab } from './tab.ts';
+
+let site: Site;
+let browser: Browser;
+
+/** Alice has tea in her cart. */
+async function openShop(route: string, kind = 'localStorage') {
+  const context = await browser.newContext();
+  onTestFinished(() => context.close());
+  const tab = await Tab.open(context, `${site.origin}/?route=${route}&kind=${kind}`);
+  // Browsers send such a cookie with the requests of any page.
+  await tab.pressAndWait('logIn', 'alice.1; SameSite=None; Secure');
+  const request = context.waitForEvent(
+    'request',
+    (each) => each.url().endsWith('/add') && !each.postData()?.includes('"token":""'),
+  );
+  expect(await tab.pressAndWait('add', 'tea')).toMatchObject({ result: 1 });
+  const openAt = (host: string) =>
+    Tab.open(context, `${site.origin.replace('shop.test', host)}/?route=${route}&kind=${kind}`);
+  return { tab, openAt, request: await request };
+}
+
+const fill = (kind: string): string => `
+  for (let size = 2 ** 23; size >= 1; size /= 2)
+    try { ${kind}.setItem('ballast', (${kind}.ballast ?? '') + 'x'.repeat(size)); } catch {}`;
+const viewOf = async (tab: Tab): Promise<View> => (await tab.pressAndWait('view')).result as View;
+const withTea: View = { cart: ['tea'], orders: [], turns: [] };
+
+async function refuseForeignPage(route: string, host: string): Promise<void> {
+  const { tab, openAt, request } = await openShop(route);
+  const foreign = await openAt(host);
+  const { errands } = site.outside;
+  for (const credentials of ['same-origin', 'include']) {
+    const error = await foreign.evaluate(`import('/rserpool.js').then(({ connect }) =>
+      connect('${site.origin}/${route}/shop', { fetch: (url, init) => fetch(url, { ...init, credentials: '${credentials}' }) })
+        .session().add('mug').catch(({ code, message }) => code + ': ' + message))`);
+    expect.soft(error, credentials).toMatch(/^wrong-origin: .*origin/);
+  }
+  const [url, body, type] = [request.url(), request.postData(), request.headers()['content-type']].map(
+    (text) => JSON.stringify(text),
+  );
+  const repeat = (more = ''): string =>
+    `fetch(${url}, { method: 'POST', credentials: 'include', body: ${body}, headers: { 'content-type': ${type} }, ${more} })
+      .then((response) => response.text(), String)`;
+  await foreign.evaluate(`navigator.sendBeacon(${url}, ${body})`);
+  for (const more of ['', "mode: 'no-cors'", "mode: 'no-cors', referrerPolicy: 'no-referrer'"])
+    await foreign.evaluate(repeat(more));
+  await foreign.evaluate(`new Promise((resolve) => {
+    document.body.innerHTML = '<iframe name=reply></iframe><form method=post enctype=text/plain target=reply><input></form>';
+    Object.assign(document.querySelector('input'), { name: ${body}.slice(0, -1) + ',"rest":"', value: '"}' });
+    document.querySelector('iframe').onload = () => resolve();
+    Object.assign(document.forms[0], { action: ${url} }).submit();
+  })`);
+  expect(site.outside.errands).toBe(errands);
+  await tab.evaluate(repeat());
+  expect(site.outside.errands, "the same request from the shop's page").toBe(errands + 1);
+}
+
+async function fillAmid(
+  route: string,
+  kind: string,
+  method: 'add' | 'checkOut' | 'ask',
+  what: Hold['what'],
+): Promise<void> {
+  const { tab } = await openShop(route, kind);
+  const { outside } = site;
+  const before = outside.effects.length;
+  const hold: Hold = (outside.hold = { what, skips: 0 });
+  const input = 'a long line '.repeat(9);
+  const first = await tab.press(method, input);
+  await until(() => hold.pid !== undefined);
+  await tab.evaluate(fill(kind));
+  hold.reply = 'right';
+  await until(() => first.end !== undefined);
+  expect(`${first.end}: ${first.message}`).toMatch(/storage/i);
+  await tab.reload();
+  expect(await viewOf(tab), 'while the storage is full').toEqual(withTea);
+
+  await tab.evaluate(`${kind}.removeItem('ballast')`);
+  const second = await tab.pressAndWait(method, input);
+  expect(second).toMatchObject({ end: 'done' });
+  const shown = await viewOf(tab);
+  const { quotedCents, texts } = outside;
+  const effects = outside.effects.slice(before).map(describeEffect);
+  expect(shown).toEqual(
+    judges[method](withTea, shown, {
+      user: 'alice',
+      input,
+      clicks: [first, second],
+      effects,
+      quotedCents,
+      texts,
+    }),
+  );
+}
+
+describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLinux('env')))(
+  'in Chromium',
+  () => {
+    beforeAll(async () => {
+      [site, browser] = await Promise.all([startSite(), launchChromium()]);
+    });
+    afterAll(() => Promise.all([browser.close(), site.stop()]));
+
+    describe.each([
+      ['gateway', 'sessionStorage'],
+      ['handler', 'localStorage'],
+    ])('through the %s, on %s', (route, kind) => {
+      test.each(['other.test', 'blog.shop.test'])('a page of %s runs nothing, and is told why', (host) =>
+        refuseForeignPage(route, host),
+      );
+
+      test.each([
+        ['add', 'hook'],
+        ['checkOut', 'hook'],
+        ['checkOut', 'charge'],
+        ['ask', 'word'],
+        ['ask', 'tool'],
+      ] as const)(
+        'a storage that fills up in %s, at the %s, gives an error and loses nothing',
+        (method, what) => fillAmid(route, kind, method, what),
+      );
+    });
+  },
+);

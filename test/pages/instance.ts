@@ -1,0 +1,26 @@
+// instance.ts [PORT]: serves the shop by `handler` at this port, or else in a pool.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { serve } from 'rserpool';
+import type { Call } from 'rserpool';
+import { handler, nodeListener } from 'rserpool/handler';
+import { cookieOf, send, Shop } from './shop.ts';
+
+const options = {
+  methods: ['view', 'add', 'checkOut', 'ask'],
+  maxStateBytes: 500_000,
+  async around(call: Call, next: () => Promise<unknown>) {
+    if (call.method !== 'view') await send(call, { what: 'hook' });
+    return next();
+  },
+  owner: (call: Call) =>
+    cookieOf(call, 'plant') === 'no-owner' ? undefined : cookieOf(call, 'login')?.split('.')[0],
+} as const;
+
+const port = process.argv[2];
+if (port === undefined) await serve('shop', Shop, { ...options, strict: true, drainTimeoutMs: 1_000 });
+else {
+  const server = createServer(nodeListener(handler(Shop, { ...options, pool: 'shop' })));
+  await once(server.listen(Number(port), '127.0.0.1'), 'listening');
+}
+console.log('{"event":"ready"}');

@@ -1,0 +1,128 @@
+// What can happen while a call waits for the outside.
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@rserpool/testkit/until';
+import type { Hold } from './outside.ts';
+import type { Instance } from './site.ts';
+import type { Click } from './tab.ts';
+import type { User } from './user.ts';
+
+export interface Episode {
+  readonly user: User;
+  readonly clicks: Click[];
+  /** The codes for which the clicks have had a reason. A failing instance is none. */
+  readonly errors: Set<string>;
+  /** Resolve when the instances are back. */
+  readonly repairs: Promise<unknown>[];
+  isGivenUp: boolean;
+}
+
+/** @param coin chooses between two variants */
+type Interruption = (episode: Episode, hold: Hold, coin: boolean) => Promise<void> | void;
+
+/** Longer than a page waits for a sign of life. */
+const silenceMs = 7_000;
+
+async function resume({ user, clicks }: Episode): Promise<void> {
+  clicks.push(await user.tab.press('resume'));
+}
+
+async function runOut({ user }: Episode, hold: Hold): Promise<void> {
+  hold.reply ??= 'right';
+  await until(() => user.isIdle());
+}
+
+async function freeze({ process }: Instance): Promise<void> {
+  process.kill('SIGSTOP');
+  await sleep(silenceMs);
+  process.kill('SIGCONT');
+}
+
+/** Strikes the instance that runs the call, or the gateways before it. */
+function failure(strike: (instance: Instance) => Promise<void>): Interruption {
+  return async ({ user, repairs }, { pid }, coin) => {
+    const { site, url } = user.setting;
+    await Promise.all(repairs);
+    const running = site.instances.filter(({ process }) => process.pid === pid);
+    repairs.push(...(coin && !url.includes('route=handler') ? site.gateways : running).map(strike));
+  };
+}
+
+export const interruptions: Record<string, Interruption> = {
+  kill: failure((instance) => instance.replace('SIGKILL')),
+  deploy: failure((instance) => instance.replace('SIGTERM')),
+  freeze: failure(freeze),
+  'long silence': (_, { reply }) => sleep(reply === undefined ? silenceMs : 0),
+
+  async 'failing outside'(episode, hold) {
+    const { user, errors, clicks } = episode;
+    if (hold.what === 'hook' || hold.reply !== undefined) return;
+    errors.add('unfinished');
+    hold.reply = 'error';
+    await runOut(episode, hold);
+    if (clicks.at(-1)?.end === 'unfinished' && !clicks.some(({ isStopped }) => isStopped))
+      assert.equal((await user.tab.pressAndWait('add', 'cable')).end, 'unfinished', 'a change amid a call');
+    await resume(episode);
+  },
+
+  async 'stop by signal'({ user, errors }, _, coin) {
+    errors.add('aborted');
+    await user.tab.press('abort');
+    if (coin) await user.tab.reload();
+  },
+
+  async 'stop by break'({ user }) {
+    await user.tab.press('leave');
+  },
+
+  async 'reload amid a call'(episode) {
+    await episode.user.tab.reload();
+    await resume(episode);
+  },
+
+  async 'link and back amid a call'(episode, hold, coin) {
+    await episode.user.tab.followLink();
+    if (coin) {
+      episode.errors.add('state-conflict');
+      await resume(episode);
+      await runOut(episode, hold);
+    }
+    await episode.user.goBack();
+  },
+
+  async 'second reader'(episode, _, coin) {
+    const { user, errors } = episode;
+    errors.add('state-conflict');
+    if (coin && user.setting.isShared) await user.closeTab();
+    else user.tab = await user.twin();
+    await resume(episode);
+  },
+
+  async 'look amid a call'(episode, hold) {
+    const look = await (await episode.user.twin()).press('view');
+    await sleep(100);
+    await runOut(episode, hold);
+    assert.equal(look.end, 'done', `the session cannot be read: ${look.message}`);
+  },
+
+  async 'other user amid a call'(episode, hold, coin) {
+    const { user, errors } = episode;
+    const { name } = user;
+    if (name === '') return;
+    errors.add('wrong-owner');
+    await user.logIn(coin ? 'carol' : '');
+    await runOut(episode, hold);
+    const { end, result, parts } = await user.tab.pressAndWait('resume');
+    assert.ok(parts.length === 0 && (result === 'nothing' || end === 'wrong-owner'), "another user's call");
+    await user.logIn(name);
+    await resume(episode);
+  },
+
+  async 'logout amid a call'(episode, _, coin) {
+    const { user, errors } = episode;
+    errors.add('closed').add('wrong-owner');
+    episode.isGivenUp = true;
+    await user.logOutAndClear(coin ? await user.twin() : user.tab);
+    user.forgetLogins();
+  },
+};

@@ -1,0 +1,116 @@
+// Says what a session must hold after a call, from what the pages have shown and what the outside has recorded.
+import assert from 'node:assert/strict';
+import { rounds } from './outside.ts';
+import type { View } from './shop.ts';
+import type { Click } from './tab.ts';
+
+export interface Evidence {
+  readonly user: string;
+  readonly input: string;
+  /** The click that began the call, and those that continued it. */
+  readonly clicks: readonly Click[];
+  /** The outside's records since the first click. */
+  readonly effects: readonly string[];
+  readonly quotedCents: readonly number[];
+  readonly texts: readonly (readonly string[])[];
+}
+
+/** A call may vanish with its page, but only if it has left no trace. */
+function mayVanish({ clicks, effects }: Evidence): boolean {
+  return effects.length === 0 && clicks.every(({ end, parts }) => end !== 'done' && parts.length === 0);
+}
+
+function checkResults({ clicks }: Evidence, right: unknown): void {
+  for (const { end, result } of clicks) if (end === 'done') assert.deepEqual(result, right, 'a wrong result');
+}
+
+function checkPrice({ quotedCents }: Evidence, cents: number, count: number): void {
+  assert.ok(
+    quotedCents.some((each) => each * count === cents),
+    'a price that nobody has quoted',
+  );
+}
+
+/**
+ * The text must consist of the model's own, each from its first word, and whole unless a reset or the end follows.
+ * @returns whether the answer is whole, and the tool that comes next
+ */
+function parse(
+  parts: readonly string[],
+  { texts }: Evidence,
+): { isWhole: boolean; next: string | undefined } {
+  const unused = new Map(texts.map((text) => [text[0], text]));
+  let rest: string[] | undefined;
+  let round = 1;
+  for (const part of parts) {
+    if (part === 'reset') {
+      rest = undefined;
+      continue;
+    }
+    rest ??= [...(unused.get(part) ?? [])];
+    unused.delete(part);
+    assert.equal(part, rest.shift(), 'a text that the model has not said');
+    if (part.startsWith('tool:')) [rest, round] = [undefined, round + 1];
+  }
+  return { isWhole: round === rounds && rest?.length === 0, next: rest?.[0] };
+}
+
+/** Each gets the session before the call, and as it is shown now. @returns what it must be */
+export const judges = {
+  add(before: View, shown: View, evidence: Evidence): View {
+    if (mayVanish(evidence) && shown.cart.length === before.cart.length) return before;
+    assert.deepEqual(evidence.effects, [], 'wrong effects');
+    checkResults(evidence, before.cart.length + 1);
+    return { ...before, cart: [...before.cart, evidence.input] };
+  },
+
+  checkOut(before: View, shown: View, evidence: Evidence): View {
+    const { user, effects } = evidence;
+    const cents = shown.orders[before.orders.length]?.cents;
+    if (cents === undefined && mayVanish(evidence)) return before;
+    assert.ok(cents !== undefined, 'a lost order');
+    const order = { lines: before.cart, cents };
+    checkPrice(evidence, cents, 1 + order.lines.length);
+    checkResults(evidence, order);
+    assert.deepEqual(
+      effects,
+      [`${user} charge ${cents}`, `${user} ship ${order.lines.join()}`],
+      'wrong effects',
+    );
+    return { ...before, cart: [], orders: [...before.orders, order] };
+  },
+
+  ask(before: View, shown: View, evidence: Evidence): View {
+    const { user, input, clicks, effects } = evidence;
+    const turn = shown.turns[before.turns.length];
+    if (turn === undefined && mayVanish(evidence)) return before;
+    assert.ok(turn !== undefined, 'a lost answer');
+    const { parts, cents } = turn;
+    const { isWhole, next } = parse(parts, evidence);
+    for (const click of clicks) {
+      const isAll = click.end === 'done' && !click.isStopped;
+      assert.deepEqual(
+        click.parts,
+        isAll ? parts : parts.slice(0, click.parts.length),
+        'another text was shown',
+      );
+    }
+    if (clicks.some(({ isStopped }) => isStopped))
+      assert.equal(
+        parts.length,
+        Math.max(...clicks.map((click) => click.parts.length)),
+        'unread words are billed',
+      );
+    else assert.ok(isWhole, 'an answer is cut short');
+    checkPrice(evidence, cents, parts.length);
+    const tools = parts.filter((part) => part.startsWith('tool:')).map((tool) => `${user} tool ${tool}`);
+    // Stop cannot take back the tool that is running.
+    const running = effects.indexOf(`${user} tool ${next}`);
+    assert.deepEqual(
+      effects.filter((_, index) => index !== running),
+      [...tools, `${user} charge ${cents}`],
+      'wrong effects',
+    );
+    return { ...before, turns: [...before.turns, { question: input, parts, cents }] };
+  },
+};

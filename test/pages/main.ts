@@ -1,0 +1,81 @@
+// main.ts [--from SEED] [--seeds N] [--moves N] [--plants]: lets seeded users visit the shop in Chromium (README.md).
+import assert, { AssertionError } from 'node:assert/strict';
+import { parseArgs } from 'node:util';
+import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
+import { RandomStream } from '@rserpool/world';
+import { move } from './moves.ts';
+import type { Plant } from './shop.ts';
+import { routes, startSite } from './site.ts';
+import { launchChromium, Tab } from './tab.ts';
+import { User } from './user.ts';
+
+const { values } = parseArgs({
+  options: {
+    from: { type: 'string', default: '1' },
+    seeds: { type: 'string', default: '12' },
+    moves: { type: 'string', default: '30' },
+    plants: { type: 'boolean', default: false },
+  },
+});
+if (lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLinux('SIGSTOP'))) process.exit();
+
+const verdicts: Record<Plant, RegExp> = {
+  'own-key': /^wrong effects/,
+  'shared-key': /^(wrong effects|one key for two things)/,
+  'no-reset': /^a text that the model has not said/,
+  'no-owner': /^another user's/,
+  'cached-storage': /^(a wrong session|clicks at once collide|a call outlives the logout)/,
+  'dropped-item': /^another text was shown/,
+};
+const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => Number(values.from) + index);
+const counts: Record<string, number> = {};
+const [site, browser] = await Promise.all([startSite(), launchChromium()]);
+
+/** Any six seeds in a row have each route with each storage. @returns what went wrong */
+async function visit(seed: number, plant = ''): Promise<unknown> {
+  const [route, isShared] = [routes[seed % routes.length], seed % 2 === 0];
+  const kind = isShared ? 'localStorage' : 'sessionStorage';
+  const url = `${site.origin}/?route=${route}&kind=${kind}&plant=${plant}`;
+  const story: [string, unknown][] = [];
+  const note = (event: string, detail?: unknown): void => {
+    counts[event] = (counts[event] ?? 0) + 1;
+    story.push([event, detail]);
+  };
+  const context = await browser.newContext();
+  try {
+    const tab = await Tab.open(context, url);
+    assert.equal(await tab.evaluate("performance.getEntriesByType('navigation')[0].nextHopProtocol"), 'h2');
+    const user = new User({ site, context, url, isShared, random: new RandomStream(seed), note }, tab);
+    for (let made = 0; made < Number(values.moves); made++) await move(user);
+    if (plant === '') console.log(`seed ${seed}, ${route}, ${kind}: cart, text and bill agree`);
+    return undefined;
+  } catch (error) {
+    const end = story
+      .slice(-8)
+      .map(([event, detail]) => `  ${event} ${detail ? JSON.stringify(detail) : ''}\n`);
+    if (plant === '') console.log(`seed ${seed}, ${route}, ${kind}: FAILED after\n${end.join('')}`, error);
+    return error;
+  } finally {
+    await context.close();
+  }
+}
+
+async function notice(plant: string, verdict: RegExp): Promise<void> {
+  for (const seed of seeds) {
+    const error = await visit(seed, plant);
+    if (error instanceof AssertionError && verdict.test(error.message))
+      return console.log(`${plant}: seed ${seed} finds "${error.message.split('\n')[0]}"`);
+  }
+  assert.fail(`no seed notices the planted fault ${plant}`);
+}
+
+try {
+  if (values.plants) for (const [plant, verdict] of Object.entries(verdicts)) await notice(plant, verdict);
+  else {
+    for (const seed of seeds) if ((await visit(seed)) !== undefined) process.exitCode = 1;
+    console.log(counts, `${site.outside.effects.length} effects`);
+    assert.ok('page from the cache' in counts, 'the back/forward cache was never used');
+  }
+} finally {
+  await Promise.all([browser.close(), site.stop()]);
+}
