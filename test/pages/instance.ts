@@ -1,7 +1,7 @@
 // instance.ts [PORT]: serves the shop by `handler` at this port, or else in a pool.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { serve } from 'rserpool';
+import { CallError, serve } from 'rserpool';
 import type { Call } from 'rserpool';
 import { handler, nodeListener } from 'rserpool/handler';
 import { cookieOf, send, Shop } from './shop.ts';
@@ -11,6 +11,7 @@ const options = {
   maxStateBytes: 500_000,
   async around(call: Call, next: () => Promise<unknown>) {
     if (call.method !== 'view') await send(call, { what: 'hook' });
+    if (cookieOf(call, 'login')?.startsWith('expired')) throw new CallError('log-in', 'please log in again');
     return next();
   },
   owner: (call: Call) =>

@@ -80,6 +80,37 @@ export const interruptions: Record<string, Interruption> = {
     await resume(episode);
   },
 
+  async 'stop amid the replay'({ user, clicks }) {
+    await user.tab.reload();
+    clicks.push(await user.tab.press('resume', 'one word'));
+  },
+
+  async 'expired login'(episode, hold) {
+    const { user, errors } = episode;
+    const { name } = user;
+    errors.add('log-in');
+    await user.logIn('expired');
+    await user.tab.reload();
+    await resume(episode);
+    await runOut(episode, hold);
+    await user.logIn(name);
+    await resume(episode);
+  },
+
+  async 'next user goes back'(episode) {
+    const { user, errors } = episode;
+    errors.add('closed').add('state-conflict').add('wrong-owner');
+    episode.isGivenUp = true;
+    await user.tab.press('add', 'a secret');
+    await user.tab.followLink();
+    await user.logOutAndClear();
+    user.forgetLogins();
+    await user.logIn('dave');
+    await user.tab.press('view');
+    await sleep(300);
+    await user.goBack();
+  },
+
   async 'link and back amid a call'(episode, hold, coin) {
     await episode.user.tab.followLink();
     if (coin) {

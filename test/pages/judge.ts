@@ -33,12 +33,9 @@ function checkPrice({ quotedCents }: Evidence, cents: number, count: number): vo
 
 /**
  * The text must consist of the model's own, each from its first word, and whole unless a reset or the end follows.
- * @returns whether the answer is whole, and the tool that comes next
+ * @returns whether the answer is whole
  */
-function parse(
-  parts: readonly string[],
-  { texts }: Evidence,
-): { isWhole: boolean; next: string | undefined } {
+function checkText(parts: readonly string[], { texts }: Evidence): boolean {
   const unused = new Map(texts.map((text) => [text[0], text]));
   let rest: string[] | undefined;
   let round = 1;
@@ -52,7 +49,7 @@ function parse(
     assert.equal(part, rest.shift(), 'a text that the model has not said');
     if (part.startsWith('tool:')) [rest, round] = [undefined, round + 1];
   }
-  return { isWhole: round === rounds && rest?.length === 0, next: rest?.[0] };
+  return round === rounds && rest?.length === 0;
 }
 
 /** Each gets the session before the call, and as it is shown now. @returns what it must be */
@@ -86,7 +83,7 @@ export const judges = {
     if (turn === undefined && mayVanish(evidence)) return before;
     assert.ok(turn !== undefined, 'a lost answer');
     const { parts, cents } = turn;
-    const { isWhole, next } = parse(parts, evidence);
+    const isWhole = checkText(parts, evidence);
     for (const click of clicks) {
       const isAll = click.end === 'done' && !click.isStopped;
       assert.deepEqual(
@@ -95,22 +92,19 @@ export const judges = {
         'another text was shown',
       );
     }
+    const stop = clicks.findIndex((click) => click.isStopped && click.parts.length > 0);
+    assert.ok(
+      stop < 0 || clicks.slice(stop + 1).every((click) => click.parts.length === 0),
+      'Stop is forgotten',
+    );
+    const read = Math.max(...clicks.map((click) => click.parts.length));
+    // Stop lets a running tool end, and the history must then have it.
     if (clicks.some(({ isStopped }) => isStopped))
-      assert.equal(
-        parts.length,
-        Math.max(...clicks.map((click) => click.parts.length)),
-        'unread words are billed',
-      );
+      assert.match(parts.slice(read).join(), /^(tool:\w+)?$/, 'unread words are billed');
     else assert.ok(isWhole, 'an answer is cut short');
     checkPrice(evidence, cents, parts.length);
     const tools = parts.filter((part) => part.startsWith('tool:')).map((tool) => `${user} tool ${tool}`);
-    // Stop cannot take back the tool that is running.
-    const running = effects.indexOf(`${user} tool ${next}`);
-    assert.deepEqual(
-      effects.filter((_, index) => index !== running),
-      [...tools, `${user} charge ${cents}`],
-      'wrong effects',
-    );
+    assert.deepEqual(effects, [...tools, `${user} charge ${cents}`], 'wrong effects');
     return { ...before, turns: [...before.turns, { question: input, parts, cents }] };
   },
 };

@@ -51,7 +51,7 @@ async function visit(seed: number, plant = ''): Promise<unknown> {
     return undefined;
   } catch (error) {
     const end = story
-      .slice(-8)
+      .slice(-6)
       .map(([event, detail]) => `  ${event} ${detail ? JSON.stringify(detail) : ''}\n`);
     if (plant === '') console.log(`seed ${seed}, ${route}, ${kind}: FAILED after\n${end.join('')}`, error);
     return error;
@@ -74,7 +74,10 @@ try {
   else {
     for (const seed of seeds) if ((await visit(seed)) !== undefined) process.exitCode = 1;
     console.log(counts, `${site.outside.effects.length} effects`);
-    assert.ok('page from the cache' in counts, 'the back/forward cache was never used');
+    assert.ok(
+      Object.keys(counts).some((event) => event.startsWith('cached page')),
+      'the back/forward cache was never used',
+    );
   }
 } finally {
   await Promise.all([browser.close(), site.stop()]);

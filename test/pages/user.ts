@@ -82,7 +82,8 @@ export class User {
   }
 
   async goBack(): Promise<void> {
-    this.setting.note((await this.tab.goBack()) ? 'page from the cache' : 'page loaded again');
+    const { note, isShared } = this.setting;
+    if (await this.tab.goBack()) note(`cached page on ${isShared ? 'local' : 'session'}Storage`);
   }
 
   /** @param name empty to log out, leaving the storage as it is */

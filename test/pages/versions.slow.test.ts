@@ -185,7 +185,7 @@ async function interrupt(mix: Mix, method: 'buy' | 'pay' | 'tell') {
 const linesOf = (cart: Cart): Promise<string> => outcomeOf(cart.view());
 /** An error that names the version, or the feature, that is missing. The text of a handler's exception is only logged. */
 const refusal =
-  /^(old-server|old-gateway|state-refused|invalid-argument|failed): .*(0\.[34]|steps|checkpoint|log says why)/;
+  /^(old-server|timeout|state-refused|invalid-argument|failed): .*(0\.[34]|steps|checkpoint|log says why)/;
 
 const named = mixes.map((mix) => [mix.name, mix] as const);
 
@@ -268,14 +268,17 @@ describe.each(named)('%s', (_, mix) => {
 
   if (mix.hasSteps)
     test('leaves a call in a step, which every mix finishes or leaves to one that can', async () => {
-      for (const next of mixes) {
-        const { visitor, stored } = await interrupt(mix, 'pay');
-        const { cart, entries } = load(next, stored);
-        expect.soft(await outcomeOf(cart.add('cable')), next.name).toMatch(/^[a-z-]+: /);
-        expect.soft(await outcomeOf(cart.pay(visitor)), next.name).toMatch(next.hasSteps ? /^1$/ : refusal);
-        const last = load(mix, entries).cart;
-        if (!next.hasSteps) await outcomeOf(last.pay(visitor));
-        expect.soft([await linesOf(last), charges.get(visitor)?.size], next.name).toEqual(['paid', 1]);
-      }
+      // Side by side, since a page looks for a newer gateway until its timeout.
+      await Promise.all(
+        mixes.map(async (next) => {
+          const { visitor, stored } = await interrupt(mix, 'pay');
+          const { cart, entries } = load(next, stored);
+          expect.soft(await outcomeOf(cart.add('cable')), next.name).toMatch(/^[a-z-]+: /);
+          expect.soft(await outcomeOf(cart.pay(visitor)), next.name).toMatch(next.hasSteps ? /^1$/ : refusal);
+          const last = load(mix, entries).cart;
+          if (!next.hasSteps) await outcomeOf(last.pay(visitor));
+          expect.soft([await linesOf(last), charges.get(visitor)?.size], next.name).toEqual(['paid', 1]);
+        }),
+      );
     });
 });
