@@ -1,4 +1,5 @@
-// What only a real browser can show: its rules for origins, and its storage's quota.
+// What only a real browser can show: its rules for origins, tabs in processes of their own, and its storage's quota.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import type { Browser } from 'playwright-core';
@@ -32,8 +33,10 @@ async function openShop(route: string, kind = 'localStorage') {
 }
 
 const fill = (kind: string): string => `
-  for (let size = 2 ** 23; size >= 1; size /= 2)
-    try { ${kind}.setItem('ballast', (${kind}.ballast ?? '') + 'x'.repeat(size)); } catch {}`;
+  for (let size = 2 ** 22; size >= 1; size /= 2) {
+    const name = 'ballast' + Math.max(size, 64);
+    try { ${kind}[name] = (${kind}[name] ?? '') + 'x'.repeat(size); } catch {}
+  }`;
 const viewOf = async (tab: Tab): Promise<View> => (await tab.pressAndWait('view')).result as View;
 const withTea: View = { cart: ['tea'], orders: [], turns: [] };
 
@@ -87,7 +90,7 @@ async function fillAmid(
   await tab.reload();
   expect(await viewOf(tab), 'while the storage is full').toEqual(withTea);
 
-  await tab.evaluate(`${kind}.removeItem('ballast')`);
+  await tab.evaluate(`${kind}.removeItem('ballast${2 ** 22}')`);
   const second = await tab.pressAndWait(method, input);
   expect(second).toMatchObject({ end: 'done' });
   const shown = await viewOf(tab);
@@ -105,6 +108,27 @@ async function fillAmid(
   );
 }
 
+/** Each tab has a copy of `localStorage`, which learns of the other's writes a little later. */
+async function raceTabs(): Promise<void> {
+  const { tab, openAt } = await openShop('handler');
+  const other = await openAt('shop.test');
+  const lines = ['a', 'b', 'c', 'd', 'e', 'f'];
+  const addAll = () =>
+    Promise.all(lines.map((line, index) => (index % 2 ? tab : other).pressAndWait('add', line)));
+  for (let round = 0; round < 30; round++) {
+    const adding = Promise.all(lines.map((line) => other.pressAndWait('add', line)));
+    await other.isIdle(); // answers when all are pressed
+    await sleep(2 * round);
+    await tab.evaluate('localStorage.clear()');
+    await adding;
+    expect(
+      (await addAll()).map(({ result, message }) => String(result ?? message)).sort(),
+      `round ${round}`,
+    ).toEqual(['1', '2', '3', '4', '5', '6']);
+    expect((await viewOf(tab)).cart.sort()).toEqual(lines);
+  }
+}
+
 describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLinux('env')))(
   'in Chromium',
   () => {
@@ -112,6 +136,8 @@ describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLin
       [site, browser] = await Promise.all([startSite(), launchChromium()]);
     });
     afterAll(() => Promise.all([browser.close(), site.stop()]));
+
+    test('two tabs lose no click, and bring nothing back that one has cleared', raceTabs, 300_000);
 
     describe.each([
       ['gateway', 'sessionStorage'],

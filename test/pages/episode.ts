@@ -23,7 +23,9 @@ function drawPlan(user: User, method: keyof typeof points) {
       what,
       skips: user.below(what === 'word' ? rounds * wordsPerRound : what === 'tool' ? 2 : 1),
     };
-    const [name, interrupt] = user.pick(Object.entries(interruptions));
+    const [name, interrupt] = user.pick(
+      Object.entries(interruptions).filter(([each]) => user.setting.only.test(each)),
+    );
     // In a race the reply goes first, so that the interruption also strikes between the points.
     return {
       hold,

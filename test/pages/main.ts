@@ -1,4 +1,4 @@
-// main.ts [--from SEED] [--seeds N] [--moves N] [--plants]: lets seeded users visit the shop in Chromium (README.md).
+// main.ts [--from SEED] [--seeds N] [--moves N] [--only PATTERN] [--plants]: lets seeded users visit the shop in Chromium (README.md).
 import assert, { AssertionError } from 'node:assert/strict';
 import { parseArgs } from 'node:util';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
@@ -14,6 +14,7 @@ const { values } = parseArgs({
     from: { type: 'string', default: '1' },
     seeds: { type: 'string', default: '12' },
     moves: { type: 'string', default: '30' },
+    only: { type: 'string', default: '' },
     plants: { type: 'boolean', default: false },
   },
 });
@@ -45,7 +46,10 @@ async function visit(seed: number, plant = ''): Promise<unknown> {
   try {
     const tab = await Tab.open(context, url);
     assert.equal(await tab.evaluate("performance.getEntriesByType('navigation')[0].nextHopProtocol"), 'h2');
-    const user = new User({ site, context, url, isShared, random: new RandomStream(seed), note }, tab);
+    const user = new User(
+      { site, context, url, isShared, random: new RandomStream(seed), only: new RegExp(values.only), note },
+      tab,
+    );
     for (let made = 0; made < Number(values.moves); made++) await move(user);
     if (plant === '') console.log(`seed ${seed}, ${route}, ${kind}: cart, text and bill agree`);
     return undefined;

@@ -21,6 +21,8 @@ export interface Setting {
   /** The tabs use `localStorage`. */
   readonly isShared: boolean;
   readonly random: RandomStream;
+  /** Chooses interruptions by their names. */
+  readonly only: RegExp;
   readonly note: (event: string, detail?: unknown) => void;
 }
 
