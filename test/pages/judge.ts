@@ -84,15 +84,16 @@ export const judges = {
     assert.ok(turn !== undefined, 'a lost answer');
     const { parts, cents } = turn;
     const isWhole = checkText(parts, evidence);
-    for (const click of clicks) {
+    const stop = clicks.findIndex((click) => click.isStopped && click.parts.length > 0);
+    for (const [index, click] of clicks.entries()) {
       const isAll = click.end === 'done' && !click.isStopped;
       assert.deepEqual(
-        click.parts,
+        // The text follows the reader who stops, even if a page before has come further.
+        index < stop ? click.parts.slice(0, parts.length) : click.parts,
         isAll ? parts : parts.slice(0, click.parts.length),
         'another text was shown',
       );
     }
-    const stop = clicks.findIndex((click) => click.isStopped && click.parts.length > 0);
     assert.ok(
       stop < 0 || clicks.slice(stop + 1).every((click) => click.parts.length === 0),
       'Stop is forgotten',

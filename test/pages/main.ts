@@ -78,10 +78,9 @@ try {
   else {
     for (const seed of seeds) if ((await visit(seed)) !== undefined) process.exitCode = 1;
     console.log(counts, `${site.outside.effects.length} effects`);
-    assert.ok(
-      Object.keys(counts).some((event) => event.startsWith('cached page')),
-      'the back/forward cache was never used',
-    );
+    if (seeds.length >= 6)
+      for (const kind of ['sessionStorage', 'localStorage'])
+        assert.ok(`cached page on ${kind}` in counts, `the back/forward cache was never used on ${kind}`);
   }
 } finally {
   await Promise.all([browser.close(), site.stop()]);

@@ -30,9 +30,17 @@ async function addAtOnce(user: User): Promise<void> {
     assert.equal(click.result ?? click.message, user.expected.view.cart.push(line), 'clicks at once collide');
 }
 
+/** Chromium caches no page that holds a lock, as one on `localStorage` does for a while after a call. */
+async function lingerAndLeave({ tab }: User): Promise<void> {
+  await until(
+    async () => (await tab.evaluate('navigator.locks.query().then(({ held }) => held.length)')) === 0,
+  );
+  await tab.followLink();
+}
+
 async function goBack(user: User): Promise<void> {
   if (user.tab.depth === 0) {
-    await user.tab.followLink();
+    await lingerAndLeave(user);
     await play(user, 'add', user.pick(lines));
   }
   if (user.tab.depth > 0) await user.goBack();
@@ -44,7 +52,8 @@ const moves: [name: string, weight: number, make: (user: User) => Promise<unknow
   ['check out', 4, (user) => buy(user, 'checkOut')],
   ['ask', 7, (user) => buy(user, 'ask')],
   ['reload', 1, (user) => user.tab.reload()],
-  ['link', 2, (user) => user.tab.followLink()],
+  ['link after a while', 1, lingerAndLeave],
+  ['link', 1, (user) => user.tab.followLink()],
   ['back', 3, goBack],
   ['other tab', 2, async (user) => (user.tab = await user.otherTab())],
   ['log in or out', 2, (user) => user.logIn(user.pick(['', ...names]))],

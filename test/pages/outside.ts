@@ -36,6 +36,7 @@ export class Outside {
   readonly quotedCents: number[] = [];
   /** What the model set out to say, each time that it was asked. */
   readonly texts: string[][] = [];
+  /** Counts all, also those without an effect. */
   errands = 0;
   hold: Hold | undefined;
 

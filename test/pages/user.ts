@@ -86,6 +86,7 @@ export class User {
   async goBack(): Promise<void> {
     const { note, isShared } = this.setting;
     if (await this.tab.goBack()) note(`cached page on ${isShared ? 'local' : 'session'}Storage`);
+    else note('uncached page');
   }
 
   /** @param name empty to log out, leaving the storage as it is */
