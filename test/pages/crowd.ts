@@ -1,44 +1,49 @@
-// crowd.ts URL COUNT: that many pages follow the news, each with its own session and connection.
-import { request } from 'node:http';
-import { Readable } from 'node:stream';
+// crowd.ts URL STREAMS CONNECTIONS: follows the news with copies of a real page's request. So many clients would cost more than the gateway.
+import { once } from 'node:events';
+import { createConnection } from 'node:net';
 import { connect } from 'rserpool/browser';
 
 export type News = new () => { follow(): AsyncGenerator<string>; ping(): string };
 
-const [url = '', count] = process.argv.slice(2);
+const url = new URL(process.argv[2] ?? '');
+const [streams = 0, connections = 0] = process.argv.slice(3).map(Number);
 
-/** Node's own `fetch` searches all of its connections for each request. */
-const send = (address: unknown, init?: RequestInit): Promise<Response> =>
-  new Promise((resolve, reject) => {
-    const headers = Object.fromEntries(new Headers(init?.headers));
-    request(
-      String(address),
-      { method: 'POST', headers, agent: false, signal: init?.signal ?? undefined },
-      (response) => {
-        const head = {
-          status: response.statusCode ?? 502,
-          headers: response.headers as Record<string, string>,
-        };
-        resolve(new Response(Readable.toWeb(response), head));
-      },
-    )
-      .on('error', reject)
-      .end(init?.body);
+let sent: RequestInit | undefined;
+const page = connect<News>(url.href, { fetch: (address, init) => fetch(address, (sent = init)) });
+await page.session().follow()[Symbol.asyncIterator]().next();
+await page.close();
+
+function newRequest(): string {
+  const body = JSON.stringify({
+    ...JSON.parse(sent?.body as string),
+    id: crypto.randomUUID(),
+    run: crypto.randomUUID(),
   });
+  const type = new Headers(sent?.headers).get('content-type');
+  return `POST ${url.pathname}/follow HTTP/1.1\r\nHost: ${url.host}\r\nContent-Type: ${type}\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
+}
 
-const ends: Promise<unknown>[] = [];
-let begun = 0;
+let opened = 0;
+let heard = 0;
 
 async function arrive(): Promise<void> {
-  while (begun++ < Number(count)) {
-    const news = connect<News>(url, { fetch: send });
-    const items = news.session().follow()[Symbol.asyncIterator]();
-    await items.next();
-    ends.push(items.next().then(({ value }): unknown => value));
+  while (opened++ < connections) {
+    // Streams that have no connection of their own are pipelined.
+    const count = opened <= streams - connections ? 2 : 1;
+    const socket = createConnection(Number(url.port), url.hostname).setEncoding('utf8');
+    let own = 0;
+    socket.write(Array.from({ length: count }, newRequest).join(''));
+    socket.on('end', () => own === count || socket.destroy(new Error('the gateway has ended a stream')));
+    socket.on('data', (text: string) => {
+      if (text.includes('"error"')) throw new Error(text);
+      if (text.includes('hello')) socket.emit('greeted');
+      const items = text.split('extra!').length - 1;
+      own += items;
+      if (items > 0 && (heard += items) === streams) console.log('{"event":"heard"}');
+    });
+    await once(socket, 'greeted');
   }
 }
 
-await Promise.all(Array.from({ length: 10 }, arrive));
+await Promise.all(Array.from({ length: 200 }, arrive));
 console.log('{"event":"ready"}');
-const heard = (await Promise.all(ends)).filter((item) => item === 'news').length;
-console.log(JSON.stringify({ event: 'heard', heard }));
