@@ -38,15 +38,18 @@ test.skipIf(lacks(missingLinux('/proc'), maxFiles < 20_000 ? 'needs `ulimit -Hn 
       }
     }
     const [{ asap }, [port]] = await Promise.all([startRegistrar(), freePorts(1)]);
-    const server = await serve('news', Reader, {
-      strict: true,
-      methods: ['ping', 'follow'],
-      registrars: [asap],
-      key: '5e'.repeat(32),
-      signals: false,
-      log: silent,
-    });
-    onTestFinished(() => server.abort());
+    // A server takes 10,000 streams.
+    for (let servers = 0; servers < 3; servers++) {
+      const server = await serve('news', Reader, {
+        strict: true,
+        methods: ['ping', 'follow'],
+        registrars: [asap],
+        key: '5e'.repeat(32),
+        signals: false,
+        log: silent,
+      });
+      onTestFinished(() => server.abort());
+    }
     const gateway = new CliProcess(
       `gateway news --json --listen 127.0.0.1:${port} --registrar ${asap}`.split(' '),
     );
