@@ -119,13 +119,18 @@ async function raceTabs(): Promise<void> {
     const adding = Promise.all(lines.map((line) => other.pressAndWait('add', line)));
     await other.isIdle(); // answers when all are pressed
     await sleep(2 * round);
-    await tab.evaluate('localStorage.clear()');
+    await tab.evaluate(round % 2 ? 'localStorage.clear()' : "localStorage.removeItem('/handler/shop')");
     await adding;
-    expect(
-      (await addAll()).map(({ result, message }) => String(result ?? message)).sort(),
-      `round ${round}`,
-    ).toEqual(['1', '2', '3', '4', '5', '6']);
-    expect((await viewOf(tab)).cart.sort()).toEqual(lines);
+    const cart: unknown[] = [];
+    // A click so soon after the logout may still fail by it.
+    const added = (await addAll())
+      .map((click, index) => ({ ...click, line: lines[index] }))
+      .filter(({ end }) => end !== 'closed');
+    for (const { result, message, line } of added.sort((a, b) => Number(a.result) - Number(b.result)))
+      expect(result ?? message, `round ${round}`).toBe(cart.push(line));
+    cart.push('tea');
+    await other.pressAndWait('add', 'tea');
+    expect((await viewOf(tab)).cart, `round ${round}`).toEqual(cart);
   }
 }
 

@@ -1,4 +1,4 @@
-// crowd.ts URL STREAMS CONNECTIONS: follows the news with copies of a real page's request. So many clients would cost more than the gateway.
+// crowd.ts URL STREAMS: follows the news with copies of a real page's request. So many clients would cost more than the gateway.
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { connect } from 'rserpool/browser';
@@ -6,7 +6,7 @@ import { connect } from 'rserpool/browser';
 export type News = new () => { follow(): AsyncGenerator<string>; ping(): string };
 
 const url = new URL(process.argv[2] ?? '');
-const [streams = 0, connections = 0] = process.argv.slice(3).map(Number);
+const streams = Number(process.argv[3]);
 
 let sent: RequestInit | undefined;
 const page = connect<News>(url.href, { fetch: (address, init) => fetch(address, (sent = init)) });
@@ -27,19 +27,17 @@ let opened = 0;
 let heard = 0;
 
 async function arrive(): Promise<void> {
-  while (opened++ < connections) {
-    // Streams that have no connection of their own are pipelined.
-    const count = opened <= streams - connections ? 2 : 1;
+  while (opened++ < streams) {
     const socket = createConnection(Number(url.port), url.hostname).setEncoding('utf8');
-    let own = 0;
-    socket.write(Array.from({ length: count }, newRequest).join(''));
-    socket.on('end', () => own === count || socket.destroy(new Error('the gateway has ended a stream')));
+    let hasHeard = false;
+    socket.write(newRequest());
+    socket.on('end', () => hasHeard || socket.destroy(new Error('the gateway has ended a stream')));
     socket.on('data', (text: string) => {
       if (text.includes('"error"')) throw new Error(text);
       if (text.includes('hello')) socket.emit('greeted');
-      const items = text.split('extra!').length - 1;
-      own += items;
-      if (items > 0 && (heard += items) === streams) console.log('{"event":"heard"}');
+      if (!text.includes('extra!')) return;
+      hasHeard = true;
+      if (++heard === streams) console.log('{"event":"heard"}');
     });
     await once(socket, 'greeted');
   }

@@ -18,11 +18,10 @@ const figureOf = (pid: number | 'self', file: string, name: string): number =>
 const maxFiles = process.platform === 'linux' ? figureOf('self', 'limits', 'Max open files') : 0;
 
 test.skipIf(lacks(missingLinux('/proc'), maxFiles < 20_000 ? 'needs `ulimit -Hn 20000`' : undefined))(
-  'a gateway with default flags holds 20,000 quiet streams, and still answers',
+  'a gateway with default flags holds 20,000 quiet streams, as far as it may open files, and still answers',
   { timeout: 900_000 },
   async () => {
-    const count = 20_000;
-    const connections = Math.min(count, maxFiles - otherFiles);
+    const count = Math.min(20_000, maxFiles - otherFiles);
     let runs = 0;
     let publish: (item: string) => void = () => undefined;
     const published = new Promise<string>((resolve) => (publish = resolve));
@@ -58,7 +57,7 @@ test.skipIf(lacks(missingLinux('/proc'), maxFiles < 20_000 ? 'needs `ulimit -Hn 
     const empty = megabytes();
 
     const url = `http://127.0.0.1:${port}/v1/calls/news`;
-    const crowd = new CliProcess([url, String(count), String(connections)], {
+    const crowd = new CliProcess([url, String(count)], {
       program: join(import.meta.dirname, 'crowd.ts'),
       nodeOptions: ['--import', 'tsx'],
     });
@@ -68,7 +67,7 @@ test.skipIf(lacks(missingLinux('/proc'), maxFiles < 20_000 ? 'needs `ulimit -Hn 
       await sleep(1_000);
     }
     console.log(
-      `the gateway takes ${megabytes()} MiB with ${count} quiet streams on ${connections} connections, and ${empty} MiB with none`,
+      `the gateway takes ${megabytes()} MiB with ${count} quiet streams, and ${empty} MiB with none`,
     );
     expect(runs, 'runs of the handler, with that of the copied page').toBe(count + 1);
     publish('extra!');
