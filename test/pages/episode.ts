@@ -70,7 +70,10 @@ export async function play(user: User, method: keyof typeof points, input: strin
   episode.clicks.push(last);
   for (const { end = 'done', message } of episode.clicks)
     assert.ok(end === 'done' || episode.errors.has(end), `an error without a reason: ${end}, ${message}`);
-  if (episode.isGivenUp) return assert.equal(last.result, 'nothing', 'a call outlives the logout');
+  if (episode.isGivenUp) {
+    assert.equal(last.result, 'nothing', 'a call outlives the logout');
+    return;
+  }
 
   const shown = await user.view();
   const evidence = {

@@ -67,8 +67,10 @@ async function visit(seed: number, plant = ''): Promise<unknown> {
 async function notice(plant: string, verdict: RegExp): Promise<void> {
   for (const seed of seeds) {
     const error = await visit(seed, plant);
-    if (error instanceof AssertionError && verdict.test(error.message))
-      return console.log(`${plant}: seed ${seed} finds "${error.message.split('\n')[0]}"`);
+    if (error instanceof AssertionError && verdict.test(error.message)) {
+      console.log(`${plant}: seed ${seed} finds "${error.message.split('\n')[0]}"`);
+      return;
+    }
   }
   assert.fail(`no seed notices the planted fault ${plant}`);
 }
