@@ -54,6 +54,18 @@ export const interruptions: Record<string, Interruption> = {
   freeze: failure(freeze),
   'long silence': (_, { reply }) => sleep(reply === undefined ? silenceMs : 0),
 
+  /** nginx goes on sending requests there, so each step may wait for a silence, and the call for longer than `until` does. */
+  async 'lasting freeze'(episode, hold, coin) {
+    const { site, url } = episode.user.setting;
+    await Promise.all(episode.repairs);
+    const running = site.instances.find(({ process }) => process.pid === hold.pid);
+    const frozen = coin && !url.includes('route=handler') ? site.gateways[0] : running;
+    frozen?.process.kill('SIGSTOP');
+    await runOut(episode, hold)
+      .catch(() => runOut(episode, hold))
+      .finally(() => frozen?.process.kill('SIGCONT'));
+  },
+
   async 'failing outside'(episode, hold) {
     const { user, errors, clicks } = episode;
     if (hold.what === 'hook' || hold.reply !== undefined) return;
