@@ -134,6 +134,19 @@ async function raceTabs(): Promise<void> {
   }
 }
 
+async function stopWithoutTurn(): Promise<void> {
+  const { tab } = await openShop('handler');
+  const hold: Hold = (site.outside.hold = { what: 'word', skips: 12 });
+  const click = await tab.press('ask', 'Why?');
+  await until(() => click.parts.length === 12);
+  await tab.evaluate("void navigator.locks.request('rserpool /handler/shop', () => new Promise(() => {}))");
+  await tab.press('abort');
+  await tab.reload();
+  hold.reply = 'right';
+  expect(await tab.pressAndWait('resume')).toMatchObject({ result: 'nothing' });
+  expect((await viewOf(tab)).turns).toMatchObject([{ parts: click.parts }]);
+}
+
 describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLinux('env')))(
   'in Chromium',
   () => {
@@ -142,6 +155,7 @@ describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLin
     });
     afterAll(() => Promise.all([browser.close(), site.stop()]));
 
+    test('Stop counts although the page is reloaded before it gets the lock', stopWithoutTurn);
     test('two tabs lose no click, and bring nothing back that one has cleared', raceTabs, 300_000);
 
     describe.each([
