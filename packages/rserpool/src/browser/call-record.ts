@@ -104,6 +104,11 @@ export class CallRecord {
     return !leave;
   }
 
+  /** Comes before {@link leaveSteps}, outside the turn. */
+  noteLeft(): void {
+    this.#session.entry.noteLeft(this.#reader, this.#position);
+  }
+
   /** The reader leaves a stream with steps. */
   leaveSteps(): void {
     const { head } = this.#session.entry;

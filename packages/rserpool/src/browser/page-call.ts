@@ -249,6 +249,7 @@ export class PageCall {
   }
 
   async #leaveSteps(record: CallRecord): Promise<void> {
+    record.noteLeft();
     const endTurn = await this.#holder.turn();
     try {
       record.leaveSteps();

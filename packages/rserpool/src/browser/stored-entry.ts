@@ -80,7 +80,10 @@ export class StoredEntry {
       this.journal = [];
       this.#text = text;
     }
-    if (this.head.steps && this.#hasSideEntries)
+    const { steps } = this.head;
+    const [reader, leftAt] = this.#isOfBrowser ? this.#get('#left').split('\n') : [];
+    if (leftAt && steps && steps.reader === reader) this.head = { ...this.head, steps: { ...steps, leftAt } };
+    if (steps && this.#hasSideEntries)
       for (let next; (next = this.#get(`#${this.journal.length}`));) this.journal.push(next);
   }
 
@@ -117,6 +120,11 @@ export class StoredEntry {
       if (other !== slot && this.#hasSideEntries && this.#get(other)) this.#remove(other);
   }
 
+  /** Needs no turn, for which a page that is about to unload cannot wait. */
+  noteLeft(reader: string, position = ''): void {
+    if (this.#isOfBrowser && this.#get('')) this.#set('#left', `${reader}\n${position}`);
+  }
+
   append(segments: string): void {
     this.onWrite?.();
     this.#set(`#${this.journal.length}`, segments);
@@ -126,6 +134,7 @@ export class StoredEntry {
   /** From its end, so that whatever remains of it can be found. */
   #dropJournal(): void {
     let count = 0;
+    if (this.#isOfBrowser) this.#remove('#left');
     if (!this.#get('#')) while (this.#get(`#${count}`)) count++;
     while (count-- > 0) this.#remove(`#${count}`);
     this.journal = [];
