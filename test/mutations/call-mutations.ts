@@ -90,8 +90,8 @@ export const callMutations: readonly Mutation[] = [
     name: 'cookie-before-the-answer',
     broken: 'the cookie goes first, so a call whose answer is lost runs again',
     file: 'calls/server/hosted-session.ts',
-    from: '    this.#link.send(head, value);\n',
-    to: '    this.save();\n    this.#link.send(head, value);\n',
+    from: '    const cookie = isLast ?',
+    to: '    this.save();\n    const cookie = isLast ?',
   },
   {
     name: 'changes-without-the-earlier-ones',
@@ -160,8 +160,8 @@ export const callMutations: readonly Mutation[] = [
     name: 'idle-sessions-lose-their-change',
     broken: 'a session that leaves its server keeps only its last whole cookie',
     file: 'calls/client/held-state.ts',
-    from: 'this.cookie?.slice()',
-    to: 'this.#whole?.slice()',
+    from: 'this.#change?.slice()',
+    to: 'undefined',
   },
   {
     name: 'pause-stops-acknowledgements',
