@@ -130,7 +130,10 @@ test('at whichever write the storage is full, the call fails and can be continue
     await app.note('x'.repeat(100_000));
     storage.room = room;
     const outcome = await app.checkOut('good').catch((thrown: unknown) => thrown);
-    if (typeof outcome === 'string') return expect(room).toBeGreaterThan(3);
+    if (typeof outcome === 'string') {
+      expect(room).toBeGreaterThan(3);
+      return;
+    }
     expect(outcome).toMatchObject({ code: 'failed', message: 'checkOut: quota exceeded' });
     storage.room = Infinity;
     expect([await open().session({ storage }).checkOut('good')]).toEqual(world.effects);
