@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { serverName } from '@rserpool/wire';
 import { connect } from 'rserpool/browser';
-import { type Call, handler, nodeListener } from 'rserpool/handler';
+import { type Call, CallError, handler, nodeListener } from 'rserpool/handler';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { requestType } from '../src/browser/protocol.ts';
 import { App, appOf, itemsOf, key, type Send, url } from './web-app.ts';
@@ -182,4 +183,24 @@ test('a handler serves node:http, and has the types of its methods', async () =>
   expectTypeOf(app).not.toHaveProperty('view');
   await expect(app.add('x'.repeat(2_000_000))).rejects.toMatchObject({ code: 'invalid-argument' });
   expect([await app.add('a'), await app.add('b')]).toEqual([1, 2]);
+});
+
+test('a call with a long result uses up its key', async () => {
+  class Reports {
+    order(_: undefined, call: Call): string {
+      return call.key.padEnd(500_000);
+    }
+  }
+  const reports = appOf<typeof Reports>(1, { methods: ['order'] }, Reports)
+    .open()
+    .session();
+  expect((await reports.order()).trim()).not.toBe((await reports.order()).trim());
+});
+
+test("a page does not learn a host's name from an inner call's timeout", async () => {
+  const service = {
+    get: () => Promise.reject(new CallError('timeout', `server ${serverName(1, 'db-3')} has not answered`)),
+  };
+  const pool = appOf<typeof service>(1, { methods: ['get'] }, service).open();
+  await expect(pool.get()).rejects.toMatchObject({ code: 'timeout', message: 'get: no server has answered' });
 });

@@ -67,7 +67,10 @@ export function shownOf(
 
 /** For a caller who may not list servers. The gateway's own client names them, and its registrars, when it cannot reach them. */
 export function withoutAddresses(thrown: unknown): unknown {
-  if (!(thrown instanceof CallError) || originOf(thrown) !== 'client') return thrown;
+  if (!(thrown instanceof CallError)) return thrown;
+  // A handler passes on the timeout of an inner call, which names a server and its host.
+  const namesServer = thrown.code === 'timeout' && /\bserver 0x[\da-f]+ on /.test(thrown.message);
+  if (originOf(thrown) !== 'client' && !namesServer) return thrown;
   if (!['timeout', 'access-denied', 'no-registrar'].includes(thrown.code)) return thrown;
   return new CallError(thrown.code, `${thrown.method}: no server has answered`, { done: thrown.done });
 }

@@ -1,3 +1,4 @@
+import { maxCookieBytes } from '../../session/cookie-seal.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import { overloaded } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
@@ -182,10 +183,14 @@ export class HostedSession implements HeldSession {
     details?: AnswerDetails,
     bringsCookie = true,
   ): void {
+    // A client without changes takes each cookie for a token, whose header has to name the history.
+    if (details?.history !== undefined && !this.#joins) {
+      this.#owesWhole = true;
+      // That cookie may not fit beside a long value, and only a new number makes the client wait for it.
+      if ((value?.length ?? 0) > maxCookieBytes) this.kept?.setOpenCalls({});
+    }
     const state = this.kept?.number ?? 0;
     const head = details === undefined ? { type, id, state } : { type, id, state, ...details };
-    // A client without changes takes each cookie for a token, whose header has to name the history.
-    if (details?.history !== undefined && !this.#joins) this.#owesWhole = true;
     const isLast = bringsCookie && !this.hasWaiting;
     const cookie = isLast ? this.#seal() : undefined;
     // A character may take three bytes. The answer to a save has no value, and must bring its cookie itself.
