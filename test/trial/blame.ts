@@ -209,7 +209,9 @@ function complaint(around: Circumstances, client: Party, report: TimedReport): s
     (server) => server.name.startsWith('files') && around.mayPart(client, server),
   );
   if (code === 'upload-lost' && uploadBytes > keptUploadBytes && mayLoseServer) return undefined;
-  if (code === 'failed' && around.hasThrown(serviceOf(report.pool))) return undefined;
+  // No fault makes a step throw.
+  if (code === 'failed' && !text.includes('unfinished') && around.hasThrown(serviceOf(report.pool)))
+    return undefined;
   // The gateway gives the head of a request only some seconds.
   if (code === 'hung-up' && around.hasStalled(client, 'gateway')) return undefined;
   // Only these faults break one connection after the other.

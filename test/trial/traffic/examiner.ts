@@ -295,7 +295,8 @@ function lossOf(
 
 /** Whether the error comes in place of the handler's answer, for a reason that faults can bring about. */
 function isFailure(thrown: unknown): boolean {
-  return ['timeout', 'overloaded', 'gave-up', 'failed'].includes(codeOf(thrown) ?? '');
+  const { code } = Object(thrown) as { code?: string };
+  return code === 'failed' || ['timeout', 'overloaded', 'gave-up'].includes(codeOf(thrown) ?? '');
 }
 
 /** An unfinished call is judged by what has happened to its step, so only late payments have an excuse. */
