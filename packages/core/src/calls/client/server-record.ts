@@ -6,8 +6,8 @@ const outcomeWeight = 0.1;
 const failingRate = 0.25;
 /** How long failures count after the last one. The time grows while they go on, so that a few bad inputs cost no server for long. */
 const penaltyMs = { min: 1_000, max: 15_000, factor: 4 };
-/** After this time, a server that was slow gets a call again. */
-const latencyLifeMs = 10_000;
+/** A server that was slow gets a call again after a multiple of its latency, so a short stall costs it little. */
+const latencyLifeMs = { min: 500, max: 10_000, factor: 10 };
 
 /** What a client has seen of its own calls at one server. */
 export class ServerRecord {
@@ -36,7 +36,10 @@ export class ServerRecord {
   /** The least of the last answers, since a single slow one says little about the server. 0 if that is unknown. */
   latencyMs(method: string, nowMs: number): number {
     const known = this.#latencies.get(method);
-    return known === undefined || nowMs - known.atMs > latencyLifeMs ? 0 : Math.min(...known.lastMs);
+    if (known === undefined) return 0;
+    const { min, max, factor } = latencyLifeMs;
+    const leastMs = Math.min(...known.lastMs);
+    return nowMs - known.atMs > Math.min(max, min + factor * leastMs) ? 0 : leastMs;
   }
 
   onLatency(method: string, tookMs: number, nowMs: number): void {
