@@ -12,6 +12,8 @@ const size = process.argv.includes('--short')
   ? { rounds: 1, timeoutMs: 1_000, healthySeconds: 1, badSeconds: 4, recoverySeconds: 3 }
   : { rounds: 3, timeoutMs: 10_000, healthySeconds: 5, badSeconds: 60, recoverySeconds: 40 };
 
+const warmUpSeconds = 2;
+
 interface Outcome {
   readonly atMs: number;
   /** Infinity if the call has failed. */
@@ -48,6 +50,7 @@ const failedPart = (outcomes: readonly Outcome[]): number =>
   outcomes.filter(({ tookMs }) => tookMs === Infinity).length / outcomes.length;
 
 async function oneBad(site: Site, ailment: Ailment, label: string): Promise<Row[]> {
+  await atHalfLoad(site, warmUpSeconds);
   const healthy = await atHalfLoad(site, size.healthySeconds);
   await site.harm(ailment);
   const bad = await atHalfLoad(site, size.badSeconds);
@@ -63,6 +66,7 @@ async function oneBad(site: Site, ailment: Ailment, label: string): Promise<Row[
 
 /** Afterwards the load is 80 %. Calls are normal again when none fails or takes five times as long as in the healthy pool. */
 async function overload(site: Site): Promise<Row[]> {
+  await atHalfLoad(site, warmUpSeconds);
   const healthy = await atHalfLoad(site, size.healthySeconds);
   const runs = site.ways.map(async (way, index) => {
     const during = await offer(way, 2, size.badSeconds);
