@@ -64,7 +64,7 @@ export class ServerChoice {
     nowMs: number,
   ): ServerLink | undefined {
     const equals = this.#links.ranking?.equalsOf(link.element.elementId) ?? [];
-    const first = this.#options.host.randomUint32();
+    const first = this.#options.host.randomUint32() % equals.length;
     let failing: ServerLink | undefined;
     let connecting: ServerLink | undefined;
     for (let step = 0; step < equals.length; step++) {

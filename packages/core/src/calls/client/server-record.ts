@@ -18,7 +18,10 @@ export class ServerRecord {
   #penaltyMs = 0;
   #penaltyEndMs = 0;
   /** By method: the times of the last three answers. */
-  readonly #latencies = new Map<string, { atMs: number; count: number; readonly lastMs: number[] }>();
+  readonly #latencies = new Map<
+    string,
+    { atMs: number; count: number; readonly lastMs: [number, number, number] }
+  >();
 
   get isFull(): boolean {
     return this.#last === 'refusal';
@@ -38,7 +41,7 @@ export class ServerRecord {
     const known = this.#latencies.get(method);
     if (known === undefined) return 0;
     const { min, max, factor } = latencyLifeMs;
-    const leastMs = Math.min(...known.lastMs);
+    const leastMs = Math.min(known.lastMs[0], known.lastMs[1], known.lastMs[2]);
     return nowMs - known.atMs > Math.min(max, min + factor * leastMs) ? 0 : leastMs;
   }
 
