@@ -35,7 +35,6 @@ export const gatewayCommand = defineCommand({
       10_000,
     ),
     ...gatewaySettings,
-    maxConnections: withDefault(gatewaySettings.maxConnections, 32_768), // each open stream of a page has one
   },
   logLevel: 'info',
   isService: true,

@@ -87,11 +87,11 @@ export const descriptionParameter = new TextParameter<ElementDescription>(
       labels,
       ...(owner !== undefined && { owner }),
       ...(state && { state }),
+      ...(unfit && { unfit }),
+      ...(reason !== undefined && { reason: reasonText(reason) }),
       ...(/^\d{1,9}$/.test(sessions) && { sessions: Number(sessions) }),
       ...(/^\d{1,3}$/.test(errorPercent) && { errorPercent: Number(errorPercent) }),
       ...(/^\d{1,9}$/.test(latencyMs) && { latencyMs: Number(latencyMs) }),
-      ...(unfit && { unfit }),
-      ...(reason !== undefined && { reason: reasonText(reason) }),
       ...(/^\d{1,15}$/.test(expires) && { certificateExpiresAtMs: Number(expires) }),
     });
   },

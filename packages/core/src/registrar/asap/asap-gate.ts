@@ -1,4 +1,3 @@
-import { idText } from '@rserpool/wire';
 import type { AsapMessage, PoolHandle } from '@rserpool/wire';
 import type { AccessRules } from '../../access/access-rules.ts';
 import { denialCause, scopeConflict } from '../../access/denial.ts';
@@ -94,7 +93,7 @@ export class AsapGate {
     const isForeign = (element?.description?.owner ?? identity) !== identity;
     return (
       access.denial(identity, 'serve', pool) ??
-      (isForeign ? `access denied: element ${idText(elementId)} belongs to another identity` : undefined)
+      (isForeign ? `access denied: element ${elementId} belongs to another identity` : undefined)
     );
   }
 
