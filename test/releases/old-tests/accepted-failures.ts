@@ -20,6 +20,13 @@ export const acceptedFailures: readonly AcceptedFailure[] = [
     })),
   ),
   {
+    file: '2e7a7749 cli/system.slow',
+    test: 'a registrar, two elements and their users > docs/reference/metrics.md lists every metric',
+    error: '+ - `rserpool_server_call_outcomes_total`',
+    kind: 'test of internals',
+    reason: "It compares all metrics with that release's manual, which lacks the new ones. None is gone.",
+  },
+  {
     file: '6cb51ea1 rserpool/options',
     test: '{"policy":{"name":"random","load":1}}',
     error: "but got '[no-registrar]",
