@@ -1,3 +1,4 @@
+// Longer than most files, because it is one state machine: every reply, timer and way to end depends on its phase.
 import { CauseCode } from '@rserpool/wire';
 import type { AsapMessage } from '@rserpool/wire';
 import { PayloadProtocol } from '../../port/association.ts';
