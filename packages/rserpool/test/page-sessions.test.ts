@@ -204,3 +204,13 @@ test("a page does not learn a host's name from an inner call's timeout", async (
   const pool = appOf<typeof service>(1, { methods: ['get'] }, service).open();
   await expect(pool.get()).rejects.toMatchObject({ code: 'timeout', message: 'get: no server has answered' });
 });
+
+test("a session leaves a program's entries with similar names alone", async () => {
+  const { open, storage } = appOf();
+  const names = ['#', '#0', '#1', '#a', '#b', '#id', '#left'].map((end) => `cart${end}`);
+  for (const name of names) storage.setItem(name, name);
+  const app = open().session({ storage, name: 'cart' });
+  await app.note('x'.repeat(5_000));
+  await app.checkOut('good');
+  expect(names.map((name) => storage.getItem(name))).toEqual(names);
+});

@@ -46,10 +46,10 @@ function printDescriptions(servers: readonly ServerEntry[], output: Output): voi
     'state',
     'identity',
     'labels',
-    'errors',
-    'latency',
     'certificate expires',
     'reason',
+    'errors',
+    'latency',
   ];
   const rows = servers.map((server) => {
     const { host, version, stateText, owner, labels, errors, latency, certificateExpiry, reason } =
@@ -61,10 +61,10 @@ function printDescriptions(servers: readonly ServerEntry[], output: Output): voi
       stateText,
       owner,
       labels,
-      errors,
-      latency,
       certificateExpiry,
       reason,
+      errors,
+      latency,
     ];
   });
   const used = head.map((_, column) => column < head.length - 4 || rows.some((row) => row[column] !== ''));

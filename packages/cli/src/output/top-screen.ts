@@ -45,6 +45,9 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
   const used = [...titles.keys()].filter(
     (column) => column < 2 || servers.some((row) => Boolean(row[column])),
   );
+  // Scripts read the printed table, whose released columns keep their places.
+  const isLast = (column: number): number => Number(['ERRORS', 'LATENCY'].includes(titles[column] ?? ''));
+  if (columns === Infinity) used.sort((one, other) => isLast(one) - isLast(other));
   const cellsOf = (row: readonly string[]): string[] => used.map((column) => row[column] ?? '');
   const pools = tableLines(cellsOf(titles), servers.map(cellsOf));
   const shown = pools.slice(0, Math.max(0, space + 1));

@@ -31,10 +31,12 @@ export const wholePart = /^(s\d\.)([^.~]*)/;
 const maxInlineLength = 90_000;
 /** The end of a cookie stays in the entry. It tells one cookie from another, and the rest is of no use once the entry is removed. */
 const tailLength = 24;
+/** Keeps side entries apart from a program's own, such as `cart#0`. */
+const sideMark = '#rserpool';
 
 /**
  * A session in a storage (docs/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
- * is large and seldom changes stands beside it: the whole cookie in `NAME#a` or `NAME#b`, and the journal in `NAME#0` and following.
+ * is large and seldom changes stands beside it: the whole cookie in the side entry `#a` or `#b`, and the journal in `#0` and following.
  */
 export class StoredEntry {
   head: Head = { token: '' };
@@ -105,7 +107,8 @@ export class StoredEntry {
     this.onWrite?.();
     if (!this.#text && this.#isOfBrowser) this.#set('#id', String(Math.random()));
     let slot = '';
-    if (this.#hasSideEntries && (token.startsWith('s3') || token.length > maxInlineLength)) {
+    const isInCall = !!(steps ?? position) && token.startsWith('s3');
+    if (this.#hasSideEntries && (isInCall || token.length > maxInlineLength)) {
       const isThere = last && whole === wholePart.exec(this.head.token)?.[2];
       slot = isThere ? last.slice(-2) : last.endsWith('a') ? '#b' : '#a';
       if (!isThere) this.#set(slot, whole.slice(0, -tailLength));
@@ -140,16 +143,20 @@ export class StoredEntry {
     this.journal = [];
   }
 
+  #keyOf(side: string): string {
+    return this.#name + (side && sideMark + side);
+  }
+
   #get(side: string): string {
-    return this.#storage?.getItem(this.#name + side) ?? '';
+    return this.#storage?.getItem(this.#keyOf(side)) ?? '';
   }
 
   #set(side: string, text: string): void {
-    this.#storage?.setItem(this.#name + side, text);
+    this.#storage?.setItem(this.#keyOf(side), text);
   }
 
   #remove(side: string): void {
-    if (this.#storage?.removeItem) this.#storage.removeItem(this.#name + side);
+    if (this.#storage?.removeItem) this.#storage.removeItem(this.#keyOf(side));
     else this.#set(side, '');
   }
 }

@@ -465,9 +465,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const { scheduler } = this.#link.options;
     const room = this.#room;
     if (room === undefined) return;
-    // The client of a call with steps keeps the deadline itself.
+    // The client of a call with steps keeps the deadline itself. An earlier cancellation is the user's, and no sign of overload.
     const allowedMs =
-      (this.#deadlineMs < Infinity ? this.#deadlineMs : this.#cancelledAtMs) - this.#readyAtMs;
+      this.#deadlineMs < Infinity
+        ? this.#deadlineMs - this.#readyAtMs
+        : Math.max(this.#cancelledAtMs - this.#readyAtMs, this.head.left ?? Infinity);
     if (this.#isOver && this.#handler?.outlives?.(() => scheduler.onOrphanEnd(room, allowedMs)) === true)
       scheduler.addOrphan(room, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
     else scheduler.finish(room, allowedMs, nowMs);
