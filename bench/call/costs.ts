@@ -1,10 +1,12 @@
 // What a call costs: CPU time of the client, the server and whatever else it needs.
 import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { freePorts } from '@rserpool/testkit';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { BenchProcess } from '../bench-process.ts';
 import { cpuMsOf, median } from '../measures.ts';
-import type { Round } from './party.ts';
+import type { Round, RoundResult } from './party.ts';
+import { installRivals } from './rivals.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
@@ -12,7 +14,11 @@ export interface Comparison {
   readonly systems: readonly SystemName[];
   /** Ratios are to the cheapest of these, or else to the first system. */
   readonly baselines: readonly SystemName[];
-  readonly loads: readonly Pick<Round, 'shape' | 'atOnce'>[];
+  readonly loads: readonly Omit<Round, 'durationMs'>[];
+  /** The client stands for a browser, whose time the operator does not pay. */
+  readonly skipsClient?: true;
+  /** Lengthens the rounds for systems that make few calls in a second. */
+  readonly timeFactor?: number;
 }
 
 export interface Timing {
@@ -43,19 +49,60 @@ async function start(name: SystemName, port: number): Promise<Subject> {
   return { name, server, client, daemon };
 }
 
-async function microsecondsOfCall({ server, client, daemon }: Subject, round: Round): Promise<number> {
+interface Cost {
+  readonly cpuUs: number;
+  readonly latencyUs: number;
+}
+
+function cpuMsBelow(pid: number): number {
+  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+  let sumMs = 0;
+  for (const child of children.map(Number)) {
+    try {
+      sumMs += cpuMsOf(child, true) + cpuMsBelow(child);
+    } catch {
+      // It has just ended, and now counts with its parent.
+    }
+  }
+  return sumMs;
+}
+
+async function costOfCall(
+  { name, server, client, daemon }: Subject,
+  round: Round,
+  skipsClient = false,
+): Promise<Cost> {
   const usedMs = async (): Promise<number> =>
     (await server.ask<number>('cpu')) +
-    (await client.ask<number>('cpu')) +
+    (systems[name].isRival ? cpuMsBelow(server.pid) : 0) +
+    (skipsClient ? 0 : await client.ask<number>('cpu')) +
     (daemon === undefined ? 0 : cpuMsOf(daemon.pid));
   const beforeMs = await usedMs();
-  const calls = await client.ask<number>(round);
-  return (1_000 * ((await usedMs()) - beforeMs)) / calls;
+  const { calls, medianMs } = await client.ask<RoundResult>(round);
+  return { cpuUs: (1_000 * ((await usedMs()) - beforeMs)) / calls, latencyUs: 1_000 * medianMs };
+}
+
+/** @param costs of each system, in each round */
+function figuresOf(
+  names: readonly SystemName[],
+  baselines: readonly SystemName[],
+  costs: number[][],
+): object {
+  const ofBaselines = costs.filter((_, index) => baselines.some((name) => name === names[index]));
+  const [baseline = costs[0] ?? []] = ofBaselines.sort((one, other) => median(one) - median(other));
+  const bySystem = (figureOf: (cost: number[]) => number): object =>
+    Object.fromEntries(names.map((name, index) => [name, figureOf(costs[index] ?? [])]));
+  return {
+    microseconds: bySystem((cost) => Math.round(median(cost))),
+    ratio: bySystem((cost) =>
+      Number(median(cost.map((each, round) => each / (baseline[round] ?? NaN))).toPrecision(3)),
+    ),
+  };
 }
 
 /** The systems take turns in each round. A ratio is the median of the rounds' ratios, so that a slow spell of the machine cancels out. */
 export async function compareCosts(
-  { systems: wanted, baselines, loads }: Comparison,
+  { systems: wanted, baselines, loads, skipsClient, timeFactor = 1 }: Comparison,
   { warmUpMs, rounds, roundMs }: Timing,
   print: (result: object) => void,
 ): Promise<void> {
@@ -65,25 +112,24 @@ export async function compareCosts(
     if (isMissing) print({ skipped: `not installed: ${program}` });
     return !isMissing;
   });
+  if (names.some((name) => systems[name].isRival)) installRivals();
   const ports = await freePorts(names.length);
   const subjects = await Promise.all(names.map((name, index) => start(name, ports[index] ?? 0)));
   for (const load of loads) {
-    for (const subject of subjects) await microsecondsOfCall(subject, { ...load, durationMs: warmUpMs });
-    const costs = subjects.map((): number[] => []);
+    for (const subject of subjects) await costOfCall(subject, { ...load, durationMs: timeFactor * warmUpMs });
+    const costs = subjects.map((): Cost[] => []);
     for (let round = 0; round < rounds; round += 1)
       for (const [index, subject] of subjects.entries())
-        costs[index]?.push(await microsecondsOfCall(subject, { ...load, durationMs: roundMs }));
-    const ofBaselines = costs.filter((_, index) => baselines.some((name) => name === names[index]));
-    const [baseline = costs[0] ?? []] = ofBaselines.sort((one, other) => median(one) - median(other));
-    const bySystem = (figureOf: (cost: number[]) => number): object =>
-      Object.fromEntries(names.map((name, index) => [name, figureOf(costs[index] ?? [])]));
-    print({
-      ...load,
-      microseconds: bySystem((cost) => Math.round(median(cost))),
-      ratio: bySystem((cost) =>
-        Number(median(cost.map((each, round) => each / (baseline[round] ?? NaN))).toFixed(2)),
-      ),
-    });
+        costs[index]?.push(
+          await costOfCall(subject, { ...load, durationMs: timeFactor * roundMs }, skipsClient),
+        );
+    const figures = (measure: keyof Cost): object =>
+      figuresOf(
+        names,
+        baselines,
+        costs.map((all) => all.map((cost) => cost[measure])),
+      );
+    print({ ...load, ...figures('cpuUs'), ...(load.atOnce === 1 && { latency: figures('latencyUs') }) });
   }
   for (const { client, server, daemon } of subjects) {
     await client.stop();

@@ -1,24 +1,37 @@
 // The server or the client of one system, in a process of its own. Arguments: the system, the role, and the address of what it needs.
-import { cpuMs } from '../measures.ts';
+import { cpuMs, median } from '../measures.ts';
 import type { Call, Shape } from './shapes.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
-/** Tells a client to call for a while. It answers with the number of calls. */
+/** Tells a client to call for a while. */
 export interface Round {
   readonly shape: Shape;
   readonly atOnce: number;
+  /** Steps or words in a call. */
+  readonly count?: number;
   readonly durationMs: number;
 }
 
-async function run(call: Call, { shape, atOnce, durationMs }: Round): Promise<number> {
+export interface RoundResult {
+  readonly calls: number;
+  readonly medianMs: number;
+}
+
+async function run(call: Call, { shape, atOnce, count = 1, durationMs }: Round): Promise<RoundResult> {
   const endMs = performance.now() + durationMs;
-  let count = 0;
+  const tookMs: number[] = [];
   const callInTurn = async (_: unknown, visitor: number): Promise<void> => {
-    for (; performance.now() < endMs; count += 1) await call(shape, visitor);
+    for (
+      let startMs;
+      (startMs = performance.now()) < endMs || tookMs.length === 0;
+      tookMs.push(performance.now() - startMs)
+    )
+      await call(shape, visitor, count);
   };
   await Promise.all(Array.from({ length: atOnce }, callInTurn));
-  return count;
+  // A sample, since sorting all would count as CPU time.
+  return { calls: tookMs.length, medianMs: median(tookMs.slice(-501)) };
 }
 
 const [name = '', role = '', needed = ''] = process.argv.slice(2);
@@ -26,7 +39,7 @@ const system = systems[name as SystemName];
 const call = role === 'client' ? await system.connect(needed) : undefined;
 process.on('message', (request: Round | 'cpu') => {
   if (request === 'cpu' || call === undefined) process.send?.(cpuMs());
-  else void run(call, request).then((count) => process.send?.(count));
+  else void run(call, request).then((result) => process.send?.(result));
 });
-process.on('disconnect', () => process.exit());
+process.on('disconnect', () => void Promise.resolve(system.stop?.()).then(() => process.exit()));
 process.send?.(role === 'client' ? 'ready' : await system.serve(needed));

@@ -1,5 +1,8 @@
 // What the calls of the benchmark carry.
-const products = (count: number) =>
+export const key = 'ab'.repeat(32);
+export const redisServer = ['redis-server', '--bind', '127.0.0.1', '--save', ''];
+
+export const products = (count: number) =>
   Array.from({ length: count }, (_, id) => ({
     id,
     sku: `SKU-${id}`,
@@ -16,8 +19,9 @@ const answers = {
   'text 500 kB': 'lorem ipsum '.repeat(42_000),
 };
 
-/** The name of an answer, or of a state that the call changes. */
-export type Shape = keyof typeof answers | keyof typeof states;
+/** The name of an answer, of a state that the call changes, or of what the systems of one part do. */
+export type Shape =
+  keyof typeof answers | keyof typeof states | 'cart of 20' | 'steps' | 'words at once' | 'words one by one';
 
 class Counter {
   count = 0;
@@ -37,6 +41,16 @@ class Cart {
   }
 }
 
+class BesideHistory extends Counter {
+  history = products(0);
+
+  override change(): number {
+    if (this.count === 0) this.history = products(4_250); // 500 kB
+    return super.change();
+  }
+}
+
+export const largeStates = { counter: BesideHistory };
 export const states = { counter: Counter, 'cart of 50': Cart };
 
 export const isState = (shape: Shape): shape is keyof typeof states => shape in states;
@@ -48,7 +62,7 @@ export interface Request {
 }
 
 export function answer({ shape, state }: Request): unknown {
-  if (!isState(shape)) return answers[shape];
+  if (!isState(shape)) return answers[shape as keyof typeof answers];
   change(shape, state);
   return state;
 }
@@ -58,7 +72,8 @@ export function change(shape: keyof typeof states, state: unknown): number {
   return states[shape].prototype.change.call(state);
 }
 
-export type Call = (shape: Shape, visitor: number) => Promise<unknown>;
+/** @param count of steps or words */
+export type Call = (shape: Shape, visitor: number, count: number) => Promise<unknown>;
 
 /** The calls of a system without sessions. */
 export function withStateAlong(call: (request: Request) => Promise<unknown>): Call {
@@ -71,6 +86,10 @@ export function withStateAlong(call: (request: Request) => Promise<unknown>): Ca
 export interface System {
   /** A program that it needs, with its arguments except `--port`. */
   readonly daemon?: readonly string[];
+  /** It needs what `installRivals` brings. */
+  readonly isRival?: true;
+  /** Ends the processes that `serve` has started. */
+  stop?: () => Promise<void>;
   /** @param address of the daemon, or else a free one @returns where clients connect to */
   serve(address: string): Promise<string>;
   connect(address: string): Promise<Call>;

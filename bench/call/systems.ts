@@ -1,23 +1,38 @@
 // The ways to use this library that the benchmark compares, and its peers.
+import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { pathToFileURL } from 'node:url';
 import { builtRelease } from '@rserpool/testkit/releases';
 import { Redis } from 'ioredis';
 import * as current from 'rserpool';
+import { durable } from './durable.ts';
 import { peers } from './peers.ts';
-import { answer, change, isState, states } from './shapes.ts';
+import { answer, change, isState, key, largeStates, redisServer, states } from './shapes.ts';
 import type { Call, Shape, System } from './shapes.ts';
+import { web } from './web.ts';
 
 type Library = typeof current;
 type Network = Pick<current.NetworkOptions, 'transport' | 'tls'>;
 
-const key = 'ab'.repeat(32);
+const tcp: Network = { transport: 'tcp' };
+const strict = { strict: true, methods: ['change'], maxStateBytes: 1_000_000 };
 const psk = Buffer.from(key, 'hex');
 
-/** Serves a pool without state, and one for each state. @returns the registrar's address */
-async function servePools({ Registrar, serve }: Library, plain: object, network: Network): Promise<string> {
+/** Serves these pools, and one for each state. @returns the registrar's address */
+async function servePools(
+  { Registrar, serve }: Library,
+  pools: Record<string, object>,
+  network: Network,
+  options: object = {},
+): Promise<string> {
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...network });
-  for (const [pool, handlers] of Object.entries({ plain, ...states }))
-    await serve(pool, handlers, { registrars: [registrar.asapAddress], key, ...network });
+  for (const [pool, handlers] of Object.entries({ ...states, ...pools })) {
+    await serve<object>(pool, handlers, {
+      registrars: [registrar.asapAddress],
+      key,
+      ...network,
+      ...options,
+    });
+  }
   return registrar.asapAddress;
 }
 
@@ -34,7 +49,7 @@ function rserpool(
   library = (): Promise<Library> => Promise.resolve(current),
 ): System {
   return {
-    serve: async () => servePools(await library(), { answer }, network),
+    serve: async () => servePools(await library(), { plain: { answer } }, network),
     async connect(address) {
       const { connect } = await library();
       const options = { registrars: [address], ...network };
@@ -48,11 +63,16 @@ function rserpool(
       return (shape, visitor) => {
         const found = stateful.get(shape);
         if (found === undefined) return plain.answer({ shape });
-        return (found.calls[visitor] ??= inPool(found.pool))(shape, visitor);
+        return (found.calls[visitor] ??= inPool(found.pool))(shape, visitor, 1);
       };
     },
   };
 }
+
+const strictly = (pools: Record<string, object>, inPool: (pool: Pool) => Call): System => ({
+  ...rserpool(tcp, inPool),
+  serve: () => servePools(current, pools, tcp, strict),
+});
 
 function inSession(pool: Pool): Call {
   const session = pool.session();
@@ -71,7 +91,7 @@ function fromToken(pool: Pool): Call {
 
 /** The usual way to the same end as a token: a call without a state, whose handler reads and writes Redis. */
 const withRedis = (network: Network): System => ({
-  daemon: ['redis-server', '--bind', '127.0.0.1', '--save', ''],
+  daemon: redisServer,
   serve(address) {
     const redis = new Redis(`redis://${address}`);
     const stored: Changing = {
@@ -85,7 +105,7 @@ const withRedis = (network: Network): System => ({
         return result;
       },
     };
-    return servePools(current, stored, network);
+    return servePools(current, { plain: stored }, network);
   },
   connect(address) {
     const pool = current.connect<Changing>('plain', { registrars: [address], ...network });
@@ -93,16 +113,56 @@ const withRedis = (network: Network): System => ({
   },
 });
 
-const released = (commit: '1cb8fd47') => async (): Promise<Library> =>
+/** The least that a token can cost: a call without a state, whose handler opens and seals JSON, and checks no value. */
+const sealing = {
+  change({ shape, token }: { shape: Shape; token?: string | undefined }): { result: number; token: string } {
+    if (!isState(shape)) throw new Error(`expected a state, got ${shape}`);
+    let state: unknown = new states[shape]();
+    if (token !== undefined) {
+      const sealed = Buffer.from(token, 'base64url');
+      const decipher = createDecipheriv('aes-256-gcm', psk, sealed.subarray(0, 12)).setAuthTag(
+        sealed.subarray(-16),
+      );
+      state = JSON.parse(
+        Buffer.concat([decipher.update(sealed.subarray(12, -16)), decipher.final()]).toString(),
+      );
+    }
+    const result = change(shape, state);
+    const nonce = randomBytes(12);
+    const cipher = createCipheriv('aes-256-gcm', psk, nonce);
+    const parts = [nonce, cipher.update(JSON.stringify(state)), cipher.final(), cipher.getAuthTag()];
+    return { result, token: Buffer.concat(parts).toString('base64url') };
+  },
+};
+
+const byHand: System = {
+  serve: () => servePools(current, { plain: sealing }, tcp),
+  connect(address) {
+    const pool = current.connect<typeof sealing>('plain', { registrars: [address], ...tcp });
+    const tokens: Record<string, string[]> = {};
+    return Promise.resolve<Call>(async (shape, visitor) => {
+      const held = (tokens[shape] ??= []);
+      held[visitor] = (await pool.change({ shape, token: held[visitor] })).token;
+    });
+  },
+};
+
+const released = (commit: '2e7a7749') => async (): Promise<Library> =>
   (await import(pathToFileURL((await builtRelease(commit)).library).href)) as Library;
 
-export const systems = {
+const all = {
   default: rserpool({}),
   tcp: rserpool({ transport: 'tcp' }),
   tls: rserpool({ tls: current.preSharedKeyTls({ identity: 'bench', key: psk, keyOf: () => psk }) }),
-  'release 0.2': rserpool({}, inSession, released('1cb8fd47')),
-  token: rserpool({}, fromToken),
-  redis: withRedis({}),
+  'release 0.3 on tcp': rserpool({ transport: 'tcp' }, inSession, released('2e7a7749')),
+  strict: strictly(states, inSession),
+  'beside 500 kB': strictly(largeStates, inSession),
+  token: strictly(states, fromToken),
+  'by hand': byHand,
+  redis: withRedis(tcp),
   ...peers,
+  ...durable,
+  ...web,
 };
-export type SystemName = keyof typeof systems;
+export type SystemName = keyof typeof all;
+export const systems: Record<SystemName, System> = all;
