@@ -18,7 +18,7 @@ interface PostedByPage {
   readonly caller: Caller;
   readonly respond: Respond;
   /** Tells that the page has left before the response has begun. */
-  readonly signal: AbortSignal;
+  readonly signal: { readonly aborted: boolean };
 }
 
 /** Serves the requests of `rserpool/browser`, for a gateway or a `handler`. */

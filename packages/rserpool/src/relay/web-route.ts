@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream';
+import type { Writable } from 'node:stream';
 import { requestType } from '../browser/protocol.ts';
 import { isOwnHost } from '../http/own-host.ts';
 import { ApiError } from './api-error.ts';
@@ -15,69 +16,101 @@ export interface WebRouteParts {
   readonly hasKey: boolean;
 }
 
+/** A request, and the way to answer it, on any kind of HTTP server. */
+export interface Exchange {
+  readonly method: string;
+  readonly url: string;
+  /** By their names in lower case. Repeated ones are joined. */
+  readonly headers: Readonly<Record<string, string | undefined>>;
+  readonly body: AsyncIterable<Uint8Array> | null;
+  /** Tells that the page has left. */
+  readonly signal: { readonly aborted: boolean };
+  /** Sends the head. @returns the body */
+  respond(status: number, headers: Record<string, string>): Writable;
+}
+
+/** The relay behind each route, for a server that needs no `Request` and `Response`. Those cost more than the call. */
+export const relayOfRoute = new WeakMap<object, (exchange: Exchange) => Promise<void>>();
+
 /** A relay with the platform's `Request` and `Response`. */
 export function webRoute(parts: WebRouteParts): (request: Request) => Promise<Response> {
-  const { pool, callers } = parts;
   const relay = new PageRelay();
-  return async (request) => {
-    const headers = new Headers({ 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' });
-    try {
-      admit(request, headers, parts);
-      if (request.method === 'OPTIONS') return new Response(null, { status: 204, headers });
-      const { method, body } = callOf(request, parts);
-      const headersDistinct = Object.fromEntries(
-        [...request.headers].map(([name, value]) => [name, [value]]),
-      );
-      const caller = callers.of({ headersDistinct }, []);
-      return await new Promise((resolve, reject) => {
-        const respond = (own: Record<string, string>): PassThrough => {
-          const frames = new PassThrough();
-          for (const [name, value] of Object.entries(own)) headers.set(name, value);
-          resolve(new Response(webStreamOf(frames, request), { headers }));
-          return frames;
-        };
-        relay.serve({ pool, method, caller, respond, signal: request.signal }, body).catch(reject);
-      });
-    } catch (thrown) {
-      const { status, code, message } = await ApiError.from(thrown, pool.host.log, false);
-      return Response.json({ error: { code, message } }, { status, headers });
-    }
+  const route = (request: Request): Promise<Response> =>
+    new Promise((resolve, reject) => {
+      const { method, url, body, signal } = request;
+      const respond: Exchange['respond'] = (status, headers) => {
+        const frames = new PassThrough();
+        resolve(new Response(status === 204 ? null : webStreamOf(frames, request), { status, headers }));
+        return frames;
+      };
+      serve(
+        { method, url, headers: Object.fromEntries(request.headers), body, signal, respond },
+        relay,
+        parts,
+      ).catch(reject);
+    });
+  relayOfRoute.set(route, (exchange) => serve(exchange, relay, parts));
+  return route;
+}
+
+async function serve(request: Exchange, relay: PageRelay, parts: WebRouteParts): Promise<void> {
+  const { pool, callers } = parts;
+  const headers: Record<string, string> = {
+    'Cache-Control': 'no-store',
+    'X-Content-Type-Options': 'nosniff',
   };
+  const respond = (own: object, status = 200): Writable =>
+    request.respond(status, Object.assign(headers, own));
+  try {
+    admit(request, headers, parts);
+    if (request.method === 'OPTIONS') {
+      respond({}, 204).end();
+      return;
+    }
+    const { method, body } = callOf(request, parts);
+    const headersDistinct: Record<string, string[]> = {};
+    for (const name in request.headers) headersDistinct[name] = [String(request.headers[name])];
+    const caller = callers.of({ headersDistinct }, []);
+    await relay.serve({ pool, method, caller, respond, signal: request.signal }, body);
+  } catch (thrown) {
+    const { status, code, message } = await ApiError.from(thrown, pool.host.log, false);
+    respond({ 'Content-Type': 'application/json' }, status).end(JSON.stringify({ error: { code, message } }));
+  }
 }
 
 /** @param answer gets the headers of CORS @throws ApiError */
-function admit(request: Request, answer: Headers, { origins, pool }: WebRouteParts): void {
-  const origin = request.headers.get('origin');
-  if (origin === null || isOwnOrigin(origin, request)) return;
+function admit(request: Exchange, answer: Record<string, string>, { origins, pool }: WebRouteParts): void {
+  const { origin } = request.headers;
+  if (origin === undefined || isOwnOrigin(origin, request)) return;
   const isAllowed = origins.includes(origin);
-  const asked = request.headers.get('access-control-request-headers') ?? undefined;
+  const asked = request.headers['access-control-request-headers'];
   const headers = isAllowed
     ? allowingHeaders(origin, asked, true)
     : refusingHeaders(origin, request.url, pool.host.log);
-  for (const [name, value] of headers) answer.set(name, value);
+  for (const [name, value] of headers) answer[name] = value;
   if (!isAllowed)
     throw new ApiError(403, 'wrong-origin', "this origin is not in the handler's option 'origins'");
 }
 
 /** A foreign page can point its own name at our address (DNS rebinding), and is then of the same origin. It cannot with a certificate. */
-function isOwnOrigin(origin: string, { headers, url }: Request): boolean {
+function isOwnOrigin(origin: string, { headers, url }: Exchange): boolean {
   if (!URL.canParse(origin)) return false;
   const { protocol, host } = new URL(origin);
   if (protocol !== 'https:' && !isOwnHost(host, { names: [], admitsDotless: false })) return false;
-  const site = headers.get('sec-fetch-site');
-  return site === null
-    ? host === (headers.get('x-forwarded-host') ?? headers.get('host') ?? new URL(url).host)
+  const site = headers['sec-fetch-site'];
+  return site === undefined
+    ? host === (headers['x-forwarded-host'] ?? headers['host'] ?? new URL(url).host)
     : site === 'same-origin';
 }
 
 /** @throws ApiError */
 function callOf(
-  { method, headers, body, url }: Request,
+  { method, headers, body, url }: Exchange,
   { hasKey, pool }: WebRouteParts,
 ): { method: string; body: AsyncIterable<Uint8Array> } {
   if (method !== 'POST') throw new ApiError(405, 'wrong-method', "expected a POST of 'rserpool/browser'");
   // No form can send this type, and no foreign script without a preflight.
-  if (body === null || headers.get('content-type') !== requestType)
+  if (body === null || headers['content-type'] !== requestType)
     throw new ApiError(415, 'wrong-type', "expected a request of 'rserpool/browser'");
   if (!hasKey) {
     const text =
