@@ -172,18 +172,33 @@ test('a handler says what its options lack', async () => {
   );
 });
 
-test('a handler serves node:http, and has the types of its methods', async () => {
-  const route = handler(App, { pool: 'app', key, methods: ['add'] });
-  const server = createServer(nodeListener(route)).listen(0, '127.0.0.1');
-  onTestFinished(() => server.close().closeAllConnections());
-  await once(server, 'listening');
-  const app = connect<typeof route>(`http://127.0.0.1:${(server.address() as AddressInfo).port}/api`, {
-    timeoutMs: Infinity,
-  }).session();
-  expectTypeOf(app).not.toHaveProperty('view');
-  await expect(app.add('x'.repeat(2_000_000))).rejects.toMatchObject({ code: 'invalid-argument' });
-  expect([await app.add('a'), await app.add('b')]).toEqual([1, 2]);
-});
+test.each([false, true])(
+  'a handler serves node:http with the types of its methods (wrapped: %s)',
+  async (isWrapped) => {
+    const route = handler(App, { pool: 'app', key, methods: ['add'] });
+    const server = createServer(nodeListener(isWrapped ? (request) => route(request) : route)).listen(
+      0,
+      '127.0.0.1',
+    );
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, 'listening');
+    const app = connect<typeof route>(`http://127.0.0.1:${(server.address() as AddressInfo).port}/api`, {
+      timeoutMs: Infinity,
+    }).session();
+    const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/api/add`;
+    const requests = [
+      {},
+      { method: 'OPTIONS' },
+      { method: 'POST' },
+      { method: 'POST', headers: { origin: 'https://other.example' } },
+    ];
+    const answers = await Promise.all(requests.map((request) => fetch(address, request)));
+    expect(answers.map(({ status }) => status)).toEqual([405, 204, 415, 403]);
+    expectTypeOf(app).not.toHaveProperty('view');
+    await expect(app.add('x'.repeat(2_000_000))).rejects.toMatchObject({ code: 'invalid-argument' });
+    expect([await app.add('a'), await app.add('b')]).toEqual([1, 2]);
+  },
+);
 
 test('a call with a long result uses up its key', async () => {
   class Reports {
@@ -213,4 +228,21 @@ test("a session leaves a program's entries with similar names alone", async () =
   await app.note('x'.repeat(5_000));
   await app.checkOut('good');
   expect(names.map((name) => storage.getItem(name))).toEqual(names);
+});
+
+test('words that come at once share segments, and arrive while their source is quiet', async () => {
+  const words = Array.from({ length: 200 }, (_, index) => index);
+  async function* burst(): AsyncGenerator<number> {
+    yield* words;
+    await new Promise(() => undefined);
+  }
+  class Talk {
+    async *say(_: undefined, call: Call): AsyncGenerator<number> {
+      yield* call.stream('model', burst);
+    }
+  }
+  const { open, storage } = appOf<typeof Talk>(1, { methods: ['say'] }, Talk);
+  const reader = open().session({ storage }).say()[Symbol.asyncIterator]();
+  for (const value of words) expect(await reader.next()).toEqual({ done: false, value });
+  expect(storage.size).toBeLessThan(20);
 });

@@ -9,10 +9,10 @@ import { isHistoryName } from './history-name.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
-/** The last two are those of version 3. */
-const shortType = { call: 1, result: 2, detailedResult: 3, open: 4 } as const;
+/** Version 3 adds the types 3 and 4, and version 4 the rest. */
+const shortType = { call: 1, result: 2, detailedResult: 3, open: 4, journal: 5, held: 6 } as const;
 const flag = { firm: 1, whole: 2, sorted: 4 } as const;
-const resultFlag = { effect: 1, text: 2 } as const;
+const resultFlag = { effect: 1, text: 2, finished: 4 } as const;
 
 /** @returns undefined if the message needs a head in JSON */
 export function shortMessage(
@@ -21,6 +21,16 @@ export function shortMessage(
   value: EncodedValue,
   cookie?: Uint8Array,
 ): Message | undefined {
+  if (head.type === 'held') return writer.begin(shortType.held).number(head.id).number(head.segments).end();
+  if (head.type === 'journal' && (head.opens ?? cookie) === undefined && typeof value !== 'string') {
+    const { id, state, awaits = -1, awaitsAll = false } = head;
+    writer.begin(shortType.journal).number(id).number(state);
+    return writer
+      .number(awaits + 1)
+      .number(Number(awaitsAll))
+      .bytes(value)
+      .end();
+  }
   if (typeof value === 'object') return undefined;
   if (head.type === 'result') return shortResult(head, value, cookie);
   if (
@@ -50,8 +60,11 @@ export function shortMessage(
 /** Only a client of version 3 is told any details. */
 function shortResult(head: Answer, value: string | undefined, cookie?: Uint8Array): Message | undefined {
   const { id, state, effect, history, isText, resume, finished } = head;
-  if (resume !== undefined || finished === true) return undefined;
-  const flags = (effect === true ? resultFlag.effect : 0) | (isText === true ? resultFlag.text : 0);
+  if (resume !== undefined) return undefined;
+  const flags =
+    (effect === true ? resultFlag.effect : 0) |
+    (isText === true ? resultFlag.text : 0) |
+    (finished === true ? resultFlag.finished : 0);
   const isDetailed = flags !== 0 || history !== undefined;
   writer
     .begin(isDetailed ? shortType.detailedResult : shortType.result)
@@ -184,7 +197,26 @@ class Reader {
 /** @returns undefined if its head is not short @throws Error if it is malformed */
 export function readShortRequest(data: Uint8Array): Received<CallRequest> | undefined {
   if (data[0] === shortType.call) return readCall(new Reader(data));
+  if (data[0] === shortType.held) return readHeld(new Reader(data));
   return data[0] === shortType.open ? readOpen(new Reader(data)) : undefined;
+}
+
+function readHeld(reader: Reader): Received<CallRequest> {
+  return reader.received({ type: 'held', id: reader.number(), segments: reader.number() });
+}
+
+function readJournal(reader: Reader): Received<CallReply> {
+  const [id, state, awaits] = [reader.number(), reader.number(), reader.number() - 1];
+  const awaitsAll = reader.number() === 1;
+  const encoded = reader.bytes();
+  const { head } = reader.received<Answer>({
+    type: 'journal',
+    id,
+    state,
+    awaits: awaits < 0 ? undefined : awaits,
+    awaitsAll,
+  });
+  return { head, value: encoded, encoded, cookie: undefined };
 }
 
 function readOpen(reader: Reader): Received<CallRequest> {
@@ -227,6 +259,7 @@ function readCall(reader: Reader): Received<CallRequest> {
 
 /** @returns undefined if its head is not short @throws Error if it is malformed */
 export function readShortReply(data: Uint8Array): Received<CallReply> | undefined {
+  if (data[0] === shortType.journal) return readJournal(new Reader(data));
   if (data[0] !== shortType.result && data[0] !== shortType.detailedResult) return undefined;
   const reader = new Reader(data);
   const id = reader.number();
@@ -234,6 +267,7 @@ export function readShortReply(data: Uint8Array): Received<CallReply> | undefine
   if (data[0] === shortType.result) return reader.received({ type: 'result', id, state }, reader.bytes());
   const flags = reader.number();
   const effect = (flags & resultFlag.effect) !== 0 || undefined;
-  const head = { type: 'result', id, state, effect, history: reader.history() } as const;
+  const finished = (flags & resultFlag.finished) !== 0 || undefined;
+  const head = { type: 'result', id, state, effect, finished, history: reader.history() } as const;
   return reader.received(head, reader.bytes(), (flags & resultFlag.text) !== 0);
 }

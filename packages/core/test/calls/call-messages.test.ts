@@ -96,3 +96,22 @@ test('the short heads of version 3 say the same as those in JSON, and version 2 
     }),
   );
 });
+
+test('the short heads of journals keep all that they are given', () => {
+  const segments = fc.option(fc.uint8Array({ minLength: 1 }), { nil: undefined });
+  const counts = fc.option(fc.nat(), { nil: undefined });
+  fc.assert(
+    fc.property(fc.nat(), counts, fc.boolean(), segments, (id, awaits, awaitsAll, encoded) => {
+      const journal = { type: 'journal', id, state: 3, awaits, awaitsAll } as const;
+      const held = { type: 'held', id, segments: awaits ?? 0 } as const;
+      const result = { type: 'result', id, state: 3, finished: true } as const;
+      const [first, second, third] = [
+        shortMessage(4, journal, encoded),
+        shortMessage(4, held, undefined),
+        shortMessage(4, result, '1'),
+      ];
+      expect(first && readReply(first)).toMatchObject({ head: journal, encoded });
+      expect([second && readRequest(second)?.head, third && readReply(third)?.head]).toEqual([held, result]);
+    }),
+  );
+});

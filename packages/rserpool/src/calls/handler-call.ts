@@ -232,7 +232,8 @@ export class HandlerCall implements RunningCall, ParentCall {
       for await (const item of items) {
         if (steps.current !== current) await never(); // its steps have halted it
         if (steps.run !== undefined && current !== undefined) {
-          if (await steps.run.onItem(item, () => (served.item(item) ? undefined : this.#credit()))) continue;
+          if (await steps.run.onItem(item, () => (served.item(item, true) ? undefined : this.#credit())))
+            continue;
           break;
         }
         steps.items++;

@@ -171,6 +171,7 @@ export class CallWork {
     const isNew = this.progress.onItem(item, items.isPaced);
     if (typeof isNew === 'object') return isNew;
     if (isNew && this.hasCheckpoint) items.hold(item);
+    else if (isNew && this.#journal) this.#journal.follow(item, () => this.#sendItem(item, true));
     else if (isNew) this.#sendItem(item, true);
     if (this.hasCredit) items.onResumed();
     return undefined;

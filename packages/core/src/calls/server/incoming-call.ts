@@ -337,8 +337,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return true;
   }
 
-  item(value: unknown): boolean {
-    this.journal?.flush();
+  item(value: unknown, flushesLater = false): boolean {
+    if (!flushesLater) this.journal?.flush();
     const failure = this.beginStream(false) ? this.#work.item(this.#encode(value, 'item')) : undefined;
     if (failure !== undefined) this.abandon(failure);
     return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything

@@ -1,7 +1,7 @@
 import { decodeUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { maxJournalBytes } from '../call-messages.ts';
+import { maxJournalBytes, streamWindow } from '../call-messages.ts';
 import type { AnswerDetails } from '../call-messages.ts';
 import { bytesOf } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
@@ -49,6 +49,8 @@ export class Journal {
   #onLoaded: (() => void) | undefined;
   /** Entries that are in no segment yet, each behind a line feed. */
   #unsent = '';
+  /** Send the items that wait for those entries. */
+  readonly #followers: (() => void)[] = [];
   /** Goes with the first segment of a new journal. */
   #opening: AnswerDetails | undefined;
   #last: Uint8Array | undefined;
@@ -114,8 +116,16 @@ export class Journal {
     this.#unsent += `\n${entry}`;
   }
 
+  /** Sends an item behind the entries so far, with the next flush. Parts that come at once thus share a segment, and its seal. */
+  follow(item: EncodedValue, send: () => void): void {
+    this.#followers.push(send);
+    // The connection's flow control does not see what waits here.
+    if (this.#unsent === '' || (item?.length ?? 0) > sharedLength / streamWindow) this.flush();
+  }
+
   /** Sends the new entries. The parameters are those of {@link AnswerDetails}. */
   flush(awaits?: number, awaitsAll?: boolean): void {
+    if (awaits !== undefined && this.#followers.length > 0) this.flush(); // a page confirms only what has come before
     if (this.#phase !== 'open') return;
     const opening = this.#opening;
     const hasNews = this.#unsent !== '' || opening !== undefined;
@@ -123,7 +133,11 @@ export class Journal {
     this.#unsent = '';
     this.#opening = undefined;
     if (segment === undefined ? awaits !== undefined : this.#add(segment))
-      this.#parts.send(segment, { ...opening, awaits, awaitsAll });
+      this.#parts.send(
+        segment,
+        opening === undefined ? { awaits, awaitsAll } : { awaits, awaitsAll, ...opening },
+      );
+    for (let send; (send = this.#followers.shift());) send();
   }
 
   /** Calls back, never at once, when the reader has asked for what follows this many items. */
@@ -147,6 +161,7 @@ export class Journal {
   close(): void {
     this.#phase = 'closed';
     this.#waits = [];
+    this.#followers.length = 0;
   }
 
   // What its client sends.

@@ -47,10 +47,11 @@ export interface ServedCall {
    */
   beginStream(isPaced: boolean): boolean;
   /**
+   * @param flushesLater the caller flushes the journal before the handler waits for anything, so the item may leave only then
    * @returns false if the handler has to wait for {@link RunningCall.onCredit} before it goes on; this item is sent anyway
    * @throws TransportError for an item that cannot travel
    */
-  item(value: unknown): boolean;
+  item(value: unknown, flushesLater?: boolean): boolean;
   /** Commits the state so far, with the number of items. A later run begins there. @param onEnd may be called inside this call */
   checkpoint(onEnd: (end: CheckpointEnd) => void): void;
   /**

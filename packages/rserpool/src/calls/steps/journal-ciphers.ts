@@ -1,11 +1,13 @@
-import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
+import { createHmac } from 'node:crypto';
 import type { JournalCipher, JournalCiphers } from '@rserpool/core';
+import { nodeCookieCrypto } from '../../server/node-cookie-crypto.ts';
 import { messageOf } from '../call-error.ts';
 
 /** A segment is this byte, a nonce, the entries in AES-256-GCM, and a tag that also covers the tag of the segment before. */
-const formatVersion = 1;
+const formatVersion = Uint8Array.of(1);
 const nonceBytes = 12;
 const tagBytes = 16;
+const noBytes = new Uint8Array(0);
 
 /** @param poolKeys the first one seals; throws if there is none that may be used */
 export function journalCiphers(pool: string, poolKeys: () => readonly Uint8Array[]): JournalCiphers {
@@ -27,34 +29,23 @@ export function journalCiphers(pool: string, poolKeys: () => readonly Uint8Array
 
 function cipherOf(keys: readonly Buffer[]): JournalCipher {
   return {
-    seal(data, previous) {
-      const nonce = randomBytes(nonceBytes);
-      const cipher = createCipheriv('aes-256-gcm', keys[0] ?? '', nonce);
-      if (previous !== undefined) cipher.setAAD(previous.subarray(-tagBytes));
-      return Buffer.concat([
-        Buffer.of(formatVersion),
+    seal(data, previous = noBytes) {
+      const nonce = nodeCookieCrypto.randomBytes(nonceBytes);
+      const sealed = nodeCookieCrypto.encryptAes256Gcm(
+        keys[0] ?? noBytes,
         nonce,
-        cipher.update(data),
-        cipher.final(),
-        cipher.getAuthTag(),
-      ]);
+        previous.subarray(-tagBytes),
+        data,
+      );
+      return Buffer.concat([formatVersion, nonce, sealed]);
     },
-    open(segment, previous) {
-      if (segment[0] !== formatVersion || segment.length < 1 + nonceBytes + tagBytes) return undefined;
-      for (const key of keys) {
-        const decipher = createDecipheriv('aes-256-gcm', key, segment.subarray(1, 1 + nonceBytes));
-        decipher.setAuthTag(segment.subarray(-tagBytes));
-        if (previous !== undefined) decipher.setAAD(previous.subarray(-tagBytes));
-        try {
-          return Buffer.concat([
-            decipher.update(segment.subarray(1 + nonceBytes, -tagBytes)),
-            decipher.final(),
-          ]);
-        } catch {
-          // The next key may fit.
-        }
-      }
-      return undefined;
+    open(segment, previous = noBytes) {
+      if (segment[0] !== formatVersion[0] || segment.length < 1 + nonceBytes + tagBytes) return undefined;
+      const [nonce, sealed] = [segment.subarray(1, 1 + nonceBytes), segment.subarray(1 + nonceBytes)];
+      let data;
+      for (const key of keys)
+        data ??= nodeCookieCrypto.decryptAes256Gcm(key, nonce, previous.subarray(-tagBytes), sealed);
+      return data;
     },
   };
 }

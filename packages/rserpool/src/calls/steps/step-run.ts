@@ -209,6 +209,7 @@ export class StepRun {
   #advance(): void {
     const { journal, served } = this.#parts;
     this.#isScheduled = false;
+    if (this.#phase === 'halting') journal.flush();
     if (this.#phase === 'halting' && this.#acts.size === 0) this.#finish(this.#end);
     if (!this.#isRunning) return;
     const isAtRest =
