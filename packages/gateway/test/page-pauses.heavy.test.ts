@@ -58,10 +58,17 @@ test('a stream with checkpoints pays once for each item that is taken, and sends
     loadedLength += (await response.clone().text()).length;
     return response;
   };
-  const shop = connect<typeof Shop>(url, { ...patient, fetch: counting }).session();
+  const entries = new Map<string, string>();
+  const storage = {
+    getItem: (name: string) => entries.get(name) ?? null,
+    setItem: entries.set.bind(entries),
+  };
+  const shop = connect<typeof Shop>(url, { ...patient, fetch: counting }).session({ storage, name: 'shop' });
   const words: number[] = [];
-  for (const limit of [5, Infinity])
+  for (const limit of [5, Infinity]) {
     for await (const word of shop.write()) if (words.push(word) === limit) break;
+    expect(entries.get('shop')).toMatch(/^s\d\.[\w.~-]+$/); // programs take the entry for a token
+  }
   expect([words, ledger.size]).toEqual([[...Array(20).keys()], 20]);
   expect(loadedLength).toBeLessThan(150_000);
   expect(await shop.save()).toMatch(/^s1\./);

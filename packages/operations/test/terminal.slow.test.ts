@@ -75,6 +75,19 @@ test('top fits its screen: each pool gets the same room, and shows its busiest s
   expect(shown).toEqual(['A9', 'A7', 'A5', 'B9', 'B7', 'B5']);
 });
 
+test('the printed table of top has errors and latency behind the columns of 0.3', () => {
+  const about = { host: 'web', version: '', labels: '', owner: '', certificateExpiry: '', isDrained: false };
+  const element: ComponentView = {
+    ...{ name: 'a', title: 'a', kind: 'element', pool: 'P', state: 'works', verbs: [], detail: '' },
+    server: { ...about, state: 'serving', stateText: 'serving', reason: '', errors: '0 %', latency: '3 ms' },
+  };
+  const view = { nowMs: 0, components: [element], notes: [], totals: [] };
+  expect(topScreen(view, { columns: Infinity, rows: Infinity }).join()).toMatch(
+    /HOST +STATE +ERRORS +LATENCY/,
+  );
+  expect(topScreen(view, { columns: 80, rows: 24 }).join()).toMatch(/ERRORS +LATENCY +HOST/);
+});
+
 test('top shows a sick server before many drained ones, and all totals, on a small screen', () => {
   const about = { host: 'web', version: '', labels: '', owner: '', certificateExpiry: '', isDrained: false };
   const element = (name: string, state: 'sick' | 'drained'): ComponentView => ({
