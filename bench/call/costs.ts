@@ -19,6 +19,7 @@ export interface Comparison {
   readonly skipsClient?: true;
   /** Lengthens the rounds for systems that make few calls in a second. */
   readonly timeFactor?: number;
+  readonly warmUpFactor?: number;
 }
 
 export interface Timing {
@@ -102,7 +103,7 @@ function figuresOf(
 
 /** The systems take turns in each round. A ratio is the median of the rounds' ratios, so that a slow spell of the machine cancels out. */
 export async function compareCosts(
-  { systems: wanted, baselines, loads, skipsClient, timeFactor = 1 }: Comparison,
+  { systems: wanted, baselines, loads, skipsClient, timeFactor = 1, warmUpFactor = 1 }: Comparison,
   { warmUpMs, rounds, roundMs }: Timing,
   print: (result: object) => void,
 ): Promise<void> {
@@ -116,7 +117,8 @@ export async function compareCosts(
   const ports = await freePorts(names.length);
   const subjects = await Promise.all(names.map((name, index) => start(name, ports[index] ?? 0)));
   for (const load of loads) {
-    for (const subject of subjects) await costOfCall(subject, { ...load, durationMs: timeFactor * warmUpMs });
+    for (const subject of subjects)
+      await costOfCall(subject, { ...load, durationMs: timeFactor * warmUpFactor * warmUpMs });
     const costs = subjects.map((): Cost[] => []);
     for (let round = 0; round < rounds; round += 1)
       for (const [index, subject] of subjects.entries())

@@ -45,10 +45,16 @@ const comparisons: Record<string, Comparison> = {
       ...loadsOf('cart of 50', 20, 1),
     ],
   },
-  state: { systems: ['strict', 'beside 500 kB'], baselines: ['strict'], loads: loadsOf('counter', 20, 1) },
+  state: {
+    systems: ['strict', 'beside 500 kB'],
+    baselines: ['strict'],
+    loads: loadsOf('counter', 20, 1),
+    warmUpFactor: 4,
+  },
   tokens: {
     systems: ['strict', 'token', 'by hand', 'redis'],
     baselines: ['by hand'],
+    warmUpFactor: 2,
     loads: [...loadsOf('counter', 50, 1), ...loadsOf('cart of 50', 50, 1)],
   },
   web: {
@@ -56,6 +62,7 @@ const comparisons: Record<string, Comparison> = {
     baselines: ['iron-session', 'express-session'],
     loads: loadsOf('cart of 20', 20, 1),
     skipsClient: true,
+    warmUpFactor: 3,
     timeFactor: 3,
   },
   steps: {

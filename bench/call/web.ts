@@ -58,9 +58,8 @@ type Route = (request: Request) => Promise<Response>;
 const ours = (wrap: (route: Route) => Route): System => ({
   serve: () => listen(nodeListener(wrap(handler(Cart, { pool: 'carts', methods: ['raise'], key })))),
   connect(url) {
-    const carts = connect<typeof Cart>(url);
     return visiting(() => {
-      const cart = carts.session();
+      const cart = connect<typeof Cart>(url).session();
       return () => cart.raise({ cents: 1 });
     });
   },
