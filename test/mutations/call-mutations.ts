@@ -125,8 +125,8 @@ export const callMutations: readonly Mutation[] = [
     name: 'new-fields-without-default',
     broken: 'a field that the last server did not know has no value',
     file: 'calls/server/kept-state.ts',
-    from: '    assignFields(state, this.#fields);\n    this.#spare',
-    to: '    if (cookies.length > 0) for (const name of this.shape.names) delete state[name];\n    assignFields(state, this.#fields);\n    this.#spare',
+    from: '    this.#assign(state);\n    this.#spare',
+    to: '    if (cookies.length > 0) for (const name of this.shape.names) delete state[name];\n    this.#assign(state);\n    this.#spare',
   },
   {
     name: 'lost-calls-count-as-not-done',

@@ -5,12 +5,17 @@ const curly = { bit: 0x20, open: 0x7b, close: 0x7d };
 /**
  * Gives the name and the JSON of each member of an object, in a fraction of the time that parsing and writing them would take.
  * @param json as `JSON.stringify` writes an object, or empty
+ * @param span where one value is known to start and to end
  * @throws SyntaxError if it is cut off
  */
-export function forEachMember(json: string, take: (name: string, json: string) => unknown): void {
+export function forEachMember(
+  json: string,
+  take: (name: string, json: string) => unknown,
+  [from, to = 0]: readonly number[] = [],
+): void {
   for (let start = 1; start < json.length - 1;) {
     const colon = endOfString(json, start) + 1;
-    const end = endOfValue(json, colon + 1);
+    const end = from === colon + 1 && to > from ? to : endOfValue(json, colon + 1);
     const name = json.slice(start + 1, colon - 1);
     take(name.includes('\\') ? String(JSON.parse(`"${name}"`)) : name, json.slice(colon + 1, end));
     start = end + 1;

@@ -1,5 +1,6 @@
 // The fields of a state, each encoded by itself, and their text in a cookie (docs/formats/calls.md).
 import { forEachMember } from './json-members.ts';
+import { defineLazy, lazyTextOf } from './lazy-fields.ts';
 import { applyNotes, define } from './value-notes.ts';
 import { ValueWriter, cannotTravel, hiddenKeyOf, hiddenProperty } from './value-writer.ts';
 import { encodeText, jsonPart, notesMark, notesOf, requiredMark } from './values.ts';
@@ -11,6 +12,9 @@ export type Fields = ReadonlyMap<string, string>;
 const undefinedAsByDefault = `${notesMark}[]`;
 const setToUndefined = `${requiredMark}[]`;
 const deleted = `${requiredMark}deleted`;
+
+/** From this length on, it pays to avoid work on a field's text. */
+export const largeFieldLength = 1_024;
 
 /** What the constructor makes of a state. */
 export interface StateShape {
@@ -42,18 +46,51 @@ export function fieldsOf(state: object, { names, defined, outside }: StateShape)
     ];
   }
   for (const name of keys) {
-    const value: unknown = Reflect.get(state, name);
-    if (value !== undefined) fields.set(name, encodeText(writer, name, value));
+    const text = lazyTextOf(state, name);
+    const value: unknown = text ?? Reflect.get(state, name);
+    if (text !== undefined) fields.set(name, text);
+    else if (value !== undefined) fields.set(name, encodeText(writer, name, value));
     else fields.set(name, defined.includes(name) ? setToUndefined : undefinedAsByDefault);
   }
   for (const name of names) if (!fields.has(name)) fields.set(name, deleted);
   return fields;
 }
 
-/** Gives an object these fields, with new values. */
-export function assignFields(state: object, fields: Fields): void {
+/**
+ * A quick look whether an object still has these fields, without the checks of `fieldsOf`.
+ * @returns false also if JSON alone cannot tell
+ */
+export function hasJsonOf(state: object, fields: Fields): boolean {
+  const names = Object.keys(state);
+  return (
+    names.length === fields.size &&
+    names.every((name) => {
+      const text = fields.get(name);
+      if (text === undefined) return false;
+      return (
+        text === lazyTextOf(state, name) ||
+        (!text.includes(notesMark) && text === JSON.stringify(Reflect.get(state, name)))
+      );
+    })
+  );
+}
+
+/** Names of the fields that are worth being lazy, and can be decoded alone. */
+export function lazyNames(fields: Fields): string[] {
+  const names = [];
+  for (const [name, text] of fields) if (text.length >= largeFieldLength) names.push(name);
+  const linked = names.length === 0 ? [] : linkedNames(fields);
+  return names.filter((name) => !linked.includes(name));
+}
+
+/** Gives an object these fields, with new values. @param lazy those that are decoded at their first use */
+export function assignFields(state: object, fields: Fields, lazy?: readonly string[]): void {
   const notes = [];
   for (const [name, text] of fields) {
+    if (lazy?.includes(name) === true) {
+      defineLazy(state, name, text, () => assignFields(state, new Map([[name, text]])));
+      continue;
+    }
     const json = jsonPart(text);
     if (text === deleted) Reflect.deleteProperty(state, name);
     else define(state, name, json === '' ? undefined : JSON.parse(json));
@@ -99,23 +136,31 @@ export function changedNames(before: Fields, after: Fields): string[] {
 /** Names of the fields that share an object with another field. None of them can be replaced alone. */
 export function linkedNames(fields: Fields): string[] {
   return [...fields].flatMap(([name, text]) =>
-    (text === deleted ? [] : notesOf(text)).flatMap(([type, , [other = name] = []]) =>
-      type === 'same' && other !== name ? [name, String(other)] : [],
+    (text.includes('["same",', jsonPart(text).length) ? notesOf(text) : []).flatMap(
+      ([type, , [other = name] = []]) => (type === 'same' && other !== name ? [name, String(other)] : []),
     ),
   );
 }
 
+/** What a cookie has beside its fields. */
+export interface CookieHead {
+  readonly number: number;
+  readonly history?: string | undefined;
+  readonly openCalls?: string | undefined;
+}
+
 /**
- * Up to six lines: the number, the JSON of the named fields, those that have none, notes, the history, and the open calls. Version 1 reads the
- * first three, and each later version one more.
+ * Up to seven lines: the number, the JSON of the named fields, those that have none, notes, the history, the open calls, and the span of the
+ * largest value in that JSON. Version 1 reads the first three, version 2 four, and version 3 five.
+ * @param needsNotes a field of the state has required notes, even if it is not named
  */
 export function cookieText(
-  number: number,
+  { number, history, openCalls }: CookieHead,
   fields: Fields,
   names: Iterable<string>,
-  history?: string,
-  openCalls?: string,
+  needsNotes: boolean,
 ): string {
+  let [largest, span] = [largeFieldLength, ''];
   let values = '';
   let removed = '';
   let notes = '';
@@ -125,13 +170,14 @@ export function cookieText(
     const key = `,${JSON.stringify(name)}:`;
     if (json === '') removed += `${key}0`;
     else values += key + json;
+    if (json.length > largest)
+      [largest, span] = [json.length, `${values.length - json.length} ${values.length}`];
     if (json !== text) notes += key + JSON.stringify(text.slice(json.length));
   }
   // Version 1 cannot read a number with a mark, and sends the session away rather than spoil its state.
-  let mark = '';
-  for (const text of fields.values()) if (text.includes(requiredMark)) mark = '!';
-  const plain = `${number}${mark}\n{${values.slice(1)}}`;
-  const rest = openCalls === undefined ? history : `${history ?? ''}\n${openCalls}`;
+  const plain = `${number}${needsNotes ? '!' : ''}\n{${values.slice(1)}}`;
+  const last = history === undefined || span === '' ? openCalls : `${openCalls ?? ''}\n${span}`;
+  const rest = last === undefined ? history : `${history ?? ''}\n${last}`;
   if (rest !== undefined) return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}\n${rest}`;
   if (notes !== '') return `${plain}\n{${removed.slice(1)}}\n{${notes.slice(1)}}`;
   return removed === '' ? plain : `${plain}\n{${removed.slice(1)}}`;
@@ -145,13 +191,14 @@ export function namesInCookieText(text: string): string[] {
 }
 
 /** Adds what a cookie says to the fields. @returns the rest of what it says */
-export function readCookieText(
-  text: string,
-  fields: Map<string, string>,
-): { readonly number: number; readonly history: string | undefined; readonly openCalls: string | undefined } {
-  const [number = '', values = '', removed = '', notes = '', history, openCalls] = text.split('\n');
-  forEachMember(values, (name, json) => fields.set(name, json));
+export function readCookieText(text: string, fields: Map<string, string>): CookieHead {
+  const [number = '', values = '', removed = '', notes = '', history, openCalls, span] = text.split('\n');
+  forEachMember(values, (name, json) => fields.set(name, json), span?.split(' ').map(Number));
   forEachMember(removed, (name) => fields.delete(name));
   forEachMember(notes, (name, json) => fields.set(name, (fields.get(name) ?? '') + String(JSON.parse(json))));
-  return { number: Number.parseInt(number), history: history === '' ? undefined : history, openCalls };
+  return {
+    number: Number.parseInt(number),
+    history: history === '' ? undefined : history,
+    openCalls: openCalls === '' ? undefined : openCalls,
+  };
 }

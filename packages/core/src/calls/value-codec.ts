@@ -9,6 +9,8 @@ export interface ValueCodec {
   readonly encode: (value: unknown, name: string) => EncodedValue;
   /** @param before the fields that the state was read from */
   readonly fieldsOf: (state: object, shape: StateShape, before: Fields) => Fields;
+  /** Large fields of a state are decoded only when a handler uses them. */
+  readonly isLazy?: boolean;
 }
 
 /** Keeps a value whole, or refuses it. */

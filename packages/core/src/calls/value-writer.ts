@@ -1,5 +1,6 @@
 // A value travels as JSON. Notes beside it say what JSON has lost, so plain data has no notes and peers that know none can read it.
 import { TransportError } from '../port/transport-error.ts';
+import { lazyTextOf } from './lazy-fields.ts';
 import { isBuffer, jsonCopy, tagOf, toBase64 } from './value-notes.ts';
 import type { Note, NoteType, Path } from './value-notes.ts';
 
@@ -173,7 +174,8 @@ export function cannotTravel(path: string, what: string): TransportError {
 export function hiddenKeyOf(record: object, except?: ReadonlySet<PropertyKey>): PropertyKey | undefined {
   for (const key of Object.getOwnPropertyNames(record)) {
     const property = Object.getOwnPropertyDescriptor(record, key);
-    const isData = property?.enumerable === true && 'value' in property;
+    const isData =
+      property?.enumerable === true && ('value' in property || lazyTextOf(record, key) !== undefined);
     if (!isData && except?.has(key) !== true) return key;
   }
   for (const key of Object.getOwnPropertySymbols(record)) if (except?.has(key) !== true) return key;

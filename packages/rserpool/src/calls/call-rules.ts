@@ -51,7 +51,7 @@ export interface CallRules {
 /** The option `strict`. The releases' own meanings differ from it as `compatibility/call-table.ts` says. */
 export const strictRules: CallRules = {
   maxVersion: undefined,
-  codec: losslessCodec,
+  codec: { ...losslessCodec, isLazy: true },
   receive: (value) => value,
   isClass: (handlers): handlers is SessionClass => typeof handlers === 'function',
   checkClass: checkStateClass,

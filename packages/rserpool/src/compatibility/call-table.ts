@@ -1,6 +1,6 @@
 // Calls as each release has them. The rows are frozen.
 import { isDeepStrictEqual } from 'node:util';
-import { jsonOf } from '@rserpool/core';
+import { jsonOf, losslessCodec } from '@rserpool/core';
 import { messageOf } from '../calls/call-error.ts';
 import { strictRules } from '../calls/call-rules.ts';
 import type { CallRules } from '../calls/call-rules.ts';
@@ -23,6 +23,7 @@ export function callRulesOf(options: SwitchOptions): CallRules {
 
 const release03: CallRules = {
   ...strictRules,
+  codec: losslessCodec,
   isClass,
   styleOf: (method, mayPace) => ({
     kind: 'change',

@@ -4,11 +4,15 @@ import type { ServedSession } from '../../session/served-session.ts';
 import { decodeUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
+import { lazyTextOf } from '../lazy-fields.ts';
 import {
   assignFields,
   changedNames,
   cookieText,
+  hasJsonOf,
   hidesMember,
+  largeFieldLength,
+  lazyNames,
   namesInCookieText,
   readCookieText,
   shapeOf,
@@ -17,12 +21,15 @@ import {
 import type { Fields, StateShape } from '../state-fields.ts';
 import { losslessCodec } from '../value-codec.ts';
 import type { ValueCodec } from '../value-codec.ts';
+import { FieldMeasures } from './field-measures.ts';
 import { blockedBy } from './open-calls.ts';
 import type { OpenCalls } from './open-calls.ts';
 
 /** Room for the session's state in a cookie with its seal. */
 const defaultMaxStateBytes = maxCookieBytes - 512;
 const noCalls: OpenCalls = {};
+/** A new object has to decode what the next call uses, so an old one is given up only after this many calls have encoded it in vain. */
+const maxVainCalls = 4;
 
 export type CookieSender = Pick<ServedSession, 'sendCookie' | 'sendChange'>;
 
@@ -46,6 +53,11 @@ export class KeptState {
   readonly #carried = new Map<string, string>();
   /** An object that has this state, and that no call is using. */
   #spare: object | undefined;
+  /** Calls in a row that have mostly encoded large fields which they had not changed. */
+  #vainCalls = 0;
+  /** The last object that was given up for that reason, and its fields then. Only a late change can still happen to it. */
+  #retired: readonly [object, Fields] | undefined;
+  readonly #measures = new FieldMeasures();
   #sentNumber = 0;
   /** Names of fields that are different from the last whole cookie. */
   readonly #changed = new Set<string>();
@@ -81,7 +93,7 @@ export class KeptState {
     const hiding = [...fields.keys()].filter((name) => hidesMember(state, name));
     for (const name of hiding) this.#carried.set(name, fields.get(name) ?? '');
     this.#fields = hiding.length === 0 ? fields : withoutFields(fields, hiding);
-    assignFields(state, this.#fields);
+    this.#assign(state);
     this.#spare = state;
     this.drawn = this.shape.names.filter((name) => !fields.has(name));
     if (stored !== undefined) migrate?.(state, stored);
@@ -161,7 +173,7 @@ export class KeptState {
   /** A new object with this state. */
   copy(): object {
     const state = this.#defaults();
-    assignFields(state, this.#fields);
+    this.#assign(state);
     return state;
   }
 
@@ -176,9 +188,12 @@ export class KeptState {
    * @throws TransportError invalid-argument for what cannot travel
    */
   replace(state: object): CallFailure | undefined {
+    const before = this.#fields;
     const failure = this.replaceFields(this.fieldsOf(state));
-    if (failure === undefined) this.#spare = state;
-    return failure;
+    if (failure !== undefined) return failure;
+    this.#spare = state;
+    if (this.#codec.isLazy === true) this.#retireIfVain(state, before);
+    return undefined;
   }
 
   replaceFields(fields: Fields): CallFailure | undefined {
@@ -186,7 +201,7 @@ export class KeptState {
     if (changed.length === 0) return undefined;
     if (this.#openCalls.unfinished !== undefined) return blockedBy(this.#openCalls.unfinished);
     const maxStateBytes = this.#maxStateBytes;
-    const sizeBytes = sizeOf(this.#withCarried(fields), maxStateBytes);
+    const sizeBytes = this.#measures.sizeBytesOf(this.#withCarried(fields), maxStateBytes);
     if (sizeBytes > maxStateBytes) {
       const message = `expected a state of ${maxStateBytes} bytes at most, got ${sizeBytes}`;
       return { code: callFailures.stateTooLarge, message };
@@ -200,12 +215,11 @@ export class KeptState {
 
   /** Whether something has changed the object after its call had ended, such as a timer. */
   get hasLateChanges(): boolean {
-    if (this.#spare === undefined) return false;
-    try {
-      return changedNames(this.#fields, this.fieldsOf(this.#spare)).length > 0;
-    } catch {
-      return true; // it could be encoded before
-    }
+    const [spare, retired] = [this.#spare, this.#retired];
+    return (
+      (spare !== undefined && this.#differs(spare, this.#fields)) ||
+      (retired !== undefined && this.#differs(...retired))
+    );
   }
 
   /**
@@ -216,15 +230,50 @@ export class KeptState {
   save(session: CookieSender, joins: boolean, history?: string): void {
     this.#sentNumber = this.#number;
     if (joins && this.#saveChange(session)) return;
-    const fields = this.#withCarried(this.#fields);
-    const whole = encodeUtf8(cookieText(this.#number, fields, fields.keys(), history, this.#openCallsLine));
+    const whole = this.#cookieOf(undefined, history);
     session.sendCookie(whole);
     this.#changed.clear();
     this.#budget.sentWhole(whole.length);
   }
 
-  get #openCallsLine(): string | undefined {
-    return this.#openCalls === noCalls ? undefined : JSON.stringify(this.#openCalls);
+  #assign(state: object): void {
+    assignFields(state, this.#fields, this.#codec.isLazy === true ? lazyNames(this.#fields) : undefined);
+  }
+
+  /** Anything may hold a reference into a field that was used, so it never becomes lazy again. The next call gets a new object, as after a move. */
+  #retireIfVain(state: object, before: Fields): void {
+    const vainLength = (names: Iterable<string>): number => {
+      let length = 0;
+      for (const name of names) {
+        const text = this.#fields.get(name) ?? '';
+        if (text.length >= largeFieldLength && lazyTextOf(state, name) === undefined)
+          length += text === before.get(name) ? text.length : -text.length;
+      }
+      return length;
+    };
+    this.#vainCalls = vainLength(this.#fields.keys()) > 0 ? this.#vainCalls + 1 : 0;
+    if (this.#vainCalls < maxVainCalls) return;
+    this.#vainCalls = 0;
+    if (vainLength(lazyNames(this.#fields)) <= 0) return;
+    this.#spare = undefined;
+    if (this.#retired === undefined || !this.#differs(...this.#retired))
+      this.#retired = [state, this.#fields];
+  }
+
+  #differs(state: object, fields: Fields): boolean {
+    try {
+      return !hasJsonOf(state, fields) && changedNames(fields, this.fieldsOf(state)).length > 0;
+    } catch {
+      return true; // it could be encoded before
+    }
+  }
+
+  /** @param names undefined for all fields */
+  #cookieOf(names: Iterable<string> | undefined, history?: string): Uint8Array {
+    const fields = this.#withCarried(this.#fields);
+    const openCalls = this.#openCalls === noCalls ? undefined : JSON.stringify(this.#openCalls);
+    const head = { number: this.#number, history, openCalls };
+    return encodeUtf8(cookieText(head, fields, names ?? fields.keys(), this.#measures.needNotes(fields)));
   }
 
   #withCarried(fields: Fields): Fields {
@@ -233,24 +282,8 @@ export class KeptState {
 
   #saveChange(session: CookieSender): boolean {
     if (!this.#budget.isOpen) return false;
-    const change = encodeUtf8(
-      cookieText(
-        this.#number,
-        this.#withCarried(this.#fields),
-        this.#changed,
-        undefined,
-        this.#openCallsLine,
-      ),
-    );
+    const change = this.#cookieOf(this.#changed);
     if (!this.#budget.spend(change.length)) return false;
     return session.sendChange(change) !== 'too-large';
   }
-}
-
-/** In a cookie, without the line of its number; for a small state an upper bound, which is found sooner. */
-function sizeOf(fields: Fields, maxStateBytes: number): number {
-  let mostBytes = 8;
-  for (const [name, text] of fields) mostBytes += 12 * name.length + 3 * text.length + 12;
-  if (mostBytes <= maxStateBytes) return mostBytes;
-  return encodeUtf8(cookieText(0, fields, fields.keys())).length - '0\n'.length;
 }
