@@ -31,3 +31,21 @@ test.each([0.9, 2, 10])(
     expect(counts.shed > 0).toBe(load > 1);
   },
 );
+
+test.each([
+  { atOnce: 1, starts: 1 },
+  { atOnce: 100, starts: 20 },
+])('after handlers of 50 ms that ran $atOnce at once, a turn starts $starts', ({ atOnce, starts }) => {
+  const clock = new VirtualClock(1);
+  const scheduler = new CallScheduler(new VirtualHost(clock, 'server'));
+  const rooms: Room[] = [];
+  const call = { method: 'work', readyAtMs: 0, deadlineMs: Infinity, shed: () => undefined };
+  const add = (count: number): void => {
+    for (let left = count; left > 0; left--) scheduler.add({ ...call, start: (room) => rooms.push(room) });
+  };
+  add(atOnce);
+  clock.runFor(50);
+  for (const room of rooms.splice(0)) scheduler.finish(room, Infinity);
+  add(100);
+  expect(rooms).toHaveLength(starts);
+});

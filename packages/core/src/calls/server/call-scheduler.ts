@@ -200,7 +200,7 @@ export class CallScheduler {
     const { usualMs = sliceMs } = load;
     if (this.#isTooLate(call, usualMs, nowMs) || !load.admits(call.deadlineMs - call.readyAtMs, nowMs))
       call.shed();
-    else this.#start(call, usualMs, { load, takenAtMs: nowMs, running: ++load.running });
+    else this.#start(call, { load, takenAtMs: nowMs, running: ++load.running });
   }
 
   /** A call that has hardly waited gets its chance however slow its method is. A tenth of its time is kept for the way back. */
@@ -210,9 +210,9 @@ export class CallScheduler {
     return nowMs >= deadlineMs || (hasWaited && nowMs + usualMs + marginMs > deadlineMs);
   }
 
-  #start(call: ScheduledCall, usualMs: number, room: Room): void {
+  #start(call: ScheduledCall, room: Room): void {
     this.#running++;
-    this.#begunMs += usualMs;
+    this.#begunMs += room.load.blockingMs ?? sliceMs;
     if (this.#begunMs >= sliceMs)
       this.#host.setTimer(0, () => {
         this.#begunMs = 0;

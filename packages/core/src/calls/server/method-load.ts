@@ -27,6 +27,11 @@ export class MethodLoad {
   #plateau = { count: 0, perMs: 0, running: 0, tookMs: 0, untilMs: 0 };
   #limit: { readonly allowedMs: number; untilMs: number } | undefined;
 
+  /** The most that a handler usually blocks the event loop: those that run side by side share their time. */
+  get blockingMs(): number | undefined {
+    return this.usualMs && this.usualMs / Math.max(1, this.#usualRunning);
+  }
+
   /** @param allowedMs how long the caller waits. Impatient callers do not limit patient ones. */
   admits(allowedMs: number, nowMs: number): boolean {
     const limit = this.#limit;
