@@ -88,7 +88,7 @@ export function assignFields(state: object, fields: Fields, lazy?: readonly stri
   const notes = [];
   for (const [name, text] of fields) {
     if (lazy?.includes(name) === true) {
-      defineLazy(state, name, text, () => assignFields(state, new Map([[name, text]])));
+      defineLazy({ state, name, text, decode: () => assignFields(state, new Map([[name, text]])) });
       continue;
     }
     const json = jsonPart(text);

@@ -171,3 +171,12 @@ test('remembered measures and spans agree with the text of a cookie', () => {
     ),
   );
 });
+
+test('a copy of an accessor fails rather than show a later value', () => {
+  const failure = new Session(true).call((state) => {
+    const copy = Object.create(null, Object.getOwnPropertyDescriptors(state)) as State;
+    state.a = undefined;
+    return copy.a;
+  });
+  expect(failure).toContain('this.a was copied by its descriptor');
+});
