@@ -2,7 +2,7 @@
 export const key = 'ab'.repeat(32);
 export const redisServer = ['redis-server', '--bind', '127.0.0.1', '--save', ''];
 
-export const products = (count: number) =>
+export const products = (count: number): { cents: number }[] =>
   Array.from({ length: count }, (_, id) => ({
     id,
     sku: `SKU-${id}`,
