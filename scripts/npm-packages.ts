@@ -11,6 +11,11 @@ interface Entry {
   readonly types: string;
 }
 
+/** An entry in the `exports` of a packed package. */
+interface Conditions extends Readonly<Record<'module' | 'module-sync' | 'require' | 'default', string>> {
+  readonly types: { readonly require: string; readonly default: string };
+}
+
 interface Manifest {
   readonly peerDependencies?: Readonly<Record<string, string>>;
   readonly exports: Readonly<Record<string, Entry>>;
@@ -38,6 +43,7 @@ const optionalPeers = Object.keys(peerDependencies);
 const rserpool = join(output, 'rserpool');
 await writePackage('rserpool', {
   manifest: {
+    sideEffects: true, // the command's bundle runs code when it is imported
     bin: { rserpool: 'bin/rserpool.js' },
     imports: { '#package.json': './package.json', '#live.html': './dist/live.html' },
     peerDependencies,
@@ -51,10 +57,7 @@ await writePackage('rserpool', {
     },
   },
   exports: {
-    './simulator': {
-      types: publishTypes(join(packages, 'simulator/dist/index.d.ts'), rserpool),
-      default: './dist/simulator.js',
-    },
+    './simulator': publishEntry('simulator', join(packages, 'simulator/dist/index.d.ts'), rserpool),
   },
   threads: { 'element-agent-worker': join(packages, 'rserpool/src/server/element-agent-worker.ts') },
 });
@@ -72,7 +75,7 @@ interface Additions {
   /** Parts of the library that live in other packages. */
   readonly entries?: Manifest['exports'];
   /** What is bundled apart from the library. */
-  readonly exports?: object;
+  readonly exports?: Readonly<Record<string, Conditions>>;
   /** Further files to bundle, by name. */
   readonly threads?: Readonly<Record<string, string>>;
 }
@@ -82,27 +85,24 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
   const [from, to] = [join(packages, name), join(output, name)];
   const { exports, ...others } = readManifest(name);
   const entries: Record<string, string> = {};
-  const published: Record<string, Record<string, string>> = {};
+  const published: Record<string, Conditions> = {};
   for (const [path, files] of Object.entries({ ...exports, ...additions.entries })) {
     if (path === './internal') continue; // only for the other packages of the workspace
     const entry = basename(files['@rserpool/source'], '.ts');
     // A page must not get the chunks that the other entries share, which import Node's modules.
     if (path === './browser') await bundleBrowser(join(from, files['@rserpool/source']), join(to, 'dist'));
     else entries[entry] = join(from, files['@rserpool/source']);
-    // Bundlers and Node take the ES module for `require` too, so that a process has each class once.
-    published[path] = {
-      types: publishTypes(join(from, files.types), to),
-      module: `./dist/${entry}.js`,
-      'module-sync': `./dist/${entry}.js`,
-      require: `./dist/${entry}.cjs`,
-      default: `./dist/${entry}.js`,
-    };
+    published[path] = publishEntry(entry, join(from, files.types), to);
   }
   const external = Object.keys(others.peerDependencies ?? {});
   await bundleLibrary(entries, additions.threads ?? {}, join(to, 'dist'), external);
   const about = home && { homepage: home, repository: { type: 'git', url: `git+${home}.git` } };
-  // TypeScript reads `types` of the whole package if `moduleResolution` is node10, the default for CommonJS.
+  Object.assign(published, additions.exports);
+  // TypeScript reads `types` and `typesVersions` instead of `exports` if `moduleResolution` is node10, the default for CommonJS.
   const { types, default: main } = published['.'] ?? {};
+  const subpaths = Object.entries(published)
+    .filter(([path]) => path !== '.')
+    .map(([path, entry]) => [path.slice(2), [entry.types.default]] as const);
   const publishConfig = { access: 'public' };
   const bundled = { private: undefined, dependencies: undefined }; // JSON leaves them out
   const manifest = {
@@ -111,8 +111,9 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
     ...about,
     publishConfig,
     main,
-    types,
-    exports: { ...published, ...additions.exports },
+    types: types?.default,
+    typesVersions: subpaths.length === 0 ? undefined : { '*': Object.fromEntries(subpaths) },
+    exports: published,
     ...additions.manifest,
   };
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
@@ -120,9 +121,19 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
   cpSync(join(root, 'LICENSE'), join(to, 'LICENSE'));
 }
 
-/** @returns the path for package.json */
-function publishTypes(file: string, folder: string): string {
-  return `./${slashed(folder, copyTypes(file, join(folder, 'types')))}`;
+/** Writes an entry's declarations. They exist once, as CommonJS, so that a program with both kinds of modules has each type once. */
+function publishEntry(entry: string, declarations: string, folder: string): Conditions {
+  const required = `./${slashed(folder, copyTypes(declarations, join(folder, 'types')))}`;
+  const imported = required.replace(/\.cts$/, '.ts');
+  writeFileSync(join(folder, imported), `export * from './${basename(required, '.d.cts')}.cjs';\n`);
+  // Bundlers and Node take the ES module for `require` too, so that a process has each class once.
+  return {
+    types: { require: required, default: imported },
+    module: `./dist/${entry}.js`,
+    'module-sync': `./dist/${entry}.js`,
+    require: `./dist/${entry}.cjs`,
+    default: `./dist/${entry}.js`,
+  };
 }
 
 /** A relative path as imports have it, also on Windows. */
@@ -136,7 +147,7 @@ function readManifest(name: string): Manifest {
 
 /** Copies declarations, and those that they import from the workspace. @returns the path of the copy */
 function copyTypes(file: string, to: string): string {
-  const copy = join(to, slashed(packages, file).replace('/dist/', '/'));
+  const copy = join(to, slashed(packages, file).replace('/dist/', '/').replace(/\.ts$/, '.cts'));
   if (existsSync(copy)) return copy;
   mkdirSync(dirname(copy), { recursive: true });
   writeFileSync(copy, ''); // some import each other
@@ -145,7 +156,7 @@ function copyTypes(file: string, to: string): string {
     (whole, target: string) => {
       const imported = declarationsOf(target, file);
       if (imported === undefined) return whole;
-      const path = slashed(dirname(copy), copyTypes(imported, to)).replace(/\.d\.ts$/, '.js');
+      const path = slashed(dirname(copy), copyTypes(imported, to)).replace(/\.d\.cts$/, '.cjs');
       return `'${path.startsWith('.') ? path : `./${path}`}'`;
     },
   );

@@ -75,4 +75,6 @@ export async function bundleSimulator(folder: string, outdir: string, external: 
       js: "import { createRequire as requireFrom } from 'node:module'; const require = requireFrom(import.meta.url);",
     },
   });
+  // The simulator sends its own ES modules to threads and other hosts, so it has no second build.
+  writeFileSync(join(outdir, 'simulator.cjs'), "module.exports = require('./simulator.js');\n");
 }

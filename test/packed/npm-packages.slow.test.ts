@@ -85,11 +85,61 @@ test.each(['rserpool', 'sctp', 'opentelemetry'])(
 
 test.each([
   ['require', 'program.cts', 'program.cjs', ['--module', 'nodenext']],
+  ['node16', 'older.cts', 'older.cjs', ['--module', 'node16']],
+  [
+    'node10',
+    'oldest.ts',
+    'oldest.js',
+    ['--module', 'commonjs', '--moduleResolution', 'node10', '--ignoreDeprecations', '6.0'],
+  ],
   ['a bundler', 'bundled.mts', 'bundled.mjs', ['--module', 'esnext', '--moduleResolution', 'bundler']],
 ])('strict types, and a program that works: %s', (_how, source, built, options) => {
-  writeFileSync(join(project, source), program);
+  const subpaths = `export { testPool } from 'rserpool/testing'; export { PoolAgent } from 'rserpool/agent';`;
+  writeFileSync(join(project, source), program + subpaths);
   expect(compile(source, options)).toEqual({ code: 0, output: '' });
   expect(run(process.execPath, [built])).toEqual({ code: 0, output: 'Hello, Carl' });
+});
+
+test('import and require share their types, with what a program adds to them', () => {
+  writeFileSync(
+    join(project, 'required.cts'),
+    `import { type Call, PoolUser } from 'rserpool';
+    export { simulate } from 'rserpool/simulator';
+    declare module 'rserpool' { interface Call { tenant: string } }
+    export const make = () => new PoolUser();
+    export const who = (call: Call): string => call.user + call.tenant + call.key;`,
+  );
+  writeFileSync(
+    join(project, 'imported.mts'),
+    `import { type Call, connect, type PoolUser, serve } from 'rserpool';
+    import { make, simulate } from './required.cjs';
+    declare module 'rserpool' { interface Call { user: string } }
+    export const user = (): PoolUser => make();
+    export const start = () => serve('a', { who: (_: null, call: Call) => call.user + call.tenant + call.key }, { around: (call, next) => ((call.user = call.tenant), next()) });
+    export const pool = () => connect<{ who(): string }>('a');
+    console.log(typeof simulate);`,
+  );
+  writeFileSync(
+    join(project, 'indirect.mts'),
+    `import { pool, user } from './imported.mjs'; export const both = () => [pool(), user()] as const;`,
+  );
+  expect(compile('indirect.mts', ['--module', 'nodenext', '--declaration', '--skipLibCheck'])).toEqual({
+    code: 0,
+    output: '',
+  });
+  expect(run(process.execPath, ['indirect.mjs'])).toEqual({ code: 0, output: 'function' });
+});
+
+test('the repository, which an install from git gets, has the same entries', () => {
+  const entriesOf = (folder: string): unknown => {
+    const text = readFileSync(join(root, folder, 'package.json'), 'utf8').replaceAll(
+      'dist/npm/rserpool/',
+      '',
+    );
+    const { exports, typesVersions } = JSON.parse(text) as Record<string, unknown>;
+    return { exports, typesVersions };
+  };
+  expect(entriesOf('.')).toEqual(entriesOf('dist/npm/rserpool'));
 });
 
 test('strict types, and a program that works: import, with @rserpool/opentelemetry', () => {
