@@ -14,6 +14,7 @@ import {
 import { ExitCode } from './exit-code.ts';
 import { metricsRoute } from './metrics-route.ts';
 import type { CommandContext } from './program/define-command.ts';
+import { workerRole } from './reloading.ts';
 import { flag, integer, parsed, type SettingValues, withDefault } from './settings/setting.ts';
 import { clientOptions, clientSettings, serviceSettings } from './settings/shared-settings.ts';
 
@@ -51,7 +52,7 @@ export function serveMetrics(
     ['/healthz', () => textAnswer(200, 'ok\n')],
     ['/readyz', () => (isReady() ? textAnswer(200, 'ready\n') : textAnswer(503, 'not ready\n'))],
   ]);
-  return serveHttp(at, routes, [], '--metrics');
+  return serveHttp({ ...at, exclusive: workerRole === undefined }, routes, [], '--metrics');
 }
 
 interface GatewayService {
@@ -81,6 +82,12 @@ export async function runGateway(
   const isReady = (): boolean => !interruption.signal.aborted && pools.every(({ isKnown }) => isKnown);
   let listener: Listener | undefined;
   let http: HttpServer | undefined;
+  let isReplaced = false as boolean;
+  if (workerRole !== undefined)
+    process.on('message', (message) => {
+      isReplaced = message === 'replaced';
+      interruption.abort('told to leave');
+    });
   try {
     listener = await service.start(poolOf, { maxConnections: values.maxConnections, metrics, log });
     http = values.metrics && (await serveMetrics(values.metrics, metrics.registry, isReady));
@@ -88,10 +95,13 @@ export async function runGateway(
     for (const { obstacle } of pools) if (mistakes.has(obstacle.code)) throw obstacle;
     if (values.json) output.json({ event: 'ready', address: listener.address, metrics: http?.address });
     else output.line(`${service.title} listens on ${listener.address}`);
+    if (workerRole !== undefined) process.send?.('ready');
     await interruption.wait();
     log('info', 'leaving');
   } finally {
-    await listener?.close(values.leaveLimit);
+    if (isReplaced) await http?.close(); // probes are for the successor
+    // A request that crosses the close of its idle connection is lost, and with a successor there is no hurry.
+    await listener?.close(values.leaveLimit, isReplaced ? values.leaveLimit / 2 : 0);
     await Promise.all([http?.close(), ...pools.map((pool) => pool.close())]);
   }
   return ExitCode.ok;

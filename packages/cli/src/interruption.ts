@@ -24,8 +24,8 @@ export class Interruption {
 
   /** Also stops when standard input closes, so that this process does not outlive its parent. */
   followStandardInput(): void {
-    process.stdin.on('end', () => this.#abort('standard input ended'));
-    process.stdin.on('error', () => this.#abort('standard input failed'));
+    process.stdin.on('end', () => this.abort('standard input ended'));
+    process.stdin.on('error', () => this.abort('standard input failed'));
     process.stdin.resume();
   }
 
@@ -43,11 +43,11 @@ export class Interruption {
   #onSignal(exitCode: ExitCode, signal: string): void {
     if (this.#exitCode !== undefined) process.exit(exitCode);
     this.#exitCode = exitCode;
-    this.#abort(`received ${signal}`);
+    this.abort(`received ${signal}`);
   }
 
   /** The reason is an AbortError, as for any AbortSignal. */
-  #abort(reason: string): void {
+  abort(reason: string): void {
     this.#controller.abort(Object.assign(new Error(reason), { name: 'AbortError' }));
   }
 }

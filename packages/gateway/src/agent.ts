@@ -97,10 +97,11 @@ export function poolConnector(options: PoolAgentOptions, next: Connector = refus
       next(target, callback);
       return;
     }
-    pool.connect().then(
+    pool.connect({}, true).then(
       ({ server, socket: httpSocket }) => {
         const onConnected: typeof callback = (...result) => {
-          if (result[0] === null) connections.add(result[1], () => !pool.balancer.has(server.address));
+          if (result[0] === null) connections.add(result[1], pool, server);
+          else if (next !== refuse) pool.failedRequest(server, 'hang-up'); // in the handshake of TLS
           callback(...result);
         };
         if (target.protocol === 'https:') next({ ...target, httpSocket }, onConnected);

@@ -33,9 +33,10 @@ export async function listenHttp(
   });
   return {
     address: listener.address,
-    async close(graceMs) {
+    async close(graceMs, idleMs = 0) {
       server.prependListener('request', (_, response) => (response.shouldKeepAlive = false));
       const sweep = setInterval(() => {
+        if ((idleMs -= idleSweepMs) > 0) return;
         // Node calls a connection idle while the end of its response still waits for a slow client.
         if ([...listener.sockets].every(({ writableLength }) => writableLength === 0))
           server.closeIdleConnections();

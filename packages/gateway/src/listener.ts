@@ -23,8 +23,8 @@ export interface ListenOptions<At extends ListenAddress = ListenAddress> {
 export interface Listener {
   /** `host:port` with the actual port, or a path. */
   readonly address: string;
-  /** Accepts no more clients, and cuts off those that have not finished after `graceMs`. */
-  close(graceMs: number): Promise<void>;
+  /** Accepts no more clients, and cuts off those that have not finished after `graceMs`. Idle HTTP connections get `idleMs` for a last request. */
+  close(graceMs: number, idleMs?: number): Promise<void>;
 }
 
 /** What fits into sun_path on Linux and macOS. Node cuts longer paths without a word. */

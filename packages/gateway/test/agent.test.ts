@@ -5,7 +5,7 @@ import { Agent, buildConnector, request } from 'undici';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { PoolAgent, poolConnector } from '../src/agent.ts';
 import { BalancingAgent } from '../src/pools/balancing-agent.ts';
-import { closedPort, host, listen, poolOf } from './pools.ts';
+import { closedPort, host, listen, poolOf, stopClock } from './pools.ts';
 
 const pools = { 'Web.pool': 'Web', 'empty.pool': 'Empty' };
 const named = (name: string): Promise<number> =>
@@ -54,3 +54,29 @@ test.each([undefined, 'Web', { pools: ['Web'] }, { pools: { 'http://web': 'Web' 
   'the options %j are refused with an example',
   (options) => expect(() => new PoolAgent(options as never)).toThrow("{ 'web.pool': 'Web' }"),
 );
+
+test.each([
+  ['hangs', 1],
+  ['is unavailable', 2],
+  ['hangs up', 2],
+])('poolConnector avoids a server that %s', async (ailment, strikes) => {
+  let patience = new AbortController();
+  const ailing = createServer(({ socket }, response) => {
+    if (ailment === 'hangs') patience.abort(new DOMException('too late', 'TimeoutError'));
+    else if (ailment === 'hangs up') socket.destroy();
+    else response.writeHead(503).end();
+  });
+  const { client } = await poolOf([await listen(ailing), await named('a')]);
+  const connect = poolConnector({ ...client, pools });
+  onTestFinished(() => connect.close());
+  const dispatcher = new Agent({ connect, pipelining: 0 });
+  stopClock();
+  const bodies = [];
+  for (; bodies.length < 10; patience = new AbortController()) {
+    const answer = await request('http://web.pool/', { dispatcher, signal: patience.signal }).catch(
+      () => undefined,
+    );
+    bodies.push(await answer?.body.text());
+  }
+  expect(bodies.filter((body) => !body)).toHaveLength(strikes);
+});

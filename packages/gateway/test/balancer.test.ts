@@ -169,3 +169,13 @@ test('sticky clients spread by weight, agree among proxies, and move only with t
   balancer.reached(server(1));
   expect(portsAt(balancer)).toEqual(ports);
 });
+
+test('sticky clients stay with a server that fails requests, or that a young registrar does not know yet', () => {
+  const balancer = balancerOf([server(1), server(2)]);
+  const portsNow = () => Array.from({ length: 30 }, (_, key) => balancer.select(undefined, `${key}`)?.port);
+  const ports = portsNow();
+  for (const failure of ['unavailable', 'hang-up', 'timeout'] as const) balancer.failed(server(1), failure);
+  expect([balancer.isAvoided(server(1).address), portsNow()]).toEqual([true, ports]);
+  balancer.update([server(1)], [server(2)]);
+  expect(portsNow()).toEqual(ports);
+});

@@ -1,8 +1,9 @@
-import { AccessLogFile, followDefaults, gatewayRulesOf, parseSticky } from '@rserpool/gateway';
+import { AccessLogFile, followDefaults, gatewayRulesOf, parseSticky, type Sticky } from '@rserpool/gateway';
 import { startHttpProxy, startTcpProxy, startUdpProxy } from '@rserpool/gateway';
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { wrongOption } from '../settings/option-file.ts';
+import { superviseWorkers, workerRole } from '../reloading.ts';
+import { readOptionFile, wrongOption } from '../settings/option-file.ts';
 import { choice, duration, flag, parsed, text, withDefault } from '../settings/setting.ts';
 
 /** `rserpool proxy`: the proxy pool user, for clients that know nothing of RSerPool. */
@@ -26,9 +27,11 @@ export const proxyCommand = defineCommand({
     ),
     sticky: parsed(
       '<by>',
-      'keep each client at one server, by address, cookie:NAME or header:NAME; weights and standby servers are respected',
+      'keep each client at one server. insert[:NAME][; ATTRIBUTES] sets a cookie, and keeps logins. address, cookie:NAME and header:NAME hash what the client brings; weights and standby servers are respected',
       parseSticky,
     ),
+    stickyKeyFile: text('<file>', 'a secret with which the cookies of --sticky insert outlast any restart'),
+    reloadable: flag('on SIGHUP, start anew with the installed release and --config, and refuse no client'),
     connectTimeout: withDefault(
       duration('<ms>', 'try the next server after this time', { minMs: 1 }),
       followDefaults.connectTimeoutMs,
@@ -63,7 +66,7 @@ export const proxyCommand = defineCommand({
   examples: [
     ['proxy Web --listen 8000 --mode http', 'then: curl http://127.0.0.1:8000/'],
     [
-      'proxy Web --listen 8000 --mode http --sticky cookie:user --access-log web.log',
+      'proxy Web --listen 8000 --mode http --sticky insert --access-log web.log',
       'a user stays at one server',
     ],
     ['proxy Database --listen unix:/tmp/.s.PGSQL.5432', 'then: psql --host /tmp'],
@@ -84,34 +87,33 @@ export const proxyCommand = defineCommand({
     'a method that Node does not know.',
   ],
   async run(context, values, [name = '']) {
-    const {
-      listen,
-      mode,
-      sendProxy,
-      acceptProxy,
-      sticky,
-      timeout: timeoutMs,
-      bodyTimeout: bodyTimeoutMs,
-    } = values;
+    const { listen, mode, sendProxy, acceptProxy, timeout: timeoutMs, bodyTimeout: bodyTimeoutMs } = values;
+    const sticky = withSecret(values.sticky, values.stickyKeyFile);
     if (listen === undefined)
       throw wrongOption('--listen', 'expected where to listen, such as --listen 8000');
     if (sendProxy !== undefined && mode !== 'tcp')
       throw wrongOption('--send-proxy', 'needs --mode tcp; --mode http sends X-Forwarded-For');
     if (acceptProxy && mode === 'udp') throw wrongOption('--accept-proxy', 'needs --mode tcp or http');
     if (sticky !== undefined && sticky.by !== 'address' && mode !== 'http')
-      throw wrongOption('--sticky', `a ${sticky.by} needs --mode http`);
+      throw wrongOption('--sticky', `a ${sticky.by === 'header' ? 'header' : 'cookie'} needs --mode http`);
     if (bodyTimeoutMs !== undefined && mode !== 'http')
       throw wrongOption('--body-timeout', 'needs --mode http');
+    if (values.reloadable && mode === 'udp') throw wrongOption('--reloadable', 'needs --mode tcp or http');
+    // Rotation needs no signal, but logrotate's scripts and service managers often send this one.
+    process.on('SIGHUP', () => context.log('info', 'received SIGHUP'));
+    if (values.reloadable && workerRole === undefined) return superviseWorkers(context);
     const path = values.accessLog;
     const file = path === undefined || path === '-' ? undefined : await AccessLogFile.open(path, context.log);
     const accessLog = path === '-' ? (line: string) => context.output.line(line) : file?.write;
-    // Rotation needs no signal, but logrotate's scripts often send this one.
-    if (file !== undefined) process.on('SIGHUP', () => context.log('info', 'received SIGHUP'));
     return runGateway(context, values, {
       title: `${mode.toUpperCase()} proxy for pool ${name}`,
       following: { connectTimeoutMs: values.connectTimeout, drainMs: values.drain },
       balance: values.balance,
-      start(poolOf, common) {
+      async start(poolOf, common) {
+        const pool = poolOf(name);
+        // While no registrar answers, only the old worker knows the servers.
+        if (workerRole === 'successor') await pool.ready;
+        if (workerRole === 'successor' && pool.balancer.servers.length === 0) throw pool.obstacle;
         const defaults = gatewayRulesOf(values).proxy;
         const options = {
           ...common,
@@ -124,11 +126,19 @@ export const proxyCommand = defineCommand({
           bodyTimeoutMs: bodyTimeoutMs ?? defaults?.bodyTimeoutMs,
           accessLog,
         };
-        if (mode === 'tcp') return startTcpProxy(poolOf(name), options);
-        if (mode === 'http') return startHttpProxy(poolOf(name), options);
+        if (mode === 'tcp') return startTcpProxy(pool, options);
+        if (mode === 'http') return startHttpProxy(pool, options);
         if ('path' in listen) throw wrongOption('--listen', '--mode udp needs a port');
-        return startUdpProxy(poolOf(name), { ...options, listen });
+        return startUdpProxy(pool, { ...options, listen });
       },
     }).finally(() => file?.close());
   },
 });
+
+function withSecret(sticky: Sticky | undefined, path: string | undefined): Sticky | undefined {
+  if (path === undefined) return sticky;
+  if (sticky?.by !== 'insert') throw wrongOption('--sticky-key-file', 'needs --sticky insert');
+  const secret = readOptionFile('--sticky-key-file', path).trim();
+  if (secret.length < 16) throw wrongOption('--sticky-key-file', 'expected at least 16 characters');
+  return { ...sticky, secret };
+}

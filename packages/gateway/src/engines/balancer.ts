@@ -38,6 +38,8 @@ interface Usage {
   avoidances: number;
   /** It is avoided only until the outcome of one request is known. */
   isOnTrial: boolean;
+  /** Its last failure was that of a connect. */
+  isUnreachable: boolean;
   /** Each function cuts one connection. */
   readonly connections: Set<() => void>;
   /** Cuts the connections. */
@@ -58,6 +60,8 @@ const unused = { active: 0, lastTurn: 0 };
 export class Balancer {
   /** The servers to tell clients about, in a stable order. The unconfirmed ones count only if none is listed. */
   servers: Server[] = [];
+  /** The listed and the unconfirmed servers. */
+  members: readonly Server[] = [];
   readonly #host: Host;
   readonly #drainMs: number | undefined;
   readonly #balance: Balance;
@@ -100,7 +104,8 @@ export class Balancer {
     isAnswer = false,
     isDrained: (elementId: number) => boolean = () => false,
   ): void {
-    const candidates = [...listed, ...unconfirmed].map((server, index) => ({
+    this.members = [...listed, ...unconfirmed];
+    const candidates = this.members.map((server, index) => ({
       server,
       key: server.address,
       elementId: server.elementId,
@@ -141,7 +146,7 @@ export class Balancer {
   /**
    * One server. Unconfirmed and failed ones come only when there is no other.
    * @param exclude addresses
-   * @param stickyKey clients with the same key get the same server
+   * @param stickyKey clients with the same key get the same server, for as long as it is a member and accepts connections
    */
   select(exclude = none, stickyKey?: string): Server | undefined {
     if (stickyKey === undefined && this.#balance === 'policy') return this.#picker.pick(exclude)?.server;
@@ -149,7 +154,7 @@ export class Balancer {
     const chosen =
       stickyKey === undefined
         ? leastConnected(servers, ({ address }) => this.#usages.get(address) ?? unused)
-        : stickyServer(servers, stickyKey);
+        : (stickyServer(this.#reachable(exclude), stickyKey) ?? stickyServer(servers, stickyKey));
     return chosen ?? this.#picker.pick(exclude)?.server;
   }
 
@@ -193,6 +198,7 @@ export class Balancer {
     const usage = this.#usages.get(address);
     if (usage === undefined) return false;
     usage.failures.set(failure, (usage.failures.get(failure) ?? 0) + 1);
+    usage.isUnreachable = failure === 'connect';
     if (++usage.failuresInRow < strikes[failure] && usage.avoidances === 0) return false;
     if (this.#picker.isAvoided(address) && !usage.isOnTrial) return false;
     usage.isOnTrial = false;
@@ -229,6 +235,13 @@ export class Balancer {
     this.#usages.clear();
   }
 
+  #reachable(exclude: ReadonlySet<string>): Server[] {
+    // A request that has failed at its own server has no reason to go to one that fails too.
+    const isOut = (address: string): boolean =>
+      this.isAvoided(address) && (exclude.size > 0 || this.#usages.get(address)?.isUnreachable === true);
+    return this.members.filter(({ address }) => !exclude.has(address) && !isOut(address));
+  }
+
   #forgetIfGone(address: string, usage: Usage): void {
     if (usage.isMember || usage.active > 0 || usage.connections.size > 0) return;
     if (this.#usages.get(address) !== usage) return;
@@ -249,6 +262,7 @@ function newUsage(): Usage {
     failuresInRow: 0,
     avoidances: 0,
     isOnTrial: false,
+    isUnreachable: false,
     connections: new Set(),
     drain: undefined,
   };

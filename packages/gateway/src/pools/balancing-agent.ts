@@ -13,7 +13,7 @@ import type { Login } from './login.ts';
 const idleMs = 900;
 
 /** Where a request is to go. */
-export interface Placement extends Pick<Wishes, 'avoid' | 'stickyKey'> {
+export interface Placement extends Pick<Wishes, 'avoid' | 'stickyKey' | 'first'> {
   readonly pool: FollowedPool;
   /** The request must have this client's own connection. */
   readonly login?: Login | undefined;
@@ -69,7 +69,7 @@ export class BalancingAgent extends Agent {
       nodeAgent.addRequest.call(agent, request, options);
       return;
     }
-    const { pool, login, avoid, stickyKey } = placement;
+    const { pool, login, avoid, stickyKey, first } = placement;
     const place = async (server: Server, release: () => void): Promise<void> => {
       pool.balancer.putOnTrial(server);
       const fresh: Socket[] = [];
@@ -109,7 +109,7 @@ export class BalancingAgent extends Agent {
       fresh.pop()?.destroy(); // another connection became idle meanwhile
     };
     pool
-      .reach('tcp', place, { avoid, stickyKey, first: login?.server, client: request })
+      .reach('tcp', place, { avoid, stickyKey, first: () => login?.server ?? first?.(), client: request })
       .catch((error: unknown) => request.onSocket(undefined, request.destroyed ? undefined : error));
   }
 

@@ -29,8 +29,8 @@ export interface Wishes {
   readonly avoid?: ReadonlySet<string> | undefined;
   /** Clients with the same key get the same server. */
   readonly stickyKey?: string | undefined;
-  /** The server to try first, even if it has left the pool. */
-  readonly first?: Server | undefined;
+  /** Gives the server to try first, even if that has left the pool. It is asked once the pool is known. */
+  readonly first?: (() => Server | undefined) | undefined;
   /** Once it is destroyed, no further server is tried. */
   readonly client?: { readonly destroyed: boolean };
 }
@@ -150,11 +150,11 @@ export class FollowedPool {
     throw new RSerPoolError(ErrorCode.noElement, `pool '${this.name}': no server can be reached: ${reason}`);
   }
 
-  /** Connects to any server, as {@link reach} does. Nobody reads its answers, so one that accepts counts as working. */
-  connect(wishes?: Wishes): Promise<ServerConnection> {
+  /** Connects to any server, as {@link reach} does. Unless the caller judges its answers, one that accepts counts as working. */
+  connect(wishes?: Wishes, isJudged = false): Promise<ServerConnection> {
     const attempt = async (server: Server, release: () => void): Promise<ServerConnection> => {
       const socket = await this.connectTo(server);
-      this.balancer.reached(server);
+      if (!isJudged) this.balancer.reached(server);
       return { server, socket: socket.once('close', release) };
     };
     return this.reach('tcp', attempt, wishes);
@@ -204,7 +204,8 @@ export class FollowedPool {
   }
 
   #select({ avoid, stickyKey, first }: Wishes, tried: ReadonlySet<string>): Server | undefined {
-    if (first !== undefined && tried.size === 0) return first;
+    const own = tried.size === 0 ? first?.() : undefined;
+    if (own !== undefined) return own;
     const other =
       avoid === undefined || avoid.size === 0
         ? undefined

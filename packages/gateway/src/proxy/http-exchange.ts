@@ -11,6 +11,7 @@ import type { BalancedRequestOptions, Placement } from '../pools/balancing-agent
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { reset } from '../pools/sockets.ts';
 import { hasBody, pairs, responseHeaders } from './http-headers.ts';
+import type { ServerCookie } from './server-cookie.ts';
 import { type BodyLimits, isEventStream, watchResponse } from './stalled-body.ts';
 import type { Outcome, Visit } from './visit.ts';
 
@@ -35,6 +36,7 @@ export interface TimeoutOptions extends BodyLimits {
 interface ExchangeOptions extends Pick<ListenOptions, 'metrics' | 'log'>, TimeoutOptions {
   readonly agent: Agent;
   readonly pool: FollowedPool;
+  readonly cookie: ServerCookie | undefined;
 }
 
 export interface Forwarding extends Pick<Placement, 'login' | 'stickyKey'> {
@@ -93,20 +95,21 @@ export class HttpExchange {
 
   #attempt(): void {
     const { request, headers, login, stickyKey, visit, onUpgrade } = this.#forwarding;
-    const { agent, pool, timeoutMs, bodyTimeoutMs = 0 } = this.#options;
+    const { agent, pool, cookie, timeoutMs, bodyTimeoutMs = 0 } = this.#options;
     const onPlaced = (server: Server): void => {
       this.#used.add(server.address);
       this.#unjudged = server;
       this.#placedAtMs = performance.now();
       visit.placed(server);
     };
+    const first = (): Server | undefined => cookie?.serverOf(request);
     const options: BalancedRequestOptions = {
       agent,
       method: request.method,
       path: request.url,
       headers,
       maxHeaderSize: maxHeaderBytes,
-      placement: { pool, avoid: this.#used, stickyKey, login, onPlaced },
+      placement: { pool, avoid: this.#used, stickyKey, login, first, onPlaced },
     };
     const attempt = httpRequest(options);
     attempt.maxHeadersCount = 0;
@@ -130,6 +133,7 @@ export class HttpExchange {
     if (onUpgrade !== undefined) {
       attempt.on('upgrade', (answer, server, head) => {
         this.#current = undefined;
+        this.#addCookie(answer);
         visit.answered(101);
         visit.status = 101;
         this.#judge('works');
@@ -141,7 +145,14 @@ export class HttpExchange {
     else attempt.end();
   }
 
+  #addCookie(answer: IncomingMessage): void {
+    const { cookie } = this.#options;
+    if (cookie === undefined || this.#unjudged === undefined) return;
+    answer.rawHeaders.push(...cookie.headersFor(this.#forwarding.request, this.#unjudged, answer));
+  }
+
   #receive(attempt: ClientRequest, answer: IncomingMessage): void {
+    this.#addCookie(answer);
     const isEndless = isEventStream(answer);
     this.#forwarding.visit.answered(answer.statusCode);
     if (answer.statusCode === 503) this.#judge('unavailable');
@@ -224,6 +235,7 @@ export class HttpExchange {
   }
 
   #hasBetterServer(): boolean {
+    if (this.#options.cookie?.serverOf(this.#forwarding.request) !== undefined) return false;
     const { balancer } = this.#options.pool;
     return balancer.servers.some(({ address }) => !this.#used.has(address) && !balancer.isAvoided(address));
   }

@@ -11,6 +11,7 @@ import { clientRoute, type StreamProxyOptions } from './client-route.ts';
 import { type Forwarding, HttpExchange, type TimeoutOptions } from './http-exchange.ts';
 import { hasBody, headBytes, pairs, requestHeaders } from './http-headers.ts';
 import { hostProblem, type Refusal, refuseMalformed } from './http-refusal.ts';
+import { ServerCookie } from './server-cookie.ts';
 import { splice } from './splice.ts';
 import { stickyKeyOf } from './sticky.ts';
 import { Visit } from './visit.ts';
@@ -27,9 +28,10 @@ interface Client {
 
 /** Leads each HTTP/1 request to a server, and repeats idempotent ones whose server fails. */
 export async function startHttpProxy(pool: FollowedPool, options: HttpProxyOptions): Promise<Listener> {
-  const { metrics } = options;
+  const { metrics, sticky } = options;
   const agent = new BalancingAgent();
-  const exchanging = { ...options, agent, pool };
+  const cookie = sticky?.by === 'insert' ? new ServerCookie(pool, sticky) : undefined;
+  const exchanging = { ...options, agent, pool, cookie };
   const clients = new WeakMap<Socket, Client>();
   const forwardingOf = (request: IncomingMessage, response: ServerResponse): Forwarding => {
     const client = clients.get(request.socket) ?? {};
@@ -39,7 +41,7 @@ export async function startHttpProxy(pool: FollowedPool, options: HttpProxyOptio
       response,
       headers: requestHeaders(request, client.host),
       login: client.login,
-      stickyKey: stickyKeyOf(options.sticky, client.host, request),
+      stickyKey: stickyKeyOf(sticky, client.host, request),
       visit: new Visit(options, pool, 'http', client.address, request),
     };
   };
@@ -91,7 +93,7 @@ export async function startHttpProxy(pool: FollowedPool, options: HttpProxyOptio
   });
   return {
     address: listener.address,
-    close: (graceMs) => listener.close(graceMs).finally(() => agent.destroy()),
+    close: (graceMs, idleMs) => listener.close(graceMs, idleMs).finally(() => agent.destroy()),
   };
 }
 

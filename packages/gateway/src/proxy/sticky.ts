@@ -1,15 +1,26 @@
 import type { IncomingMessage } from 'node:http';
 
+export interface InsertedCookie {
+  readonly by: 'insert';
+  readonly name?: string | undefined;
+  /** Each begins with a semicolon. */
+  readonly attributes?: string | undefined;
+  readonly secret?: string | undefined;
+}
+
 /** What tells clients apart, so that each stays with one server. */
-export type Sticky = { readonly by: 'address' } | { readonly by: 'cookie' | 'header'; readonly name: string };
+export type Sticky =
+  { readonly by: 'address' } | { readonly by: 'cookie' | 'header'; readonly name: string } | InsertedCookie;
 
 /** @throws Error */
 export function parseSticky(text: string): Sticky {
   if (text === 'address') return { by: text };
+  const inserted = /^insert(?::([\w.-]+))?(;[ -~]+)?$/.exec(text);
+  if (inserted !== null) return { by: 'insert', name: inserted[1], attributes: inserted[2] };
   const [, by, name = ''] = /^(cookie|header):([\w!#$%&'*+.^`|~-]+)$/.exec(text) ?? [];
   if (by === 'cookie') return { by, name };
   if (by === 'header') return { by, name: name.toLowerCase() };
-  throw new Error(`expected address, cookie:NAME or header:NAME, got '${text}'`);
+  throw new Error(`expected address, cookie:NAME or header:NAME, got '${text}'; for logins, use insert`);
 }
 
 /** Undefined for a client that lacks it, and is balanced as usual. */
@@ -18,16 +29,16 @@ export function stickyKeyOf(
   clientHost: string | undefined,
   request?: IncomingMessage,
 ): string | undefined {
-  if (sticky === undefined) return undefined;
+  if (sticky === undefined || sticky.by === 'insert') return undefined;
   if (sticky.by === 'address') return clientHost;
   const key =
     sticky.by === 'header'
       ? request?.headersDistinct[sticky.name]?.join(', ')
-      : cookieOf(request?.headers.cookie ?? '', sticky.name);
+      : cookieOf(request, sticky.name);
   return key === '' ? undefined : key;
 }
 
-function cookieOf(header: string, name: string): string | undefined {
-  const pairs = header.split(';').map((pair) => pair.trim());
+export function cookieOf(request: IncomingMessage | undefined, name: string): string | undefined {
+  const pairs = (request?.headers.cookie ?? '').split(';').map((pair) => pair.trim());
   return pairs.find((pair) => pair.startsWith(`${name}=`))?.slice(name.length + 1);
 }

@@ -10,6 +10,8 @@ import { isOwnHost } from './own-host.ts';
 export interface HttpAddress {
   readonly host: string;
   readonly port: number;
+  /** False lets the workers of node:cluster share the port. */
+  readonly exclusive?: boolean;
 }
 
 /** The response to a GET request. */
@@ -106,7 +108,7 @@ export function serveHttp(
  * @throws RSerPoolError listen-failed
  */
 export async function listenHttp(
-  { host, port }: HttpAddress,
+  { host, port, exclusive = true }: HttpAddress,
   { option, names }: { readonly option: string; readonly names: 'own' | 'any' },
   onRequest: RequestListener,
 ): Promise<HttpServer> {
@@ -126,7 +128,7 @@ export async function listenHttp(
   });
   try {
     // Without a host, Node takes `::`, or 0.0.0.0 where there is no IPv6. Workers of node:cluster would share the port, and answer in turns.
-    await once(server.listen({ port, ...(host !== '::' && { host }), exclusive: true }), 'listening');
+    await once(server.listen({ port, ...(host !== '::' && { host }), exclusive }), 'listening');
   } catch (cause) {
     const text = `${option}: cannot listen on ${addressText({ addresses: [host], port })}: ${reasonOf(cause)}`;
     throw new RSerPoolError(ErrorCode.listenFailed, text, { cause });

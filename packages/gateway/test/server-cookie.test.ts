@@ -1,0 +1,80 @@
+import { createServer } from 'node:http';
+import { until } from '@rserpool/testkit/until';
+import { PoolElement } from 'rserpool';
+import { expect, onTestFinished, test } from 'vitest';
+import { FollowedPool, parseSticky, startHttpProxy } from '../src/index.ts';
+import { ask } from './http-client.ts';
+import { named, proxyTo } from './http-proxies.ts';
+import { host, listen, portOf } from './pools.ts';
+
+const sticky = parseSticky('insert');
+
+/** Keeps the last cookie that it was given. */
+function browser(): (url: string) => Promise<string> {
+  let cookie = '';
+  return async (url) => {
+    const { answer, body } = await ask(url, { headers: { cookie } });
+    cookie = answer.headers['set-cookie']?.at(-1)?.split(';')[0] ?? cookie;
+    return answer.statusCode === 200 ? body : String(answer.statusCode);
+  };
+}
+
+test('a client stays through failed requests, and moves for good when its server is gone', async () => {
+  const own = createServer(({ url, socket }, response) => {
+    if (url === '/crash') socket.destroy();
+    else response.writeHead(url === '/busy' ? 503 : 200).end('a');
+  });
+  const port = await listen(own);
+  const { url } = await proxyTo([port, await named('b')], { sticky });
+  const visit = browser();
+  const seen = [];
+  for (const path of ['', '', 'busy', 'busy', '', 'crash', '']) seen.push(await visit(url + path));
+  expect(seen).toEqual(['a', 'a', '503', '503', 'a', '502', 'a']);
+  own.close().closeAllConnections();
+  expect(await visit(url)).toBe('b');
+  own.listen(port, host);
+  expect([await visit(url), await visit(url)]).toEqual(['b', 'b']);
+});
+
+test.each([undefined, 'a secret'])(
+  'a cookie outlasts its proxy and its registration (%s)',
+  async (secret) => {
+    const rule = { sticky: { by: 'insert', secret } } as const;
+    const ports = [await named('a'), await named('b')];
+    const { url, client, elements, pool, options } = await proxyTo(ports, rule);
+    const visit = browser();
+    expect(await visit(url)).toBe('a');
+    await elements[0]?.deregister(0);
+    const again = await PoolElement.register({
+      ...client,
+      pool: 'Web',
+      service: `tcp:${ports[0]}`,
+      elementId: 9,
+    });
+    onTestFinished(() => again.deregister(0));
+    await until(() => expect(pool.balancer.servers.map(({ elementId }) => elementId)).toEqual([2, 9]));
+    if (secret === undefined) expect(await Promise.all([url, url].map(visit))).toEqual(['a', 'a']);
+    const young = new FollowedPool('Web', client);
+    onTestFinished(() => young.close());
+    const other = `http://${host}:${await portOf(startHttpProxy(young, { ...options, ...rule }))}/`;
+    expect(await Promise.all([other, other].map(visit))).toEqual(['a', 'a']);
+  },
+);
+
+test("the cookie is sent when it changes and beside the server's, and does not depend on the address", async () => {
+  const server = createServer(({ url }, response) =>
+    response.writeHead(200, url === '/login' ? { 'Set-Cookie': 'sid=1' } : {}).end(),
+  );
+  server.on('upgrade', (_, socket) =>
+    socket.end('HTTP/1.1 101 OK\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n'),
+  );
+  const { url, raw } = await proxyTo([await listen(server)], { sticky: parseSticky('insert; Secure') });
+  const headersOf = async (path: string, cookie: string) =>
+    (await ask(url + path, { headers: { cookie } })).answer.headers;
+  const pair = 'rserpool-39a10f=c39a5286ef727004'; // proxies of two releases must agree
+  const line = `${pair}; Path=/; HttpOnly; Secure`;
+  expect(await headersOf('', `${pair}0`)).toMatchObject({ 'set-cookie': [line], 'cache-control': 'private' });
+  expect(await headersOf('', pair)).not.toHaveProperty('set-cookie');
+  expect(await headersOf('login', pair)).toHaveProperty('set-cookie', ['sid=1', line]);
+  expect(await raw('GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n')).toContain(line);
+});

@@ -1,0 +1,58 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { Agent, type ServerResponse } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
+import { until } from '@rserpool/testkit/until';
+import { expect, onTestFinished, test } from 'vitest';
+import { ask } from '../http-client.ts';
+import { serving } from '../http-proxies.ts';
+import { poolOf } from '../pools.ts';
+
+test('SIGHUP replaces the proxy without a failed request, unless its new settings are wrong', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'rserpool-reload-'));
+  onTestFinished(() => endAll().then(() => rmSync(folder, { recursive: true })));
+  const config = join(folder, 'proxy.yaml');
+  writeFileSync(config, 'sticky: insert:old');
+  let held: ServerResponse | undefined;
+  const { registrar } = await poolOf([
+    await serving(({ url }, response) => (url === '/long' ? (held = response) : response.end('a'))),
+  ]);
+  const options =
+    '--listen 0 --metrics 0 --mode http --reloadable --leave-limit 600s --connect-timeout 600s --json';
+  const proxy = new CliProcess([
+    'proxy',
+    'Web',
+    ...options.split(' '),
+    '--config',
+    config,
+    '--registrar',
+    registrar.asapAddress,
+  ]);
+  const { address, metrics } = await proxy.event('ready');
+  const url = `http://${String(address)}/`;
+  const long = ask(`${url}long`, { agent: false });
+  await until(() => expect(held).toBeDefined());
+  const kept = new Agent({ keepAlive: true });
+  const clients = [kept, false].map(async (agent) => {
+    for (let cookie = ''; !cookie.startsWith('new=');) {
+      const { answer, body } = await ask(url, { agent });
+      expect(body).toBe('a');
+      cookie = String(answer.headers['set-cookie']);
+    }
+  });
+
+  writeFileSync(config, 'sticky: wrong');
+  proxy.kill('SIGHUP');
+  await proxy.line('reload failed', 'stderr');
+  writeFileSync(config, 'sticky: insert:new');
+  proxy.kill('SIGHUP');
+  await Promise.all(clients);
+  expect((await ask(`http://${String(metrics)}/readyz`, { agent: false })).body).toBe('ready\n');
+
+  kept.destroy();
+  proxy.kill('SIGTERM');
+  held?.end('at last');
+  expect((await long).body).toBe('at last');
+  expect(await proxy.end()).toMatchObject({ code: 0 });
+});
