@@ -17,6 +17,7 @@ import type { Summary } from '@rserpool/simulator';
 import { RandomStream } from '@rserpool/world';
 import { type Policy, PoolElement, silent } from 'rserpool';
 import { host, listen, registrar, rserpool } from '../gateway/programs.ts';
+import { type Request, traffic } from './traffic.ts';
 import { type Model, WaitingServer } from './waiting-server.ts';
 
 const { values } = parseArgs({
@@ -48,26 +49,6 @@ const policies = {
 } satisfies Record<string, (speed: number, requests: number) => Policy>;
 type PolicyName = keyof typeof policies;
 const compared = Object.keys(policies).slice(1, isShort ? 2 : undefined) as PolicyName[];
-
-interface Request {
-  readonly atMs: number;
-  readonly path: string;
-}
-
-/** 30 requests a second, and bursts of 150 for a quarter of the time. Sizes are Pareto with the shape 1.5, from 25 ms to 2 s. */
-function traffic(random: RandomStream): Request[] {
-  const requests: Request[] = [];
-  for (let [startMs, isBurst] = [0, true]; startMs < durationMs; isBurst = !isBurst) {
-    const endMs = Math.min(durationMs, startMs + random.nextExponential(isBurst ? 400 : 1_200));
-    for (let atMs = startMs; (atMs += random.nextExponential(1_000 / (isBurst ? 150 : 30))) < endMs;)
-      requests.push({
-        atMs,
-        path: `/${Math.min(2_000, 25 * Math.exp(random.nextExponential(1 / 1.5))).toFixed(1)}`,
-      });
-    startMs = endMs;
-  }
-  return requests;
-}
 
 /** Starts servers and a proxy. @returns sends requests at their times, and gives the path of the access log */
 async function startPool(
@@ -202,7 +183,7 @@ const pools = await Promise.all(
     replays: await Promise.all(compared.map((policy) => startPool(model, policy))),
   })),
 );
-const requests = traffic(new RandomStream(Number(values.seed)));
+const requests = traffic(new RandomStream(Number(values.seed)), durationMs);
 const pauses = monitorEventLoopDelay();
 pauses.enable();
 const logs = await Promise.all(

@@ -84,6 +84,8 @@ export interface Workload {
   readonly path: string;
   /** What the columns of a table are, where its header does not say it. */
   readonly columns: readonly string[];
+  /** The `log_format` of nginx's log. */
+  readonly logFormat?: string;
   /** What is appended later is not replayed. */
   readonly sizeBytes: number;
   /** Of these bytes. It makes the content a part of a run's key. */

@@ -19,6 +19,7 @@ const plain = 'arrival_s,size_ms\n10,1200.5\n11.25,30\n';
 
 test.each<[string, string | Buffer, ...string[]]>([
   ['plain', plain],
+  ['gzip, of two files', Buffer.concat([plain.slice(0, 20), plain.slice(20)].map((part) => gzipSync(part)))],
   ['BOM and CRLF', `\ufeff${plain.replaceAll('\n', '\r\n')}`],
   ['UTF-16', Buffer.from(`\ufeff${plain}`, 'utf16le')],
   ['big-endian UTF-16 without a mark', Buffer.from(plain, 'utf16le').swap16()],
@@ -68,7 +69,7 @@ test.each<[string | Buffer, string, ...string[]]>([
   ['arrival_s,size_ms\n', 'no requests below the header'],
   [plain, "with 'host'", 'server=host'],
   [plain, 'expected the unit s, ms, us or ns', 'size=size_ms:kB'],
-  [gzipSync(plain), 'gunzip'],
+  [gzipSync(plain).subarray(0, -12), 'unexpected end of file'],
   ['{"level":40,"msg":"request failed","status":502}\n', 'release 0.2 has no access log'],
   [`${logLine(0, 1)}\n${logLine(1, 1, { pool: 'Other' })}`, "expected one pool, got 'Web' and 'Other'"],
   [logLine(0, 1, { mode: 'udp' }), 'UDP flows'],

@@ -100,12 +100,14 @@ export async function runAction(
   return all.some(({ result }) => hasFailed(result, action)) ? ExitCode.failure : ExitCode.ok;
 }
 
-function changesOf({ set, vary, profile, workload, column }: SimValues): Changes {
+function changesOf({ set, vary, profile, workload, column, logFormat }: SimValues): Changes {
   if (workload === undefined && column.length > 0) throw new RangeError('--column needs --workload');
+  if (workload === undefined && logFormat !== undefined)
+    throw new RangeError('--log-format needs --workload');
   return {
     set: profile === undefined ? set : [`profile=${profile}`, ...set],
     vary,
-    ...(workload !== undefined && { workload: openWorkload(workload, column) }),
+    ...(workload !== undefined && { workload: openWorkload(workload, column, logFormat) }),
   };
 }
 

@@ -1,19 +1,11 @@
-// Reads what `rserpool proxy --access-log` writes.
+// Reads the access log of a proxy: ours, or one of another format.
+import { fieldFormat, jsonFieldsOf } from './field-log.ts';
+import { haproxyFormat } from './haproxy-log.ts';
+import { nginxAdvice } from './nginx-log.ts';
 import { Recorder, quoted } from './recording.ts';
-import type { Recording } from './recording.ts';
+import type { LogEntry, LogFormat, Recording } from './recording.ts';
 
-interface LogLine {
-  readonly time: string;
-  readonly pool: string;
-  readonly mode: string;
-  readonly outcome: string;
-  readonly totalMs: number;
-  readonly server?: string;
-  readonly method?: string;
-  readonly status?: number;
-  readonly waitMs?: number;
-  readonly serverMs?: number;
-}
+const ownFormat: LogFormat = { title: (pool) => `the access log of pool ${pool}`, read: ownEntryOf };
 
 /** Those that the proxy repeats (RFC 9110 section 9.2.2). */
 const idempotent = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE', 'PUT', 'DELETE']);
@@ -25,47 +17,82 @@ export function isLog(bytes: Buffer): boolean {
   );
 }
 
+/** @returns undefined if the file resembles no log @throws Error that says what a log lacks */
+export function formatOf(bytes: Buffer, columns: readonly string[]): LogFormat | undefined {
+  if (bytes.includes('"totalMs')) for (const text of linesOf(bytes)) if (ownEntryOf(text)) return ownFormat;
+  const sample = [...linesOf(bytes.subarray(0, 1_000_000))];
+  const names = [...new Set(sample.flatMap((text) => Object.keys(jsonFieldsOf(text))))];
+  const format = fieldFormat(names, columns);
+  if (format !== undefined) return format;
+  if (sample.some((text) => haproxyFormat.read(text, 0))) return haproxyFormat;
+  if (/^\s*\[\s*\{/.test(sample.join(''))) throw new Error("expected one object in each line: jq -c '.[]'");
+  if (names.length > 0)
+    throw new Error(
+      `expected lines of "rserpool proxy --access-log". The log on standard error has no line for each request, and release 0.2 has no access log. For other JSON, give --column end=NAME:UNIT (or arrival), duration=NAME:UNIT and server=NAME, from ${names.slice(0, 40).map(quoted).join(', ')}`,
+    );
+  if (sample.some((text) => /haproxy\[|Connect from |\.\d{3}\] \S+ \S+\/\S+ /.test(text)))
+    throw new Error('expected the HTTP log of HAProxy: set "option httplog", without "clf" or a log-format');
+  if (sample.some((text) => /\[\d\d\/\w{3}\/\d{4}:| HTTP\/[\d.]+" /.test(text)))
+    throw new Error(`the format of this log is unknown: ${nginxAdvice}`);
+  return undefined;
+}
+
 /** @throws Error */
-export function readAccessLog(bytes: Buffer): Recording {
+export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
   const recorder = new Recorder();
   const skipped = { 'other or damaged lines': 0, 'requests that the proxy refused': 0, WebSockets: 0 };
-  let [atServersMs, inBodiesMs] = [0, 0];
-  let first: LogLine | undefined;
-  let isSuppressed = false;
+  const stampsMs: number[] = [];
+  let [atServersMs, inBodiesMs, lines, locals] = [0, 0, 0, 0];
+  let first: LogEntry | undefined;
+  let [isSuppressed, hasStatus] = [false, false];
   for (const text of linesOf(bytes)) {
-    const line = logLineOf(text);
-    if (line === undefined) {
-      if (text.trim() !== '') skipped['other or damaged lines']++;
+    const line = format.read(text, ++lines);
+    if (typeof line !== 'object') {
+      if (line === 'local') locals++;
+      else if (text.trim() !== '') skipped['other or damaged lines']++;
       isSuppressed ||= /Suppressed \d+ messages from/.test(text);
       continue;
     }
     first ??= line;
     checkSameProxy(first, line);
-    const { time, mode, outcome, totalMs, server, method = '', status = 0, waitMs = 0, serverMs } = line;
+    const { arrivalMs, mode, totalMs, server, method = '', status = 0, waitMs = 0, serverMs } = line;
+    // nginx writes the status 499 if the client has left, and Envoy 0.
+    const { outcome = status === 499 || line.status === 0 ? 'client-left' : 'ok' } = line;
+    hasStatus ||= status > 0;
     if (outcome === 'refused') skipped['requests that the proxy refused']++;
     else if (status === 101) skipped.WebSockets++;
     else {
       // A server that fails fast must not look fast. A connection is used up when its client resets it.
       const isAnswered = outcome === 'ok' || (mode === 'tcp' && outcome === 'client-left');
-      const wasServed = isAnswered && status < 500 && server !== undefined;
+      const wasServed =
+        isAnswered && !(status >= 500) && (server !== undefined || format.columns !== undefined);
       const durationMs = Math.max(0, totalMs - waitMs);
       recorder.add({
-        arrivalMs: Date.parse(time),
+        arrivalMs,
         waitMs,
         durationMs,
         server: recorder.serverCalled(server),
         wasServed,
         isRepeatable: idempotent.has(method),
       });
+      if (line.stampMs !== undefined) stampsMs.push(line.stampMs);
       if (wasServed) atServersMs += durationMs;
       if (wasServed) inBodiesMs += durationMs - (serverMs ?? durationMs);
     }
   }
-  if (first === undefined)
-    throw new Error(
-      'expected lines of "rserpool proxy --access-log". The log on standard error has no line for each request, and release 0.2 has no access log',
-    );
-  recorder.notes.push(`Read as the access log of pool ${quoted(first.pool)}.`);
+  if (first === undefined) throw new Error('no line both fits the format and has reached a server');
+  const { requests, warnings } = recorder;
+  recorder.notes.push(`Read as ${format.title(quoted(first.pool ?? ''))}.`);
+  if (locals > 0) recorder.notes.push(`Left out: requests that were for no server: ${locals}.`);
+  recorder.spread(stampsMs, format.columns?.time.role === 'end');
+  if (format.columns?.size.role === 'duration' && requests.every(({ server }) => server < 0))
+    warnings.push('waiting at busy servers counts twice: give --column server=NAME, or log $upstream_addr');
+  if (format.columns && !hasStatus)
+    warnings.push('failures count as served: give --column status=NAME, or log $status');
+  if (format !== ownFormat && skipped['other or damaged lines'] > 0.05 * requests.length)
+    warnings.push('many lines do not fit the format: if they are requests, the replay has too little work');
+  if (2 * requests.filter(({ durationMs, wasServed }) => wasServed && !durationMs).length > requests.length)
+    warnings.push('most durations are 0, so the log is too coarse for these requests');
   for (const [what, count] of Object.entries(skipped))
     if (count > 0) recorder.notes.push(`Left out: ${what}: ${count}.`);
   if (first.mode === 'tcp')
@@ -81,14 +108,17 @@ export function readAccessLog(bytes: Buffer): Recording {
     recorder.warnings.push(
       'journald has suppressed messages, so the busiest times lack requests: give --access-log a file',
     );
-  const recording = recorder.finish();
+  return warnOfTwins(recorder.finish(), format === ownFormat ? 0.001 : 0.1);
+}
+
+function warnOfTwins(recording: Recording, shareByChance: number): Recording {
   const twins = twinsIn(recording);
-  if (twins <= 0.001 * recording.requests.length) return recording;
+  if (twins <= shareByChance * recording.requests.length) return recording;
   const overlap = `${twins} requests are there twice, with the same times: if logs were joined that overlap, remove repeated lines with sort -u`;
   return { ...recording, warnings: [overlap, ...recording.warnings] };
 }
 
-/** Counts the served requests that equal an earlier one. Durations have microseconds, so chance makes few. */
+/** Counts the served requests that equal an earlier one. Chance makes few, and hardly any with our proxy's microseconds. */
 function twinsIn({ requests }: Recording): number {
   const simultaneous = new Set<string>();
   let twins = 0;
@@ -103,37 +133,42 @@ function twinsIn({ requests }: Recording): number {
 
 /** One at a time, since a day's log can be longer than a string. */
 function* linesOf(bytes: Buffer): Generator<string> {
+  const lineEnd = bytes.includes(0x0a) ? 0x0a : 0x0d;
   for (let start = 0; start < bytes.length;) {
-    const found = bytes.indexOf(0x0a, start);
+    const found = bytes.indexOf(lineEnd, start);
     const end = found < 0 ? bytes.length : found;
-    yield bytes.toString('utf8', start, Math.min(end, start + 1_000_000));
+    yield unwrapped(bytes.toString('utf8', start, Math.min(end, start + 1_000_000)));
     start = end + 1;
   }
 }
 
 /** Journals and container tools put a prefix before the line, or wrap it into JSON of their own. */
-function logLineOf(text: string): LogLine | undefined {
+function unwrapped(text: string): string {
+  const { log, MESSAGE } = /"(log|MESSAGE)" ?:/.test(text) ? jsonFieldsOf(text) : {};
+  const inner = log ?? MESSAGE ?? '';
+  return /[\s{]/.test(inner) ? unwrapped(inner) : text;
+}
+
+function ownEntryOf(text: string): LogEntry | undefined {
   if (!text.includes('"totalMs')) return undefined;
   try {
-    const line = JSON.parse(text.slice(text.indexOf('{'))) as LogLine & { log?: unknown; MESSAGE?: unknown }; // checked below
-    const wrapped = line.log ?? line.MESSAGE;
-    if (typeof wrapped === 'string') return logLineOf(wrapped);
+    const line = JSON.parse(text.slice(text.indexOf('{'))) as LogEntry & { time: string }; // checked below
     const { time, pool, mode, outcome, server = '', totalMs, waitMs = 0, serverMs = 0 } = line;
     const isWhole =
       [time, pool, mode, outcome, server].every((value) => typeof value === 'string') &&
       [totalMs, waitMs, serverMs].every((ms) => Number.isFinite(ms) && ms >= 0) &&
       !Number.isNaN(Date.parse(time));
-    return isWhole ? line : undefined;
+    return isWhole ? Object.assign(line, { arrivalMs: Date.parse(time) }) : undefined;
   } catch {
     return undefined;
   }
 }
 
-function checkSameProxy(first: LogLine, line: LogLine): void {
+function checkSameProxy(first: LogEntry, line: LogEntry): void {
   for (const field of ['pool', 'mode'] as const)
     if (line[field] !== first[field])
       throw new Error(
-        `expected one ${field}, got ${quoted(first[field])} and ${quoted(line[field])}: select its lines with grep '"${field}":"…"'`,
+        `expected one ${field}, got ${quoted(first[field] ?? '')} and ${quoted(line[field] ?? '')}: select its lines with grep${line.mode ? ` '"${field}":"…"'` : ''}`,
       );
   if (line.mode === 'udp')
     throw new Error('UDP flows end by a timeout, so the log does not tell how much work they were');

@@ -83,7 +83,7 @@ function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
     (indexes) => indexes.length >= fewestForSpeed && spanMs(indexes) < 0.75 * measuredMs,
   );
   const warnings = [
-    misfitOf(requests, recordedConcurrency),
+    recording.isSpread ? undefined : misfitOf(requests, recordedConcurrency),
     recordedSpeeds === undefined && rare.length > 0 && servers.length > 1
       ? `${rare.length} of ${servers.length} servers served fewer than ${fewestForSpeed} requests, so their speed counts as 1: give recordedSpeeds`
       : undefined,

@@ -40,9 +40,13 @@ export function numberOf(cell: string, mark: DecimalMark): { value: number; unit
 const dateTime =
   /^(?:(\d{4})[-/.](\d\d?)[-/.](\d\d?)|(\d\d?)\.(\d\d?)\.(\d{4}))(?:T|,? +)(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d+))?)? ?(Z|UTC|GMT|[-+]\d\d(?::?\d\d)?)?$/i;
 
-/** Milliseconds since 1970. A time without a zone counts as UTC. */
+const months = 'JanFebMarAprMayJunJulAugSepOctNovDec';
+
+/** Milliseconds since 1970, also from a web server's `01/Mar/2026:14:05:09`. A time without a zone counts as UTC. */
 export function dateOf(cell: string): { ms: number; hasZone: boolean } | undefined {
-  const found = dateTime.exec(cell);
+  const dotted = (_: string, day: string, month: string, year: string): string =>
+    `${day}.${months.indexOf(month) / 3 + 1}.${year} `;
+  const found = dateTime.exec(cell.replace(/^(\d\d)\/(\w{3})\/(\d{4}):/, dotted));
   if (found === null) return undefined;
   const [year = 0, month = 0, day = 0] = (
     found[1] === undefined ? found.slice(4, 7).reverse() : found.slice(1, 4)

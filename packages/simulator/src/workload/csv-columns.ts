@@ -35,6 +35,10 @@ export interface Columns {
   readonly isTimeVague: boolean;
 }
 
+export function columnsText({ time, size, server }: Columns): string {
+  return [time, size, server].flatMap((it) => (it ? `${quoted(it.name)} as the ${it.role}` : [])).join(', ');
+}
+
 /** What the user has said about the columns. */
 export type Wishes = ReadonlyMap<string, { readonly name: string; readonly unitMs: number | undefined }>;
 
@@ -43,7 +47,7 @@ export function wishesOf(entries: readonly string[]): Wishes {
   const wishes = new Map(
     entries.map((entry) => {
       const [, role = '', rest = ''] = /^(\w+)=(.+)$/.exec(entry) ?? [];
-      if (!Object.hasOwn(headings, role))
+      if (!Object.hasOwn(headings, role) && role !== 'status')
         throw new Error(
           `--column: expected ROLE=NAME or ROLE=NAME:UNIT with a role of ${Object.keys(headings).join(', ')}, got ${quoted(entry)}`,
         );

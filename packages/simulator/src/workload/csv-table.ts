@@ -3,7 +3,7 @@ import { parse } from 'csv-parse/sync';
 import type { Options } from 'csv-parse/sync';
 import { dateOf, decimalMarkOf, numberOf, unitsMs } from './csv-cells.ts';
 import type { DecimalMark } from './csv-cells.ts';
-import { columnsOf, wishesOf } from './csv-columns.ts';
+import { columnsOf, columnsText, wishesOf } from './csv-columns.ts';
 import type { Column, Columns, Wishes } from './csv-columns.ts';
 import { Recorder, checkCount, quoted } from './recording.ts';
 import type { Recording } from './recording.ts';
@@ -33,13 +33,16 @@ const compactDate = /^20\d\d(0[1-9]|1[0-2])[0-3]\d[0-2]\d([0-5]\d){2}(\d{3}|[.,]
 
 /** @param columns what the user says about them: `arrival=ts:s` @throws Error */
 export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recording {
-  const layout = layoutOf(bytes, wishesOf(columns));
+  const wishes = wishesOf(columns);
+  const layout = layoutOf(bytes, wishes) ?? refuse(bytes, wishes);
+  if (wishes.has('status')) throw new Error('--column status is for JSON: delete the rows of failures');
   checkCount(countLines(bytes) - layout.line); // before the slow part
   const { time, size, server } = layout;
   const recorder = new Recorder();
   const rows = rowsOf(bytes, layout, recorder);
   const mark = markOf(rows, layout.delimiter);
   const forms = new Set<string>();
+  const stampsMs: number[] = [];
   for (const row of rows) {
     const date = dateOf(row.time);
     const timeMs = date?.ms ?? millisecondsOf(row.line, row.time, time, mark);
@@ -47,6 +50,7 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
     forms.add(date === undefined ? 'numbers' : `dates ${date.hasZone ? 'with' : 'without'} a time zone`);
     if (forms.size > 1)
       throw new Error(`line ${row.line}: ${quoted(time.name)} mixes ${[...forms].join(' and ')}`);
+    stampsMs.push(timeMs);
     recorder.add({
       arrivalMs: time.role === 'end' ? timeMs - durationMs : timeMs,
       waitMs: 0,
@@ -56,10 +60,7 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
       isRepeatable: true,
     });
   }
-  const read = [time, size, server].flatMap((each) =>
-    each ? `${quoted(each.name)} as the ${each.role}` : [],
-  );
-  recorder.notes.push(`Read ${read.join(', ')}.`);
+  recorder.notes.push(`Read ${columnsText(layout)}.`);
   if (layout.isTimeVague)
     recorder.notes.push(
       `Web servers log a request when it ends: then give --column end=${quoted(time.name)}.`,
@@ -75,7 +76,10 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
       `the durations include any waiting at busy servers, which the replay adds again: name the column of the server with --column server=NAME, or give --column size=${quoted(size.name)} if nothing waited`,
     );
   const moments = new Set(rows.map((row) => row.time)).size;
-  if (rows.length >= 100 && moments < rows.length / 2)
+  // Times that count from 0 may be meant as bursts, and whole minutes say too little.
+  const isClock = rows.length >= 100 && stampsMs.some((ms) => ms > 1e12 && ms % 60_000 !== 0);
+  const isSpread = isClock && recorder.spread(stampsMs, time.role === 'end');
+  if (!isSpread && rows.length >= 100 && moments < rows.length / 2)
     recorder.warnings.push(
       `${rows.length} requests have only ${moments} different times: if these were rounded, the replay has bursts that never were`,
     );
@@ -92,7 +96,7 @@ function optionsOf(delimiter: string): Options {
   return { delimiter, bom: true, trim: true, relax_quotes: true, relax_column_count: true };
 }
 
-function layoutOf(bytes: Buffer, wishes: Wishes): Layout {
+export function layoutOf(bytes: Buffer, wishes: Wishes): Layout | undefined {
   const lines = bytes.toString('utf8', 0, 1_000_000).split(/\r\n?|\n/, mostTitleLines);
   for (const [index, text] of lines.entries())
     for (const delimiter of ['\t', ';', '|', ',']) {
@@ -104,7 +108,11 @@ function layoutOf(bytes: Buffer, wishes: Wishes): Layout {
       );
       return { ...columns, delimiter, first, hasHeader, line: index + 1 };
     }
-  const start = quoted(lines.find((text) => text.trim() !== '') ?? '');
+  return undefined;
+}
+
+function refuse(bytes: Buffer, wishes: Wishes): never {
+  const start = quoted(/^.*\S.*/m.exec(bytes.toString('utf8', 0, 10_000))?.[0] ?? '');
   throw new Error(
     wishes.size > 0
       ? `expected columns for an arrival or end and for a size or duration, with ${[...wishes.values()].map(({ name }) => quoted(name)).join(' and ')}; the file begins with ${start}`
@@ -167,7 +175,7 @@ function markOf(rows: readonly Row[], delimiter: string): DecimalMark {
   );
 }
 
-function millisecondsOf(line: number, cell: string, column: Column, mark: DecimalMark): number {
+export function millisecondsOf(line: number, cell: string, column: Column, mark: DecimalMark): number {
   const { role, name } = column;
   const isTime = role === 'arrival' || role === 'end';
   const number = numberOf(cell, mark);

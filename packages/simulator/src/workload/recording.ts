@@ -1,3 +1,5 @@
+import { RandomStream } from '@rserpool/world';
+
 /** This many requests take up to a gigabyte of memory in each thread. */
 export const mostRequests = 2_000_000;
 
@@ -23,10 +25,36 @@ export interface Recording {
   readonly requests: readonly RecordedRequest[];
   /** Their names, sorted. Empty unless the durations were measured at these servers, and so include their speed and their other requests. */
   readonly servers: readonly string[];
+  /** The file has whole seconds, so it does not tell which requests overlapped. */
+  readonly isSpread?: boolean;
   /** For people: how the file was read. */
   readonly notes: readonly string[];
   /** For people: why results may mislead. */
   readonly warnings: readonly string[];
+}
+
+/** A request in a log, with the meanings of our proxy's fields. */
+export interface LogEntry {
+  readonly arrivalMs: number;
+  /** The time as it was written, if it may be in whole seconds. */
+  readonly stampMs?: number;
+  readonly totalMs: number;
+  readonly pool?: string;
+  readonly mode?: string;
+  readonly outcome?: string;
+  readonly server?: string | undefined;
+  readonly method?: string;
+  readonly status?: number;
+  readonly waitMs?: number;
+  readonly serverMs?: number;
+}
+
+export interface LogFormat {
+  title(pool: string): string;
+  /** Of a log whose fields the user has chosen. */
+  readonly columns?: Readonly<Record<'time' | 'size', { readonly role: string }>>;
+  /** @returns 'local' for a request that was not meant for a server, and undefined for any other line */
+  read(text: string, line: number): LogEntry | 'local' | undefined;
 }
 
 /** Collects the requests of a file, in any order. */
@@ -35,6 +63,7 @@ export class Recorder {
   readonly warnings: string[] = [];
   readonly requests: RecordedRequest[] = [];
   readonly #servers = new Map<string, number>();
+  #isSpread = false;
 
   /** @returns the value for {@link RecordedRequest.server} */
   serverCalled(name: string | undefined): number {
@@ -46,6 +75,25 @@ export class Recorder {
   /** @throws Error */
   add(request: RecordedRequest): void {
     checkCount(this.requests.push(request));
+  }
+
+  /**
+   * If the requests' written times are whole seconds, moves each to a random moment of its second, and returns true.
+   * @param areEnds then the order of the lines tells which came first
+   */
+  spread(stampsMs: readonly number[], areEnds: boolean): boolean {
+    if (stampsMs.some((ms) => ms % 1_000 !== 0) || new Set(stampsMs).size === stampsMs.length) return false;
+    const random = new RandomStream(0, 'seconds');
+    for (let start = 0, end = 1; start < stampsMs.length; start = end++) {
+      while (areEnds && stampsMs[end] === stampsMs[start]) end++;
+      const requests = this.requests.slice(start, end);
+      const offsetsMs = Float64Array.from(requests, () => random.nextBetween(0, 1_000)).sort();
+      for (const [index, request] of requests.entries()) request.arrivalMs += offsetsMs[index] ?? 0;
+    }
+    this.warnings.push(
+      `the times are whole seconds, so each second's requests are spread over it, and short bursts and waits are blurred: log milliseconds, in nginx with $msec`,
+    );
+    return (this.#isSpread = true);
   }
 
   /** @throws Error */
@@ -66,7 +114,7 @@ export class Recorder {
       throw new Error(
         `expected at most 366 days of traffic, got ${Math.round(days)}: look for a wrong time or unit`,
       );
-    return { requests, servers: servers.map(quoted), notes, warnings };
+    return { requests, servers: servers.map(quoted), isSpread: this.#isSpread, notes, warnings };
   }
 }
 

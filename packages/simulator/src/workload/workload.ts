@@ -1,8 +1,11 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import type { Workload } from '../scenario.ts';
-import { isLog, readAccessLog } from './access-log.ts';
-import { readCsvTable } from './csv-table.ts';
+import { formatOf, isLog, readAccessLog } from './access-log.ts';
+import { wishesOf } from './csv-columns.ts';
+import { layoutOf, readCsvTable } from './csv-table.ts';
+import { nginxFormat } from './nginx-log.ts';
 import type { Recording } from './recording.ts';
 
 const mostBytes = 2 ** 30;
@@ -11,14 +14,21 @@ const mostBytes = 2 ** 30;
 let last: { readonly key: string; readonly recording: Recording } | undefined;
 
 /**
- * Reads a file of recorded requests, for {@link Scenario.workload}: a CSV table, or the access log of `rserpool proxy`.
- * @param columns of a table, where its header does not say them: `arrival=ts:s`
+ * Reads a file of recorded requests, for {@link Scenario.workload}: a CSV table, lines of JSON, or the log of HAProxy, nginx or `rserpool proxy`.
+ * @param columns of a table or of JSON, where their names do not say them: `arrival=ts:s`
+ * @param logFormat the `log_format` with which nginx has written the file
  * @throws RangeError that names the file and what is wrong with it
  */
-export function openWorkload(path: string, columns: readonly string[] = []): Workload {
+export function openWorkload(path: string, columns: readonly string[] = [], logFormat?: string): Workload {
   return naming(path, () => {
     const bytes = bytesOf(path);
-    const file = { path, columns, sizeBytes: bytes.length, sha256: sha256Of(bytes) };
+    const file = {
+      path,
+      columns,
+      ...(logFormat && { logFormat }),
+      sizeBytes: bytes.length,
+      sha256: sha256Of(bytes),
+    };
     const { requests, servers } = read(file, bytes);
     return { ...file, durationMs: requests.at(-1)?.arrivalMs ?? 0, servers: servers.length };
   });
@@ -35,10 +45,10 @@ export function recordingOf(workload: Workload): Recording {
   });
 }
 
-type WorkloadFile = Pick<Workload, 'sha256' | 'columns'>;
+type WorkloadFile = Pick<Workload, 'sha256' | 'columns' | 'logFormat'>;
 
-function keyOf({ sha256, columns }: WorkloadFile): string {
-  return JSON.stringify([sha256, columns]);
+function keyOf({ sha256, columns, logFormat }: WorkloadFile): string {
+  return JSON.stringify([sha256, columns, logFormat]);
 }
 
 function sha256Of(bytes: Buffer): string {
@@ -56,18 +66,19 @@ function bytesOf(path: string): Buffer {
 
 function read(file: WorkloadFile, bytes: Buffer): Recording {
   const text = asUtf8(bytes);
-  const isAccessLog = isLog(text);
-  if (isAccessLog && file.columns.length > 0) throw new Error('--column is for tables, and this is a log');
-  last = {
-    key: keyOf(file),
-    recording: isAccessLog ? readAccessLog(text) : readCsvTable(text, file.columns),
-  };
+  const { columns, logFormat } = file;
+  // A table may quote a log in one of its columns.
+  const isTable = !isLog(text) && layoutOf(text, wishesOf(columns)) !== undefined;
+  const format = logFormat ? nginxFormat(logFormat, columns) : isTable ? undefined : formatOf(text, columns);
+  if (format && !format.columns && columns.length > 0)
+    throw new Error('--column is for tables, and this is a log');
+  last = { key: keyOf(file), recording: format ? readAccessLog(text, format) : readCsvTable(text, columns) };
   return last.recording;
 }
 
 function asUtf8(bytes: Buffer): Buffer {
   const start = bytes.toString('hex', 0, 4);
-  if (start.startsWith('1f8b')) throw new Error('it is compressed: unpack it with gunzip');
+  if (start.startsWith('1f8b')) return asUtf8(gunzipSync(bytes, { maxOutputLength: mostBytes }));
   if (['504b0304', 'd0cf11e0'].includes(start))
     throw new Error('it is a spreadsheet or an archive: save it as CSV');
   // UTF-16 has a byte order mark, or else a zero in every other byte.
