@@ -170,12 +170,23 @@ test('sticky clients spread by weight, agree among proxies, and move only with t
   expect(portsAt(balancer)).toEqual(ports);
 });
 
-test('sticky clients stay with a server that fails requests, or that a young registrar does not know yet', () => {
+test('sticky clients stay with a server that fails a few requests, or that a young registrar does not know yet', () => {
   const balancer = balancerOf([server(1), server(2)]);
   const portsNow = () => Array.from({ length: 30 }, (_, key) => balancer.select(undefined, `${key}`)?.port);
   const ports = portsNow();
-  for (const failure of ['unavailable', 'hang-up', 'timeout'] as const) balancer.failed(server(1), failure);
+  for (const failure of ['unavailable', 'hang-up', 'unavailable'] as const)
+    balancer.failed(server(1), failure);
   expect([balancer.isAvoided(server(1).address), portsNow()]).toEqual([true, ports]);
   balancer.update([server(1)], [server(2)]);
   expect(portsNow()).toEqual(ports);
+});
+
+test.each([
+  ['timeout', 1],
+  ['unavailable', 5],
+] as const)('hashed clients leave a server after %s times %d', (failure, count) => {
+  const balancer = balancerOf([server(1), server(2)]);
+  for (let left = count; left > 0; left--) balancer.failed(server(1), failure);
+  const ports = Array.from({ length: 30 }, (_, key) => balancer.select(undefined, `${key}`)?.port);
+  expect(new Set(ports)).toEqual(new Set([server(2).port]));
 });

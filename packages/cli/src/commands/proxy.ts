@@ -100,7 +100,8 @@ export const proxyCommand = defineCommand({
       throw wrongOption('--body-timeout', 'needs --mode http');
     if (values.reloadable && mode === 'udp') throw wrongOption('--reloadable', 'needs --mode tcp or http');
     // Rotation needs no signal, but logrotate's scripts and service managers often send this one.
-    process.on('SIGHUP', () => context.log('info', 'received SIGHUP'));
+    if (values.reloadable || (values.accessLog ?? '-') !== '-')
+      process.on('SIGHUP', () => context.log('info', 'received SIGHUP'));
     if (values.reloadable && workerRole === undefined) return superviseWorkers(context);
     const path = values.accessLog;
     const file = path === undefined || path === '-' ? undefined : await AccessLogFile.open(path, context.log);

@@ -17,6 +17,8 @@ export const defaultDrainMs = 30_000;
  * fault of the request. Clients give up for reasons of their own, but impatient ones would hide a hung server for ever.
  */
 const strikes = { connect: 1, timeout: 1, 'hang-up': 2, unavailable: 2, abandoned: 5 } as const;
+/** Fewer failures in a row may all be those of one client, and move no other. */
+const stickyStrikes = 5;
 
 export type Failure = keyof typeof strikes;
 
@@ -38,8 +40,8 @@ interface Usage {
   avoidances: number;
   /** It is avoided only until the outcome of one request is known. */
   isOnTrial: boolean;
-  /** Its last failure was that of a connect. */
-  isUnreachable: boolean;
+  /** While it is avoided, even its sticky clients move: it cannot be reached, hangs, or fails every request. */
+  isDown: boolean;
   /** Each function cuts one connection. */
   readonly connections: Set<() => void>;
   /** Cuts the connections. */
@@ -146,7 +148,7 @@ export class Balancer {
   /**
    * One server. Unconfirmed and failed ones come only when there is no other.
    * @param exclude addresses
-   * @param stickyKey clients with the same key get the same server, for as long as it is a member and accepts connections
+   * @param stickyKey clients with the same key get the same server, for as long as it is a member and not down
    */
   select(exclude = none, stickyKey?: string): Server | undefined {
     if (stickyKey === undefined && this.#balance === 'policy') return this.#picker.pick(exclude)?.server;
@@ -198,8 +200,11 @@ export class Balancer {
     const usage = this.#usages.get(address);
     if (usage === undefined) return false;
     usage.failures.set(failure, (usage.failures.get(failure) ?? 0) + 1);
-    usage.isUnreachable = failure === 'connect';
-    if (++usage.failuresInRow < strikes[failure] && usage.avoidances === 0) return false;
+    usage.isDown =
+      ++usage.failuresInRow >= stickyStrikes ||
+      strikes[failure] === 1 ||
+      (usage.isDown && usage.avoidances > 0);
+    if (usage.failuresInRow < strikes[failure] && usage.avoidances === 0) return false;
     if (this.#picker.isAvoided(address) && !usage.isOnTrial) return false;
     usage.isOnTrial = false;
     this.#picker.avoid(address, backOffMs(avoidMs, usage.avoidances++));
@@ -238,7 +243,7 @@ export class Balancer {
   #reachable(exclude: ReadonlySet<string>): Server[] {
     // A request that has failed at its own server has no reason to go to one that fails too.
     const isOut = (address: string): boolean =>
-      this.isAvoided(address) && (exclude.size > 0 || this.#usages.get(address)?.isUnreachable === true);
+      this.isAvoided(address) && (exclude.size > 0 || this.#usages.get(address)?.isDown === true);
     return this.members.filter(({ address }) => !exclude.has(address) && !isOut(address));
   }
 
@@ -262,7 +267,7 @@ function newUsage(): Usage {
     failuresInRow: 0,
     avoidances: 0,
     isOnTrial: false,
-    isUnreachable: false,
+    isDown: false,
     connections: new Set(),
     drain: undefined,
   };
