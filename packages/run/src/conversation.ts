@@ -32,9 +32,6 @@ export const timingThatKeeps = (keepMs: number): { readonly heartbeatTimeoutMs: 
   heartbeatTimeoutMs: 2 * keepMs,
 });
 
-/** An input of this size is worth sharing between jobs. */
-export const largeInputBytes = 4 * 2 ** 20;
-
 /** Tells a job its number among those that run on its machine, from 1. */
 export const machineSlotVariable = 'RSERPOOL_MACHINE_SLOT';
 
@@ -74,7 +71,11 @@ const layoutSchema = z.object({
 export type Layout = z.infer<typeof layoutSchema>;
 
 const sha256Schema = z.string().regex(/^[0-9a-f]{64}$/);
-const inputFileSchema = fileSchema.extend({ sha256: sha256Schema });
+const inputFileSchema = fileSchema.extend({
+  sha256: sha256Schema,
+  /** The jobs on a machine may have one file together. */
+  isShared: z.boolean().optional(),
+});
 /** A file that jobs get. Elements keep its content by its hash. */
 export type InputFile = z.infer<typeof inputFileSchema>;
 
@@ -93,8 +94,6 @@ export const jobRequestSchema = z.object({
   environment: inputFileSchema.optional(),
   files: z.array(inputFileSchema),
   layout: layoutSchema.optional(),
-  /** Paths of `files` that may be hard links to a file that other jobs have too. */
-  shared: z.array(relativePath).optional(),
   /** Where in its folder the job runs, and has its environment. Default: at the top. */
   cwd: relativePath.optional(),
   /** Places in the command, in UTF-16 code units, where the path of the job's folder is inserted. */
@@ -124,17 +123,6 @@ export type JobRequest = z.infer<typeof jobRequestSchema>;
 const permitSchema = z.object({ text: z.string(), signature: z.string() });
 export type Permit = z.infer<typeof permitSchema>;
 
-const inputReportSchema = z.object({
-  /** Paths of those that were hard links. */
-  linked: z.array(z.string()),
-  /** Paths of those that were written to, replaced or removed. */
-  changed: z.array(z.string()),
-  /** One was written to while other jobs had it too, so that the job has no result. */
-  isSpoiled: z.boolean(),
-});
-/** What has become of the large inputs of a job. */
-export type InputReport = z.infer<typeof inputReportSchema>;
-
 const jobEndSchema = z.object({
   type: z.literal('ended'),
   exitCode: z.int(),
@@ -154,7 +142,6 @@ const jobEndSchema = z.object({
   problem: z.string().optional(),
   /** Some of the files that the job has made or changed, and nobody has asked for. */
   unasked: z.array(z.string()).optional(),
-  inputs: inputReportSchema.optional(),
 });
 export type JobEnd = z.infer<typeof jobEndSchema>;
 

@@ -1,11 +1,10 @@
 import { execFileSync } from 'node:child_process';
-import { constants, copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
 import { afterAll, describe, expect, test } from 'vitest';
-import { largeInputBytes } from '../src/conversation.ts';
 import { element, newPool, registrars, run, useJobPool } from './job-pool.ts';
 
 const root = useJobPool();
@@ -131,37 +130,18 @@ test('the jobs of two runs on one machine have different slots of it', async () 
   expect(runs.flatMap(({ stdout }) => stdout.trim().split('\n')).sort()).toEqual(['1', '2', '3']);
 });
 
-/** Where copies share their content, jobs get no links. */
-function clonesFiles(): boolean {
-  const folder = folderWith('echo > a');
-  try {
-    copyFileSync(join(folder, 'a'), join(folder, 'b'), constants.COPYFILE_FICLONE_FORCE);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 describe.skipIf(lacks(missingLinux('GNU stat')))('a large input', () => {
   const large = (): { directory: string; basefiles: string[] } => {
     const directory = folderWith();
-    writeFileSync(join(directory, 'index'), 'a'.repeat(largeInputBytes), { mode: 0o640 });
+    writeFileSync(join(directory, 'index'), 'a'.repeat(5_000_000), { mode: 0o640 });
     return { directory, basefiles: ['index'] };
   };
 
-  test.skipIf(clonesFiles())(
-    'is one file for all jobs on a machine, with the mode that it has here',
-    async () => {
-      const { stdout, told } = await run(
-        await poolOf(3),
-        `${meeting(3)}; stat -c '%a %i' index`,
-        ['1', '2', '3'],
-        large(),
-      );
-      expect([...new Set(stdout.trim().split('\n'))]).toEqual([expect.stringMatching(/^640 \d+$/)]);
-      expect(told).toEqual([]);
-    },
-  );
+  test('is a file of its own for each job, with the mode that it has here', async () => {
+    const command = `${meeting(3)}; stat -c '%a %h' index`;
+    const { stdout, told } = await run(await poolOf(3), command, ['1', '2', '3'], large());
+    expect([stdout, told]).toEqual(['640 1\n'.repeat(3), []]);
+  });
 
   test.each([
     ['writes to it', 'printf b 1<> index'],
@@ -207,11 +187,11 @@ describe.skipIf(lacks(missingLinux('GNU stat')))('a large input', () => {
     expect((await run(await poolOf(1), command, ['1', '2'], options)).stdout).toBe('index\nindex.gz\n');
   });
 
-  test('makes only the first job that fails run twice', async () => {
+  test('makes no job run twice', async () => {
     const starts = join(folderWith(), 'starts');
     const { state } = await run(await poolOf(1), `echo {} >> ${starts}; false`, ['1', '2', '3'], large());
     expect(state).toMatchObject({ failed: 3 });
-    expect(readFileSync(starts, 'utf8')).toMatch(/^(1\n){1,2}2\n3\n$/);
+    expect(readFileSync(starts, 'utf8')).toBe('1\n2\n3\n');
   });
 });
 

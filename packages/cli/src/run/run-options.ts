@@ -81,7 +81,8 @@ function givenOptions(values: RunValues, words: readonly string[]) {
     '--slurm': values.slurm,
     '--wd': workdirOf(values),
     '--env or --setup': values.setup ?? values.env.some(isFolder),
-    '--basefile or --transferfile': values.basefile.length + values.transferfile.length > 0,
+    '--basefile or --transferfile':
+      [...values.basefile, ...values.sharedFile, ...values.transferfile].length > 0,
   };
 }
 
@@ -151,7 +152,8 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     workdir: workdirOf(values),
     makesWorkdir: values.wd !== undefined && !isAbsolute(values.wd),
     hasOwnFolder: values.wd === '...',
-    basefiles: values.basefile.map(withSlashes),
+    basefiles: [...values.basefile, ...values.sharedFile].map(withSlashes),
+    sharedFiles: values.sharedFile.map(withSlashes),
     env: values.env.find(isFolder),
     setup: values.setup,
     cpus: values.cpus,

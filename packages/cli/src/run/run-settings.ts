@@ -90,6 +90,10 @@ const fileSettings = inGroup('Files and environment', {
     'run jobs in this folder of a shared file system; --wd . is your current folder. A relative folder is created below yours, also with -S. --wd ... selects the default, even with --here (default: an empty folder and a TMPDIR for each job)',
   ),
   basefile: texts('<file>', 'file or folder that all jobs need'),
+  sharedFile: texts(
+    '<file>',
+    'like --basefile, but the jobs on a machine share one read-only copy. Jobs of root, whom no mode keeps from writing, still get a copy each',
+  ),
   transferfile: texts('<file>', 'file or folder that a job needs, with placeholders: {}'),
   return: texts(
     '<file>',

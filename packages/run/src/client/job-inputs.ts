@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
 import { ConversationEnd } from '../conversation.ts';
 import type { Conversation, FileEntry, InputFile, JobRequest } from '../conversation.ts';
-import { hashFile, plainPath, sendFile } from '../file-transfer.ts';
+import { hashFile, isIn, plainPath, sendFile } from '../file-transfer.ts';
 import { listTree } from '../file-tree.ts';
 import type { Job, JobLimits } from '../jobs/job-queue.ts';
 import { hasWildcard } from '../return-patterns.ts';
@@ -13,6 +13,8 @@ export interface InputOptions {
   readonly directory: string;
   /** Files that all jobs need. */
   readonly basefiles: readonly string[];
+  /** Those of `basefiles` of which a machine has one read-only copy for all jobs. */
+  readonly sharedFiles?: readonly string[] | undefined;
   readonly environment?: Environment | undefined;
   /** Jobs run in this folder of a shared file system, instead of one of their own. An absolute path. */
   readonly workdir?: string | undefined;
@@ -57,7 +59,7 @@ export class JobInputs {
       variables: { ...job.variables, PARALLEL_SEQ: String(job.seq), PARALLEL_JOBSLOT: String(slot) },
       environment: environment?.description,
       workdir: this.#workdir,
-      files: await Promise.all(files.map(async (file) => ({ ...file, sha256: await this.#hashOf(file) }))),
+      files: await Promise.all(files.map((file) => this.#describe(file))),
       layout: layout.folders.length > 0 || layout.links.length > 0 ? layout : undefined,
       stdin:
         job.stdin === undefined ? undefined : await describeStdin(resolve(directory, job.stdin), version),
@@ -88,6 +90,12 @@ export class JobInputs {
         await sendFile(conversation, resolve(environment.directory, shared.path), shared.sizeBytes);
       else throw new ConversationEnd('unknown file');
     }
+  }
+
+  async #describe(file: FileEntry): Promise<InputFile> {
+    const isShared = this.#options.sharedFiles?.some((name) => isIn(file.path, name)) === true;
+    const sha256 = await this.#hashOf(file);
+    return { ...file, sha256, ...(isShared && { isShared, mode: file.mode & 0o555 }) };
   }
 
   #hashOf({ path, sizeBytes, modifiedAtMs = 0 }: FileEntry): Promise<string> {

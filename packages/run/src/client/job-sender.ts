@@ -13,11 +13,9 @@ import type { Here } from './here.ts';
 import { JobInputs } from './job-inputs.ts';
 import type { InputOptions } from './job-inputs.ts';
 import { JobOutput } from './job-output.ts';
-import { tellsOfRefusal } from './link-refusals.ts';
 import { fromDirectory, fromRoot } from './outside-paths.ts';
 import { receiveResults } from './receive-results.ts';
 import type { ScratchFolder } from './scratch-folder.ts';
-import { SharedInputs } from './shared-inputs.ts';
 
 /** Output waits on the user's disk until its job has ended, and a program in a loop would fill that. */
 const defaultMaxOutputBytes = 16 * 2 ** 30;
@@ -26,8 +24,6 @@ export interface AttemptOptions extends InputOptions {
   readonly signer?: JobSigner | undefined;
   /** A job fails if it prints more to one of its outputs. Default 16 GiB. */
   readonly maxOutputBytes?: number | undefined;
-  /** Each job gets its own copy of a large input, so that none runs again because of a hard link. */
-  readonly copiesInputs?: boolean | undefined;
   readonly here?: Here | undefined;
   /** An element has taken a job, and its output may follow. */
   readonly onAttempt?: ((job: Job, attempt: TakenAttempt) => void) | undefined;
@@ -39,8 +35,7 @@ export interface AttemptOptions extends InputOptions {
   readonly tell: (text: string) => void;
 }
 
-/** `hasComplained`: its output says that a program has refused a hard link. */
-type Ending = Pick<Attempt, 'outcome' | 'text'> & Partial<Attempt> & { readonly hasComplained?: boolean };
+type Ending = Pick<Attempt, 'outcome' | 'text'> & Partial<Attempt>;
 
 /** An attempt on its way. */
 interface Exchange {
@@ -57,7 +52,6 @@ export class JobSender {
   readonly #newPath: () => string;
   readonly #inputs: JobInputs;
   readonly #packages: JobPackages;
-  readonly #shared: SharedInputs;
   readonly #scratch: ScratchFolder;
   /** Older elements take a pattern for a name, which is right until a job shows that it is none. */
   #needsPatterns = false;
@@ -71,7 +65,6 @@ export class JobSender {
     this.#newPath = () => scratch.newPath();
     this.#scratch = scratch;
     this.#inputs = new JobInputs(options);
-    this.#shared = new SharedInputs(options);
     this.#packages = new JobPackages(directory, basefiles, signer !== undefined);
   }
 
@@ -113,28 +106,20 @@ export class JobSender {
   async #exchange(given: Exchange, slot: number): Promise<Ending> {
     const { job, session, tell } = given;
     const { version } = session;
-    const { here, copiesInputs = false } = this.#options;
+    const { here } = this.#options;
     const refusal = here?.refusalOf(session);
     if (refusal !== undefined) return refused(refusal);
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
     const adapted = this.#options.adaptRequest?.(planned) ?? planned;
     const request = here?.adapt(adapted, session) ?? adapted;
-    const shared = copiesInputs ? [] : await this.#shared.choose(job.seq, request);
-    if (shared.length > 0) request.shared = [...shared];
     const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;
     if (feature !== undefined) return refused(session.lacks(feature));
     const exchange = this.#announced(given, { request, slot, files: planned.files });
     const ending = await (version === 0
       ? this.#runAtRsplib(exchange, request)
       : this.#run(exchange, request));
-    if (ending.end === undefined) return ending;
-    const doubt = this.#shared.judge(job.seq, request, ending.end, ending.hasComplained === true);
-    if (doubt !== undefined) {
-      tell(doubt);
-      return { ...ending, outcome: 'returned', text: doubt };
-    }
-    if (version >= 3) return ending;
+    if (ending.end === undefined || version >= 3) return ending;
     const { missing } = ending.end;
     if (request.patterns?.some(({ name }) => missing.includes(name)) !== true) return ending;
     this.#needsPatterns = true;
@@ -196,14 +181,13 @@ export class JobSender {
   /** @param request as it was sent, which may have other paths than `local` */
   async #follow(exchange: Exchange, local: JobRequest, request: JobRequest): Promise<Ending> {
     const { job, session, outputs, onTaken, tell } = exchange;
-    for (let hasComplained = false; ;) {
+    for (;;) {
       const received = await session.conversation.receive();
       if (received.kind === 'file' || received.kind === 'rsplib')
         throw new ConversationEnd(`unexpected ${received.kind}`);
       if (received.kind !== 'control') {
         if (session.isOvertaken && outputs[received.kind].isFollowed)
           throw new ConversationEnd('only one attempt at a job may print');
-        hasComplained ||= request.shared !== undefined && tellsOfRefusal(received.kind, received.data);
         await outputs[received.kind].append(received.data);
         continue;
       }
@@ -224,7 +208,7 @@ export class JobSender {
             files: await receiveResults(session.conversation, request, message, this.#newPath),
           };
           const results = request === local ? left : fromDirectory(left, local, this.#options.directory);
-          return { ...judge(results.end, local), ...results, hasComplained };
+          return { ...judge(results.end, local), ...results };
         }
         case 'broken':
           return broken(`could not run on ${session.host} (${message.reason})`, message.jobsThatFit);

@@ -37,7 +37,6 @@ export function fromRoot(request: JobRequest, named: readonly string[], director
       name: move(name),
       glob: move(glob, withoutWildcards(directory)),
     })),
-    shared: request.shared?.map((path) => move(path)),
   };
 }
 
@@ -51,7 +50,6 @@ export function fromDirectory<File extends { readonly path: string }>(
   const given = [...local.files.map(({ path }) => path), ...local.returns];
   const names = new Map(given.map((path) => [posix.resolve(directory, path), path]));
   const name: Move = (path) => names.get(`/${path}`) ?? move(path);
-  const { inputs } = end;
   return {
     files: moved(files, move),
     end: {
@@ -60,7 +58,6 @@ export function fromDirectory<File extends { readonly path: string }>(
       layout: movedLayout(end.layout, move),
       missing: end.missing.map(name),
       unasked: end.unasked?.map(name),
-      inputs: inputs && { ...inputs, linked: inputs.linked.map(name), changed: inputs.changed.map(name) },
     },
   };
 }

@@ -60,7 +60,6 @@ export function earlierRequest(request: JobRequest): JobRequest {
     files: request.files.map(withoutTime),
     layout: undefined,
     returnsFailed: undefined,
-    shared: undefined,
     sharesTmpdir: true,
     killsAtOnce: true,
   };

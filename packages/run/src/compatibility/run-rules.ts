@@ -48,7 +48,6 @@ const table: RuleTable<RunRules> = {
     adaptSlurm: inRegistrarsPool,
     options: {
       trustsLog: true,
-      copiesInputs: true,
       endsSilentJobs: true,
       isTerse: true,
       printsPlannedCommand: true,

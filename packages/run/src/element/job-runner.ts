@@ -12,7 +12,6 @@ import { FileStore } from './file-store.ts';
 import { findResults, noResults, stampFiles } from './job-folder.ts';
 import { JobProcesses } from './job-processes.ts';
 import { NeededFiles } from './needed-files.ts';
-import type { PlacedInputs } from './placed-inputs.ts';
 import type { ScratchSpace } from './scratch-space.ts';
 
 /** Whom a job is for. */
@@ -100,11 +99,9 @@ export class JobRunner {
     this.#scratch.repair();
     const folder = this.#scratch.newFolder();
     const [temporary, stdin] = [`${folder}.tmp`, request.stdin && `${folder}.stdin`];
-    let inputs: PlacedInputs | undefined;
     try {
       mkdirSync(temporary);
-      inputs = await this.#prepare(request, folder, user);
-      if (inputs === undefined) return;
+      if (!(await this.#prepare(request, folder, user))) return;
       if (request.stdin !== undefined && stdin !== undefined) {
         await user.conversation.sendControl({ type: 'need', files: [request.stdin.sha256] });
         await receiveFile(user.conversation, stdin, request.stdin); // it is not kept, so its hash does not matter
@@ -115,20 +112,19 @@ export class JobRunner {
         [machineSlotVariable]: String(slot),
       };
       const command = commandIn(folder, request);
-      await this.#execute({ ...request, command, variables }, { folder, stdin, inputs }, user);
+      await this.#execute({ ...request, command, variables }, folder, stdin, user);
     } finally {
-      inputs?.release();
       if (stdin !== undefined) removeFile(stdin);
       await Promise.all([folder, temporary].map(removeFolder));
     }
   }
 
-  /** @returns undefined if the set-up has failed, which the user then knows */
+  /** @returns false if the set-up has failed, which the user then knows */
   async #prepare(
-    { environment, files, layout, shared = [], cwd = '.' }: JobRequest,
+    { environment, files, layout, cwd = '.' }: JobRequest,
     folder: string,
     { conversation, signal }: JobUser,
-  ): Promise<PlacedInputs | undefined> {
+  ): Promise<boolean> {
     const receive = async (missing: readonly InputFile[]): Promise<void> => {
       await conversation.sendControl({ type: 'need', files: missing.map(({ sha256 }) => sha256) });
       for (const file of missing) {
@@ -144,26 +140,24 @@ export class JobRunner {
     if (failure !== undefined) {
       await conversation.sendData('stderr', failure.output);
       await conversation.sendControl({ type: 'ended', ...failure.end, isSetup: true, ...noResults });
-      return undefined;
+      return false;
     }
     restoreLayout(folder, layout);
-    return this.files.lend(withoutLinked(files, layout), shared, folder, receive);
+    await this.files.place(withoutLinked(files, layout), folder, receive);
+    return true;
   }
 
   async #execute(
     request: JobRequest,
-    {
-      folder,
-      stdin,
-      inputs,
-    }: { readonly folder: string; readonly stdin: string | undefined; readonly inputs: PlacedInputs },
+    folder: string,
+    stdin: string | undefined,
     { conversation, signal, tell }: JobUser,
   ): Promise<void> {
     const { returns, workdir, cwd = '.' } = request;
     const before = await stampFiles(folder, returns);
     const { unfinished = [], ...end } = await this.processes.run(request, {
       folder: workdir?.path ?? join(folder, cwd),
-      signal: inputs.orSpoiled(signal),
+      signal,
       stdin,
       tell,
       onOutput: async (kind, output) => {
@@ -171,12 +165,11 @@ export class JobRunner {
       },
     });
     const hasSucceeded = end.exitCode === 0 && end.signal === 0 && end.exceeded === undefined;
-    const report = await inputs.report();
-    const results =
-      report?.isSpoiled === true
-        ? noResults
-        : await findResults(folder, returns, before, unfinished, tell, { ...request, hasSucceeded });
-    await conversation.sendControl({ type: 'ended', ...end, ...results, inputs: report });
+    const results = await findResults(folder, returns, before, unfinished, tell, {
+      ...request,
+      hasSucceeded,
+    });
+    await conversation.sendControl({ type: 'ended', ...end, ...results });
     for (const { path, sizeBytes } of results.files)
       await sendFile(conversation, join(folder, path), sizeBytes);
   }
