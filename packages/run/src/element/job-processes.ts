@@ -68,7 +68,7 @@ export class JobProcesses {
   readonly #limits: typeof defaultLimits;
   readonly #mark = `${marker}=${randomBytes(12).toString('hex')}`;
   readonly #jobs = new Map<string, RunningJob>();
-  readonly #launch = newLauncher();
+  readonly #launch: ReturnType<typeof newLauncher>;
   readonly #ofMachine = { TMPDIR: tmpdir(), ...machineVariables(process.env) }; // GNU parallel always sets it
   readonly #tellKeeper: (groups: readonly number[]) => void;
   /** The mark of each process that was seen. For others, how often none was found: during `exec` the environment is empty. */
@@ -79,6 +79,7 @@ export class JobProcesses {
   /** @param folder removed when this process is gone */
   constructor(folder: string, limits: Partial<typeof defaultLimits> = {}) {
     this.#folder = folder;
+    this.#launch = newLauncher(folder);
     this.#limits = { ...defaultLimits, ...limits };
     this.#tellKeeper = startKeeper(this.#mark, folder);
   }

@@ -6,6 +6,7 @@ import { constants as system } from 'node:os';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { hasProcessTable } from './process-table.ts';
+import { withStartUp } from './start-up.ts';
 
 /*
  * Node is a poor parent for jobs. Its "pipes" are sockets, on which /dev/stdout cannot be opened; it reports death by a real-time signal as
@@ -39,12 +40,14 @@ export type Launcher = (launch: Launch) => Promise<Launched>;
 
 const shell = existsSync('/bin/bash') ? '/bin/bash' : '/bin/sh';
 
-export function newLauncher(): Launcher {
+/** @param folder a private one */
+export function newLauncher(folder: string): Launcher {
   const env = { ...process.env }; // a copy, because each look at `process.env` asks the system
-  if (!hasProcessTable || spawnSync('perl', ['-e', '1']).status !== 0)
-    return (launch) => launchInShell(launch, env);
+  const hasPerl = hasProcessTable && spawnSync('perl', ['-e', '1']).status === 0;
   const idle = new Set<Launcher>();
-  return (launch) => {
+  return (given) => {
+    const launch = { ...given, variables: withStartUp(given.variables, given.inherits ? env : {}, folder) };
+    if (!hasPerl) return launchInShell(launch, env);
     const [launcher = perlLauncher(env, idle)] = idle;
     idle.delete(launcher);
     return launcher(launch);
@@ -120,15 +123,17 @@ function perlLauncher(env: NodeJS.ProcessEnv, idle: Set<Launcher>): Launcher {
 }
 
 /** Descriptor 3 gets the exit code, which is 128 + n after signal n. */
-const shellScript = `{ { "$0" -c "$1" <"$2" 3>&- 4>&-; echo $? >&3; } 2>&1 >&4 | command -p cat >&2; } 4>&1 | command -p cat`;
+const shellScript = `[ -z "$3" ] || export BASH_ENV="$3"
+{ { "$0" -c "$1" <"$2" 3>&- 4>&-; echo $? >&3; } 2>&1 >&4 | command -p cat >&2; } 4>&1 | command -p cat`;
 
 async function launchInShell(
   { command, folder, stdin, variables, inherits }: Launch,
   env: NodeJS.ProcessEnv,
 ): Promise<Launched> {
-  const child = spawn(shell, ['-c', shellScript, shell, command, stdin], {
+  const { BASH_ENV = '', ...others } = { ...(inherits && env), ...variables }; // only for the job's own shell
+  const child = spawn(shell, ['-c', shellScript, shell, command, stdin, BASH_ENV], {
     cwd: folder,
-    env: { ...(inherits && env), ...variables },
+    env: others,
     stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
     detached: true, // a process group of its own
   });
