@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobEnd, JobRequest } from '../conversation.ts';
 import { machineVariables } from '../jobs/job-variables.ts';
 import { withRoom } from './disk-space.ts';
-import { startKeeper } from './keeper.ts';
+import { graceMs, startKeeper } from './keeper.ts';
 import { newLauncher } from './launcher.ts';
 import {
   environmentOf,
@@ -25,8 +25,6 @@ const defaultLimits = {
 };
 /** Time between two looks at the processes of jobs. */
 const watchIntervalMs = 250;
-/** Time between SIGTERM and SIGKILL. */
-const graceMs = 2_000;
 /** Every process of a job has this in its environment, also those that have left its process group. */
 const marker = 'RSERPOOL_JOB';
 
@@ -70,7 +68,7 @@ export class JobProcesses {
   readonly #jobs = new Map<string, RunningJob>();
   readonly #launch: ReturnType<typeof newLauncher>;
   readonly #ofMachine = { TMPDIR: tmpdir(), ...machineVariables(process.env) }; // GNU parallel always sets it
-  readonly #tellKeeper: (groups: readonly number[]) => void;
+  readonly #keeper: ReturnType<typeof startKeeper>;
   /** The mark of each process that was seen. For others, how often none was found: during `exec` the environment is empty. */
   #seen = new Map<number, string | number>();
   #count = 0;
@@ -81,7 +79,7 @@ export class JobProcesses {
     this.#folder = folder;
     this.#launch = newLauncher(folder);
     this.#limits = { ...defaultLimits, ...limits };
-    this.#tellKeeper = startKeeper(this.#mark, folder);
+    this.#keeper = startKeeper(this.#mark, folder);
   }
 
   /** Runs a command in a shell. @throws if the element's disk was full meanwhile */
@@ -129,6 +127,9 @@ export class JobProcesses {
       this.#jobs.delete(mark); // a slow reader does not count against the limit of time
       await output;
       return { ...end, runtimeMs: performance.now() - startedAtMs, exceeded: job.exceeded, unfinished };
+    } catch (thrown) {
+      if (this.#jobs.has(mark)) await this.#awaitBackground(job, false, () => false, tell); // its parent was killed
+      throw thrown;
     } finally {
       this.#jobs.delete(mark); // from now on, the watch kills what is left
       signal.removeEventListener('abort', stop);
@@ -187,6 +188,13 @@ export class JobProcesses {
     if (job.killAtMs !== undefined) return;
     job.killAtMs = performance.now() + (job.killsAtOnce ? 0 : graceMs);
     signalJob(job, this.#processesOf(job), job.killsAtOnce ? 'SIGKILL' : 'SIGTERM');
+    this.#tellKeeper();
+  }
+
+  #tellKeeper(): void {
+    const jobs = [...this.#jobs.values()];
+    const groupsOf = (some: readonly RunningJob[]): string => some.map(({ group }) => group).join(' ');
+    this.#keeper(groupsOf(jobs), groupsOf(jobs.filter(({ killAtMs }) => killAtMs === undefined)));
   }
 
   /** Kills processes whose job is over, and jobs that exceed their limits. */
@@ -206,7 +214,7 @@ export class JobProcesses {
       }
       if (nowMs >= (job.killAtMs ?? Infinity)) signalJob(job, pids, 'SIGKILL');
     }
-    this.#tellKeeper([...this.#jobs.values()].flatMap(({ group }) => group ?? []));
+    this.#tellKeeper();
     if (this.#jobs.size > 0 || [...found.values()].flat().some((pid) => stateOf(pid).isAlive)) return;
     clearInterval(this.#timer);
     this.#timer = undefined;

@@ -154,6 +154,8 @@ export class JobRunner {
     { conversation, signal, tell }: JobUser,
   ): Promise<void> {
     const { returns, workdir, cwd = '.' } = request;
+    let loss: unknown;
+    const onLoss = (thrown: unknown): void => void (loss = thrown);
     const before = await stampFiles(folder, returns);
     const { unfinished = [], ...end } = await this.processes.run(request, {
       folder: workdir?.path ?? join(folder, cwd),
@@ -161,9 +163,11 @@ export class JobRunner {
       stdin,
       tell,
       onOutput: async (kind, output) => {
-        for await (const part of output) await conversation.sendData(kind, part as Buffer); // there is no encoding
+        // A job that has lost its user may print while it cleans up.
+        for await (const part of output) await conversation.sendData(kind, part as Buffer).catch(onLoss);
       },
     });
+    if (loss instanceof Error) throw loss;
     const hasSucceeded = end.exitCode === 0 && end.signal === 0 && end.exceeded === undefined;
     const results = await findResults(folder, returns, before, unfinished, tell, {
       ...request,

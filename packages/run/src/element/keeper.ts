@@ -1,24 +1,31 @@
 import { spawn } from 'node:child_process';
 import type { Writable } from 'node:stream';
 
-/** A job can start processes while they are killed, so it looks again. */
+/** Time between SIGTERM and SIGKILL. */
+export const graceMs = 2_000;
+
+/** No process gets SIGTERM twice, which would end its cleaning up. A job can start processes while they are killed, so it looks again. */
 const script = `
-while read -r line; do groups=$line; done
-for group in $groups; do kill -KILL "-$group"; done
-for _ in 1 2 3 4 5; do
-  pids=$(grep -slaF "$1" /proc/[0-9]*/environ | cut -d/ -f3)
-  [ -n "$pids" ] || break
-  kill -KILL $pids
+while read -r line; do groups=\${line%/*} unwarned=\${line#*/}; done
+look() { pids=$(grep -slaF "$1" /proc/[0-9]*/environ | cut -d/ -f3); [ -n "$pids" ]; }
+hasGroup() { for group in $groups; do kill -0 "-$group" && return; done; false; }
+look "$1"
+for group in $unwarned; do kill -TERM "-$group"; done
+for pid in $pids; do
+  case " $groups " in *" $(sed 's/.*) //' /proc/$pid/stat | cut -d' ' -f3) "*) ;; *) kill -TERM $pid ;; esac
 done
+for _ in 1 2 3 4 5; do hasGroup || look "$1" || break; sleep ${graceMs / 5_000}; done
+for group in $groups; do kill -KILL "-$group"; done
+for _ in 1 2 3 4 5; do look "$1" || break; kill -KILL $pids; done
 rm -rf "$2" || { [ ! -h "$2" ] && chmod -R u+rwX "$2" && rm -rf "$2"; }`;
 
 /**
  * Starts a process that waits until the element is gone, however that happened, and then ends its jobs and removes its folder. The element
  * cannot do that itself, because nobody can catch SIGKILL.
  * @param mark in the environment of all processes of jobs
- * @returns tells it the process groups of the jobs, for systems without /proc and processes that have cleared their environment
+ * @returns tells it the process groups of the jobs, and those that have not got SIGTERM
  */
-export function startKeeper(mark: string, folder: string): (groups: readonly number[]) => void {
+export function startKeeper(mark: string, folder: string): (groups: string, unwarned: string) => void {
   let input: Writable | undefined;
   const start = (): void => {
     const keeper = spawn('/bin/sh', ['-c', script, 'rserpool-keeper', mark, folder], {
@@ -31,5 +38,5 @@ export function startKeeper(mark: string, folder: string): (groups: readonly num
     keeper.on('exit', () => setTimeout(start, 1_000).unref());
   };
   start();
-  return (groups) => void input?.write(`${groups.join(' ')}\n`);
+  return (groups, unwarned) => void input?.write(`${groups}/${unwarned}\n`);
 }

@@ -56,7 +56,7 @@ export function newLauncher(folder: string): Launcher {
 
 /** For each job: reads its fields, tells its process and the descriptors of its pipes, and then how it has ended. */
 const perlScript = String.raw`
-binmode STDIN; $/ = "\0"; $| = 1;
+binmode STDIN; $/ = "\0"; $| = 1; $SIG{PIPE} = sub { sleep 3; exit }; # without the element, the job cleans up, and needs its pipes
 while (my $count = <STDIN>) {
   chomp(my @fields = map { scalar <STDIN> } 1 .. $count);
   my ($folder, $stdin, $command, $inherits, %variables) = @fields;
@@ -123,8 +123,8 @@ function perlLauncher(env: NodeJS.ProcessEnv, idle: Set<Launcher>): Launcher {
 }
 
 /** Descriptor 3 gets the exit code, which is 128 + n after signal n. */
-const shellScript = `[ -z "$3" ] || export BASH_ENV="$3"
-{ { "$0" -c "$1" <"$2" 3>&- 4>&-; echo $? >&3; } 2>&1 >&4 | command -p cat >&2; } 4>&1 | command -p cat`;
+const shellScript = `[ -z "$3" ] || export BASH_ENV="$3"; _rsp() { trap '' TERM; command -p cat; }
+{ { "$0" -c "$1" <"$2" 3>&- 4>&-; echo $? >&3; } 2>&1 >&4 | _rsp >&2; } 4>&1 | _rsp`;
 
 async function launchInShell(
   { command, folder, stdin, variables, inherits }: Launch,

@@ -1,9 +1,11 @@
 // The program that a run starts on each machine of its private pool. It is bundled into one file, which needs only Node.
 import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { plainCookies } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import { NodeHost, ServedSession, silent } from 'rserpool';
 import { JobSession } from '../element/job-session.ts';
+import { graceMs } from '../element/keeper.ts';
 import { scriptingPool } from '../element/serve-scripting.ts';
 import { usableCpus } from '../element/usable-cpus.ts';
 import { newWorkshop, scratchCheck } from '../element/workshop.ts';
@@ -22,9 +24,15 @@ interface Terms {
   readonly idleLimitMs: number;
 }
 
-/** Exits when the link ends. The keeper then ends the jobs, and removes their files. */
+/** Sessions whose jobs are not over. */
+const working = new Set<Promise<unknown>>();
+
+/** The end of the link ends the jobs, and then the worker. The keeper removes their files. */
 function work(link: Link, terms: Terms): void {
-  link.on('end', (problem) => leave(problem && `the connection to the run has ended: ${problem}`));
+  link.on('end', (problem) => {
+    const over = Promise.race([Promise.all(working), sleep(graceMs + lookIntervalMs)]);
+    void over.then(() => leave(problem && `the connection to the run has ended: ${problem}`));
+  });
   link.on('note', (note) => {
     if (note.type === 'start') serve(link, note.name, note.slots, terms);
   });
@@ -42,8 +50,10 @@ function serve(link: Link, host: string, jobs: number, { leaveLimitMs, idleLimit
     sessions.add(session);
     session.once('end', () => sessions.delete(session));
     queueMicrotask(() => {
-      if (isLeaving) session.reject();
-      else new JobSession(session, workshop).run().catch(() => session.abort());
+      if (isLeaving) return session.reject();
+      const jobs = new JobSession(session, workshop).run().catch(() => session.abort());
+      working.add(jobs);
+      void jobs.then(() => working.delete(jobs));
     });
     return session.handler;
   };

@@ -86,8 +86,8 @@ export class WorkerStart {
     this.#link?.end();
     this.#child.stdin.destroy();
     const mayAnswer = this.#link?.isOverdue === false;
-    setTimeout(() => this.#child.kill(), mayAnswer ? 2_000 : 0).unref();
-    setTimeout(() => this.#child.kill('SIGKILL'), 3_000).unref();
+    setTimeout(() => this.#child.kill(), mayAnswer ? 4_000 : 0).unref();
+    setTimeout(() => this.#child.kill('SIGKILL'), 5_000).unref();
   }
 
   #dropOutput(): void {
