@@ -5,6 +5,7 @@ const aliases: Readonly<Record<string, readonly string[]>> = {
   '-P, --max-procs <n>': ['jobs'],
   '--workdir <folder>': ['wd'],
   '--work-dir <folder>': ['wd'],
+  '--tempdir <folder>': ['tmpdir'],
   '--bf <file>': ['basefile'],
   '--tf <file>': ['transferfile'],
   '--transfer': ['transferfile={}'],

@@ -24,7 +24,6 @@ const refusals: Readonly<Record<string, string>> = {
     '-p --interactive --tty -o --open-tty',
   'limit the jobs with -j, --cpus or --memory': '--load --memfree --memsuspend --noswap --limit',
   'begin the command with nice': '--nice',
-  'use --var TMPDIR=FOLDER for the temporary files of jobs': '--tmpdir --tempdir',
   'jobs get SIGTERM, and SIGKILL 2 seconds later': '--termseq --term-seq',
   'jobs have their slot in $PARALLEL_JOBSLOT': '--process-slot-var',
   'use --on-all, with a command that needs no values': '--onall',

@@ -9,7 +9,7 @@ import {
   splitCommandLine,
 } from '@rserpool/run';
 import { wrongOption } from '../settings/option-file.ts';
-import { poolOptions } from './pool-settings.ts';
+import { bringsMachines, poolOptions } from './pool-settings.ts';
 import { blockBytes, type RunValues } from './run-settings.ts';
 
 /** Options that would be ignored beside another one, or would not mean what they mean to GNU parallel. */
@@ -101,6 +101,11 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
     throw wrongOption('--resume', 'expected also --joblog');
   if ((values.recstart ?? values.recend) !== undefined && !values.pipe)
     throw wrongOption(values.recstart === undefined ? '--recend' : '--recstart', 'expected also --pipe');
+  if (values.tmpdir !== undefined && !bringsMachines(values))
+    throw wrongOption(
+      '--tmpdir',
+      'expected also -S or --slurm; use --var TMPDIR=FOLDER for the temporary files of jobs',
+    );
   if (values.joblog === '-') throw wrongOption('--joblog', 'expected a file; --json prints the same facts');
   if (values.env.filter(isFolder).length > 1) throw wrongOption('--env', 'expected one folder');
 }
@@ -152,6 +157,7 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     workdir: workdirOf(values),
     makesWorkdir: values.wd !== undefined && !isAbsolute(values.wd),
     hasOwnFolder: values.wd === '...',
+    tmpdir: values.tmpdir,
     basefiles: [...values.basefile, ...values.sharedFile].map(withSlashes),
     sharedFiles: values.sharedFile.map(withSlashes),
     env: values.env.find(isFolder),

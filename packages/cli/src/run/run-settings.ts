@@ -89,6 +89,10 @@ const fileSettings = inGroup('Files and environment', {
     '<folder>',
     'run jobs in this folder of a shared file system; --wd . is your current folder. A relative folder is created below yours, also with -S. --wd ... selects the default, even with --here (default: an empty folder and a TMPDIR for each job)',
   ),
+  tmpdir: text(
+    '<folder>',
+    'with -S or --slurm: where the machines keep inputs and the folders of jobs (default: their temporary folder, or ~/.cache/rserpool if that is read-only, noexec or has less than 1 GiB free)',
+  ),
   basefile: texts('<file>', 'file or folder that all jobs need'),
   sharedFile: texts(
     '<file>',

@@ -30,7 +30,7 @@ export class NoSpace extends Error {
   }
 }
 
-function isFull(folder: string, moreBytes = 0): boolean {
+export function isFull(folder: string, moreBytes = 0): boolean {
   const { blocks, bavail, bsize, files, ffree } = statfsSync(folder);
   // Some file systems count neither blocks nor inodes.
   return (blocks > 0 && bavail * bsize < leastFreeBytes + moreBytes) || (files > 0 && ffree === 0);

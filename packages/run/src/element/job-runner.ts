@@ -186,6 +186,6 @@ const isNoSpace = (thrown: unknown): boolean =>
 function commandIn(folder: string, { command, rootAt = [] }: JobRequest): string {
   if (rootAt.length === 0) return command;
   // The places may be inside of any kind of quotes.
-  if (!/^[\w+./-]+$/.test(folder)) throw new Error(`the shell would misread ${folder} in absolute paths`);
+  if (!/^[\w+./@-]+$/.test(folder)) throw new Error(`the shell would misread ${folder} in absolute paths`);
   return [0, ...rootAt].map((start, index) => command.slice(start, rootAt[index])).join(folder);
 }

@@ -1,19 +1,56 @@
 import { randomBytes } from 'node:crypto';
-import { lstatSync, mkdirSync, rmdirSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { accessSync, constants, lstatSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { homedir, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../errors.ts';
 import { ownerKeyBytes, ownerKeyName } from '../owner-key.ts';
-import { checkRoom } from './disk-space.ts';
+import { checkRoom, isFull } from './disk-space.ts';
+
+/** A temporary folder with less is a last resort. */
+const ampleBytes = 2 ** 30;
+
+const newPathIn = (parent: string): string =>
+  resolve(parent, `rserpool-${randomBytes(6).toString('base64url')}`);
+
+export const fromHome = (path: string): string => path.replace(/^~(?=\/|$)/, () => homedir());
+
+/** Makes the folder if it is missing. */
+export function holdsPrograms(folder: string, freeBytes = 0): boolean {
+  const probe = newPathIn(folder);
+  try {
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    writeFileSync(probe, '', { mode: 0o700, flag: 'wx' });
+    try {
+      accessSync(probe, constants.X_OK); // fails on a mount with noexec
+    } finally {
+      rmSync(probe);
+    }
+    return !isFull(folder, freeBytes);
+  } catch {
+    return false;
+  }
+}
+
+/** The system's temporary folder, or the home's cache if that is better. */
+export function usableTmpdir(): string {
+  const folders = [tmpdir(), join(process.env['XDG_CACHE_HOME'] || fromHome('~/.cache'), 'rserpool')];
+  const having = (bytes: number): string | undefined => folders.find((each) => holdsPrograms(each, bytes));
+  return having(ampleBytes) ?? having(0) ?? tmpdir();
+}
 
 /** The private folder of an element. Systems clean their temporary folders, and disks fill up, so it is looked after. */
 export class ScratchSpace {
-  readonly folder = resolve(tmpdir(), `rserpool-${randomBytes(6).toString('base64url')}`);
+  readonly folder: string;
   readonly key = randomBytes(ownerKeyBytes);
-  readonly keyFile = join(this.folder, ownerKeyName);
+  readonly keyFile: string;
   /** Has to drop what is only kept for later jobs. */
   clearCaches: (keepsNeeded?: boolean) => void = () => undefined;
   #count = 0;
+
+  constructor(parent = tmpdir()) {
+    this.folder = newPathIn(parent);
+    this.keyFile = join(this.folder, ownerKeyName);
+  }
 
   /** Makes what is missing. @throws if that fails */
   repair(): void {
@@ -38,7 +75,7 @@ export class ScratchSpace {
     try {
       this.repair();
       checkRoom(this.folder);
-      rmdirSync(this.newFolder());
+      rmSync(this.newFolder(), { recursive: true });
       return undefined;
     } catch (thrown) {
       return messageOf(thrown);

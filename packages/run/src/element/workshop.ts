@@ -12,12 +12,13 @@ interface WorkshopOptions {
   readonly rule: Access['rule'];
   /** What users call the machine. Default: its host name. */
   readonly host?: string;
+  readonly tmpdir?: string;
   readonly log: Log;
 }
 
 /** What a machine needs to run jobs, whether it is in the pool of registrars or in that of one run. */
-export function newWorkshop({ jobs, rule, host = hostname(), log }: WorkshopOptions): JobWorkshop {
-  const scratch = new ScratchSpace();
+export function newWorkshop({ jobs, rule, host = hostname(), log, tmpdir }: WorkshopOptions): JobWorkshop {
+  const scratch = new ScratchSpace(tmpdir);
   return {
     host,
     scratch,

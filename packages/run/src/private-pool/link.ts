@@ -21,7 +21,13 @@ const noteSchema = z.discriminatedUnion('type', [
   /** The worker's first word. */
   z.object({ type: z.literal('hello'), host: z.string(), cpus: z.int().min(1) }),
   /** The run's answer. `name` is what logs call the machine. */
-  z.object({ type: z.literal('start'), name: z.string(), slots: z.int().min(1) }),
+  z.object({
+    type: z.literal('start'),
+    name: z.string(),
+    slots: z.int().min(1),
+    tmpdir: z.string().optional(),
+  }),
+  z.object({ type: z.literal('notice'), text: z.string() }),
   /** Why the worker takes no jobs; without a text, it takes them again. */
   z.object({ type: z.literal('obstacle'), text: z.string().optional() }),
 ]);

@@ -28,6 +28,8 @@ export interface SlurmWorkers {
 /** Where a run gets machines of its own. Without these options, it uses those that the registrars know. */
 export interface MachineOptions {
   readonly ssh?: SshOptions | undefined;
+  /** Where these machines keep the folders of jobs. */
+  readonly tmpdir?: string | undefined;
   /** With `command`, the machines join the registrars' pool. */
   readonly slurm?:
     | (Pick<SlurmOptions, 'elements' | 'options' | 'checkIntervalMs' | 'asksAsGiven'> &
@@ -58,7 +60,7 @@ export function poolUserOf(settings: Settings, client: PoolUserOptions): PoolUse
     tell,
   } = settings;
   if (ssh === undefined && (slurm === undefined || 'command' in slurm)) return new PoolUser(client);
-  const pool = new PrivatePool(hasOnlyPrivateMachines(settings) ? undefined : client);
+  const pool = new PrivatePool(settings, hasOnlyPrivateMachines(settings) ? undefined : client);
   const slotsOf = (cpus: number): number =>
     maxJobs === undefined
       ? Math.max(1, jobsPerMachine(cpus))

@@ -24,6 +24,11 @@ export interface MachineSource {
   close(): Promise<void>;
 }
 
+interface Run {
+  readonly tmpdir?: string | undefined;
+  readonly tell: (text: string) => void;
+}
+
 interface Worker {
   readonly link: Link;
   readonly element: PoolElementParameter;
@@ -37,6 +42,7 @@ interface Worker {
  */
 export class PrivatePool extends PoolUser {
   source: MachineSource | undefined;
+  readonly #run: Run;
   readonly #workers = new Map<number, Worker>();
   readonly #sessions = new Set<Session>();
   readonly #changes = new EventEmitter();
@@ -46,8 +52,9 @@ export class PrivatePool extends PoolUser {
   readonly #shared: { members: readonly PoolMember[]; isAsking: boolean } | undefined;
 
   /** @param shared how to reach registrars, whose pool the run uses beside its own */
-  constructor(shared?: PoolUserOptions) {
+  constructor(run: Run, shared?: PoolUserOptions) {
     super(shared ?? { environment: false });
+    this.#run = run;
     this.#shared = shared && { members: [], isAsking: false };
   }
 
@@ -60,10 +67,11 @@ export class PrivatePool extends PoolUser {
     link.on('note', (note) => {
       const worker = this.#workers.get(id);
       if (note.type === 'obstacle' && worker !== undefined) worker.obstacle = note.text;
+      if (note.type === 'notice') this.#run.tell(`${link.name} ${printable(note.text)}`);
       if (note.type === 'hello') {
         const { name, slots } = terms(printable(note.host), note.cpus);
         link.name = name;
-        link.tell({ type: 'start', name, slots });
+        link.tell({ type: 'start', name, slots, tmpdir: this.#run.tmpdir });
         this.#workers.set(id, { link, element: elementOf(id, name), slots });
       }
       this.changed();

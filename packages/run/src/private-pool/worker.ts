@@ -1,11 +1,13 @@
 // The program that a run starts on each machine of its private pool. It is bundled into one file, which needs only Node.
 import { hostname } from 'node:os';
+import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plainCookies } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import { NodeHost, ServedSession, silent } from 'rserpool';
 import { JobSession } from '../element/job-session.ts';
 import { graceMs } from '../element/keeper.ts';
+import { fromHome, holdsPrograms, usableTmpdir } from '../element/scratch-space.ts';
 import { scriptingPool } from '../element/serve-scripting.ts';
 import { usableCpus } from '../element/usable-cpus.ts';
 import { newWorkshop, scratchCheck } from '../element/workshop.ts';
@@ -34,13 +36,23 @@ function work(link: Link, terms: Terms): void {
     void over.then(() => leave(problem && `the connection to the run has ended: ${problem}`));
   });
   link.on('note', (note) => {
-    if (note.type === 'start') serve(link, note.name, note.slots, terms);
+    if (note.type === 'start') serve(link, note.name, note.slots, tmpdirFor(link, note.tmpdir), terms);
   });
   link.tell({ type: 'hello', host: hostname(), cpus: terms.cpus });
 }
 
-function serve(link: Link, host: string, jobs: number, { leaveLimitMs, idleLimitMs }: Terms): void {
-  const workshop = newWorkshop({ jobs, host, rule: 'everybody', log: silent });
+/** @param wish that of `--tmpdir`, which jobs then have as their machine's TMPDIR */
+function tmpdirFor(link: Link, wish: string | undefined): string {
+  if (wish && holdsPrograms(fromHome(wish))) return (process.env['TMPDIR'] = resolve(fromHome(wish)));
+  const other = usableTmpdir();
+  if (wish)
+    link.tell({ type: 'notice', text: `cannot write or execute files in ${wish}, and uses ${other}` });
+  return other;
+}
+
+function serve(link: Link, host: string, jobs: number, tmpdir: string, terms: Terms): void {
+  const { leaveLimitMs, idleLimitMs } = terms;
+  const workshop = newWorkshop({ jobs, host, tmpdir, rule: 'everybody', log: silent });
   const options = { host: new NodeHost(silent), poolHandle: poolHandle(scriptingPool), seal: plainCookies };
   const sessions = new Set<ServedSession>();
   let [idleMs, isLeaving] = [0, false];
