@@ -9,6 +9,7 @@ export { startInSlurm } from './client/slurm.ts';
 export { hasEarlierMeaning } from './compatibility/earlier-jobs.ts';
 export { runRulesOf } from './compatibility/run-rules.ts';
 export { runPpid, timingThatKeeps } from './conversation.ts';
+export { usableTmpdir } from './element/scratch-space.ts';
 export { scriptingPool, serveScripting } from './element/serve-scripting.ts';
 export type { JobValues } from './jobs/command-template.ts';
 export { remainingJobs } from './jobs/job-log.ts';

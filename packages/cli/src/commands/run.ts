@@ -1,3 +1,4 @@
+import { once } from 'node:events';
 import { reportUserStatus } from '@rserpool/operations';
 import { runJobs, runPpid, splitCommandLine } from '@rserpool/run';
 import type { Log } from 'rserpool';
@@ -78,10 +79,15 @@ const command = defineCommand({
       terminal.hide();
       log(...entry);
     };
+    const interrupted = once(interruption.signal, 'abort');
     try {
       const { exitCode } = await runJobs(commandLineOf(values, words), {
         ...options,
         client: { ...options.client, log: logAbove },
+        ssh: options.ssh && {
+          ...options.ssh,
+          onQuestion: (login) => terminal.lend(Promise.race([login, interrupted])),
+        },
         signal: AbortSignal.any([interruption.signal, output.closed]),
         stdoutFile: terminal.files.stdout,
         write: (to, data) => terminal.write(to, data),
@@ -90,6 +96,7 @@ const command = defineCommand({
           const stop = terminal.follow(progress);
           const status = reportUserStatus(user, runPpid, values, log, () => terminal.text(progress()));
           return async () => {
+            await terminal.regained(); // the rest of a passphrase would go to the shell
             stop();
             await status?.stop();
           };

@@ -21,6 +21,8 @@ export class RunTerminal {
   #isShown = false;
   /** Output has not ended its line, which progress would erase. */
   #isInLine = false;
+  /** Set while another program has the terminal. */
+  #lent: Promise<void> | undefined;
 
   constructor({ eta, bar }: { readonly eta: boolean; readonly bar: boolean }) {
     this.#hasBar = bar;
@@ -32,7 +34,7 @@ export class RunTerminal {
     const { isTTY } = process.stderr;
     const line = (): string => (this.#hasBar ? barText(progress()) : '') + this.text(progress());
     const show = (): void => {
-      if (this.#isInLine) return;
+      if (this.#isInLine || this.#lent !== undefined) return;
       process.stderr.write(
         isTTY ? `\r\x1b[K${line().slice(0, (process.stderr.columns || 80) - 1)}` : `${line()}\n`,
       );
@@ -52,13 +54,26 @@ export class RunTerminal {
     return progressText(progress, progress.skipped, performance.now() - this.#startedAtMs);
   }
 
+  /** Writes nothing until the promise has resolved, so that a question of ssh stays readable. */
+  lend(until: Promise<unknown>): void {
+    this.hide();
+    this.#lent = until.then(() => (this.#lent = undefined));
+  }
+
+  /** Resolves when no question is open. */
+  async regained(): Promise<void> {
+    while (this.#lent !== undefined) await this.#lent;
+  }
+
   tell(text: string): void {
+    if (this.#lent !== undefined) return void this.#lent.then(() => this.tell(text));
     this.hide();
     process.stderr.write(`rserpool: ${text}\n`);
   }
 
   /** Writes output of a job in place of the line, which comes back below it. @throws Error unless everything was written */
   async write(to: Stream, data: Uint8Array): Promise<void> {
+    while (this.#lent !== undefined && this.files[to] === undefined) await this.#lent;
     this.hide();
     if (process[to].isTTY) this.#isInLine = data.at(-1) !== 10;
     const file = this.files[to];

@@ -38,7 +38,6 @@ const aliases: Readonly<Record<string, readonly string[]>> = {
   '--cleanup': [],
   '--compress': [],
   // A run has one connection to each host, and goes on without those that it cannot reach.
-  '--sshdelay <ignored>': [],
   '-M, --controlmaster': [],
   '--filter-hosts': [],
   '--group': [],

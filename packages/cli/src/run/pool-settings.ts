@@ -5,8 +5,9 @@ import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpo
 import { parseHostAndPort } from 'rserpool/internal';
 import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
-import { inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';
+import { duration, inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';
 import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
+import { muteVariables } from './mute-ssh.ts';
 
 /** Written by bundle.js. The path is the same from the source, from the bundle, and in the installed package. */
 const workerPath = (): string => fileURLToPath(new URL('../../dist/bundle/job-worker.cjs', import.meta.url));
@@ -21,7 +22,7 @@ export const poolSettings = {
     sshlogin: {
       ...texts(
         '<logins>',
-        "run jobs on these hosts, which need only sshd and Node.js: host,user@host:22,'ssh -J gate host'. 4/host counts as four CPUs, and : is this machine. Host groups and passwords are refused",
+        "run jobs on these hosts, which need only sshd: host,user@host:22,'ssh -J gate host'. 4/host counts as four CPUs, and : is this machine. Host groups and passwords are refused",
       ),
       short: 'S',
       repeatable: false, // the environment variable holds one list, which may have spaces
@@ -31,7 +32,11 @@ export const poolSettings = {
       'like -S, with a login in each line and # comments, read once; - is standard input, and .. is ~/.parallel/sshloginfile',
     ),
     ssh: text('<command>', 'use this instead of ssh (default: $PARALLEL_SSH, or ssh)'),
-    sshNode: text('<path>', 'where the hosts have Node.js (default: node or nodejs in their PATH)'),
+    sshNode: text(
+      '<path>',
+      'where the hosts have Node.js (default: the first that is new enough in their PATH, nvm or conda; a host without any gets this one, in ~/.cache/rserpool)',
+    ),
+    sshdelay: duration('<seconds>', 'least time between two logins', { minMs: 0, usualMs: 1_000 }),
   }),
   ...inGroup('Slurm', {
     slurm: integer(
@@ -80,11 +85,12 @@ export function poolOptions(
   return { ...common, client: clientOptions(values, 'connects'), sign: values.sign };
 }
 
-function sshOf({ sshlogin, sshloginfile, ssh, sshNode, slurm }: PoolValues): RunJobsOptions['ssh'] {
+function sshOf({ sshlogin, sshloginfile, ssh, sshNode, sshdelay, slurm }: PoolValues): RunJobsOptions['ssh'] {
   if (sshlogin.length + sshloginfile.length === 0) return undefined;
   if (slurm !== undefined) throw wrongOption('--slurm', 'cannot be used with -S or --sshloginfile');
   const command = [ssh, process.env['PARALLEL_SSH']].find(Boolean);
-  return { logins: readLogins(sshlogin, sshloginfile), worker: workerPath(), command, node: sshNode };
+  const logins = readLogins(sshlogin, sshloginfile);
+  return { logins, worker: workerPath(), command, node: sshNode, delayMs: sshdelay, mute: muteVariables };
 }
 
 function slurmOf(values: PoolValues, pool: string): RunJobsOptions['slurm'] {

@@ -115,7 +115,7 @@ export function duration(
 
 /** @returns milliseconds @throws Error */
 export function parseDuration(text: string, plainUnit: keyof typeof unitsMs, minMs: number): number {
-  const [, amount = '', unit = plainUnit] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(text.trim()) ?? [];
+  const [, amount = '', unit = plainUnit] = /^(\d+(?:\.\d+)?|\.\d+)\s*(ms|s|m|h)?$/.exec(text.trim()) ?? [];
   const ms = amount === '' ? NaN : Number(amount) * unitsMs[unit as keyof typeof unitsMs]; // the expression matches no other unit
   if (ms >= minMs) return ms;
   const meaning =

@@ -17,6 +17,8 @@ export interface MachineSource {
   start(): void;
   /** A machine is expected any moment. */
   readonly isStarting: boolean;
+  /** Logins with questions for the user. The first jobs wait for them. */
+  readonly asking?: number;
   /** The names of those that should be there. */
   readonly expected: readonly string[];
   /** Why the pool has no machine. @throws RSerPoolError no-element if none will come */
@@ -91,6 +93,7 @@ export class PrivatePool extends PoolUser {
     const haveAllCome = (): boolean => this.source?.isStarting !== true;
     await this.#until(() => this.#usable.length > 0 || haveAllCome(), options);
     if (!this.#hasBegun) await this.#until(haveAllCome, { ...options, timeoutMs: companyMs });
+    while (!this.#hasBegun && this.source?.asking) await this.#until(haveAllCome, options);
     this.#hasBegun = true;
     const own = this.#usable.map(({ element }): PoolMember => ({ element, standing: 'listed' }));
     const members = [...own, ...(this.#shared?.members ?? [])];

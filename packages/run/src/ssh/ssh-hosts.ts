@@ -1,12 +1,15 @@
-import { setMaxListeners } from 'node:events';
+import { addAbortListener, setMaxListeners } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
 import { backOffMs } from '@rserpool/core';
 import { printable } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from 'rserpool';
-import type { Link } from '../private-pool/link.ts';
+import { Turns } from '../client/turns.ts';
+import { messageOf } from '../errors.ts';
+import { Link } from '../private-pool/link.ts';
 import type { MachineSource, PrivatePool } from '../private-pool/private-pool.ts';
+import { isThisMachine } from './logins.ts';
 import type { Login } from './logins.ts';
 import { WorkerStart } from './worker-start.ts';
 import type { Failure, StartOptions } from './worker-start.ts';
@@ -15,8 +18,10 @@ import type { Failure, StartOptions } from './worker-start.ts';
 const retryMs = { min: 1_000, max: 30_000 };
 /** A first login that takes longer is mentioned. */
 const slowLoginMs = 5_000;
-/** Leaves time to type a passphrase. */
-const loginLimitMs = 60_000;
+/** A host that has worked for this time is tried again at once. */
+const steadyMs = 60_000;
+/** By default, sshd drops logins while 10 others are under way. A login that takes longer than `turnMs` makes way, as its host may be off. */
+const crowd = { atOnce: 8, turnMs: 2_000, maxDrops: 4 };
 
 export interface SshOptions {
   readonly logins: readonly Login[];
@@ -24,8 +29,14 @@ export interface SshOptions {
   readonly worker: string;
   /** Shell code, for logins without a command of their own. Default `ssh`. */
   readonly command?: string | undefined;
-  /** Path of Node on the hosts. Default: from their PATH. */
+  /** Path of Node on the hosts. Default: the first that is new enough, or else ours. */
   readonly node?: string | undefined;
+  /** Least time between two logins. */
+  readonly delayMs?: number | undefined;
+  /** If ssh could ask at a terminal: variables with which it dies instead. Such a login is then repeated alone. */
+  readonly mute?: (() => NodeJS.ProcessEnv | undefined) | undefined;
+  /** Has to keep all output off the terminal until the login is over. */
+  readonly onQuestion?: ((login: Promise<unknown>) => void) | undefined;
 }
 
 interface Host {
@@ -39,6 +50,11 @@ interface Host {
   said?: string;
 }
 
+const failureOf = (thrown: unknown): Failure => ({
+  text: `has failed: ${messageOf(thrown)}`,
+  isLasting: true,
+});
+
 /** Keeps a worker on each host, and starts it again when the host comes back. */
 export class SshHosts implements MachineSource {
   readonly #pool: PrivatePool;
@@ -47,6 +63,10 @@ export class SshHosts implements MachineSource {
   readonly #tell: (text: string) => void;
   readonly #hosts: readonly Host[];
   readonly #closing = new AbortController();
+  readonly #turns = { logins: new Turns(crowd.atOnce), terminal: new Turns() };
+  /** Logins that have the terminal, or wait for it. */
+  asking = 0;
+  #nextLoginAtMs = 0;
   #ended: Promise<unknown> | undefined;
 
   constructor(
@@ -79,7 +99,8 @@ export class SshHosts implements MachineSource {
   start(): void {
     if (this.#ended !== undefined || this.#closing.signal.aborted) return;
     const { worker, command = 'ssh', node } = this.#options;
-    const options = { packedWorker: gzipSync(readFileSync(worker), { level: 1 }), command, node };
+    const packedWorker = gzipSync(readFileSync(worker), { level: 1 });
+    const options = { packedWorker, command, node, uploads: new Turns() };
     this.#ended = Promise.all(this.#hosts.map((host) => this.#keep(host, options)));
   }
 
@@ -96,40 +117,77 @@ export class SshHosts implements MachineSource {
   }
 
   async #keep(host: Host, options: StartOptions): Promise<void> {
-    const { signal } = this.#closing;
-    const isClosed = (): boolean => signal.aborted;
-    while (!isClosed()) {
-      const { text, isLasting } = await this.#visit(host, options);
-      if (isClosed()) return;
-      // A machine that is starting refuses logins for a moment, and may not have mounted its Node.
-      host.state = isLasting && !host.hasWorked ? 'given up' : 'away';
-      this.#say(host, text);
-      this.#pool.changed();
+    for (;;) {
+      const { text, isLasting, kind } = await this.#visit(host, options).catch(failureOf);
+      if (this.#closing.signal.aborted) return;
+      if (host.state !== 'starting' || kind !== 'dropped' || host.attempts >= crowd.maxDrops) {
+        // A machine that is starting refuses logins for a moment, and may not have mounted its Node.
+        if (host.state !== 'given up') host.state = isLasting && !host.hasWorked ? 'given up' : 'away';
+        this.#say(host, text);
+        this.#pool.changed();
+      }
       if (host.state === 'given up') return;
-      const pauseMs = isLasting ? retryMs.max : backOffMs(retryMs, host.attempts++);
-      await sleep(pauseMs, undefined, { signal }).catch(() => undefined); // it was closed
+      await this.#pause(isLasting ? retryMs.max : backOffMs(retryMs, host.attempts++));
     }
   }
 
   /** Logs in, and resolves when that ssh has ended. */
   async #visit(host: Host, options: StartOptions): Promise<Failure> {
-    const { signal } = this.#closing;
-    const start = new WorkerStart(host.login, options, (link) => this.#admit(host, link, start));
-    const stop = (): void => start.stop();
-    const timers = [
-      setTimeout(() => {
-        if (host.state === 'starting') this.#say(host, 'has not answered yet');
-      }, slowLoginMs),
-      setTimeout(() => {
-        if (host.state === 'working') host.attempts = 0;
-        else start.stop({ text: `has not answered for ${loginLimitMs / 1_000} seconds`, isLasting: false });
-      }, loginLimitMs),
-    ];
-    signal.addEventListener('abort', stop);
-    const failure = await start.ended;
-    signal.removeEventListener('abort', stop);
-    timers.forEach(clearTimeout);
-    return failure;
+    const { login } = await this.#turns.logins.take(async () => {
+      await this.#turns.terminal.take(() => Promise.resolve()); // an answer may also serve this login
+      const atMs = Math.max(performance.now(), this.#nextLoginAtMs);
+      this.#nextLoginAtMs = atMs + (this.#options.delayMs ?? 0);
+      await this.#pause(Math.max(0, atMs - performance.now()));
+      const begun = { login: this.#logIn(host, options) };
+      await Promise.race([begun.login, this.#pause(crowd.turnMs)]);
+      return begun;
+    });
+    const start = await login;
+    const link = await start.connect((text) => this.#say(host, text));
+    if (!(link instanceof Link)) return link;
+    this.#admit(host, link, start);
+    const steady = setTimeout(() => {
+      if (host.state === 'working') host.attempts = 0;
+      else start.stop({ text: `has not answered for ${steadyMs / 1_000} seconds`, isLasting: false });
+    }, steadyMs);
+    return start.ended.finally(() => clearTimeout(steady));
+  }
+
+  /** Resolves when ssh has no more questions. */
+  async #logIn(host: Host, options: StartOptions): Promise<WorkerStart> {
+    const mute = isThisMachine(host.login) ? undefined : this.#options.mute?.();
+    const first = this.#start(host, options, mute);
+    const slow = setTimeout(
+      () => host.state === 'starting' && this.#say(host, 'has not answered yet'),
+      slowLoginMs,
+    );
+    const failure = await first.loggedIn.finally(() => clearTimeout(slow));
+    if (mute === undefined || failure?.kind !== 'question') return first;
+    this.asking++;
+    return this.#turns.terminal.take(async () => {
+      const start = this.#start(host, options);
+      this.#tell(`logging in to ${host.login.name}`);
+      this.#options.onQuestion?.(start.loggedIn);
+      // Questions that nobody answers must not hold up the other hosts again and again.
+      const isIgnored = (await start.loggedIn)?.kind === 'silence';
+      if (isIgnored && this.#hosts.some(({ state }) => state === 'working')) host.state = 'given up';
+      this.asking--;
+      this.#pool.changed();
+      return start;
+    });
+  }
+
+  /** @throws if the hosts are closed */
+  #start({ login }: Host, options: StartOptions, mute?: NodeJS.ProcessEnv): WorkerStart {
+    this.#closing.signal.throwIfAborted();
+    const start = new WorkerStart(login, options, mute);
+    const listener = addAbortListener(this.#closing.signal, () => start.stop());
+    void start.ended.then(() => listener[Symbol.dispose]());
+    return start;
+  }
+
+  #pause(ms: number): Promise<void> {
+    return sleep(ms, undefined, { signal: this.#closing.signal }).catch(() => undefined); // it was closed
   }
 
   #admit(host: Host, link: Link, start: WorkerStart): void {

@@ -2,18 +2,23 @@ import { spawn } from 'node:child_process';
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { printable } from '@rserpool/wire';
-import { shellQuoted } from '../jobs/command-template.ts';
+import type { Turns } from '../client/turns.ts';
+import { Wakeup } from '../client/wakeup.ts';
+import { environmentOf, kill, processIds, stateOf } from '../element/process-table.ts';
 import { Link } from '../private-pool/link.ts';
+import { findScript, isOurSystem, lackOfNode, ownNode } from './host-node.ts';
 import { isThisMachine } from './logins.ts';
 import type { Login } from './logins.ts';
 
 /*
  * The login shell only has to understand `exec sh`, so it may be any. That sh reads a line that finds Node, and Node reads the worker, all from
- * standard input: nothing is installed or stored. Each step prints a mark when it is ready, so that what a login prints before is skipped, and
+ * standard input. Each step prints a mark when it is ready, so that what a login prints before is skipped, and
  * no step reads what is meant for the next.
  */
 
-const leastNode = { major: 20, minor: 19 };
+/** For each step of a login. It leaves time to type a passphrase. */
+const stepLimitMs = 60_000;
+const partBytes = 262_144;
 /** Of what a login prints. */
 const maxKeptCharacters = 16_384;
 
@@ -23,6 +28,8 @@ export interface Failure {
   readonly text: string;
   /** It would be the same the next time, and servers lock out those who try too often. */
   readonly isLasting: boolean;
+  /** `dropped`: as by a server with too many logins at once. `question`: ssh needs the terminal. */
+  readonly kind?: 'dropped' | 'question' | 'silence';
 }
 
 export interface StartOptions {
@@ -30,54 +37,71 @@ export interface StartOptions {
   readonly packedWorker: Uint8Array;
   /** Shell code, for logins without a command of their own. */
   readonly command: string;
-  /** Path of Node on the hosts. Default: from their PATH. */
   readonly node: string | undefined;
+  /** Hosts may share their home folder, so one at a time gets our Node. */
+  readonly uploads: Turns;
 }
 
 /** One ssh, from the login to the end of its worker. */
 export class WorkerStart {
   /** Resolves when ssh has ended. */
   readonly ended: Promise<Failure>;
+  /** Resolves when ssh has no more questions: with the failure, unless a shell has answered. */
+  readonly loggedIn: Promise<Failure | undefined>;
   readonly #child: ChildProcessWithoutNullStreams;
+  readonly #options: StartOptions;
   readonly #mark = `rserpool-${randomBytes(6).toString('hex')}`;
+  readonly #change = new Wakeup();
   #link: Link | undefined;
+  #printed = '';
   #errors = '';
   #failure: Failure | undefined;
+  #isOver = false;
 
-  /** @param onLink the worker is on its way, and speaks first */
-  constructor(login: Login, options: StartOptions, onLink: (link: Link) => void) {
+  /** @param mute with these variables, and without the terminal, ssh ends instead of asking */
+  constructor(login: Login, options: StartOptions, mute?: NodeJS.ProcessEnv) {
     const isHere = isThisMachine(login);
-    // ssh stays in the terminal's foreground, where it can ask for a passphrase. The worker here must not get Ctrl+C before its run.
+    const env = { ...process.env, ...mute, RSERPOOL_LOGIN: this.#mark };
     const child = isHere
-      ? spawn('/bin/sh', { detached: true })
-      : spawn(sshCommand(login, options.command), { shell: true });
+      ? spawn('/bin/sh', { detached: true }) // the worker must not get Ctrl+C before its run
+      : spawn(sshCommand(login, options.command), { shell: true, env, detached: mute !== undefined });
     this.#child = child;
-    const node = isHere ? process.execPath : options.node;
+    this.#options = isHere ? { ...options, node: process.execPath } : options;
     child.on('error', ({ message }) => (this.#errors += `\n${message}`));
     child.stdin.on('error', () => undefined); // its end says more
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.#errors = (this.#errors + text).slice(-maxKeptCharacters);
     });
-    child.stdin.write(startScript(this.#mark, node, options.packedWorker.length));
-    let printed = '';
-    const read = (chunk: Buffer): void => {
-      printed = (printed + chunk.toString()).slice(-maxKeptCharacters);
-      const version = new RegExp(`${this.#mark} version(.*)\n`).exec(printed)?.[1];
-      const problem = version === undefined ? undefined : nodeProblem(version, node);
-      if (problem !== undefined) this.stop({ text: problem, isLasting: true });
-      if (problem !== undefined || !printed.includes(`${this.#mark} ready\n`)) return;
-      child.stdout.off('data', read);
-      child.stdin.write(options.packedWorker);
-      this.#link = new Link(child.stdout, child.stdin);
-      this.#link.on('end', (text) => this.stop(text === undefined ? undefined : lost(text)));
-      onLink(this.#link);
-    };
-    child.stdout.on('data', read);
-    this.ended = new Promise((resolve) => {
-      child.once('close', (code) => resolve(this.#failure ?? this.#explain(code)));
-      // The master of a shared connection may keep the pipes for longer.
-      child.once('exit', () => setTimeout(() => this.#dropOutput(), 500).unref());
+    child.stdout.on('data', (chunk: Buffer) => {
+      this.#printed = (this.#printed + chunk.toString()).slice(-maxKeptCharacters);
+      this.#change.wake();
     });
+    // The master of a shared connection may keep the pipes for longer.
+    child.once('exit', () => setTimeout(() => this.#dropOutput(), 500).unref());
+    this.ended = new Promise<number | null>((resolve) => child.once('close', resolve)).then((code) => {
+      this.#isOver = true;
+      this.#change.wake();
+      return this.#failure ?? this.#explain(code);
+    });
+    this.loggedIn = this.#ask(`echo "${this.#mark} in"`).then((answer) => (answer ? undefined : this.ended));
+  }
+
+  /** @returns the link, on which the worker speaks first, or why there is none */
+  async connect(tell: (text: string) => void): Promise<Link | Failure> {
+    const { node, packedWorker, uploads } = this.#options;
+    const find = findScript(this.#mark, node, loaderOf(this.#mark, packedWorker.length));
+    let answer = (await this.loggedIn) ? '' : await this.#ask(find);
+    if (node === undefined && isOurSystem(answer)) answer = await uploads.take(() => this.#bring(find, tell));
+    if (answer.startsWith('lacks')) {
+      const more = this.#isOver ? `, and cannot use ours (${this.#said()})` : '';
+      this.stop();
+      return { text: lackOfNode(answer, node, more), isLasting: true };
+    }
+    if (answer !== 'ready') return this.ended;
+    const { stdin, stdout } = this.#child;
+    stdin.write(packedWorker);
+    this.#link = new Link(stdout.removeAllListeners('data'), stdin);
+    return this.#link.on('end', (text) => this.stop(text === undefined ? undefined : lost(text)));
   }
 
   /** Ends the worker's input, and with it the worker. An ssh that does not follow is killed. */
@@ -85,9 +109,37 @@ export class WorkerStart {
     this.#failure ??= failure;
     this.#link?.end();
     this.#child.stdin.destroy();
-    const mayAnswer = this.#link?.isOverdue === false;
-    setTimeout(() => this.#child.kill(), mayAnswer ? 4_000 : 0).unref();
+    // The ssh of a jump host would stay at its question. The master of a shared connection has left the group.
+    const { group } = stateOf(this.#child.pid ?? 0);
+    for (const pid of this.#link === undefined ? processIds() : [])
+      if (stateOf(pid).group === group && environmentOf(pid).includes(`RSERPOOL_LOGIN=${this.#mark}`))
+        kill(pid, 'SIGTERM');
+    setTimeout(() => this.#child.kill(), this.#link?.isOverdue === false ? 4_000 : 0).unref();
     setTimeout(() => this.#child.kill('SIGKILL'), 5_000).unref();
+  }
+
+  /** Sends our Node, unless the host has got one meanwhile. @returns the last answer to `find` */
+  async #bring(find: string, tell: (text: string) => void): Promise<string> {
+    const answer = await this.#ask(find);
+    if (!answer.startsWith('lacks')) return answer;
+    const { packed, script } = await ownNode(this.#mark);
+    tell(`has no Node.js that is new enough, and gets ours for its cache (${packed.length >> 20} MiB)`);
+    if ((await this.#ask(script)) && (await this.#ask(packed))) return this.#ask(find);
+    return [null, 255].includes(this.#child.exitCode) ? '' : answer; // the connection may be better next time
+  }
+
+  /** @param input a script, which becomes one line, or data @returns what follows the next mark; nothing if ssh ends first */
+  async #ask(input: string | Buffer): Promise<string> {
+    const data = typeof input === 'string' ? Buffer.from(`${input.replaceAll(/\n */g, ' ')}\n`) : input;
+    const text = `has not answered for ${stepLimitMs / 1_000} seconds`;
+    const timer = setTimeout(() => this.stop({ text, isLasting: false, kind: 'silence' }), stepLimitMs);
+    const answer = (): string => new RegExp(`${this.#mark} (.+)\n`).exec(this.#printed)?.[1] ?? '';
+    this.#printed = '';
+    for (let at = 0; at < data.length; at += partBytes, timer.refresh())
+      await new Promise((done) => this.#child.stdin.write(data.subarray(at, at + partBytes), done));
+    while (answer() === '' && !this.#isOver) await this.#change.wait();
+    clearTimeout(timer);
+    return answer();
   }
 
   #dropOutput(): void {
@@ -95,19 +147,28 @@ export class WorkerStart {
     this.#child.stderr.destroy();
   }
 
+  /** The last such line of standard error. */
+  #said(pattern = /\S/): string {
+    return printable(
+      this.#errors
+        .split(/[\r\n]+/)
+        .findLast((line) => pattern.test(line))
+        ?.trim() ?? '',
+    );
+  }
+
   #explain(exitCode: number | null): Failure {
-    const lines = this.#errors.split(/[\r\n]+/).filter((line) => line.trim() !== '');
-    const said = (line = lines.at(-1)): string =>
-      printable(line?.trim() ?? `exit code ${exitCode ?? 'none'}`);
-    if (this.#link !== undefined) return lost(lines.length > 0 ? said() : 'its connection has ended');
+    if (this.#link !== undefined) return lost(this.#said() || 'its connection has ended');
+    const said = this.#said() || `exit code ${exitCode ?? 'none'}`;
+    // All failures of ssh itself have this exit code. One that is mute dies at a question, and a wrapper may fail without a terminal.
     if (exitCode !== 255)
-      return { text: `has not started the worker: ${said()}`, isLasting: exitCode !== null };
-    // All failures of ssh itself have this exit code.
-    const refusal = lines.findLast((line) => /Permission denied \(|Too many authentication/.test(line));
-    if (refusal !== undefined) return { text: `refuses the login: ${said(refusal)}`, isLasting: true };
-    if (said().includes('Host key verification failed'))
+      return { text: `has not started the worker: ${said}`, isLasting: exitCode !== null, kind: 'question' };
+    const refusal = this.#said(/Permission denied \(|Too many authentication/);
+    if (refusal !== '') return { text: `refuses the login: ${refusal}`, isLasting: true };
+    if (this.#said(/Host key verification failed/))
       return { text: 'has a host key that ssh does not know; log in once with ssh', isLasting: true };
-    return { text: `cannot be reached: ${said()}`, isLasting: false };
+    const isDropped = /Connection (closed|reset)/.test(said) && !this.#said(/open failed|^ssh: /);
+    return { text: `cannot be reached: ${said}`, isLasting: false, ...(isDropped && { kind: 'dropped' }) };
   }
 }
 
@@ -123,8 +184,7 @@ function sshCommand({ command: own, words }: Login, usual: string): string {
   return [...exec, command, ...noTerminal, ...words, '-- exec sh'].join(' ');
 }
 
-function startScript(mark: string, node: string | undefined, workerBytes: number): string {
-  const loader = `
+const loaderOf = (mark: string, workerBytes: number): string => `
     const parts = [];
     process.stdin.on("data", function read(part) {
       parts.push(part);
@@ -133,17 +193,4 @@ function startScript(mark: string, node: string | undefined, workerBytes: number
       process.stdin.off("data", read).pause().unshift(all.subarray(${workerBytes}));
       new Function("require", require("zlib").gunzipSync(all.subarray(0, ${workerBytes})).toString())(require);
     });
-    console.log("${mark} ready");`.replaceAll(/\n */g, '');
-  const names = node?.replace(/^(~\/)?(.*)$/s, (_, home = '', path: string) => `${home}${shellQuoted(path)}`);
-  const find = `for node in ${names ?? 'node nodejs'}; do version=$("$node" --version </dev/null) && break; done`;
-  return `${find}; echo "${mark} version" $version; exec "$node" -e '${loader}' rserpool-worker\n`;
-}
-
-function nodeProblem(version: string, path: string | undefined): string | undefined {
-  const [found, major, minor] = /v(\d+)\.(\d+)\.\d+/.exec(version) ?? [];
-  const advice = `Install Node.js ${leastNode.major}.${leastNode.minor} or later there, or give its path with --ssh-node`;
-  if (found === undefined)
-    return `has no Node.js that runs ${path === undefined ? 'in the PATH of ssh commands' : `at ${path}`}. ${advice}`;
-  const isTooOld = (Number(major) - leastNode.major || Number(minor) - leastNode.minor) < 0;
-  return isTooOld ? `has Node.js ${found}, which is too old. ${advice}` : undefined;
-}
+    console.log("${mark} ready");`;
