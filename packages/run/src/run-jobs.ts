@@ -45,6 +45,7 @@ export interface RunJobsOptions
         ReporterOptions &
         PlanOptions
     >,
+    Pick<HistoryOptions, 'skipsChecks'>,
     MachineOptions {
   readonly client?: PoolUserOptions | undefined;
   /** Default: that of `client`, or else the meaning that `jobLog` has recorded. */

@@ -99,6 +99,8 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
   }
   if ((values.resume || values.resumeFailed) && values.joblog === undefined)
     throw wrongOption('--resume', 'expected also --joblog');
+  if (values.trustLog && values.joblog === undefined)
+    throw wrongOption('--trust-log', 'expected also --joblog');
   if ((values.recstart ?? values.recend) !== undefined && !values.pipe)
     throw wrongOption(values.recstart === undefined ? '--recend' : '--recstart', 'expected also --pipe');
   if (values.tmpdir !== undefined && !bringsMachines(values))
@@ -177,6 +179,7 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     live: values.ungroup ? 'byte' : values.lineBuffer ? 'line' : undefined,
     jobLog: logPath(values),
     skipsFailed: values.resume && !values.resumeFailed,
+    skipsChecks: values.trustLog,
     results: values.results?.replaceAll(values.placeholder ?? '{}', '{}'),
     json: values.json,
     maxOutputBytes: values.maxOutput,

@@ -131,6 +131,9 @@ const outputSettings = inGroup('Output', {
   ),
   resume: flag('with --joblog: do not repeat jobs that have failed either'),
   resumeFailed: flag('with --joblog: repeat jobs that have failed (the default)'),
+  trustLog: flag(
+    'with --joblog: skip the jobs that it has as done, whatever has become of their variables, inputs and results',
+  ),
   results: text(
     '<where>',
     "keep the output of jobs instead of printing it: in a folder, a table (.csv, .tsv or .json), or files with placeholders: out/{}. With --header, folders are named after the columns. Cells that a spreadsheet would take for formulas get a leading '",

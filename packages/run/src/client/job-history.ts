@@ -33,6 +33,8 @@ export interface HistoryOptions extends ResumeOptions {
   readonly resultStyle?: ResultStyle | undefined;
   /** A job is done if the log has its command, whatever has become of its files and variables. */
   readonly trustsLog?: boolean | undefined;
+  /** Like `trustsLog`, but jobs with one command are still told apart by their inputs. */
+  readonly skipsChecks?: boolean | undefined;
   /** Recorded beside the log. The default meaning alone makes no file there, which scripts would not expect. */
   readonly label?: { readonly meaning: string; readonly isDefault: boolean } | undefined;
   readonly tell: (text: string) => void;
@@ -214,6 +216,8 @@ export class JobHistory {
     if (this.#file.isRevoked(line)) return { kind: 'revoked' };
     if (this.#options.trustsLog === true) return { kind: line.hasSucceeded ? 'done' : 'failed' };
     const sent = this.#file.sentWith(line);
+    if (this.#options.skipsChecks === true)
+      return { kind: line.hasSucceeded ? 'done' : 'failed', results: sent?.results };
     const missing = line.hasSucceeded ? this.#missingResult(job, line, sent) : undefined;
     if (missing !== undefined) return { kind: 'missing', what: missing };
     const overwritten = line.hasSucceeded ? this.#overwrittenResult(job, line, sent) : undefined;

@@ -37,7 +37,7 @@ export class LogFindings {
           failed: `${skipped} failed; without --resume, failed jobs run again`,
           missing: `${again} a result is missing: ${example}`,
           overwritten: `${again} a result has been emptied, or replaced by another command: ${example}`,
-          changed: `${again} something that is sent has changed: ${example}`,
+          changed: `${again} something that is sent has changed: ${example}; --trust-log skips ${them}`,
           revoked: `${again} a later attempt has not succeeded`,
         }[kind],
       );
