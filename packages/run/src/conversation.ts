@@ -60,6 +60,8 @@ const fileSchema = z.object({
   sizeBytes: count,
   mode,
   modifiedAtMs: z.number().optional(),
+  /** With `workdir`, where both sides may see the same file. */
+  inode: z.number().optional(),
 });
 export type FileEntry = z.infer<typeof fileSchema>;
 
@@ -98,8 +100,10 @@ export const jobRequestSchema = z.object({
   cwd: relativePath.optional(),
   /** Places in the command, in UTF-16 code units, where the path of the job's folder is inserted. */
   rootAt: z.array(count).optional(),
-  /** A folder on a shared file system, and its inode number as the user sees it. */
-  workdir: z.object({ path: z.string(), inode: z.number().optional() }).optional(),
+  /** A lasting folder, and its inode number as the user sees it. `isMade`: if it is missing. */
+  workdir: z
+    .object({ path: z.string(), inode: z.number().optional(), isMade: z.boolean().optional() })
+    .optional(),
   returns: z.array(relativePath),
   /** Those of `returns` that have wildcards. */
   patterns: z.array(z.object({ name: relativePath, glob: relativePath })).optional(),

@@ -18,6 +18,7 @@ export interface FileTree {
 }
 
 interface ListOptions {
+  readonly withInodes?: boolean;
   readonly maxFiles?: number;
   /** Leaves out files and folders. For a link it is asked twice: about the link, and about its target. */
   readonly isWanted?: (realPath: string) => boolean;
@@ -30,7 +31,7 @@ interface ListOptions {
 export async function listTree(
   root: string,
   paths: readonly string[],
-  { maxFiles = maxListedFiles, isWanted }: ListOptions = {},
+  { maxFiles = maxListedFiles, isWanted, withInodes = false }: ListOptions = {},
 ): Promise<FileTree> {
   const tree: FileTree = { files: [], layout: { folders: [], links: [] }, skipped: [] };
   const listed = new Set<string>();
@@ -45,7 +46,8 @@ export async function listTree(
     if (listed.has(path)) return;
     if (listed.add(path).size > maxFiles) throw new Error(`${path} is one of more than ${maxFiles} files`);
     if (found?.isFile() === true) {
-      tree.files.push({ path, sizeBytes: found.size, mode: modeOf(found), modifiedAtMs: found.mtimeMs });
+      const file = { path, sizeBytes: found.size, mode: modeOf(found), modifiedAtMs: found.mtimeMs };
+      tree.files.push(withInodes ? { ...file, inode: found.ino } : file);
       return;
     }
     const folder = found?.isDirectory() === true ? realpathSync.native(resolve(root, path)) : undefined;

@@ -145,7 +145,7 @@ function hereOf(work: Parameters<typeof runJobs>[0], settings: Settings): Partia
   const { isHere = false, ssh, client, directory, workdir, basefiles, env, setup } = settings;
   const isLocal = hasOnlyThisMachine(settings);
   const isForAll = isHere || isLocal;
-  if (workdir !== undefined && settings.isDryRun !== true && (isLocal || settings.makesWorkdir === true))
+  if (workdir?.startsWith('/') && settings.isDryRun !== true && (isLocal || settings.makesWorkdir === true))
     mkdirSync(workdir, { recursive: true });
   if (!isForAll && ssh?.logins.some(isThisMachine) !== true) return {};
   const { inputs = [], returns = [] } = 'words' in work ? work : {};
@@ -308,7 +308,12 @@ async function runFrom(
     return job;
   };
   if (newJob !== undefined && pipe === undefined) {
-    const failed = await runOnAll(user, () => announced(newJob()), settings);
+    const failed = await runOnAll(
+      user,
+      () => announced(newJob()),
+      settings,
+      () => reporter.flush(),
+    );
     return { ...reporter.counts, failed, exitCode: Math.min(failed, 101) };
   }
   async function* jobs(): AsyncGenerator<Job> {

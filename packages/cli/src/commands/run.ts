@@ -8,6 +8,7 @@ import { type CommandMaker, defineCommand } from '../program/define-command.ts';
 import { compatibleValues } from '../run/compatibility.ts';
 import { withParallelAliases } from '../run/parallel-aliases.ts';
 import { withParallelRefusals } from '../run/parallel-refusals.ts';
+import { adviceOnSpace, noticesFor } from '../run/run-notices.ts';
 import { checkOptions, commandLineOf, runOptionsOf } from '../run/run-options.ts';
 import { runSettings, type RunValues } from '../run/run-settings.ts';
 import { wrongOption } from '../settings/option-file.ts';
@@ -70,8 +71,8 @@ const command = defineCommand({
     checkStandardInput(values, words);
     const options = runOptionsOf(values);
     const terminal = new RunTerminal(values);
-    if (/(^|\s)-(?!-will-cite|-no-notice|-gnu)/.test(process.env['PARALLEL'] ?? ''))
-      terminal.tell('the options in $PARALLEL are not read; put them on the command line, or into --config');
+    const line = commandLineOf(values, words);
+    for (const notice of noticesFor(values, options)) terminal.tell(notice);
     const logAbove: Log = (...entry) => {
       const [, event] = entry;
       // The run says in plain words why it waits, except with --on-all, which does not wait.
@@ -81,7 +82,7 @@ const command = defineCommand({
     };
     const interrupted = once(interruption.signal, 'abort');
     try {
-      const { exitCode } = await runJobs(commandLineOf(values, words), {
+      const { exitCode } = await runJobs(line, {
         ...options,
         client: { ...options.client, log: logAbove },
         ssh: options.ssh && {
@@ -89,6 +90,7 @@ const command = defineCommand({
           onQuestion: (login) => terminal.lend(Promise.race([login, interrupted])),
         },
         signal: AbortSignal.any([interruption.signal, output.closed]),
+        onRepeat: adviceOnSpace(options, (text) => terminal.tell(text)),
         stdoutFile: terminal.files.stdout,
         write: (to, data) => terminal.write(to, data),
         tell: (text) => terminal.tell(text),

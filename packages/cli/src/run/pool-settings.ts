@@ -67,8 +67,11 @@ type PoolValues = SettingValues<typeof poolSettings>;
 
 /** Whether the command gets machines of its own. */
 export function bringsMachines(values: Pick<PoolValues, 'slurm' | 'sshlogin' | 'sshloginfile'>): boolean {
-  return values.slurm !== undefined || values.sshlogin.length + values.sshloginfile.length > 0;
+  return values.slurm !== undefined || usesSsh(values);
 }
+
+export const usesSsh = (values: Pick<PoolValues, 'sshlogin' | 'sshloginfile'>): boolean =>
+  values.sshlogin.length + values.sshloginfile.length > 0;
 
 /** Reads the files of logins. @throws CommandError usage; RSerPoolError invalid-argument */
 export function poolOptions(

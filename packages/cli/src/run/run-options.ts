@@ -9,7 +9,7 @@ import {
   splitCommandLine,
 } from '@rserpool/run';
 import { wrongOption } from '../settings/option-file.ts';
-import { bringsMachines, poolOptions } from './pool-settings.ts';
+import { bringsMachines, poolOptions, usesSsh } from './pool-settings.ts';
 import { blockBytes, type RunValues } from './run-settings.ts';
 
 /** Options that would be ignored beside another one, or would not mean what they mean to GNU parallel. */
@@ -27,18 +27,7 @@ const forValues = [
 ] as const;
 const conflicts: Readonly<Partial<Record<Given, readonly Given[]>>> = {
   '--pipe': [...forValues, 'no command', '--on-all', '-N0', '--halt with %'],
-  '--on-all': [
-    ...forValues,
-    'no command',
-    '--joblog',
-    '-N',
-    '--header',
-    '--return',
-    '--halt',
-    '--jobs',
-    '--keep-order',
-    '--slurm',
-  ],
+  '--on-all': [...forValues, 'no command', '--joblog', '-N', '--header', '--return', '--halt', '--slurm'],
   '--wd': ['--env or --setup', '--basefile or --transferfile', '--return'],
   '--ungroup': ['--line-buffer', '--json'],
   '--line-buffer': ['--json'],
@@ -73,8 +62,6 @@ function givenOptions(values: RunValues, words: readonly string[]) {
     '--return': values.return.length > 0,
     '--halt': values.halt,
     '--halt with %': !rulesFor(values).readsEarlierLines && values.halt?.isPercent,
-    '--jobs': values.jobs,
-    '--keep-order': values.keepOrder,
     '--ungroup': values.ungroup,
     '--line-buffer': values.lineBuffer,
     '--json': values.json,
@@ -92,8 +79,13 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
   const given = new Set(
     entries.filter(([, value]) => value !== undefined && value !== false).map(([name]) => name),
   );
+  // The run's own workers put files into the folder of --wd. A standing pool may have older machines.
+  const isAllowed = (option: string, other: Given): boolean =>
+    option === '--wd' && other !== '--env or --setup' && usesSsh(values);
   for (const [option, others] of Object.entries(conflicts)) {
-    const wrong = given.has(option) ? others.find((other) => given.has(other)) : undefined;
+    const wrong = given.has(option)
+      ? others.find((other) => given.has(other) && !isAllowed(option, other))
+      : undefined;
     const advice = option === '--wd' ? '; without --wd, files travel to a new folder for each job' : '';
     if (wrong !== undefined) throw wrongOption(option, `cannot be used with ${wrong}${advice}`);
   }
@@ -113,10 +105,12 @@ export function checkOptions(values: RunValues, words: readonly string[]): void 
 }
 
 export function commandLineOf(values: RunValues, words: readonly string[]): CommandLine {
-  const variables = values.env.filter((name) => !isFolder(name)).flatMap((names) => names.split(','));
+  const variables = envNames(values);
   if (variables.includes('_'))
     throw wrongOption('--env', "expected a name, got '_'; --here sends the whole environment");
-  const unknown = variables.find((name) => !isExported(name, process.env));
+  const unknown = variables.find(
+    (name) => !isExported(name, process.env) && (values.setup !== undefined || !/^[A-Za-z_]\w*$/.test(name)),
+  );
   if (unknown !== undefined)
     throw wrongOption('--env', `expected a folder, or an exported variable or function, got '${unknown}'`);
   const eachBlock = values.pipe
@@ -146,18 +140,26 @@ export function commandLineOf(values: RunValues, words: readonly string[]): Comm
     returns: values.return.map(withSlashes),
     tag:
       unescaped(values.tagstring) ?? (values.tag && !values.onAll ? (values.placeholder ?? '{}') : undefined),
-    variables: [...variables, ...values.var],
+    variables: [...variables.filter((name) => isExported(name, process.env)), ...values.var],
     each: values.onAll ? 'machine' : eachBlock,
   };
 }
 
 export function runOptionsOf(values: RunValues): RunJobsOptions {
+  const [pool, workdir] = [poolOptions(values, values.pool), workdirOf(values)];
+  const isRelative = values.wd !== undefined && !isAbsolute(values.wd) && !inHome.test(values.wd);
   return {
-    ...poolOptions(values, values.pool),
+    ...pool,
+    variablesAt: pool.ssh && loginVariables(pool.ssh.logins),
     ...values.jobs,
     isHere: values.here,
-    workdir: workdirOf(values),
-    makesWorkdir: values.wd !== undefined && !isAbsolute(values.wd),
+    workdir,
+    makesWorkdir: isRelative,
+    // A host that lacks a folder of this machine has probably not mounted it.
+    isWorkdirRemote:
+      workdir !== undefined &&
+      (inHome.test(workdir) ||
+        (usesSsh(values) && (namesFiles(values) || !(isRelative || isFolder(workdir))))),
     hasOwnFolder: values.wd === '...',
     tmpdir: values.tmpdir,
     basefiles: [...values.basefile, ...values.sharedFile].map(withSlashes),
@@ -188,6 +190,18 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
   };
 }
 
+/** As GNU parallel sets them. */
+function loginVariables(logins: NonNullable<RunJobsOptions['ssh']>['logins']): RunJobsOptions['variablesAt'] {
+  const hosts = new Map(logins.map(({ name, words }) => [name, words.at(-1)]));
+  return (name) => ({ PARALLEL_SSHLOGIN: name, PARALLEL_SSHHOST: hosts.get(name) ?? name });
+}
+
+export const envNames = ({ env }: RunValues): readonly string[] =>
+  env.filter((name) => !isFolder(name)).flatMap((names) => names.split(','));
+
+export const namesFiles = (values: RunValues): boolean =>
+  [values.basefile, values.sharedFile, values.transferfile, values.return].flat().length > 0;
+
 function groupingOf({
   maxArgs,
   maxReplaceArgs,
@@ -203,11 +217,14 @@ function groupingOf({
   return { rows, spread: Math.max(1, jobs?.maxJobs ?? jobs?.jobsPerMachine?.(cpus) ?? cpus) };
 }
 
+const inHome = /^~(\/|$)/;
+
 /** `...` is GNU parallel's name for a temporary folder. */
 function workdirOf({ wd }: RunValues): string | undefined {
   if (wd === undefined || wd === '...') return undefined;
   if (/\{.*\}/.test(wd))
     throw wrongOption('--wd', `expected one folder for all jobs; begin the command with cd ${wd} &&`);
+  if (inHome.test(wd)) return wd;
   const path = wd.startsWith('/') ? wd : resolve(wd);
   if (path.startsWith('/') && wd !== '') return path;
   throw wrongOption('--wd', `expected a folder of the machines, got '${wd === '' ? '' : path}'`);

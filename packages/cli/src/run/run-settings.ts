@@ -87,7 +87,7 @@ const fileSettings = inGroup('Files and environment', {
   ),
   wd: text(
     '<folder>',
-    'run jobs in this folder of a shared file system; --wd . is your current folder. A relative folder is created below yours, also with -S. --wd ... selects the default, even with --here (default: an empty folder and a TMPDIR for each job)',
+    "run jobs in this folder; --wd . is your current folder on a shared file system, and --wd '~' each machine's home. A relative folder is created below yours. With -S, the hosts create a folder that you lack or send files to, and the files stay there. --wd ... selects the default, even with --here (default: an empty folder and a TMPDIR for each job)",
   ),
   tmpdir: text(
     '<folder>',
@@ -154,7 +154,7 @@ const limitSettings = inGroup('Limits', {
     'j',
     parsed(
       '<n>',
-      "jobs at the same time in the whole pool (default, or 0: as many as there are slots); 50% or -1 count from each machine's slots. With -S: jobs on each host (default: its CPUs; 0 means 250)",
+      "jobs at the same time in the whole pool (default, or 0: as many as there are slots); 50% or -1 count from each machine's slots. With -S: jobs on each host (default: its CPUs; 0 means 250). With --on-all: machines at the same time",
       jobLimit,
     ),
   ),

@@ -14,7 +14,7 @@ const midway = Math.sqrt(1_000);
 
 /** @returns a warning if a number has no unit, and was probably meant in the other one */
 export function doubtAbout(text: string, { unit, usualMs = 30_000 }: BareTime): string | undefined {
-  const amount = /^\s*\d+(\.\d+)?\s*$/.test(text) ? Number(text) : 0;
+  const amount = /^\s*(\d+(\.\d+)?|\.\d+)\s*$/.test(text) ? Number(text) : 0;
   const isMistaken = unit === 'ms' ? looksLikeSeconds(amount, usualMs) : looksLikeMs(amount, usualMs / 1_000);
   if (!isMistaken) return undefined;
   const other = unit === 'ms' ? 's' : 'ms';

@@ -56,7 +56,7 @@ export class Here {
     const own = isOwnLogin(machine) ? this.#ofThisMachine : this.variables;
     const variables = { ...own, ...request.variables };
     const adapted = { ...request, variables, replacesVariables: true, sharesTmpdir: true };
-    if (this.#workdir === undefined) return adapted;
+    if (this.#workdir === undefined || request.workdir?.isMade === true) return adapted;
     // The files are at their places already.
     return {
       ...adapted,

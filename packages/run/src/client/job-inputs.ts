@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { posix, resolve } from 'node:path';
-import { ConversationEnd } from '../conversation.ts';
+import { ConversationEnd, isBelow } from '../conversation.ts';
 import type { Conversation, FileEntry, InputFile, JobRequest } from '../conversation.ts';
 import { hashFile, isIn, plainPath, sendFile } from '../file-transfer.ts';
 import { listTree } from '../file-tree.ts';
@@ -16,8 +16,10 @@ export interface InputOptions {
   /** Those of `basefiles` of which a machine has one read-only copy for all jobs. */
   readonly sharedFiles?: readonly string[] | undefined;
   readonly environment?: Environment | undefined;
-  /** Jobs run in this folder of a shared file system, instead of one of their own. An absolute path. */
+  /** Jobs run in this folder of a shared file system, instead of one of their own. It begins with / or ~. */
   readonly workdir?: string | undefined;
+  /** `workdir` need not be shared: each machine makes it, and files travel. */
+  readonly isWorkdirRemote?: boolean | undefined;
 }
 
 /** Hashes of files that are remembered, besides those that all jobs need. */
@@ -35,10 +37,12 @@ export class JobInputs {
   #hashing: Promise<unknown> = Promise.resolve();
 
   constructor(options: InputOptions) {
-    const { workdir: path } = options;
+    const { workdir: path, isWorkdirRemote: isMade } = options;
     this.#options = options;
-    this.#workdir =
-      path === undefined ? undefined : { path, inode: statSync(path, { throwIfNoEntry: false })?.ino };
+    if (path !== undefined)
+      this.#workdir = isMade
+        ? { path, isMade }
+        : { path, inode: statSync(path, { throwIfNoEntry: false })?.ino };
   }
 
   /** @param version of the element @throws Error if a file cannot be read */
@@ -49,7 +53,9 @@ export class JobInputs {
     tell: (text: string) => void,
   ): Promise<JobRequest> {
     const { directory, basefiles, environment } = this.#options;
-    const { files, layout, skipped } = await listTree(directory, [...basefiles, ...job.inputs]);
+    const [paths, withInodes] = [[...basefiles, ...job.inputs], this.#options.isWorkdirRemote === true];
+    if (withInodes && !paths.every(isBelow)) throw new Error('with --wd, inputs must lie below your folder');
+    const { files, layout, skipped } = await listTree(directory, paths, { withInodes });
     if (skipped.length > 0)
       tell(`does not get what is neither file nor folder: ${skipped.slice(0, 5).join(', ')}`);
     layout.folders.push(...resultFolders(job).map((path) => ({ path, mode: 0o755 })));

@@ -24,6 +24,8 @@ export interface AttemptOptions extends InputOptions {
   readonly signer?: JobSigner | undefined;
   /** A job fails if it prints more to one of its outputs. Default 16 GiB. */
   readonly maxOutputBytes?: number | undefined;
+  /** Further variables for the jobs at a machine. */
+  readonly variablesAt?: ((host: string) => JobRequest['variables']) | undefined;
   readonly here?: Here | undefined;
   /** An element has taken a job, and its output may follow. */
   readonly onAttempt?: ((job: Job, attempt: TakenAttempt) => void) | undefined;
@@ -111,6 +113,7 @@ export class JobSender {
     if (refusal !== undefined) return refused(refusal);
     if (this.#options.workdir !== undefined && version < 2) return refused(session.lacks('--wd'));
     const planned = await this.#inputs.requestFor(job, slot, version, tell);
+    planned.variables = { ...this.#options.variablesAt?.(session.host), ...planned.variables };
     const adapted = this.#options.adaptRequest?.(planned) ?? planned;
     const request = here?.adapt(adapted, session) ?? adapted;
     const feature = version < 3 ? this.#featureOfVersion3(job, request) : undefined;

@@ -9,16 +9,23 @@ import { defaultKeepMs, ElementSession } from './element-session.ts';
 import type { RunOptions } from './pool-run.ts';
 import { ScratchFolder } from './scratch-folder.ts';
 import { SilenceWatch } from './silence-watch.ts';
+import { Turns } from './turns.ts';
 
 /** Time between two questions whether a busy element has a slot. */
 const busyRetryMs = 1_000;
 
 /**
  * Runs a job on every element that the pool has now.
+ * @param flush prints what waits for a machine that has run nothing
  * @returns how many have failed
  * @throws RSerPoolError no-element, aborted
  */
-export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOptions): Promise<number> {
+export async function runOnAll(
+  user: PoolUser,
+  newJob: () => Job,
+  options: RunOptions,
+  flush?: () => Promise<void>,
+): Promise<number> {
   const { pool, signal, tell, onRepeat, onEnd } = options;
   const elements = await membersOf(user, pool, signal);
   if (elements.length === 0)
@@ -77,7 +84,9 @@ export async function runOnAll(user: PoolUser, newJob: () => Job, options: RunOp
   };
 
   try {
-    const succeeded = await Promise.all(elements.map((element) => runAt(element, newJob())));
+    const turns = new Turns(options.maxJobs ?? Infinity);
+    const succeeded = await Promise.all(elements.map((each) => turns.take(() => runAt(each, newJob()))));
+    await flush?.();
     return succeeded.filter((hasSucceeded) => !hasSucceeded).length;
   } finally {
     watch.stop();

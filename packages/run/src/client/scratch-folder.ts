@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -75,7 +75,6 @@ export class ScratchFolder {
         if (taken !== undefined)
           throw new Error(`another job has returned ${taken} too; put {} or {#} into the name`);
         restoreLayout(this.#directory, layout);
-        for (const folder of folders) await mkdir(folder, { recursive: true });
         for (const file of files) await move(file, join(this.#directory, file.path));
       });
       this.#placing = placed.catch(() => undefined);
@@ -99,11 +98,7 @@ export class ScratchFolder {
     const pathOf = ({ path }: ReceivedFile): string =>
       join(folder, `${path.replace(/^(\.\.\/)+/, '')}.failed`);
     try {
-      for (const file of files) {
-        const place = join(this.#directory, pathOf(file));
-        await mkdir(dirname(place), { recursive: true });
-        await move(file, place);
-      }
+      for (const file of files) await move(file, join(this.#directory, pathOf(file)));
     } catch (thrown) {
       return `has failed, and its files cannot be kept (${messageOf(thrown)})`;
     }
@@ -125,13 +120,17 @@ export class ScratchFolder {
 }
 
 /** The place may be on another disk, through a link or a mount. */
-async function move(file: ReceivedFile, place: string): Promise<void> {
+export async function move(file: ReceivedFile, place: string): Promise<void> {
+  const found = file.inode === undefined ? undefined : statSync(place, { throwIfNoEntry: false });
+  // On a shared file system, this is the original, to which other jobs may have added.
+  if (found !== undefined && found.ino === file.inode && found.mtimeMs >= (file.modifiedAtMs ?? 0)) return;
+  await mkdir(dirname(place), { recursive: true });
   await rename(file.receivedAt, place).catch(async (thrown: unknown) => {
     if (!hasCode(thrown, 'EXDEV')) throw thrown;
-    const copy = join(dirname(place), `${prefix}${process.pid}`);
+    const copy = join(dirname(place), `${prefix}${process.pid}.${Math.random().toFixed(6).slice(2)}`);
     try {
       await copyFile(file.receivedAt, copy);
-      await sync(copy, 'r+');
+      await sync(copy, process.platform === 'win32' ? 'r+' : 'r');
       await rename(copy, place);
     } finally {
       await rm(copy, { force: true });

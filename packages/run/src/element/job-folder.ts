@@ -35,7 +35,7 @@ export async function stampFiles(folder: string, returns: readonly string[]): Pr
   return stamps;
 }
 
-interface ResultOptions extends Pick<JobRequest, 'patterns' | 'returnsFailed'> {
+interface ResultOptions extends Pick<JobRequest, 'patterns' | 'returnsFailed' | 'workdir'> {
   readonly hasSucceeded?: boolean;
 }
 
@@ -49,10 +49,10 @@ export async function findResults(
   before: Stamps,
   unfinished: readonly string[],
   tell: (text: string) => void,
-  { patterns, returnsFailed = false, hasSucceeded = true }: ResultOptions = {},
+  { patterns, workdir, returnsFailed = false, hasSucceeded = true }: ResultOptions = {},
 ): Promise<Results> {
   if (!hasSucceeded && (!returnsFailed || returns.length === 0)) return noResults;
-  const after = await stampFiles(folder, returns);
+  const after = workdir ? before : await stampFiles(folder, returns); // a lasting folder discards nothing
   const changed = [...after.keys()].filter((path) => after.get(path) !== before.get(path));
   const found = returns.map(matcherOf(folder, patterns, before, changed));
   const names = new Set(found.flat().map(plainPath));
@@ -65,7 +65,7 @@ export async function findResults(
     const cut = unfinished.map((path) => relative(realpathSync(folder), path)).find(isReturned);
     const problem = cut && `a process in the background was still writing ${cut}`;
     if (problem !== undefined && !returnsFailed) throw new Error(problem);
-    const { files, layout, skipped } = await listTree(folder, [...names]);
+    const { files, layout, skipped } = await listTree(folder, [...names], { withInodes: !!workdir });
     for (const { path } of files) accessSync(join(folder, path), constants.R_OK);
     if (skipped.length > 0)
       tell(`cannot return what is neither file nor folder: ${skipped.slice(0, maxUnasked).join(', ')}`);

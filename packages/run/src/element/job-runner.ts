@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { move } from '../client/scratch-folder.ts';
 import { machineSlotVariable } from '../conversation.ts';
 import type { Conversation, InputFile, JobRequest } from '../conversation.ts';
 import { hasCode, messageOf } from '../errors.ts';
@@ -112,7 +113,7 @@ export class JobRunner {
         [machineSlotVariable]: String(slot),
       };
       const command = commandIn(folder, request);
-      await this.#execute({ ...request, command, variables }, folder, stdin, user);
+      await this.#execute({ ...request, command, variables }, request.workdir?.path ?? folder, stdin, user);
     } finally {
       if (stdin !== undefined) removeFile(stdin);
       await Promise.all([folder, temporary].map(removeFolder));
@@ -121,7 +122,7 @@ export class JobRunner {
 
   /** @returns false if the set-up has failed, which the user then knows */
   async #prepare(
-    { environment, files, layout, cwd = '.' }: JobRequest,
+    { environment, files, layout, workdir, cwd = '.' }: JobRequest,
     folder: string,
     { conversation, signal }: JobUser,
   ): Promise<boolean> {
@@ -142,8 +143,12 @@ export class JobRunner {
       await conversation.sendControl({ type: 'ended', ...failure.end, isSetup: true, ...noResults });
       return false;
     }
-    restoreLayout(folder, layout);
-    await this.files.place(withoutLinked(files, layout), folder, receive);
+    const top = workdir?.path ?? folder;
+    restoreLayout(top, layout);
+    const wanted = withoutLinked(files, layout).filter((file) => !workdir || !hasFile(top, file));
+    await this.files.place(wanted, folder, receive);
+    for (const file of workdir ? wanted : [])
+      await move({ ...file, receivedAt: join(folder, file.path) }, join(top, file.path));
     return true;
   }
 
@@ -156,7 +161,7 @@ export class JobRunner {
     const { returns, workdir, cwd = '.' } = request;
     let loss: unknown;
     const onLoss = (thrown: unknown): void => void (loss = thrown);
-    const before = await stampFiles(folder, returns);
+    const before = workdir ? new Map<string, string>() : await stampFiles(folder, returns);
     const { unfinished = [], ...end } = await this.processes.run(request, {
       folder: workdir?.path ?? join(folder, cwd),
       signal,
@@ -177,6 +182,12 @@ export class JobRunner {
     for (const { path, sizeBytes } of results.files)
       await sendFile(conversation, join(folder, path), sizeBytes);
   }
+}
+
+/** By size and time, as rsync judges for GNU parallel. */
+function hasFile(folder: string, { path, sizeBytes, modifiedAtMs = 0 }: InputFile): boolean {
+  const found = statSync(join(folder, path), { throwIfNoEntry: false });
+  return found?.size === sizeBytes && Math.abs(found.mtimeMs - modifiedAtMs) <= 1;
 }
 
 /** `cp` only says it. */

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { stat } from 'node:fs/promises';
+import { mkdir, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScriptingMessage } from '@rserpool/wire';
 import type { Log, ServedSession } from 'rserpool';
@@ -23,7 +23,7 @@ import { Crowded } from './job-runner.ts';
 import type { JobRunner } from './job-runner.ts';
 import type { OwnerDoor } from './owner-door.ts';
 import { hasProcessTable } from './process-table.ts';
-import type { ScratchSpace } from './scratch-space.ts';
+import { fromHome, type ScratchSpace } from './scratch-space.ts';
 
 /** What the sessions of an element share. */
 export interface JobWorkshop {
@@ -191,6 +191,9 @@ export class JobSession {
   async #obstacleTo({ memoryBytes, workdir, replacesVariables }: JobRequest): Promise<string | undefined> {
     if (memoryBytes !== undefined && !hasProcessTable) return 'it can limit memory only on Linux';
     if (workdir === undefined) return undefined;
+    workdir.path = fromHome(workdir.path);
+    const made = workdir.isMade && (await mkdir(workdir.path, { recursive: true }).catch(() => undefined));
+    if (made) this.#tell(`runs in ${workdir.path}, which is new on ${this.#workshop.host}`);
     const found = await stat(workdir.path).catch(() => undefined);
     if (found?.isDirectory() !== true)
       return `it has no folder ${workdir.path}, and ${replacesVariables === true ? '--here' : '--wd'} needs a shared file system`;
