@@ -14,8 +14,9 @@ export function* noticesFor(values: RunValues, options: RunJobsOptions): Generat
   if ((spread || spreadWords) && (ssh.logins.length > 1 || maxJobs === undefined))
     yield '-X and -m make as many jobs as -j says or this machine has CPUs, however many slots the hosts have';
   if (dryRun) return;
-  const hasFiles = namesFiles(values) || (env ?? setup) !== undefined;
-  if (wd === undefined && (hasFiles ? onAll : !here))
+  const hasFiles = namesFiles(values);
+  const expectsOwnFolder = values.return.length > 0 || (env ?? setup) !== undefined;
+  if (wd === undefined && !expectsOwnFolder && (hasFiles || !here))
     yield "each job starts in a new folder on its host, which is removed afterwards; --wd '~' starts it in the home folder, and --wd ... ends this notice";
   if (workdir !== undefined && hasFiles && !onAll)
     yield `the files of jobs stay in ${workdir} on the hosts, also with --cleanup`;

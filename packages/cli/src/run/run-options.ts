@@ -150,6 +150,12 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
   const isRelative = values.wd !== undefined && !isAbsolute(values.wd) && !inHome.test(values.wd);
   return {
     ...pool,
+    // GNU parallel's --nonall -k prints in the order of the names.
+    ...(pool.ssh &&
+      values.onAll &&
+      values.keepOrder && {
+        ssh: { ...pool.ssh, logins: pool.ssh.logins.toSorted((a, b) => (a.name < b.name ? -1 : 1)) },
+      }),
     variablesAt: pool.ssh && loginVariables(pool.ssh.logins),
     ...values.jobs,
     isHere: values.here,

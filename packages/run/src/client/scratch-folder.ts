@@ -63,7 +63,7 @@ export class ScratchFolder {
     if (received.length === 0 && given === undefined) return undefined;
     const isWindows = process.platform === 'win32'; // links take a privilege there, and folders cannot be synced
     const layout = given && isWindows ? { ...given, links: [] } : given;
-    const files = withoutLinked(received, layout);
+    const files = withoutLinked(received, layout).filter((file) => !isOriginal(this.#directory, file));
     const folders = new Set(files.map(({ path }) => dirname(join(this.#directory, path))));
     try {
       for (let first = 0; first < files.length; first += filesAtOnce)
@@ -119,11 +119,14 @@ export class ScratchFolder {
   }
 }
 
+/** On a shared file system, a file's destination can be its source. Other jobs may have added to it, so it must not be replaced. */
+export function isOriginal(root: string, file: Omit<FileEntry, 'sizeBytes'>): boolean {
+  const found = file.inode ? statSync(join(root, file.path), { throwIfNoEntry: false }) : undefined;
+  return found !== undefined && found.ino === file.inode && found.mtimeMs >= (file.modifiedAtMs ?? 0);
+}
+
 /** The place may be on another disk, through a link or a mount. */
 export async function move(file: ReceivedFile, place: string): Promise<void> {
-  const found = file.inode === undefined ? undefined : statSync(place, { throwIfNoEntry: false });
-  // On a shared file system, this is the original, to which other jobs may have added.
-  if (found !== undefined && found.ino === file.inode && found.mtimeMs >= (file.modifiedAtMs ?? 0)) return;
   await mkdir(dirname(place), { recursive: true });
   await rename(file.receivedAt, place).catch(async (thrown: unknown) => {
     if (!hasCode(thrown, 'EXDEV')) throw thrown;

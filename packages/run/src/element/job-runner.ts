@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { move } from '../client/scratch-folder.ts';
+import { isOriginal, move } from '../client/scratch-folder.ts';
 import { machineSlotVariable } from '../conversation.ts';
 import type { Conversation, InputFile, JobRequest } from '../conversation.ts';
 import { hasCode, messageOf } from '../errors.ts';
@@ -145,9 +145,10 @@ export class JobRunner {
     }
     const top = workdir?.path ?? folder;
     restoreLayout(top, layout);
-    const wanted = withoutLinked(files, layout).filter((file) => !workdir || !hasFile(top, file));
+    const isThere = (file: InputFile): boolean => hasFile(top, file) || isOriginal(top, file);
+    const wanted = withoutLinked(files, layout).filter((file) => !workdir || !isThere(file));
     await this.files.place(wanted, folder, receive);
-    for (const file of workdir ? wanted : [])
+    for (const file of workdir ? wanted.filter((each) => !isThere(each)) : [])
       await move({ ...file, receivedAt: join(folder, file.path) }, join(top, file.path));
     return true;
   }

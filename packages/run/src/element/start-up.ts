@@ -46,7 +46,7 @@ export function withStartUp(promised: Variables, inherited: NodeJS.ProcessEnv, f
     `_rsp_names=${names(/^(?!(?:_|SHELLOPTS|BASHOPTS|E?UID|PPID)$)([A-Za-z_]\w*)$/)}`,
     `_rsp_functions=${names(/^BASH_FUNC_(.+)%%$/)}`,
   ];
-  // At a deeper level, no bash that the job starts reads ~/.bashrc again.
   const start = { RSERPOOL_START: settings.join('\n'), BASH_ENV: path.replace(/[$`\\]/g, '\\$&') };
+  // At a deeper level, neither this bash nor one that the job starts reads ~/.bashrc by itself.
   return { ...promised, ...start, ...(readsBashrc && { SHLVL: '1' }) };
 }

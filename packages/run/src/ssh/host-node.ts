@@ -6,20 +6,20 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { shellQuoted } from '../jobs/command-template.ts';
 
-const leastNode = { name: '20.19', pattern: 'v20.19.*|v20.[2-9]?.*|v2[1-9].*|v[3-9]?.*' };
+const leastNode = { name: '20.19', pattern: '*v20.19.*|*v20.[2-9]?.*|*v2[1-9].*|*v[3-9]?.*' };
 const cache = '"${XDG_CACHE_HOME:-$HOME/.cache}"/rserpool';
 const word = (path: string): string =>
   path.startsWith('~/') ? `~/${shellQuoted(path.slice(2))}` : shellQuoted(path);
 
 const usualPlaces = (): readonly string[] => [
   'node nodejs',
-  // At a host, such a path may belong to anybody.
+  // Our own path, unless it could belong to another account there.
   word(process.execPath.replace(`${homedir()}/`, '~/').replace(/^(\/var)?\/(tmp|home|dev)\/.*/, '')),
   '"${NVM_DIR:-$HOME/.nvm}"/versions/node/*/bin/node',
   ...['~/*conda*', '~/.conda', '~/*mamba*', '~/miniforge*', '/opt/conda'].map(
     (root) => `${root}/bin/node ${root}/envs/*/bin/node`,
   ),
-  `${cache}/node-*`,
+  `${cache}/node-v*`,
 ];
 
 /** Runs `code` in the first Node that is new enough, or answers `lacks`, with the system and the version of an old one. */
@@ -44,7 +44,8 @@ export async function ownNode(mark: string): Promise<{ readonly packed: Buffer; 
   const packed = await promisify(gzip)(program, { level: 1 });
   const script = `part=${cache}/part-${mark}; trap 'rm -f "$part"' EXIT; trap exit HUP PIPE TERM;
     mkdir -p -m 700 ${cache} && echo "${mark} send" && head -c ${packed.length} | gzip -d >"$part" && chmod 700 "$part" &&
-    [ "$("$part" -p 'require("crypto").hash("sha256", fs.readFileSync(process.execPath))' </dev/null)" = ${hash('sha256', program)} ] &&
+    sum=$("$part" -p 'require("crypto").hash("sha256", fs.readFileSync(process.execPath))' </dev/null) &&
+    { [ "$sum" = ${hash('sha256', program)} ] || ! echo its checksum is wrong >&2; } &&
     mv -f "$part" ${cache}/node-${process.version}-${process.arch} || exit; echo "${mark} stored"`;
   return { packed, script };
 }

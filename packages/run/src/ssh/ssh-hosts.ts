@@ -18,7 +18,7 @@ import type { Failure, StartOptions } from './worker-start.ts';
 const retryMs = { min: 1_000, max: 30_000 };
 /** A first login that takes longer is mentioned. */
 const slowLoginMs = 5_000;
-/** A host that has worked for this time is tried again at once. */
+/** A worker has this time to greet. If it then works, its host's earlier failures are forgotten. */
 const steadyMs = 60_000;
 /** By default, sshd drops logins while 10 others are under way. A login that takes longer than `turnMs` makes way, as its host may be off. */
 const crowd = { atOnce: 8, turnMs: 2_000, maxDrops: 4 };
