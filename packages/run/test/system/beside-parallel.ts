@@ -34,8 +34,8 @@ export class Workplace {
     this.#inputs = inputs;
   }
 
-  async theirs(line: string): Promise<Ending> {
-    return this.#endingOf(await this.#inBash(line, 'parallel --will-cite "$@"'));
+  async theirs(line: string, options = ''): Promise<Ending> {
+    return this.#endingOf(await this.#inBash(line, `parallel --will-cite ${options} "$@"`));
   }
 
   /** Bash only finds out what the command gets. That then runs in this process, which is much faster than to start one. */

@@ -1,6 +1,6 @@
-// `rserpool run --here -S HOST` against OpenSSH's server, beside GNU parallel on this machine.
+// `rserpool run -S HOST` against OpenSSH's server, beside GNU parallel on this machine and through ssh.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { appendFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
@@ -22,6 +22,7 @@ const inputs = {
   'docs/a.txt': 'one\ntwo words\n',
   'docs/b c.txt': 'one more\n',
   ...Object.fromEntries(['a_1', 'a_2', 'b_1', 'b_2'].map((name) => [`reads/${name}.fq`, read(name)])),
+  hosts: '# the lab\na\n2/b\n',
   samples: 'a\nb\n',
   commands: './step.sh first | tr a-z A-Z\necho "$((6 * 7))" >answer\n',
   'table.tsv': 'sample\tdepth\na\t10\nb\t30\n',
@@ -69,3 +70,58 @@ describe.skipIf(lacks(missingProgram('parallel'), missingSshd()))(
     });
   },
 );
+
+describe.skipIf(lacks(missingProgram('parallel', 'rsync'), missingSshd()))('lines with -S', () => {
+  const remote = linesIn('remote-lines.txt');
+  let sshd: Sshd;
+  beforeAll(async () => {
+    sshd = await Sshd.start({ name: 'a b' });
+    appendFileSync(sshd.configFile, `ControlPath ${join(root, 'remote')}\n`);
+    const ssh = (...args: string[]): unknown =>
+      spawnSync('ssh', ['-F', sshd.configFile, ...args, 'a'], { stdio: 'ignore' });
+    // The lines remove files where they start.
+    expect(String(spawnSync('ssh', ['-F', sshd.configFile, 'a', 'pwd']).stdout)).toBe(`${sshd.home}\n`);
+    ssh('-MNf');
+    mkdirSync(join(root, 'theirs/.parallel'), { recursive: true });
+    writeFileSync(join(root, 'theirs/.parallel/ignored_vars'), 'HOME\nPWD\nSHLVL\nTMPDIR\n_\n');
+    return async () => {
+      ssh('-O', 'exit');
+      await sshd.stop();
+    };
+  });
+
+  /** Adds the files that a line leaves in the home folder of the hosts. */
+  async function withHome<T>(work: () => Promise<T>): Promise<T & { home: string }> {
+    const names = (): string[] => readdirSync(sshd.home).filter((name) => !/^(\.|conda$)/.test(name));
+    for (const name of names()) rmSync(join(sshd.home, name), { recursive: true });
+    writeFileSync(join(sshd.home, 'notes'), 'at home\n');
+    const ending = await work();
+    const { stdout } = spawnSync(
+      'find',
+      ['/dev/null', ...names(), '-type', 'f', '-exec', 'cksum', '{}', '+'],
+      { cwd: sshd.home },
+    );
+    return { ...ending, home: String(stdout).split('\n').sort().join('\n') };
+  }
+
+  test('with --here, at least 90 % of 80 are the same', () => {
+    expect(remote.length).toBeGreaterThanOrEqual(80);
+    expect(remote.filter((line) => line.includes(' #both ')).length / remote.length).toBeLessThanOrEqual(0.1);
+  });
+
+  describe.each(['without', 'with'])('%s --here', (mode) => {
+    test.each(remote)('%s', async (text) => {
+      const [code = '', when, words] = text.split(/ #(plain|both) /);
+      // Without RSYNC_OLD_ARGS, this GNU parallel loses results with a space in their name.
+      const line = `THERE=${sshd.home}; export RSYNC_OLD_ARGS=1 PARALLEL_SSH='ssh -F ${sshd.configFile}'; ${code}`;
+      const isHere = mode === 'with';
+      // GNU parallel's way to ask for the same. A line that names files keeps its folder, as it does with --here.
+      const asHere = /--(wd|tr|tf|bf|basefile|return)/.test(code) ? '--env _' : '--env _ --wd "$PWD"';
+      const expected = await withHome(() => gnu.theirs(line, isHere ? asHere : ''));
+      const { stderr, ...got } = await withHome(() => here.ours(line, isHere ? ['--here'] : []));
+      if (when === undefined || (when === 'plain' && isHere)) return expect(got, stderr).toEqual(expected);
+      expect(got).not.toEqual(expected);
+      expect(stderr).toContain(words);
+    });
+  });
+});

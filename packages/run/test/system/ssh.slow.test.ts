@@ -1,59 +1,22 @@
 // `rserpool run -S` against OpenSSH's server.
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
-import { missingSshd, Sshd, type SshdOptions } from '@rserpool/testkit/sshd';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { missingSshd, type Sshd } from '@rserpool/testkit/sshd';
+import { describe, expect, test } from 'vitest';
 import { ExitCode } from '../../../cli/src/exit-code.ts';
+import { host, path, read, run, until, useLab } from './ssh-lab.ts';
 
-let folder = '';
-let servers: Sshd[] = [];
-const path = (name: string): string => join(folder, name);
-const read = (name: string): string => readFileSync(path(name), 'utf8');
-const until = <T>(look: () => T) => expect.poll(look, { timeout: 60_000 });
-
-beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'rserpool-ssh-'));
-  mkdirSync(path('begun'));
-});
-afterEach(async () => {
-  await endAll();
-  await Promise.all(servers.map((server) => server.stop()));
-  servers = [];
-  rmSync(folder, { recursive: true });
-});
-
-async function host(name: string, options: SshdOptions = {}): Promise<Sshd> {
-  const server = await Sshd.start({ name, ...options, variables: { WHERE: name, ...options.variables } });
-  servers.push(server);
-  writeFileSync(path('config'), readFileSync(server.configFile), { flag: 'a' });
-  return server;
-}
-
-const run = (...args: string[]): CliProcess =>
-  new CliProcess(['run', ...args], {
-    within: ['setsid', 'env', '-C', folder, `PARALLEL_SSH=ssh -F ${path('config')}`],
-  });
+useLab();
 
 /** A job that tells where it has begun, and prints its value once the test has made the file `go`. */
 const waitingJob = (): string =>
-  `touch ${folder}/begun/$(printenv WHERE)-{}; until [ -e ${folder}/go ]; do sleep 0.1; done; echo {}`;
+  `touch ${path('begun')}/$(printenv WHERE)-{}; until [ -e ${path('go')} ]; do sleep 0.1; done; echo {}`;
 const begun = (): readonly string[] => readdirSync(path('begun')).sort();
 const hostsBegun = (): string => begun().reduce((all, name) => all + name.slice(0, 1), '');
 const go = (): void => writeFileSync(path('go'), '');
-const remains = (server: Sshd): unknown[] => [...server.processes, ...readdirSync(server.temporary)];
+const remains = (server: Sshd): unknown[] => [...server.processes, ...server.scratchFiles];
 
 describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh', 'ss')))(
   'through ssh',
@@ -90,8 +53,9 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
       for (const name of ['none', 'old']) mkdirSync(path(name));
       symlinkSync('/bin/sh', path('none/sh'));
       writeFileSync(path('old/node'), '#!/bin/sh\necho v20.9.0\n', { mode: 0o755 });
-      await host('none', { variables: { PATH: path('none') } });
-      await host('old', { variables: { PATH: `${path('old')}:/usr/bin:/bin` } });
+      writeFileSync(path('old/uname'), '#!/bin/sh\necho Plan9 mips\n', { mode: 0o755 });
+      await host('none', { node: 'hidden', variables: { PATH: path('none') } });
+      await host('old', { node: 'hidden', variables: { PATH: `${path('old')}:/usr/bin:/bin` } });
       await host('closed', { settings: ['DenyUsers *'] });
       await (await host('off')).crash();
       const stranger = 'ssh -F config -o UserKnownHostsFile=/dev/null old';
@@ -102,15 +66,7 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
       expect(stderr).toMatch(/: closed refuses the login: .*Permission denied/);
       expect(stderr).toMatch(/: off cannot be reached: .*Connection refused/);
       expect(stderr).toMatch(/null old has a host key that ssh does not know/);
-      const all = await run(
-        '-S',
-        'old,off',
-        '--ssh-node',
-        process.execPath,
-        '--nonall',
-        '--tag',
-        'echo 1',
-      ).end();
+      const all = await run('-S', 'old,off', '--ssh-node', '~/hidden', '--nonall', '--tag', 'echo 1').end();
       expect(all).toMatchObject({ code: 1, stdout: 'old\t1' });
     });
 
@@ -147,6 +103,30 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
       else process.kill(-client.pid, 'SIGINT'); // a terminal sends it to ssh too
       expect((await client.end()).stderr).not.toContain('lost');
       await until(() => remains(server)).toEqual([]);
+    });
+
+    test.each([
+      ['Ctrl+C', 'with'],
+      ['Ctrl+C', 'without'],
+      ['the death of the run', 'with'],
+      ['the death of the worker', 'with'],
+    ])('after %s, %s Perl, a job gets one SIGTERM and time to clean up', async (end, perl) => {
+      const server = await host('a');
+      if (perl === 'without') symlinkSync('/bin/false', `${server.home}/conda/bin/perl`);
+      const tidy = `echo tidying; sleep 0.5 && echo tidy >&2 && echo tidy >>${path('log')}`;
+      writeFileSync(
+        path('job'),
+        `trap '${tidy}' TERM; touch ${path('begun/1')}; while :; do sleep 0.1; done`,
+      );
+      const client = run('-S', 'a', `bash ${path('job')}; :`, ':::', '1');
+      await until(begun).toEqual(['1']);
+      if (end === 'the death of the worker') {
+        client.kill('SIGSTOP'); // it would repeat the job
+        process.kill(Number(execFileSync('pgrep', ['-f', `^${server.node}`])), 'SIGKILL');
+      } else client.kill(end === 'Ctrl+C' ? 'SIGINT' : 'SIGKILL');
+      await until(() => remains(server)).toEqual([]);
+      client.kill('SIGKILL');
+      expect(read('log')).toBe('tidy\n');
     });
 
     test('logins come from standard input, unless the values do', async () => {

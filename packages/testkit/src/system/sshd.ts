@@ -1,5 +1,13 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Subprocess } from '@rserpool/transport/subprocess';
@@ -8,9 +16,22 @@ import { freePorts } from '../free-ports.ts';
 /** It has to be started by its whole path, which most accounts do not have in PATH. */
 const program = '/usr/sbin/sshd';
 
-/** A reason for `lacks` if OpenSSH's server is not installed. */
+/** A reason for `lacks` if OpenSSH's server cannot run. */
 export const missingSshd = (): string | undefined =>
-  existsSync(program) ? undefined : 'not installed: openssh-server';
+  existsSync(program) ? missingMounts() : 'not installed: openssh-server';
+
+const missingMounts = (): string | undefined =>
+  spawnSync('unshare', ['-m', 'true']).status === 0 ? undefined : 'needs Linux and root, for private mounts';
+
+/** As `conda init` and a system of modules write it, without a test for an interactive shell. */
+const bashrc = `export CONDA_PREFIX=~/conda PATH=~/conda/bin:$PATH MKL_NUM_THREADS=32
+module() { export LOADED=$2; }
+`;
+
+/** Only the server and its logins see these. Node moves to $2. A login starts in the home of /etc/passwd, whatever HOME says. */
+const mounts = `mount -t tmpfs -o noexec,size=4m tmpfs "$1" && mount -o bind,ro "$0" "$2" && mount --bind "$3" /etc/passwd || exit
+for node in "$0" /usr/bin/node /usr/bin/nodejs; do [ ! -x "$node" ] || mount --bind /dev/null "$node" || exit; done
+shift 3; exec "$@"`;
 
 export interface SshdOptions {
   /** What ssh calls the host. Default `far`. */
@@ -19,27 +40,35 @@ export interface SshdOptions {
   readonly machine?: { readonly address: string; readonly within: readonly string[] };
   /** Without `machine`: a command that runs the server. */
   readonly within?: readonly string[];
-  /** Of each login, beside HOME, TMPDIR, and a PATH that has this Node. */
+  /** Of each login, beside HOME, TMPDIR and PATH. */
   readonly variables?: Readonly<Record<string, string>>;
+  /** Where in the home folder Node is. Default: where nvm puts it. */
+  readonly node?: string;
+  /** Of the user's key. ssh may then ask at its terminal. */
+  readonly passphrase?: string;
   /** Further lines of sshd_config. */
   readonly settings?: readonly string[];
 }
 
-/** OpenSSH's server with a port, keys and home folder of its own. It admits the account that has started it. */
+/**
+ * A host as laboratories have them: OpenSSH's server with default limits, a .bashrc that activates an environment, Node only through nvm,
+ * and a small temporary folder with noexec. It has a port, keys and home folder of its own, and admits root.
+ */
 export class Sshd {
   readonly name: string;
   readonly port: number;
   readonly #folder = mkdtempSync(join(tmpdir(), 'rserpool-sshd-'));
   readonly home = join(this.#folder, 'home');
   /** TMPDIR of its logins. */
-  readonly temporary = join(this.#folder, 'tmp');
+  readonly #temporary = join(this.#folder, 'tmp');
   /** For `ssh -F`. Those of several servers can be joined. */
   readonly configFile = join(this.#folder, 'ssh_config');
+  readonly node: string;
   readonly #within: readonly string[];
   #server: Subprocess | undefined;
 
   private constructor(
-    { name = 'far', machine, within = [], variables, settings = [] }: SshdOptions,
+    { name = 'far', machine, within = [], variables, settings = [], node, passphrase = '' }: SshdOptions,
     port: number,
   ) {
     this.name = name;
@@ -47,11 +76,18 @@ export class Sshd {
     this.#within = machine?.within ?? within;
     const address = machine?.address ?? '127.0.0.1';
     const file = (base: string): string => join(this.#folder, base);
-    for (const folder of [this.home, this.temporary]) mkdirSync(folder);
-    for (const key of ['host', 'user'])
-      execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', file(key)]);
-    const PATH = `${dirname(process.execPath)}:/usr/bin:/bin`;
-    const environment = Object.entries({ HOME: this.home, TMPDIR: this.temporary, PATH, ...variables });
+    this.node = join(this.home, node ?? `.nvm/versions/node/${process.version}/bin/node`);
+    for (const folder of [dirname(this.node), join(this.home, 'conda/bin'), this.#temporary])
+      mkdirSync(folder, { recursive: true });
+    writeFileSync(this.node, '');
+    const account = `root:x:0:0::${this.home}:/bin/bash`;
+    writeFileSync(file('passwd'), readFileSync('/etc/passwd', 'utf8').replace(/^root:.*/m, account));
+    writeFileSync(join(this.home, '.bashrc'), bashrc);
+    writeFileSync(join(this.home, 'conda/bin/tool'), '#!/bin/sh\necho "base tool $*"\n', { mode: 0o755 });
+    for (const [key, secret] of Object.entries({ host: '', user: passphrase }))
+      execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-a', '1', '-N', secret, '-f', file(key)]);
+    const PATH = '/usr/bin:/bin';
+    const environment = Object.entries({ HOME: this.home, TMPDIR: this.#temporary, PATH, ...variables });
     const server = [
       ...settings, // the first value counts
       `ListenAddress ${address}:${port}`,
@@ -59,7 +95,7 @@ export class Sshd {
       `AuthorizedKeysFile ${file('user.pub')}`,
       `SetEnv ${environment.map(([key, value]) => `"${key}=${value}"`).join(' ')}`,
       ...['PidFile none', 'StrictModes no', 'AuthenticationMethods publickey', 'DisableForwarding yes'],
-      ...['MaxStartups 100', 'MaxSessions 100'],
+      'PermitUserRC no',
     ];
     const client = [
       `Host ${name}`,
@@ -67,7 +103,7 @@ export class Sshd {
       `Port ${port}`,
       `IdentityFile ${file('user')}`,
       `UserKnownHostsFile ${file('known_hosts')}`,
-      ...['IdentitiesOnly yes', 'BatchMode yes', 'HostKeyAlias sshd'],
+      ...['IdentitiesOnly yes', `BatchMode ${passphrase === '' ? 'yes' : 'no'}`, 'HostKeyAlias sshd'],
       'KexAlgorithms curve25519-sha256', // the default costs a tenth of a second
     ];
     writeFileSync(file('sshd_config'), `${server.join('\n')}\n`);
@@ -106,10 +142,23 @@ export class Sshd {
     return found.split('\n').filter(Boolean).map(Number);
   }
 
+  /** What is in its temporary folder, and in the cache of rserpool. */
+  get scratchFiles(): readonly string[] {
+    const cache = join(this.home, '.cache/rserpool');
+    return [
+      ...readdirSync(`/proc/${this.pid}/root${this.#temporary}`),
+      ...(existsSync(cache) ? readdirSync(cache) : []),
+    ];
+  }
+
   /** Starts the server again after {@link crash}. */
   async boot(): Promise<void> {
     const config = join(this.#folder, 'sshd_config');
-    this.#server = new Subprocess([...this.#within, program, '-D', '-e', '-f', config], { keptLines: 100 });
+    const paths = [process.execPath, this.#temporary, this.node, join(this.#folder, 'passwd')];
+    const mounted = ['unshare', '-m', 'sh', '-c', mounts, ...paths];
+    this.#server = new Subprocess([...this.#within, ...mounted, program, '-D', '-e', '-f', config], {
+      keptLines: 100,
+    });
     await this.#server.stderr.take((line) => line.startsWith('Server listening'));
   }
 
