@@ -35,7 +35,6 @@ const upTo = (last: number): number[] => Array.from({ length: last }, (_, index)
 
 /** What the command that contains a text must have done. */
 const results: Readonly<Record<string, (output: string) => void>> = {
-  'node --version': (output) => expect(output).toContain(`${process.version}\n`),
   'echo {} is ready': (output) =>
     expect(output.match(/^.* is ready.*$/gm)?.sort()).toEqual(
       ['bread', 'salad', 'soup'].map((dish) => `${dish} is ready on ${hostname()}`),

@@ -1,4 +1,5 @@
 // A job with a large input fails.
+// Corrects 0.3.0: jobs had hard links to one input, and could change it for each other unnoticed.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { run, startPool } from './shared/run.mjs';
 
