@@ -1,5 +1,4 @@
-import { chmodSync, lstatSync, mkdirSync, realpathSync, symlinkSync, unlinkSync, utimesSync } from 'node:fs';
-import type { Stats } from 'node:fs';
+import * as fs from 'node:fs';
 import { lstat, readdir, readlink, stat } from 'node:fs/promises';
 import { dirname, join, posix, relative, resolve, sep } from 'node:path';
 import type { FileEntry, Layout } from './conversation.ts';
@@ -39,7 +38,7 @@ export async function listTree(
   /** @param top links stay links within this folder; undefined behind a link that stays one */
   async function add(
     path: string,
-    found: Stats | undefined,
+    found: fs.Stats | undefined,
     top: string | undefined,
     around: readonly string[],
   ): Promise<void> {
@@ -50,7 +49,7 @@ export async function listTree(
       tree.files.push(withInodes ? { ...file, inode: found.ino } : file);
       return;
     }
-    const folder = found?.isDirectory() === true ? realpathSync.native(resolve(root, path)) : undefined;
+    const folder = found?.isDirectory() === true ? fs.realpathSync.native(resolve(root, path)) : undefined;
     if (found === undefined || folder === undefined || around.includes(folder)) {
       if (around.length === 0) throw new Error(`${path} is neither a file nor a folder`);
       if (top !== undefined) tree.skipped.push(path);
@@ -75,7 +74,7 @@ export async function listTree(
       if (!hasCode(thrown, 'ENOENT', 'ELOOP', 'ENOTDIR')) throw thrown;
       return undefined;
     });
-    if (found !== undefined && isWanted?.(realpathSync.native(place)) === false) return;
+    if (found !== undefined && isWanted?.(fs.realpathSync.native(place)) === false) return;
     return add(path, found, isKept || top === undefined ? undefined : path, around);
   }
 
@@ -84,7 +83,7 @@ export async function listTree(
 }
 
 /** Windows has no execute bit, so there any file may be a script. */
-const modeOf = ({ mode }: Stats): number => (process.platform === 'win32' ? 0o755 : mode & 0o777);
+const modeOf = ({ mode }: fs.Stats): number => (process.platform === 'win32' ? 0o755 : mode & 0o777);
 
 /** `..` may only come first: after a name, which can be another link, it could lead anywhere. */
 export function staysIn(folder: string, link: string, target: string): boolean {
@@ -119,23 +118,25 @@ export function restoreAttributes(
   path: string,
   { mode, modifiedAtMs }: Pick<FileEntry, 'mode' | 'modifiedAtMs'>,
 ): void {
-  if (modifiedAtMs !== undefined) utimesSync(path, new Date(), new Date(modifiedAtMs));
-  chmodSync(path, mode);
+  if (modifiedAtMs !== undefined) fs.utimesSync(path, new Date(), new Date(modifiedAtMs));
+  fs.chmodSync(path, mode);
 }
 
 /** Makes folders and links. The owner may always write into a folder, or no later job could add to it. */
 export function restoreLayout(root: string, layout: Layout | undefined): void {
   for (const { path, mode } of layout?.folders ?? [])
-    if (mkdirSync(join(root, path), { recursive: true }) !== undefined)
-      chmodSync(join(root, path), mode | 0o700);
+    if (fs.mkdirSync(join(root, path), { recursive: true }) !== undefined)
+      fs.chmodSync(join(root, path), mode | 0o700);
   for (const { path, target } of layout?.links ?? []) {
     const place = join(root, path);
     // Behind another link, `..` would not lead where the path suggests.
     const climb = /^(\.\.?(\/|$))*/.exec(target)?.[0] ?? '';
-    const reached = join(realpathSync(dirname(place)), climb);
-    if (relative(reached, realpathSync(join(dirname(place), climb))) !== '')
+    const reached = join(fs.realpathSync(dirname(place)), climb);
+    if (relative(reached, fs.realpathSync(join(dirname(place), climb))) !== '')
       throw new Error(`the link ${path} is behind another link`);
-    if (lstatSync(place, { throwIfNoEntry: false }) !== undefined) unlinkSync(place);
-    symlinkSync(target, place);
+    const old = fs.lstatSync(place, { throwIfNoEntry: false });
+    if (old?.isSymbolicLink() && fs.readlinkSync(place) === target) continue; // jobs may be using it
+    if (old !== undefined) fs.unlinkSync(place);
+    fs.symlinkSync(target, place);
   }
 }

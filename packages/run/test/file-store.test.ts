@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { lacks, missingPosix } from '@rserpool/testkit/needs';
@@ -49,7 +50,7 @@ test.skipIf(lacks(missingPosix('file modes')))(
     const placed = async (isShared: boolean): Promise<string> => {
       const folder = mkdtempSync(join(root, 'job-'));
       const file = { path: 'index', sizeBytes: 1, mode: 0o444, sha256: 'a'.repeat(64), isShared };
-      await store.place([file], folder, () => Promise.resolve(writeFileSync(store.pathOf(file), 'a')));
+      await store.place([file], folder, () => writeFile(store.pathOf(file), 'a'));
       return join(folder, 'index');
     };
     const [first, second, copy] = [await placed(true), await placed(true), await placed(false)];

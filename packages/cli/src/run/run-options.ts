@@ -188,6 +188,7 @@ export function runOptionsOf(values: RunValues): RunJobsOptions {
     jobLog: logPath(values),
     skipsFailed: values.resume && !values.resumeFailed,
     skipsChecks: values.trustLog,
+    changeAdvice: 'if that change does not matter, start again with --trust-log, which keeps finished jobs',
     results: values.results?.replaceAll(values.placeholder ?? '{}', '{}'),
     json: values.json,
     maxOutputBytes: values.maxOutput,

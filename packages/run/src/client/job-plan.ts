@@ -27,6 +27,8 @@ export interface PlanOptions {
   readonly skipsFailed?: boolean | undefined;
   /** Says nothing of skipped jobs, or of settings that jobs do not get. */
   readonly isTerse?: boolean | undefined;
+  /** Follows the message that jobs run again because something has changed. */
+  readonly changeAdvice?: string | undefined;
   readonly results?: string | undefined;
   readonly resultStyle?: ResultStyle | undefined;
 }
@@ -107,7 +109,7 @@ export class JobPlan implements AsyncIterable<Job> {
 
   /** Says how many jobs were skipped or run again since the last time, and why. */
   tellFindings(): void {
-    this.#findings.tell();
+    this.#findings.tell(this.#options.changeAdvice);
   }
 
   async *#remainingOf(jobs: Iterable<Job> | AsyncIterable<Job>): AsyncGenerator<Job, undefined> {

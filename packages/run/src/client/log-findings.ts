@@ -22,7 +22,7 @@ export class LogFindings {
     this.#counts.set(finding.kind, entry);
   }
 
-  tell(): void {
+  tell(changeAdvice?: string): void {
     for (const [kind, { count, what }] of this.#counts) {
       const jobs = `${count}${this.#told.has(kind) ? ' more' : ''} ${count === 1 ? 'job' : 'jobs'}`;
       const [are, run, them, they] =
@@ -37,10 +37,11 @@ export class LogFindings {
           failed: `${skipped} failed; without --resume, failed jobs run again`,
           missing: `${again} a result is missing: ${example}`,
           overwritten: `${again} a result has been emptied, or replaced by another command: ${example}`,
-          changed: `${again} something that is sent has changed: ${example}; --trust-log skips ${them}`,
+          changed: `${again} something that is sent has changed: ${example}`,
           revoked: `${again} a later attempt has not succeeded`,
         }[kind],
       );
+      if (kind === 'changed' && changeAdvice !== undefined) this.#tell(changeAdvice);
       this.#told.add(kind);
     }
     this.#counts.clear();

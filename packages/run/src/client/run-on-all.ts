@@ -28,11 +28,6 @@ export async function runOnAll(
 ): Promise<number> {
   const { pool, signal, tell, onRepeat, onEnd } = options;
   const elements = await membersOf(user, pool, signal);
-  if (elements.length === 0)
-    throw new RSerPoolError(
-      ErrorCode.noElement,
-      `no machine runs 'rserpool serve scripting' (pool '${pool}')`,
-    );
   const scratch = new ScratchFolder(options);
   const sender = new JobSender(options, scratch);
   const watch = watchOf(user, elements, options);
@@ -116,6 +111,9 @@ async function membersOf(
   pool: string,
   signal: AbortSignal,
 ): Promise<readonly PoolElementParameter[]> {
-  for await (const members of user.watch(pool, { signal })) return members;
-  return [];
+  for await (const members of user.watch(pool, { signal })) {
+    if (members.length > 0) return members;
+    break;
+  }
+  throw new RSerPoolError(ErrorCode.noElement, `no machine runs 'rserpool serve scripting' (pool '${pool}')`);
 }

@@ -33,7 +33,7 @@ export function holdsPrograms(folder: string, freeBytes = 0): boolean {
 
 /** The system's temporary folder, or the home's cache if that is better. */
 export function usableTmpdir(): string {
-  const folders = [tmpdir(), join(process.env['XDG_CACHE_HOME'] || fromHome('~/.cache'), 'rserpool')];
+  const folders = [tmpdir(), resolve(homedir(), process.env['XDG_CACHE_HOME'] ?? '.cache', 'rserpool')];
   const having = (bytes: number): string | undefined => folders.find((each) => holdsPrograms(each, bytes));
   return having(ampleBytes) ?? having(0) ?? tmpdir();
 }

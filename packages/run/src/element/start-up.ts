@@ -9,7 +9,7 @@ type Variables = Readonly<Record<string, string>>;
 /** It has no values, and neither has the command line: they can be secrets. */
 const script = `unset BASH_ENV; eval "unset RSERPOOL_START; $RSERPOOL_START"
 _rsp_folder=$PWD _rsp_options=$SHELLOPTS _rsp_values=() _rsp_code=\${_rsp_functions:+$(declare -f $_rsp_functions)}
-for _rsp in $_rsp_names; do _rsp_values+=("$_rsp=\${!_rsp-}"); done
+for _rsp in $_rsp_names; do _rsp_values+=(\${!_rsp+"$_rsp=\${!_rsp}"}); done
 for _rsp in "\${_rsp_files[@]}"; do [ ! -r "$_rsp" ] || . "$_rsp" || :; done </dev/null >/dev/null 2>&1
 IFS=$' \\t\\n'
 [ "$SHELLOPTS" = "$_rsp_options" ] || set +o \${SHELLOPTS//:/ +o } -o \${_rsp_options//:/ -o }

@@ -92,7 +92,7 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     await host('a');
     const options = ['--here', '-S', 'a', '-j1', '--joblog', 'log', 'echo', ':::', '1'];
     await runWith(['JOB_ID=1'], ...options).end();
-    expect((await runWith(['JOB_ID=2'], ...options).end()).stderr).toContain('JOB_ID; --trust-log');
+    expect((await runWith(['JOB_ID=2'], ...options).end()).stderr).toMatch(/JOB_ID\n.* --trust-log/);
     expect((await runWith(['JOB_ID=3'], '--trust-log', ...options, '2').end()).stdout).toBe('2');
   });
 });

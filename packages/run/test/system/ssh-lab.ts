@@ -10,7 +10,8 @@ let folder = '';
 let servers: Sshd[] = [];
 export const path = (name: string): string => join(folder, name);
 export const read = (name: string): string => readFileSync(path(name), 'utf8');
-export const until = <T>(look: () => T) => expect.poll(look, { timeout: 60_000 });
+export const until = <T>(look: () => T): ReturnType<typeof expect.poll<T>> =>
+  expect.poll(look, { timeout: 60_000 });
 
 export function useLab(): void {
   beforeEach(() => {
