@@ -76,9 +76,14 @@ export class WorkerStart {
       this.#printed = (this.#printed + chunk.toString()).slice(-maxKeptCharacters);
       this.#change.wake();
     });
-    // The master of a shared connection may keep the pipes for longer.
-    child.once('exit', () => setTimeout(() => this.#dropOutput(), 500).unref());
+    const group = mute === undefined ? stateOf(process.pid).group : child.pid;
+    child.once('exit', () => {
+      this.#endJumps(group);
+      // The master of a shared connection may keep the pipes for longer.
+      setTimeout(() => [child.stdout, child.stderr].forEach((pipe) => pipe.destroy()), 500).unref();
+    });
     this.ended = new Promise<number | null>((resolve) => child.once('close', resolve)).then((code) => {
+      this.#endJumps(group); // one that was just starting had no environment yet
       this.#isOver = true;
       this.#change.wake();
       return this.#failure ?? this.#explain(code);
@@ -109,11 +114,6 @@ export class WorkerStart {
     this.#failure ??= failure;
     this.#link?.end();
     this.#child.stdin.destroy();
-    // The ssh of a jump host would stay at its question. The master of a shared connection has left the group.
-    const { group } = stateOf(this.#child.pid ?? 0);
-    for (const pid of this.#link === undefined ? processIds() : [])
-      if (stateOf(pid).group === group && environmentOf(pid).includes(`RSERPOOL_LOGIN=${this.#mark}`))
-        kill(pid, 'SIGTERM');
     setTimeout(() => this.#child.kill(), this.#link?.isOverdue === false ? 4_000 : 0).unref();
     setTimeout(() => this.#child.kill('SIGKILL'), 5_000).unref();
   }
@@ -142,9 +142,11 @@ export class WorkerStart {
     return answer();
   }
 
-  #dropOutput(): void {
-    this.#child.stdout.destroy();
-    this.#child.stderr.destroy();
+  /** The ssh of a jump host would stay at its question. The master of a shared connection has left the group. */
+  #endJumps(group: number | undefined): void {
+    const mark = `RSERPOOL_LOGIN=${this.#mark}`;
+    for (const pid of this.#link === undefined ? processIds() : [])
+      if (stateOf(pid).group === group && environmentOf(pid).includes(mark)) kill(pid, 'SIGTERM');
   }
 
   /** The last such line of standard error. */
