@@ -25,7 +25,7 @@ const usualPlaces = (): readonly string[] => [
 /** Runs `code` in the first Node that is new enough, or answers `lacks`, with the system and the version of an old one. */
 export const findScript = (mark: string, path: string | undefined, code: string): string =>
   `old=; for node in ${path === undefined ? usualPlaces().join(' ') : word(path)}; do
-    version=$("$node" --version </dev/null 2>/dev/null) || continue;
+    version=$("$node" --version </dev/null 2>/dev/null) || continue; export RSERPOOL_WORKER_NODE="$node";
     case $version in ${leastNode.pattern}) exec "$node" -e '${code}' rserpool-worker;; esac; old=\${old:-$version};
   done; echo "${mark} lacks $(uname -sm):$old"`;
 

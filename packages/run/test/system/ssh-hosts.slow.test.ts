@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { CliProcess } from '@rserpool/testkit/cli-process';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { missingSshd } from '@rserpool/testkit/sshd';
 import { afterEach, describe, expect, test } from 'vitest';
@@ -13,6 +14,26 @@ const script = (place: string, code: string): void =>
   writeFileSync(place, `#!/bin/sh\n${code}\n`, { mode: 0o755 });
 
 describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
+  test('simulates with the Node that the run has found', async () => {
+    await host('a');
+    const study = [
+      'sim',
+      'run',
+      '--set',
+      'elements=1',
+      '--runs',
+      '2',
+      '-S',
+      'a',
+      '--ssh',
+      `ssh -F ${path('config')}`,
+    ];
+    const simulation = new CliProcess(study, {
+      within: ['env', '-C', path(''), `XDG_CACHE_HOME=${path('cache')}`],
+    });
+    expect(await simulation.end()).toMatchObject({ code: 0 });
+  });
+
   test.each(['with', 'without'])('reads its .bashrc before what the run has sent, %s Perl', async (perl) => {
     const { home } = await host('a');
     if (perl === 'without') script(`${home}/conda/bin/perl`, 'exit 1');

@@ -48,8 +48,8 @@ export function writeBatches(tasks: readonly Task[], folder: string, stallTimeou
     copies.set(path, copy);
     return { scenario: { ...scenario, policy: copy + policy.slice(path.length) }, seed };
   });
-  // Machines from Slurm may have Node only where this one has it.
-  const node = `"$(command -v node || echo '${process.execPath.replaceAll("'", `'\\''`)}')"`;
+  // A host of -S says which Node it has found. Machines from Slurm may have Node only where this one has it.
+  const node = `"$(command -v "\${RSERPOOL_WORKER_NODE:-node}" || echo '${process.execPath.replaceAll("'", `'\\''`)}')"`;
   const size = Math.min(largestBatch, Math.ceil(tasks.length / fewestBatches));
   const batches = Array.from({ length: Math.ceil(tasks.length / size) }, (_, number) => {
     const [input, index] = [`tasks-${number + 1}.json`, number * size];
