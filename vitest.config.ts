@@ -43,7 +43,12 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
   const otherKinds = kind === 'quick' ? namedKinds.map((name) => `**/*.${name}.test.ts`) : [];
   return {
     ssr: { resolve: { conditions: ['@rserpool/source'] } },
-    resolve: { conditions: ['@rserpool/source'] },
+    resolve: {
+      conditions: ['@rserpool/source'],
+      alias: [
+        { find: /^\..*\/real-time\.ts$/, replacement: join(import.meta.dirname, 'test/fakeable-time.ts') },
+      ],
+    },
     test: {
       name: kind,
       include: folders.map((folder) => `${folder}/**/*${kind === 'quick' ? '' : `.${kind}`}.test.ts`),

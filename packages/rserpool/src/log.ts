@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import type { LogLevel } from '@rserpool/core';
+import { performance } from '@rserpool/transport';
 import { idText } from '@rserpool/wire';
 import { addressText } from './network/address.ts';
 

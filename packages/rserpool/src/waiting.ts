@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '@rserpool/core';
+import { setImmediate, sleep } from '@rserpool/transport';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 /** A promise with the functions that settle it; Node 20 has no Promise.withResolvers. */
 export interface Deferred<T> {

@@ -5,6 +5,7 @@ export { eventLoopMeter, processorMeter } from './load-meters.ts';
 export { AddressAnnouncer } from './linux/address-announcer.ts';
 export { FrameSocket, virtualHeaderBytes } from './linux/frame-socket.ts';
 export type { FilterInstruction } from './linux/frame-socket.ts';
+export * from './real-time.ts';
 export * from './tcp/tcp-transport.ts';
 export * from './tcp/tls-options.ts';
 export { certificatesIn } from './tcp/tls-peer.ts';

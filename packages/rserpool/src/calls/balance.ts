@@ -1,6 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { CallScheduler } from '@rserpool/core';
-import { eventLoopMeter, processorMeter } from '@rserpool/transport';
+import { eventLoopMeter, processorMeter, sleep } from '@rserpool/transport';
 import type { Log } from '../log.ts';
 import type { PoolElement } from '../server/pool-element.ts';
 import type { PoolUser } from '../client/pool-user.ts';

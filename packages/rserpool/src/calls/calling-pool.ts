@@ -1,5 +1,6 @@
 import { CallClient } from '@rserpool/core';
 import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
+import { queueMicrotask } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { pick } from '../options/check-options.ts';

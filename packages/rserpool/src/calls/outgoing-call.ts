@@ -1,6 +1,7 @@
 import { addAbortListener } from 'node:events';
 import { TransportError, callFailures } from '@rserpool/core';
 import type { CallAttempt, CallObserver, CallOutcome, FailoverReason, PendingCall } from '@rserpool/core';
+import { clearTimeout, performance, setImmediate, setTimeout } from '@rserpool/transport';
 import { ErrorCode } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';

@@ -1,6 +1,6 @@
 // Servers leave their pools when the process is told to end. Whether it then ends is up to the application, if that listens too.
 import { constants } from 'node:os';
-import { setImmediate } from 'node:timers/promises';
+import { nextTurn } from '@rserpool/transport';
 import { isPolite } from '../compatibility/source-text.ts';
 import type { PoolElement } from '../server/pool-element.ts';
 
@@ -48,8 +48,7 @@ async function drainAll(signal: NodeJS.Signals): Promise<void> {
   const elements = [...(watched.get(signal) ?? [])];
   await Promise.allSettled(elements.map(([element, timeoutMs]) => element.drain(timeoutMs)));
   // An application that no longer listens may just have sent the signal again. Node drops it unless we listen for one whole turn more.
-  if (!fatal.has(signal) && process.listeners(signal).every(isPolite))
-    await setImmediate().then(setImmediate);
+  if (!fatal.has(signal) && process.listeners(signal).every(isPolite)) await nextTurn().then(nextTurn);
   draining.delete(signal);
   const endsProcess = fatal.delete(signal);
   if (endsProcess || watched.get(signal)?.size === 0) unwatch(signal);

@@ -5,6 +5,7 @@ import type {
   SelectedElement,
   SelectionFailure,
 } from '@rserpool/core';
+import { performance } from '@rserpool/transport';
 import type { LabelSelector, MessageTransport } from '@rserpool/wire';
 import { noLabelsText } from '../options/labels.ts';
 import type { RegistrarAttempts } from '../network/registrar-attempts.ts';

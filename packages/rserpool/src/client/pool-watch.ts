@@ -1,4 +1,4 @@
-import { setTimeout as sleep } from 'node:timers/promises';
+import { sleep } from '@rserpool/transport';
 import type { PoolElementParameter } from '@rserpool/wire';
 import type { PoolUser } from './pool-user.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';

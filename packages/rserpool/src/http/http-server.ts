@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { nextTick } from '@rserpool/transport';
 import { addressText } from '../network/address.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { isOwnHost } from './own-host.ts';
@@ -71,7 +72,7 @@ export function createHttpServer(limits: HttpLimits, onRequest: RequestListener)
       if (count > maxPipelined) socket.destroy();
       response.once('socket', () => {
         pipelined.set(socket, (pipelined.get(socket) ?? 1) - 1);
-        process.nextTick(onRequest, request, response);
+        nextTick(onRequest, request, response);
       });
     }
   });

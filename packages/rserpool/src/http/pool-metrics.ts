@@ -1,4 +1,5 @@
 import type { Pool } from '@rserpool/core';
+import { performance } from '@rserpool/transport';
 import { idText, type PoolHandle, poolHandleText, serverStates } from '@rserpool/wire';
 import type { Registrar } from '../registrar/registrar.ts';
 import type { MetricRegistry, Sample } from './metric-registry.ts';

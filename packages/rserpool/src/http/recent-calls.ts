@@ -1,4 +1,5 @@
 import type { CallEnding } from '@rserpool/core';
+import { clearInterval, setInterval } from '@rserpool/transport';
 import type { ElementDescription } from '@rserpool/wire';
 
 const intervalMs = 5_000;

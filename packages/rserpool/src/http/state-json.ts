@@ -1,4 +1,4 @@
-import { setImmediate } from 'node:timers/promises';
+import { nextTurn, performance, setTimeout } from '@rserpool/transport';
 import { poolHandleText, serverStatus } from '@rserpool/wire';
 import { jsonText } from './json-text.ts';
 import type { Registrar } from '../registrar/registrar.ts';
@@ -34,7 +34,7 @@ async function inTurns(parts: Iterable<string>): Promise<Buffer> {
     if (performance.now() - startMs < turnMs) continue;
     done.push(Buffer.from(text));
     text = '';
-    await setImmediate();
+    await nextTurn();
     startMs = performance.now();
   }
   return Buffer.concat([...done, Buffer.from(text)]);

@@ -1,4 +1,5 @@
 import type { Channel, ChannelAcceptor, ChannelConnector, ChannelHandler } from '@rserpool/core';
+import { queueMicrotask } from '@rserpool/transport';
 
 /**
  * Accepts connections before the engine exists: a port must be bound before the engine can announce it. Until then

@@ -16,6 +16,7 @@ import type {
   RegistrarEvent,
   RegistrarEngineOptions,
 } from '@rserpool/core';
+import { setImmediate } from '@rserpool/transport';
 import type { AsapMessage, EnrpMessage } from '@rserpool/wire';
 import type { AnnounceOptions } from '../network/announcements.ts';
 import {

@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events';
 import type { AccessRules } from '@rserpool/core';
+import { clearInterval, clearTimeout, setInterval, setTimeout } from '@rserpool/transport';
 import type { TlsTransportOptions } from '@rserpool/transport';
 import type { Log } from '../log.ts';
 import type { TransportOptions } from '../network/transport-choice.ts';

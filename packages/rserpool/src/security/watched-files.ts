@@ -1,5 +1,5 @@
 import { readFile, stat } from 'node:fs/promises';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { clearInterval, setInterval, sleep } from '@rserpool/transport';
 import type { Log } from '../log.ts';
 import { decodeText, readTextFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';

@@ -1,5 +1,5 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { PoolElementEvent } from '@rserpool/core';
+import { sleep } from '@rserpool/transport';
 import { reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Labels, ServerStatus, ServiceState } from '@rserpool/wire';
 import { wrongArgument } from '../options/check-options.ts';

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Host } from '@rserpool/core';
+import { sleep } from '@rserpool/transport';
 import { deferred } from '../waiting.ts';
 
 /** How a server's health is checked. */

@@ -1,6 +1,5 @@
 // Longer than most files, because it is one public class, and the order of its joining, draining and leaving has to be read in one place.
 import { EventEmitter } from 'node:events';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { CookieHistory, isLoopback, SharedPlaces } from '@rserpool/core';
 import type {
@@ -12,6 +11,7 @@ import type {
   PoolElementState,
   ServedSessionOptions,
 } from '@rserpool/core';
+import { sleep } from '@rserpool/transport';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Policy, ServerStatus, ServiceState } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';

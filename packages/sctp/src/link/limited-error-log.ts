@@ -1,4 +1,5 @@
 import type { SctpHost } from '../port/sctp-host.ts';
+import { performance } from './real-time.ts';
 
 const intervalMs = 1_000;
 

@@ -7,6 +7,7 @@ import { SctpError } from '../sctp-error.ts';
 import { isOnNetwork, readInterfaces } from './interfaces.ts';
 import type { InterfaceAddress } from './interfaces.ts';
 import { processWide } from './process-wide.ts';
+import { clearInterval, performance, setInterval } from './real-time.ts';
 import { firstDynamicPort, lastPort } from './shared-link.ts';
 import { UdpSocket } from './udp-socket.ts';
 

@@ -5,6 +5,7 @@ import type { PathAddress, ProcessWatch } from '../port/packet-link.ts';
 import { Lifeline } from './lifeline.ts';
 import { isBareNote, lifelineNote, lifelinePortOf, noteOf, packetOfNote } from './link-note.ts';
 import { machine } from './machine.ts';
+import { clearTimeout, performance, setTimeout } from './real-time.ts';
 import { RefusedPorts } from './refused-ports.ts';
 
 /** Time between two probes of a peer while a link has at most {@link peersAtFullPace} peers. It doubles whenever their number does. */

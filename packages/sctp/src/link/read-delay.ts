@@ -1,3 +1,5 @@
+import { performance } from './real-time.ts';
+
 /** Size of a marker: the time when it was sent, in units of 10 ms. */
 export const markerBytes = 2;
 const markerUnitMs = 10;

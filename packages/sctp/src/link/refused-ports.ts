@@ -1,3 +1,5 @@
+import { performance } from './real-time.ts';
+
 const rememberedMs = 10_000;
 /** Ports of peers that refuse packets and are remembered for some seconds; for one more, the oldest is forgotten. */
 const maxRefusedPorts = 1_000;

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { AssociationHandler } from '../association/association-handler.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
+import { setTimeout } from '../link/real-time.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { SctpEndpoint } from '../endpoint/sctp-endpoint.ts';
 import type { ConnectOptions, EndpointOptions } from '../endpoint/sctp-endpoint.ts';

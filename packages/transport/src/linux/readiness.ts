@@ -1,3 +1,4 @@
+import { setImmediate } from '../real-time.ts';
 import type { Koffi, PollEvents, PollHandle } from './koffi.ts';
 
 /**

@@ -2,6 +2,7 @@ import { messageOverheadBytes } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import type { TransportLimits } from '../limits.ts';
 import { Errno, systemErrorName } from '../linux/c-library.ts';
+import { nextTick, setImmediate } from '../real-time.ts';
 import type { KernelSocket } from './kernel-socket.ts';
 import { SctpFlag } from './sctp-structures.ts';
 
@@ -127,7 +128,7 @@ export class KernelSender {
   #schedule(): void {
     if (this.#socket === undefined || this.#scheduled || this.wantsWritable || this.#ended) return;
     this.#scheduled = true;
-    process.nextTick(() => {
+    nextTick(() => {
       this.#scheduled = false;
       this.#flush();
     });

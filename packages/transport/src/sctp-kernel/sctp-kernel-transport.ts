@@ -8,6 +8,7 @@ import type { TransportLimits, TransportTiming } from '../limits.ts';
 import { CLibrary } from '../linux/c-library.ts';
 import type { MessageCalls } from '../linux/message-calls.ts';
 import { AddressFamily, familyOf } from '../linux/socket-address.ts';
+import { setImmediate } from '../real-time.ts';
 import { protocolParametersOf, streams } from '../sctp-udp/sctp-parameters.ts';
 import { sctpTransportOf } from '../sctp-udp/sctp-udp-association.ts';
 import { UnreachableAssociation } from '../sctp-udp/unreachable-association.ts';

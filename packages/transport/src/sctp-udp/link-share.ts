@@ -1,3 +1,5 @@
+import { clearTimeout, setTimeout } from '../real-time.ts';
+
 /** A link that can be shared. With `unref`, it does not keep the process alive while nobody uses it. */
 interface Shareable {
   ref?(): void;

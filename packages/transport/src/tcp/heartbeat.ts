@@ -1,4 +1,5 @@
 import { minHeartbeatIntervalMs } from '../limits.ts';
+import { clearInterval, performance, setInterval } from '../real-time.ts';
 
 export interface HeartbeatOptions {
   /** Time between two heartbeats. */

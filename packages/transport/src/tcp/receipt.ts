@@ -1,4 +1,5 @@
 import { acknowledgeEveryBytes, acknowledgeEveryMessages } from '../limits.ts';
+import { clearTimeout, performance, queueMicrotask, setTimeout } from '../real-time.ts';
 
 /** Counts received messages, and decides when to acknowledge them. */
 export class Receipt {

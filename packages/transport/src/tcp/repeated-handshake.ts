@@ -2,6 +2,7 @@ import { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { encodeControlFrame, maxHandshakeBytes } from '@rserpool/wire';
 import type { HandshakeFrame } from '@rserpool/wire';
+import { clearInterval, setInterval, setTimeout } from '../real-time.ts';
 import { peerWithCertificate } from './tls-peer.ts';
 import type { TlsPeer } from './tls-peer.ts';
 

@@ -3,6 +3,7 @@ import { PayloadProtocol } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { encodeControlFrame } from '@rserpool/wire';
 import { Outbox } from '../outbox.ts';
+import { nextTick, setImmediate } from '../real-time.ts';
 import { currentTurn, isCurrentTurn } from './turns.ts';
 import type { Receipt } from './receipt.ts';
 import { batchFrames } from './write-batch.ts';
@@ -120,7 +121,7 @@ export class Sender {
     if (this.#scheduled) return;
     this.#scheduled = true;
     if (isCurrentTurn(this.#flushedInTurn)) setImmediate(this.#flushScheduled);
-    else process.nextTick(this.#flushScheduled);
+    else nextTick(this.#flushScheduled);
   }
 
   readonly #flushScheduled = (): void => {

@@ -4,6 +4,7 @@ import { checkMessage } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
+import { clearTimeout, queueMicrotask, setTimeout } from '../real-time.ts';
 import type { TcpAssociationOptions } from './association-options.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';

@@ -5,6 +5,7 @@ import type { Association, AssociationHandler, Endpoint, TransportPort } from '@
 import type { MessageTransport } from '@rserpool/wire';
 import { transportLimits, transportTiming, unfinishedBytes } from '../limits.ts';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
+import { queueMicrotask } from '../real-time.ts';
 import { transportErrorOf } from '../transport-error-of.ts';
 import { limitedLog } from '../transport-log.ts';
 import type { TransportLog } from '../transport-log.ts';

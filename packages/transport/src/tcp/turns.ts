@@ -1,3 +1,5 @@
+import { performance, setImmediate } from '../real-time.ts';
+
 let turn = 0;
 let isCounting = false;
 

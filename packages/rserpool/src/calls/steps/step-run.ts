@@ -1,7 +1,7 @@
-import { nextTick } from 'node:process';
 import { inspect } from 'node:util';
 import { callFailures } from '@rserpool/core';
 import type { Journal, ServedCall, Timer } from '@rserpool/core';
+import { nextTick } from '@rserpool/transport';
 import { CallError, messageOf } from '../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
 import { isVerdict } from '../inner-errors.ts';
