@@ -1,4 +1,5 @@
 import type { Writable } from 'node:stream';
+import { clearTimeout, setImmediate, setInterval, setTimeout } from '@rserpool/transport';
 import { eventType, frameType } from '../browser/protocol.ts';
 import type { Frame } from '../browser/protocol.ts';
 

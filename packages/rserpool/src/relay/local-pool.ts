@@ -6,6 +6,7 @@ import type {
   ElementSelector,
   Message,
 } from '@rserpool/core';
+import { setImmediate } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';
 
