@@ -1,6 +1,10 @@
 import tseslint from 'typescript-eslint';
 
 const engineGlobals = ['Date', 'setTimeout', 'setInterval', 'setImmediate', 'performance', 'crypto'];
+const fakeableGlobals = ['Timeout', 'Interval', 'Immediate']
+  .flatMap((kind) => [`set${kind}`, `clear${kind}`])
+  .concat('performance', 'queueMicrotask');
+const takeRealTime = 'Take it from real-time.ts, which @rserpool/transport exports.';
 const waitWithUntil = 'Wait with `until` of @rserpool/testkit/until.';
 
 export default tseslint.config(
@@ -12,6 +16,22 @@ export default tseslint.config(
       '@typescript-eslint/explicit-module-boundary-types': 'error',
       'max-lines': ['error', { max: 400, skipBlankLines: true, skipComments: true }],
       'max-lines-per-function': ['error', { max: 70, skipBlankLines: true, skipComments: true }],
+    },
+  },
+  {
+    // The library must keep running while an application's test fakes the timers.
+    files: ['packages/{sctp,transport,rserpool}/src/**'],
+    ignores: ['**/real-time.ts', 'packages/rserpool/src/browser/**'],
+    rules: {
+      'no-restricted-globals': ['error', ...fakeableGlobals.map((name) => ({ name, message: takeRealTime }))],
+      'no-restricted-properties': [
+        'error',
+        { object: 'process', property: 'nextTick', message: takeRealTime },
+      ],
+      'no-restricted-imports': [
+        'error',
+        ...['node:timers', 'node:timers/promises'].map((name) => ({ name, message: takeRealTime })),
+      ],
     },
   },
   {
