@@ -1,10 +1,14 @@
 import { poolHandle, poolHandleText, printable } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
+import type { Association } from '../port/association.ts';
 import { identityPattern } from './identity-pattern.ts';
 
 const roles = ['registrar', 'serve', 'advertise', 'use', 'operate'] as const;
 
 export type Role = (typeof roles)[number];
+
+/** What a peer has proved by TLS, or only its identity. */
+export type Principal = Pick<Association, 'identity' | 'names'> | string | undefined;
 
 /** The pools of one role of an identity. */
 interface Pools {
@@ -16,13 +20,17 @@ interface Pools {
 
 type Grants = Partial<Record<Role, Pools>>;
 
+type Patterns = Map<string, { readonly expression: RegExp; readonly grants: Grants }>;
+
 const form = 'IDENTITY registrar, IDENTITY operate, IDENTITY serve POOL... or IDENTITY use POOL...';
 
 /** Who may do what: the content of an access file (docs/security.md). What it does not allow is denied. */
 export class AccessRules {
   readonly #grants = new Map<string, Grants>();
   /** The rules that begin with `match`, by their pattern. Without that word a `*` is part of a name, as in a wildcard certificate. */
-  readonly #matched = new Map<string, { readonly expression: RegExp; readonly grants: Grants }>();
+  readonly #matched: Patterns = new Map();
+  /** The rules that begin with `uri` or `dns`, which test the alternative names. */
+  readonly #named: Patterns = new Map();
 
   /** @throws SyntaxError that names the line */
   constructor(text: string) {
@@ -31,7 +39,7 @@ export class AccessRules {
       // The line is not shown: it may be a secret, from a file that was named by mistake.
       if (problem !== undefined) throw new SyntaxError(`line ${index + 1}: expected ${problem}`);
     }
-    if (this.#grants.size + this.#matched.size === 0)
+    if (this.#grants.size + this.#matched.size + this.#named.size === 0)
       throw new SyntaxError(`expected at least one rule: ${form}`);
   }
 
@@ -41,26 +49,32 @@ export class AccessRules {
   }
 
   get identityPatterns(): readonly string[] {
-    return [...this.#matched.keys()];
+    return [...this.#matched.keys(), ...this.#named.keys()];
   }
 
-  knows(identity: string | undefined): boolean {
-    return this.#grantsOf(identity).length > 0;
+  get judgesNames(): boolean {
+    return this.#named.size > 0;
+  }
+
+  knows(peer: Principal): boolean {
+    return this.#grantsOf(peer).length > 0;
   }
 
   /** @param pool without it: whether the identity has the role at all */
-  allows(identity: string | undefined, role: Role, pool?: PoolHandle): boolean {
-    return this.#grantsOf(identity).some(
+  allows(peer: Principal, role: Role, pool?: PoolHandle): boolean {
+    return this.#grantsOf(peer).some(
       ({ [role]: pools }) => pools !== undefined && (pool === undefined || contains(pools, pool)),
     );
   }
 
   /** @returns why the identity may not do this; undefined if it may */
-  denial(identity: string | undefined, role: Role, pool?: PoolHandle): string | undefined {
-    if (this.allows(identity, role, pool)) return undefined;
+  denial(peer: Principal, role: Role, pool?: PoolHandle): string | undefined {
+    if (this.allows(peer, role, pool)) return undefined;
+    const { identity, names = [] } = typeof peer === 'object' ? peer : { identity: peer };
     if (identity === undefined) return 'access denied: the peer has shown no certificate or key with a name';
-    const who = `access denied: '${printable(identity)}'`;
-    if (!this.knows(identity)) {
+    const shown = this.judgesNames ? ` (${names.join(', ').slice(0, 120) || 'no URI or DNS name'})` : '';
+    const who = `access denied: '${printable(identity)}'${shown}`;
+    if (!this.knows(peer)) {
       const hasStar = this.identities.some((name) => name.includes('*'));
       return `${who} is not in the access file${hasStar ? ", where a pattern needs 'match' before it" : ''}`;
     }
@@ -74,19 +88,24 @@ export class AccessRules {
   }
 
   /** Rules only allow, so an identity gets all that fit it, in any order. */
-  #grantsOf(identity: string | undefined): readonly Grants[] {
+  #grantsOf(peer: Principal): readonly Grants[] {
+    const { identity, names } = typeof peer === 'object' ? peer : { identity: peer };
     if (identity === undefined) return [];
     const own = this.#grants.get(identity);
     const found = own === undefined ? [] : [own];
     for (const { expression, grants } of this.#matched.values())
       if (expression.test(identity)) found.push(grants);
+    for (const { expression, grants } of this.#named.values())
+      if (names?.some((name) => expression.test(name)) === true) found.push(grants);
     return found;
   }
 
   /** @returns what was expected instead */
   #add(words: readonly string[]): string | undefined {
-    // No role has a *, so an identity may still be called 'match'.
-    const isPattern = words[0] === 'match' && words[1]?.includes('*') === true;
+    // No role has a *, so an identity may still be called 'match'. One that is called 'uri' or 'dns' keeps its rules too.
+    const [kind = '', second = ''] = words;
+    const isNamed = /^(uri|dns)$/.test(kind) && words.length > 2 && !/^(serve|advertise|use)$/.test(second);
+    const isPattern = isNamed || (kind === 'match' && second.includes('*'));
     const [identity, roleText = '', ...patterns] = isPattern ? words.slice(1) : words;
     if (identity === undefined) return undefined;
     if (identity === 'version' && /^\d+$/.test(roleText)) return roleText === '1' ? undefined : 'version 1';
@@ -99,11 +118,12 @@ export class AccessRules {
     if (identity === '*') return 'the name of one identity, not *';
     if (patterns.some((pattern) => pattern.slice(0, -1).includes('*')))
       return "* only at the end of a pool's name";
-    const expression = isPattern ? identityPattern(identity) : undefined;
+    const expression = isPattern ? identityPattern(identity, kind) : undefined;
     if (typeof expression === 'string') return expression;
-    const grants = (isPattern ? this.#matched.get(identity)?.grants : this.#grants.get(identity)) ?? {};
+    const rules = isNamed ? this.#named : this.#matched;
+    const grants = (isPattern ? rules.get(identity)?.grants : this.#grants.get(identity)) ?? {};
     if (expression === undefined) this.#grants.set(identity, grants);
-    else this.#matched.set(identity, { expression, grants });
+    else rules.set(identity, { expression, grants });
     const pools = (grants[role] ??= { patterns: [], names: new Set<string>(), prefixes: [] });
     pools.patterns.push(...patterns);
     for (const pattern of patterns) {

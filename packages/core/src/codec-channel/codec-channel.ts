@@ -67,6 +67,14 @@ class CodecChannel<M> implements Channel<M>, AssociationHandler {
     return this.#bound.identity;
   }
 
+  get names(): readonly string[] | undefined {
+    return this.#bound.names;
+  }
+
+  get tlsFailure(): string | undefined {
+    return this.#bound.tlsFailure;
+  }
+
   get denial(): string | undefined {
     return this.#bound.denial;
   }

@@ -63,9 +63,13 @@ export interface Association {
   readonly wasRefused?: boolean;
   /** The name that the peer has proved by TLS: that in its certificate, or of the pre-shared key. Known once it is up. */
   readonly identity?: string | undefined;
+  /** The alternative names in that certificate, as `URI:…` and `DNS:…`. */
+  readonly names?: readonly string[] | undefined;
   /** Whether the certificate that the peer has shown has expired since. Only TLS has it. */
   hasPeerExpired?(): boolean;
-  /** Why TLS failed, or why one side denied the other access. Known once it is down. */
+  /** Why TLS failed, which may be no more than a crash of the peer. Known once it is down. */
+  readonly tlsFailure?: string | undefined;
+  /** Why one side has refused the other's certificate or key, or denied it access. Known once it is down. */
   readonly denial?: string | undefined;
   /** Aborts, and tells the peer why. Only transports that know identities have it. @param text begins with 'access denied' */
   deny?(text: string): void;

@@ -24,6 +24,10 @@ export interface Channel<Outgoing> {
   readonly wasRefused?: boolean;
   /** See {@link Association.identity}. */
   readonly identity?: string | undefined;
+  /** See {@link Association.names}. */
+  readonly names?: readonly string[] | undefined;
+  /** See {@link Association.tlsFailure}. */
+  readonly tlsFailure?: string | undefined;
   /** See {@link Association.denial}. */
   readonly denial?: string | undefined;
   /** This side's port, and the addresses from which it reaches the peer. Known once the channel is up. */

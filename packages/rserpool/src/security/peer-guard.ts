@@ -52,7 +52,7 @@ export class PeerGuard {
   }
 
   #admit(association: Association, need: Need): boolean {
-    const denial = this.#security.rules?.denial(association.identity, need.role, need.pool);
+    const denial = this.#security.rules?.denial(association, need.role, need.pool);
     if (denial === undefined) {
       this.#admitted.set(association, need);
       return true;

@@ -114,7 +114,7 @@ export class ElementService {
     const { host, security } = this.#parts.network;
     const { pool } = this.#options;
     const text = this.#takesOrders
-      ? security.rules?.denial(operator, 'operate')
+      ? security.rules?.denial({ identity: operator, names: [operator ?? ''] }, 'operate')
       : "the option 'allowDrain' is off";
     if (text !== undefined) host.log('warn', 'drain refused', { text, pool });
     if (text !== undefined || this.#isLeaving || (action === 'resume') === (this.#order === 'serving'))

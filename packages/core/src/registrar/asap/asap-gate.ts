@@ -1,5 +1,5 @@
 import type { AsapMessage, PoolHandle } from '@rserpool/wire';
-import type { AccessRules } from '../../access/access-rules.ts';
+import type { AccessRules, Principal } from '../../access/access-rules.ts';
 import { denialCause, scopeConflict } from '../../access/denial.ts';
 import type { Element } from '../../handlespace/element.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
@@ -28,15 +28,14 @@ export class AsapGate {
     this.#core.denied('access', denial, link.channel);
     const answer = negativeAnswer(message, denial);
     if (answer !== undefined) link.send(answer);
-    if (access?.knows(link.channel.identity) === false) this.#expel(link, denial);
+    if (access?.knows(link.channel) === false) this.#expel(link, denial);
     return false;
   }
 
   /** The identity that an element belongs to when it registers on this association. */
   ownerOn({ channel, openedTo }: AsapLink, element: Element | undefined): string | undefined {
     // With pre-shared keys, an association that this registrar opened has the name of its own key.
-    const isCalled =
-      openedTo !== undefined && this.#core.access?.allows(channel.identity, 'registrar') !== false;
+    const isCalled = openedTo !== undefined && this.#core.access?.allows(channel, 'registrar') !== false;
     return (isCalled ? element?.description?.owner : undefined) ?? channel.identity;
   }
 
@@ -44,23 +43,25 @@ export class AsapGate {
   checksAddresses(link: AsapLink, pool: PoolHandle, elementId: number): boolean {
     const { access, handlespace, settings } = this.#core;
     if (!settings.checkAddresses) return false;
-    return access?.allows(this.ownerOn(link, handlespace.find(pool, elementId)), 'advertise', pool) !== true;
+    const owner = this.ownerOn(link, handlespace.find(pool, elementId));
+    return access?.allows(provedOn(link, owner), 'advertise', pool) !== true;
   }
 
   /** Ends what earlier rules have allowed and these do not. */
   rulesChanged(access: AccessRules): void {
     const { asap, changes, handlespace, id } = this.#core;
     for (const element of [...handlespace.ownedBy(id)]) {
-      const owner = element.description?.owner;
-      if (owner !== undefined && !access.allows(owner, 'serve', element.pool.handle))
-        changes.remove(element, 'denied');
+      const owner = provedOn(asap.monitor.linkOf(element), element.description?.owner);
+      // Without an association its alternative names are unknown, so its next message decides.
+      if (owner === undefined || (typeof owner === 'string' && access.judgesNames)) continue;
+      if (!access.allows(owner, 'serve', element.pool.handle)) changes.remove(element, 'denied');
     }
     for (const link of asap.links.all()) {
-      const { identity } = link.channel;
-      if (identity === undefined || link.isExpelled) continue;
-      const denial = access.knows(identity)
-        ? [...link.subscriptions.keys()].map((pool) => lookUpDenial(access, identity, pool)).find(Boolean)
-        : access.denial(identity, 'use');
+      const { channel } = link;
+      if (channel.identity === undefined || link.isExpelled) continue;
+      const denial = access.knows(channel)
+        ? [...link.subscriptions.keys()].map((pool) => lookUpDenial(access, channel, pool)).find(Boolean)
+        : access.denial(channel, 'use');
       if (denial === undefined) continue;
       this.#core.denied('access', denial, link.channel);
       this.#expel(link, denial);
@@ -71,7 +72,7 @@ export class AsapGate {
     switch (message.type) {
       case 'handle-resolution':
       case 'endpoint-unreachable':
-        return lookUpDenial(access, link.channel.identity, message.poolHandle);
+        return lookUpDenial(access, link.channel, message.poolHandle);
       case 'registration':
         return this.#elementDenial(access, link, message.poolHandle, message.element.elementId);
       case 'deregistration':
@@ -92,7 +93,7 @@ export class AsapGate {
     const identity = this.ownerOn(link, element);
     const isForeign = (element?.description?.owner ?? identity) !== identity;
     return (
-      access.denial(identity, 'serve', pool) ??
+      access.denial(provedOn(link, identity), 'serve', pool) ??
       (isForeign ? `access denied: element ${elementId} belongs to another identity` : undefined)
     );
   }
@@ -104,18 +105,19 @@ export class AsapGate {
   }
 }
 
+/** An element's owner, with its alternative names if this association is its own. */
+function provedOn(link: AsapLink | undefined, owner: string | undefined): Principal {
+  return owner !== undefined && link?.channel.identity === owner ? link.channel : owner;
+}
+
 /** Servers look up their own pool, to recommend each other and to share sessions. Operators and registrars see everything anyway. */
-function lookUpDenial(
-  access: AccessRules,
-  identity: string | undefined,
-  pool: PoolHandle,
-): string | undefined {
+function lookUpDenial(access: AccessRules, peer: Principal, pool: PoolHandle): string | undefined {
   const isAllowed =
-    access.allows(identity, 'use', pool) ||
-    access.allows(identity, 'serve', pool) ||
-    access.allows(identity, 'operate') ||
-    access.allows(identity, 'registrar');
-  return isAllowed ? undefined : access.denial(identity, 'use', pool);
+    access.allows(peer, 'use', pool) ||
+    access.allows(peer, 'serve', pool) ||
+    access.allows(peer, 'operate') ||
+    access.allows(peer, 'registrar');
+  return isAllowed ? undefined : access.denial(peer, 'use', pool);
 }
 
 function negativeAnswer(request: AsapMessage, text: string): AsapMessage | undefined {

@@ -24,9 +24,8 @@ export class EnrpGate {
       link.channel.close();
       return false;
     }
-    const { identity } = link.channel;
     const conflict = message.type === 'presence' ? scopeConflict(settings.scope, message.scope) : undefined;
-    const isPeer = access?.allows(identity, 'registrar') !== false && message.type !== 'drain-request';
+    const isPeer = access?.allows(link.channel, 'registrar') !== false && message.type !== 'drain-request';
     if (conflict !== undefined) this.#expel(link, 'scope', conflict);
     else if (isPeer) return true;
     else this.#serveOperator(link, message);
@@ -35,7 +34,7 @@ export class EnrpGate {
 
   /** Whether an association that this registrar has opened leads to a registrar. If not, what waits to be sent on it is dropped. */
   admitsCalled(link: EnrpLink): boolean {
-    link.denial = this.#core.access?.denial(link.channel.identity, 'registrar');
+    link.denial = this.#core.access?.denial(link.channel, 'registrar');
     if (link.denial === undefined) return true;
     this.#core.denied('access', link.denial, link.channel);
     link.channel.abort();
@@ -45,9 +44,9 @@ export class EnrpGate {
   /** Ends what earlier rules have allowed and these do not. */
   rulesChanged(access: AccessRules): void {
     for (const link of this.#core.enrp.links.all()) {
-      const { identity } = link.channel;
-      const isOperator = !link.isBound && link.openedTo === undefined && access.allows(identity, 'operate');
-      const denial = link.isUp && !isOperator ? access.denial(identity, 'registrar') : undefined;
+      const isOperator =
+        !link.isBound && link.openedTo === undefined && access.allows(link.channel, 'operate');
+      const denial = link.isUp && !isOperator ? access.denial(link.channel, 'registrar') : undefined;
       if (denial !== undefined) this.#expel(link, 'access', denial);
     }
   }
@@ -55,7 +54,7 @@ export class EnrpGate {
   #serveOperator(link: EnrpLink, message: EnrpMessage): void {
     const { access, enrp, settings } = this.#core;
     const isOperation = ['list-request', 'handle-table-request', 'drain-request'].includes(message.type);
-    const denial = access?.denial(link.channel.identity, isOperation ? 'operate' : 'registrar');
+    const denial = access?.denial(link.channel, isOperation ? 'operate' : 'registrar');
     if (denial !== undefined) {
       this.#expel(link, 'access', denial);
       return;
@@ -63,7 +62,7 @@ export class EnrpGate {
     if (settings.scope !== undefined) enrp.presences.answer(link); // for the operator to compare
     if (message.type === 'list-request') enrp.lists.requested(link, message);
     else if (message.type === 'handle-table-request') enrp.tables.requested(undefined, link, message);
-    else if (message.type === 'drain-request') this.#passOn(message, access && link.channel.identity);
+    else if (message.type === 'drain-request') this.#passOn(message, access && operatorOn(link, access));
   }
 
   /** The element decides, and registers its new state. So the state follows it to every later home. */
@@ -85,4 +84,10 @@ export class EnrpGate {
     link.send({ type: 'error', senderId: this.#core.id, receiverId: 0, causes: [denialCause(text)] });
     link.channel.close();
   }
+}
+
+/** The element judges the operator too, so it needs the alternative name if only that has the role. */
+function operatorOn({ channel: { identity, names } }: EnrpLink, access: AccessRules): string | undefined {
+  if (access.allows(identity, 'operate')) return identity;
+  return names?.find((name) => access.allows({ identity, names: [name] }, 'operate'));
 }
