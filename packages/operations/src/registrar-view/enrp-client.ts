@@ -170,7 +170,8 @@ export class EnrpClient implements ChannelHandler<EnrpMessage> {
     if (signal?.aborted === true)
       return new RSerPoolError(ErrorCode.aborted, 'the operation was aborted', { cause: signal.reason });
     if (this.#denial !== undefined) return this.#error(this.#denial, ErrorCode.accessDenied);
-    if (this.#channel.denial !== undefined) return this.#error(this.#channel.denial);
+    const cause = this.#channel.denial ?? this.#channel.tlsFailure;
+    if (cause !== undefined) return this.#error(cause);
     if (reason === 'unreachable') return this.#error(`cannot be reached${this.#advice}`);
     if (reason !== 'aborted' || this.#hasAnswered) return this.#error(`the association went down: ${reason}`);
     return this.#error(

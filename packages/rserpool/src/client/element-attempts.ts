@@ -33,7 +33,7 @@ interface Attempt {
   readonly remote: MessageTransport;
   readonly association: Association;
   /** Of the attempt before it at the same address. */
-  readonly earlierDenial: string | undefined;
+  readonly earlierCause: string | undefined;
   wasUp: boolean;
   /** Infinity while it lasts. */
   endedAtMs: number;
@@ -121,8 +121,9 @@ export class ElementAttempts {
         },
       });
       const address = addressOf(remote);
-      const earlierDenial = this.#tried.get(address)?.association.denial;
-      const attempt: Attempt = { remote, association, earlierDenial, wasUp: false, endedAtMs: Infinity };
+      const earlier = this.#tried.get(address)?.association;
+      const earlierCause = earlier?.denial ?? earlier?.tlsFailure;
+      const attempt: Attempt = { remote, association, earlierCause, wasUp: false, endedAtMs: Infinity };
       this.#tried.set(address, attempt);
       return association;
     };
@@ -139,8 +140,8 @@ export class ElementAttempts {
     this.#forgetEndedBefore(performance.now() - attemptLifeMs);
     const denial = this.#denial ?? this.#lastFound?.association.denial;
     if (denial !== undefined) return denied(denial);
-    const tried = Array.from(this.#tried, ([address, { association, earlierDenial }]) => {
-      const cause = association.denial ?? earlierDenial;
+    const tried = Array.from(this.#tried, ([address, { association, earlierCause }]) => {
+      const cause = association.denial ?? association.tlsFailure ?? earlierCause;
       return cause === undefined ? address : `${address} (${cause})`;
     });
     const unreached = [...this.#tried.values()].filter(({ wasUp }) => !wasUp).map(({ remote }) => remote);

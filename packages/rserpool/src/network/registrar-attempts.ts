@@ -116,7 +116,7 @@ export class RegistrarAttempts {
         handler.onMessage(message);
       },
       onDown: (reason) => {
-        denial ??= channel().denial;
+        denial ??= channel().denial ?? channel().tlsFailure;
         if (phase === 'opening') this.#unreached.set(address, remote);
         if (phase === 'answering') this.#deniedPools.clear();
         if (denial !== undefined) this.#note(address, denial);

@@ -49,7 +49,8 @@ export async function openTransports(
     );
   try {
     const { security } = options;
-    const tcp = new TcpTransport({ ...options, ...(security.tls && { tls: security.tls }) });
+    const judgesNames = (): boolean => security.rules?.judgesNames === true;
+    const tcp = new TcpTransport({ ...options, judgesNames, ...(security.tls && { tls: security.tls }) });
     security.on('change', () => security.tls && tcp.renewTls(security.tls));
     if (choice.sctp === undefined) return tcp;
     return new TransportSet([

@@ -2,7 +2,7 @@ import { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { encodeControlFrame, maxHandshakeBytes } from '@rserpool/wire';
 import type { HandshakeFrame } from '@rserpool/wire';
-import { clearInterval, setInterval, setTimeout } from '../real-time.ts';
+import { clearInterval, performance, setInterval, setTimeout } from '../real-time.ts';
 import { peerWithCertificate } from './tls-peer.ts';
 import type { TlsPeer } from './tls-peer.ts';
 
@@ -12,11 +12,20 @@ export type Side = 'client' | 'server';
 /** Takes one side of a TLS handshake over a stream, with the present certificates. A failure needs no report. */
 export type Handshaker = (stream: Duplex, onSecure: (socket: TLSSocket) => void) => void;
 
+/** Called when a round begins. @returns what to call if the peer of this very connection passes it */
+type OnRound = () => (shown: TlsPeer) => void;
+
+/** Release 0.3 names no protocol. */
+const protocol = 'rserpool-handshake/2';
+export const innerOptions = { ALPNProtocols: [protocol], ALPNCallback: undefined };
+
 /**
- * A peer whose authority is gone has 3 s to show another certificate, and waits up to 27 s for its turn before. Both are counted in
- * intervals, so that a blocked event loop does not blame the peer.
+ * A peer has 30 s to pass a demanded handshake, since it may be busy or behind a slow line, but only 3 s after one has failed. Both are
+ * counted in intervals, so that a blocked event loop does not blame the peer.
  */
-const demand = { intervalMs: 250, answerIntervals: 12, queuedIntervals: 108 };
+const demand = { intervalMs: 250, intervals: 120, failedIntervals: 12 };
+/** Further rounds that a peer begins or asks for are ignored, since each costs far more than its frame. */
+const maxRoundsPerSecond = 5;
 /** A peer that asks for handshakes and does not read gets no more. */
 const maxUnwrittenBytes = 256 * 1024;
 const bindingLabel = 'EXPORTER-rserpool-handshake';
@@ -38,30 +47,35 @@ function startNext(): void {
 }
 
 /**
- * Lets the two sides of an open TLS connection show each other new certificates, so that the connection and all calls on it outlive the
- * authority that it began with. TLS 1.3 cannot renegotiate, so a whole handshake runs inside HANDSHAKE frames (docs/formats/tcp.md), and
- * OpenSSL judges it like any other.
+ * Lets the two sides of an open TLS connection show each other new certificates, so that calls that cannot move to another connection
+ * outlive the authority that it began with. TLS 1.3 cannot renegotiate, so a whole handshake runs inside HANDSHAKE frames
+ * (docs/formats/tcp.md), and OpenSSL judges it like any other.
  */
 export class RepeatedHandshake {
+  /** Before TLS 1.3, two connections can be made to export the same key (RFC 7627). */
+  readonly isOffered: boolean;
   readonly #socket: TLSSocket;
   readonly #side: Side;
   readonly #handshaker: Handshaker;
-  readonly #onShown: (peer: TlsPeer) => void;
-  /** Whether the peer understands HANDSHAKE; undefined until its hello. */
+  readonly #onRound: OnRound;
+  /** Whether both sides offer HANDSHAKE; undefined until the peer's hello. */
   #isPossible: boolean | undefined;
   #startsWhenOpen = false;
   #round = 0;
   /** Carries the handshake of `#round`. */
   #stream: Duplex | undefined;
   #unwrittenBytes = 0;
+  #asked = { second: 0, rounds: 0 };
+  /** The last round has ended, and this side has asked for no other. */
+  #hasEnded = false;
   #demandTimer: NodeJS.Timeout | undefined;
 
-  /** @param onShown the peer of this very connection has passed a handshake */
-  constructor(socket: TLSSocket, side: Side, handshaker: Handshaker, onShown: (peer: TlsPeer) => void) {
+  constructor(socket: TLSSocket, side: Side, handshaker: Handshaker, onRound: OnRound) {
+    this.isOffered = socket.getProtocol() === 'TLSv1.3';
     this.#socket = socket;
     this.#side = side;
     this.#handshaker = handshaker;
-    this.#onShown = onShown;
+    this.#onRound = onRound;
     socket.once('close', () => {
       queued.delete(this.#start);
       this.stopWaiting();
@@ -70,8 +84,8 @@ export class RepeatedHandshake {
   }
 
   /** Both hellos have been sent. */
-  open(isPossible: boolean): void {
-    this.#isPossible = isPossible;
+  open(isOfferedByPeer: boolean): void {
+    this.#isPossible = this.isOffered && isOfferedByPeer;
     if (this.#startsWhenOpen) this.start();
   }
 
@@ -84,10 +98,10 @@ export class RepeatedHandshake {
   /** Begins a handshake. @param onMissing `stopWaiting` was not called in time, or the peer cannot repeat handshakes */
   demand(onMissing: () => void): void {
     this.start();
-    let { answerIntervals, queuedIntervals } = demand;
+    let { intervals, failedIntervals } = demand;
     const count = (): void => {
-      if (queued.has(this.#start) && queuedIntervals-- > 0) return;
-      if (--answerIntervals === 0) onMissing();
+      const hasFailed = this.#isPossible === false || (this.#hasEnded && !queued.has(this.#start));
+      if (--intervals === 0 || (hasFailed && --failedIntervals === 0)) onMissing();
     };
     if (this.#isPossible === false) onMissing();
     else this.#demandTimer ??= setInterval(count, demand.intervalMs).unref();
@@ -99,15 +113,23 @@ export class RepeatedHandshake {
   }
 
   receive({ round, data }: HandshakeFrame): void {
+    if (this.#isPossible !== true) return;
     if (data.length === 0) {
-      if (this.#side === 'client') this.#start();
+      if (this.#side === 'client' && this.#mayAsk()) this.#start();
       return;
     }
-    if (this.#side === 'server' && round !== this.#round) this.#begin(round);
+    if (this.#side === 'server' && round !== this.#round && this.#mayAsk()) this.#begin(round);
     if (round === this.#round && this.#stream?.destroyed === false) this.#stream.push(data);
   }
 
+  #mayAsk(): boolean {
+    const second = Math.floor(performance.now() / 1_000);
+    if (second !== this.#asked.second) this.#asked = { second, rounds: 0 };
+    return ++this.#asked.rounds <= maxRoundsPerSecond;
+  }
+
   readonly #start = (): void => {
+    this.#hasEnded = false;
     this.#startsWhenOpen = this.#isPossible === undefined;
     if (this.#isPossible !== true) return;
     if (this.#side === 'client') this.#begin((this.#round + 1) & 0xffff);
@@ -118,6 +140,7 @@ export class RepeatedHandshake {
   #begin(round: number): void {
     this.#stream?.destroy();
     this.#round = round;
+    this.#hasEnded = false;
     queued.delete(this.#start); // this round shows the present certificates of both sides
     const stream = new Duplex({
       read: () => undefined,
@@ -129,24 +152,35 @@ export class RepeatedHandshake {
     });
     this.#stream = stream;
     stream.once('close', () => {
-      if (this.#stream === stream) this.#stream = undefined;
+      if (this.#stream !== stream) return;
+      this.#stream = undefined;
+      this.#hasEnded = true;
     });
-    this.#handshaker(stream, (inner) => this.#bind(inner));
+    const onShown = this.#onRound();
+    this.#handshaker(stream, (inner) => this.#bind(inner, onShown));
   }
 
   /**
    * Each side names the outer connection by its exported key (RFC 8446 section 7.5). Otherwise the holder of an old certificate could pass
-   * on the handshake of somebody who has a new one.
+   * on the handshake of somebody who has a new one. An echo must not pass either, so each side has its own label. Release 0.3 has one for
+   * both, and therefore has to speak first.
    */
-  #bind(inner: TLSSocket): void {
+  #bind(inner: TLSSocket, onShown: ReturnType<OnRound>): void {
     inner.on('error', () => inner.destroy());
     if (!this.#socket.writable) return;
-    const binding = this.#socket.exportKeyingMaterial(bindingBytes, bindingLabel, Buffer.alloc(0));
+    const hasTwoLabels = inner.alpnProtocol === protocol;
+    const bindingOf = (side: Side): Buffer => {
+      const label = hasTwoLabels ? `${bindingLabel}-${side}` : bindingLabel;
+      return this.#socket.exportKeyingMaterial(bindingBytes, label, Buffer.alloc(0));
+    };
+    const [own, expected] = [bindingOf(this.#side), bindingOf(this.#side === 'client' ? 'server' : 'client')];
     const peer = peerWithCertificate(inner);
     inner.once('data', (named: Buffer) => {
-      if (named.equals(binding)) this.#onShown(peer);
+      if (!named.equals(expected)) return;
+      onShown(peer);
+      if (!hasTwoLabels) inner.end(own);
     });
-    inner.end(binding);
+    if (hasTwoLabels) inner.end(own);
   }
 
   /** The sender writes only whole frames, so these can go between them. */

@@ -38,7 +38,9 @@ const httpRefusal =
  */
 export class TcpAssociation implements Association {
   identity: string | undefined;
+  names: readonly string[] | undefined;
   denial: string | undefined;
+  tlsFailure: string | undefined;
   isPeerStalled = false;
   /** Only with TLS. */
   handshakes: RepeatedHandshake | undefined;
@@ -419,8 +421,9 @@ export class TcpAssociation implements Association {
   #sayHello(): void {
     const { maxMessageBytes } = this.#options.limits;
     const { heartbeatTimeoutMs } = this.#options.timing;
+    const repeatsHandshake = this.handshakes?.isOffered === true;
     const hello = { type: 'hello', maxMessageBytes, heartbeatTimeoutMs, readsWhilePaused: true } as const;
-    this.#socket.write(encodeControlFrame(this.handshakes ? { ...hello, repeatsHandshake: true } : hello));
+    this.#socket.write(encodeControlFrame(repeatsHandshake ? { ...hello, repeatsHandshake } : hello));
   }
 
   /** Sends ABORT only if no data waits before it. So the peer may see 'lost' instead of 'aborted'. */

@@ -20,6 +20,8 @@ export interface TcpTransportOptions {
   readonly tls?: TlsTransportOptions;
   /** The configured host names that have led to an address. A certificate may have one of them instead of the address. */
   readonly namesOf?: (address: string) => readonly string[];
+  /** Whether access depends on alternative names at present. A peer's new certificate must then have all those of its last one. */
+  readonly judgesNames?: () => boolean;
   /** Defaults: defaultTransportLimits. */
   readonly limits?: Partial<TransportLimits>;
   /** Defaults: defaultTransportTiming. */
@@ -48,9 +50,9 @@ export class TcpTransport implements TransportPort {
     this.#log = limitedLog(options.log);
     this.#parts = unfinishedBytes(this.#limits);
     this.#held = unfinishedBytes(this.#limits);
-    const { tls, namesOf } = options;
+    const { tls, namesOf, judgesNames } = options;
     const { handshakeTimeoutMs } = this.#timing;
-    this.#tls = tls && new TlsLayer(tls, { log: this.#log, handshakeTimeoutMs, namesOf });
+    this.#tls = tls && new TlsLayer(tls, { log: this.#log, handshakeTimeoutMs, namesOf, judgesNames });
   }
 
   /** Uses other certificates or keys from now on. Connections end whose key is gone, or whose peer has no trusted certificate. */

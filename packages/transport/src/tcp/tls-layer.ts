@@ -2,13 +2,18 @@ import type { Socket } from 'node:net';
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls';
 import type { ConnectionOptions, SecureContext, Server, TLSSocket } from 'node:tls';
 import { TransportError } from '@rserpool/core';
+import { performance } from '../real-time.ts';
 import type { TransportLog } from '../transport-log.ts';
-import { RepeatedHandshake } from './repeated-handshake.ts';
+import { RepeatedHandshake, innerOptions } from './repeated-handshake.ts';
 import type { Handshaker, Side } from './repeated-handshake.ts';
 import type { TcpAssociation } from './tcp-association.ts';
 import type { TlsTransportOptions } from './tls-options.ts';
-import { authoritiesIn, authorityOf, peerWithCertificate, peerWithKey, tlsFailureText } from './tls-peer.ts';
+import { authoritiesIn, peerWithCertificate, peerWithKey, tlsFailureText, whyRefused } from './tls-peer.ts';
 import type { TlsPeer } from './tls-peer.ts';
+
+/** A server that hangs up later than this after the handshake has not judged a certificate, but was busy. */
+const refusalMs = 2_000;
+const maxRememberedHangUps = 10_000;
 
 type Associate = (socket: Socket) => TcpAssociation;
 
@@ -17,6 +22,7 @@ interface Surroundings {
   readonly handshakeTimeoutMs: number;
   /** The configured host names that have led to an address. */
   readonly namesOf: ((address: string) => readonly string[]) | undefined;
+  readonly judgesNames: (() => boolean) | undefined;
 }
 
 interface Connection {
@@ -25,6 +31,8 @@ interface Connection {
   readonly socket: TLSSocket;
   /** As of the last handshake. */
   peer: TlsPeer;
+  /** The options of that handshake. Node does not tell which of their authorities OpenSSL has relied on. */
+  verifiedWith: TlsTransportOptions;
   readonly side: Side;
 }
 
@@ -35,7 +43,8 @@ export class TlsLayer {
   #options: TlsTransportOptions;
   /** Shared by outgoing connections, since reading the certificates costs as much as a handshake. */
   #context: SecureContext | undefined;
-  #trusted: Record<Side, ReadonlySet<string> | undefined> | undefined;
+  /** The servers that have hung up after the handshake of the last attempt. */
+  readonly #hangUps = new Set<string>();
   /** The last logged failure, which repeated attempts do not log again. */
   #failure: string | undefined;
 
@@ -45,14 +54,13 @@ export class TlsLayer {
   }
 
   /**
-   * New connections use these options. Open ones stay, unless their key is gone, or their peer's authority is gone and the peer shows no
-   * certificate of another.
+   * New connections use these options. Open ones stay, unless their key is gone, or an authority is gone and the peer passes no
+   * handshake without it.
    */
   renew(options: TlsTransportOptions): void {
     const before = this.#options;
     this.#options = options;
     this.#context = undefined;
-    this.#trusted = undefined;
     this.#review(this.#connections.values(), before);
   }
 
@@ -74,36 +82,54 @@ export class TlsLayer {
     const nameCheck = this.#nameCheck(to.host);
     const socket = this.#connect(nameCheck, to);
     const association = associate(socket);
-    const failed = (text: string): void => {
-      if (!association.isOpening) return;
-      association.denial = `TLS: ${text}`;
-      if (text !== this.#failure)
-        this.#around.log('warn', 'TLS failed', { text, address: to.host, port: to.port });
-      this.#failure = text;
-    };
-    // In TLS 1.3 the server judges the client after the client has finished, and Node's server then just hangs up.
-    const hungUp =
-      "the peer hung up after the handshake: this side's certificate may have expired, or be from an authority that the peer does not trust";
-    let isSecure = false;
-    socket.once('connect', () =>
-      socket.prependOnceListener('error', (error: NodeJS.ErrnoException) =>
-        failed(isSecure && error.syscall !== undefined ? hungUp : tlsFailureText(error)),
-      ),
-    );
+    this.#explainFailure(association, socket, to);
     socket.once('secureConnect', () => {
-      isSecure = true;
-      socket.prependOnceListener('close', () => failed(hungUp));
-      socket.once('data', () => (this.#failure = undefined));
       const shared =
         client.pskCallback && socket.getPeerX509Certificate() === undefined ? client.pskCallback(null) : null;
       const peer = shared ? peerWithKey(shared.identity, shared.psk) : peerWithCertificate(socket);
       this.#secured(association, { socket, peer, side: 'client' }, options, (stream, onSecure) => {
-        const inner = this.#connect(nameCheck, { host: to.host, socket: stream });
+        const inner = this.#connect(nameCheck, { ...innerOptions, host: to.host, socket: stream });
         inner.on('error', () => inner.destroy()).once('secureConnect', () => onSecure(inner));
       });
       association.connected();
     });
     return association;
+  }
+
+  /**
+   * Only a failed verification or a refusal is a denial. In TLS 1.3 the server judges the client after the client has finished, and Node's
+   * server then just hangs up, as one that crashes does. So that counts as a refusal only if the next attempt ends alike.
+   */
+  #explainFailure(association: TcpAssociation, socket: TLSSocket, { host, port }: ConnectionOptions): void {
+    const server = `${host} ${port}`;
+    const hasHungUpBefore = this.#hangUps.has(server);
+    let securedAtMs: number | undefined;
+    const failed = (text: string, isDenial: boolean): void => {
+      association.tlsFailure = `TLS: ${text}`;
+      if (isDenial) association.denial = association.tlsFailure;
+      if (text !== this.#failure) this.#around.log('warn', 'TLS failed', { text, address: host, port });
+      this.#failure = text;
+    };
+    const ended = (error?: NodeJS.ErrnoException): void => {
+      if (!association.isOpening) return;
+      this.#hangUps.delete(server);
+      if (securedAtMs !== undefined && (error === undefined || error.syscall !== undefined)) {
+        const isPrompt = performance.now() - securedAtMs < refusalMs;
+        if (this.#hangUps.size >= maxRememberedHangUps) this.#hangUps.clear();
+        if (isPrompt) this.#hangUps.add(server);
+        const cause = isPrompt ? whyRefused(this.#options.client) : 'it may be busy, or have ended';
+        failed(`the peer hung up after the handshake: ${cause}`, isPrompt && hasHungUpBefore);
+      } else if (error !== undefined && error.syscall !== 'connect' && error.syscall !== 'bind') {
+        const isRefused = /ALERT_(?!INTERNAL)/.test(error.code ?? '');
+        failed(tlsFailureText(error), isRefused || Boolean(socket.authorizationError));
+      }
+    };
+    socket.prependOnceListener('error', ended).prependOnceListener('close', () => ended());
+    socket.once('secureConnect', () => (securedAtMs = performance.now()));
+    socket.once('data', () => {
+      this.#failure = undefined;
+      this.#hangUps.delete(server);
+    });
   }
 
   #connect(nameCheck: ConnectionOptions, to: ConnectionOptions): TLSSocket {
@@ -114,7 +140,7 @@ export class TlsLayer {
 
   /** A server of its own, since a shared one would not tell which stream a secured socket belongs to. */
   readonly #acceptAgain: Handshaker = (stream, onSecure) => {
-    createServer(this.#options.server ?? {}, onSecure)
+    createServer({ ...this.#options.server, ...innerOptions }, onSecure)
       .on('tlsClientError', (_, socket) => socket.destroy())
       .emit('connection', stream);
   };
@@ -178,13 +204,19 @@ export class TlsLayer {
     repeat: Handshaker,
   ): void {
     const { socket, peer, side } = secured;
-    const handshakes = new RepeatedHandshake(socket, side, repeat, (shown) => {
-      if (shown.identity !== peer.identity || !this.#trusts(shown, side)) return;
-      connection.peer = shown;
-      handshakes.stopWaiting();
+    const handshakes = new RepeatedHandshake(socket, side, repeat, () => {
+      const verifiedWith = this.#options;
+      return (shown) => {
+        if (!this.#isSame(connection.peer, shown) || !this.#trusts(verifiedWith, side)) return;
+        connection.peer = shown;
+        connection.verifiedWith = verifiedWith;
+        association.names = shown.names;
+        handshakes.stopWaiting();
+      };
     });
-    const connection: Connection = { ...secured, association, handshakes };
+    const connection: Connection = { ...secured, association, handshakes, verifiedWith: begunWith };
     association.identity = peer.identity;
+    association.names = peer.names;
     association.hasPeerExpired = () => (connection.peer.expiresAtMs ?? Infinity) <= Date.now();
     association.handshakes = handshakes;
     this.#connections.add(connection);
@@ -194,40 +226,31 @@ export class TlsLayer {
 
   #review(connections: Iterable<Connection>, before: TlsTransportOptions): void {
     const options = this.#options;
-    const hasNewAuthority = {
-      client: ownAuthority(before.client) !== ownAuthority(options.client),
-      server: ownAuthority(before.server) !== ownAuthority(options.server),
-    };
-    for (const { association, handshakes, socket, peer, side } of connections) {
+    for (const { association, handshakes, socket, peer, verifiedWith, side } of connections) {
       const { identity = '', key } = peer;
       if (key !== undefined && side === 'server') {
         const now = options.server?.pskCallback?.(socket, identity);
         if (!(now instanceof Uint8Array) || Buffer.compare(now, key) !== 0)
           association.deny(`access denied: the key '${identity}' was removed`);
-      } else if (!this.#trusts(peer, side))
+      } else if (peer.names !== undefined && !this.#trusts(verifiedWith, side))
         handshakes.demand(() => association.dismiss(`the authority of '${identity}' is no longer trusted`));
       else {
         handshakes.stopWaiting();
-        if (hasNewAuthority[side]) handshakes.start();
+        if (before[side]?.cert !== options[side]?.cert) handshakes.start(); // the peer may be waiting for it
       }
     }
   }
 
-  #trusts({ authority }: TlsPeer, side: Side): boolean {
-    const { client, server } = this.#options;
-    this.#trusted ??= { client: authoritiesOf(client), server: authoritiesOf(server) };
-    return authority === undefined || this.#trusted[side]?.has(authority) !== false;
+  /** Whether a new certificate proves all that the access rules may have admitted the peer for. */
+  #isSame({ identity, names = [] }: TlsPeer, shown: TlsPeer): boolean {
+    if (shown.identity !== identity || shown.names === undefined) return false;
+    return this.#around.judgesNames?.() !== true || names.every((name) => shown.names?.includes(name));
   }
-}
 
-type Pem = Pick<ConnectionOptions, 'ca' | 'cert'>;
-
-function authoritiesOf({ ca }: Pem = {}): ReadonlySet<string> | undefined {
-  return ca === undefined ? undefined : authoritiesIn([ca].flat().join('\n'));
-}
-
-/** Changes with the authority that vouches for this side. If `ca` does not tell which one that is, it changes with the certificate. */
-function ownAuthority({ ca, cert }: Pem = {}): string {
-  const chain = [cert].flat().join('\n');
-  return authorityOf(chain, [ca].flat().join('\n')) ?? chain;
+  /** Whether all authorities of earlier options are still trusted. */
+  #trusts(earlier: TlsTransportOptions, side: Side): boolean {
+    if (earlier[side]?.ca === this.#options[side]?.ca) return true;
+    const present = authoritiesIn(this.#options[side]);
+    return [...authoritiesIn(earlier[side])].every((authority) => present.has(authority));
+  }
 }

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto';
-import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import type { ConnectionOptions, PeerCertificate, TLSSocket } from 'node:tls';
 
 /** Size of an identity, which travels with each element that it registers. A peer with a longer name has none. */
 const maxIdentityBytes = 255;
@@ -9,8 +9,8 @@ export interface TlsPeer {
   readonly identity: string | undefined;
   /** The pre-shared key in use. */
   readonly key?: Uint8Array;
-  /** Public key of the authority at the end of its chain of certificates, see {@link authoritiesIn}. */
-  readonly authority?: string | undefined;
+  /** The alternative names of its certificate, as `URI:…` and `DNS:…`. Undefined unless OpenSSL has verified one. */
+  readonly names?: readonly string[];
   /** The end of its certificate, in milliseconds since 1970. */
   readonly expiresAtMs?: number;
 }
@@ -19,25 +19,17 @@ export function peerWithKey(name: string, key: NodeJS.ArrayBufferView): TlsPeer 
   return { identity: asIdentity(name), key: new Uint8Array(key.buffer, key.byteOffset, key.byteLength) };
 }
 
-const authorityKeys = new Map<string, string>();
-
 /** The identity is the certificate's common name, or else its first alternative name that is a URI or DNS name. */
 export function peerWithCertificate(socket: TLSSocket): TlsPeer {
   // Node's types promise more than a peer without a certificate has.
-  const own: Partial<DetailedPeerCertificate> = socket.authorized ? socket.getPeerCertificate(true) : {};
-  let last = own;
-  while (last.issuerCertificate !== undefined && last.issuerCertificate !== last)
-    last = last.issuerCertificate;
-  const { raw, fingerprint256 = '' } = last;
-  if (raw !== undefined && !authorityKeys.has(fingerprint256)) {
-    if (authorityKeys.size >= 1_000) authorityKeys.clear();
-    authorityKeys.set(fingerprint256, publicKeyOf(new X509Certificate(raw)));
-  }
+  const own: Partial<PeerCertificate> = socket.authorized ? socket.getPeerCertificate() : {};
+  if (own.valid_to === undefined) return { identity: undefined };
   const alternative = /(?:^|, )(?:URI|DNS):([^,"]+)/.exec(own.subjectaltname ?? '')?.[1];
   return {
     identity: asIdentity(own.subject?.CN ?? alternative),
-    authority: authorityKeys.get(fingerprint256),
-    ...(own.valid_to !== undefined && { expiresAtMs: Date.parse(own.valid_to) }),
+    // Node quotes a name that has a comma, and escapes the comma, so that one name cannot pass for two.
+    names: (own.subjectaltname ?? '').split(', ').filter((name) => /^(URI|DNS):[!#-~]{1,1024}$/.test(name)),
+    expiresAtMs: Date.parse(own.valid_to),
   };
 }
 
@@ -48,16 +40,22 @@ export function certificatesIn(pem: string): X509Certificate[] {
   return blocks.map((block) => new X509Certificate(block));
 }
 
+const knownAuthorities = new WeakMap<object, ReadonlySet<string>>();
+
 /** Authorities are known by their public keys, which stay when their own certificates are renewed. */
-export function authoritiesIn(pem: string): ReadonlySet<string> {
-  return new Set(certificatesIn(pem).map(publicKeyOf));
+export function authoritiesIn(options: Pick<ConnectionOptions, 'ca'> = {}): ReadonlySet<string> {
+  const authorities =
+    knownAuthorities.get(options) ?? new Set(certificatesIn([options.ca].flat().join('\n')).map(publicKeyOf));
+  knownAuthorities.set(options, authorities);
+  return authorities;
 }
 
-/** The authority in `ca` that vouches for the chain in `cert`; undefined if there is none. */
-export function authorityOf(cert: string, ca: string): string | undefined {
-  const last = certificatesIn(cert).at(-1);
-  const issuer = certificatesIn(ca).find(({ publicKey }) => last?.verify(publicKey));
-  return issuer && publicKeyOf(issuer);
+/** Why a server may have refused this side's certificate. The number is that of clientAuth (RFC 5280 section 4.2.1.12). */
+export function whyRefused({ cert }: ConnectionOptions = {}): string {
+  const usages = certificatesIn([cert].flat().join('\n'))[0]?.keyUsage;
+  return usages?.includes('1.3.6.1.5.5.7.3.2') === false
+    ? "this side's certificate lacks the usage clientAuth, which servers and registrars need too"
+    : "this side's certificate may have expired, or be from an authority that the peer does not trust";
 }
 
 function publicKeyOf({ publicKey }: X509Certificate): string {
@@ -80,6 +78,7 @@ const causes: readonly (readonly [pattern: RegExp, meaning: string])[] = [
     /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)|CERT_SIGNATURE/,
     "the peer's certificate is not from a trusted authority",
   ],
+  [/INVALID_PURPOSE/, "the peer's certificate lacks the usage serverAuth or clientAuth"],
   [/CERTIFICATE_REQUIRED/, 'the peer wants a client certificate'],
   [/BINDER|ILLEGAL_PARAMETER|DECRYPT_ERROR|BAD_RECORD_MAC/, 'the pre-shared keys differ'],
   [
