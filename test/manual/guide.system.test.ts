@@ -1,4 +1,5 @@
 // Does what the guide, the page on security and the package's README show, in their order: saves the programs, runs the commands, compares the output.
+// TEST_RUNTIME is a command to use in place of `node`.
 import { execFileSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,6 +16,7 @@ import type { Machine } from '@rserpool/testkit/lan';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const pages = ['packages/rserpool/README.md', 'docs/guide.md', 'docs/security.md'];
+const runtime = process.env['TEST_RUNTIME'] ?? 'node';
 /** Runs the commands that name no machine. */
 const workstation = '10.0.0.9';
 
@@ -92,7 +94,7 @@ function machineOf(command: string): Machine {
 }
 
 function start(command: string): Program {
-  const line = command.replace(/^npx /, 'node_modules/.bin/');
+  const line = command.replace(/^npx /, 'node_modules/.bin/').replace(/\bnode /, `${runtime} `);
   const shell = `cd '${directory}' && exec 2>&1 env ${[...exported.values()].join(' ')} ${line}`;
   const child = machineOf(command).start('bash', '-c', shell);
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve));

@@ -82,6 +82,8 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
    * themselves. Default: 1,280, which fits through tunnels, and more where path MTU discovery allows it.
    */
   readonly mtuBytes?: number;
+  /** With `sctp-udp`: whether to open a TCP port by which peers notice this process's death. Default: RSERPOOL_LIFELINES, or true. */
+  readonly lifelines?: boolean;
 }
 
 type Protocol = Pick<MessageTransport, 'protocol'>;
@@ -150,6 +152,7 @@ export class Network {
       namesOf: (address) =>
         [...addressesByName].flatMap(([name, found]) => (found.includes(address) ? name : [])),
       ...pick(options, ['timing', 'mtuBytes', 'multipath', 'backupNetworks', 'compatibility', 'environment']),
+      lifelines: options.lifelines,
       ...others,
       udpPort,
       peerUdpPorts,
@@ -246,9 +249,9 @@ export class Network {
 
   /** What to add to a message about endpoints that cannot be reached; empty if there is nothing to say. @internal */
   adviceOn(unreached: readonly Protocol[]): string {
-    return this.#choice.sctp === 'sctp-udp' && unreached.some(({ protocol }) => protocol === 'sctp')
-      ? "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere"
-      : '';
+    if (this.#choice.sctp !== 'sctp-udp' || unreached.every(({ protocol }) => protocol !== 'sctp')) return '';
+    if ('bun' in process.versions) return "; Bun has no SCTP: use the transport 'tcp' everywhere";
+    return "; nothing answers over UDP: if a firewall drops it, open the port for UDP, or use the transport 'tcp' everywhere";
   }
 
   /** @throws RSerPoolError listen-failed */

@@ -27,8 +27,8 @@ export interface TransportChoice {
 export interface TransportOptions extends SecurityOptions {
   /**
    * The transport for addresses that do not name one. 'auto' means TLS if `credential`, `tlsFiles` or `tls` is set, and else 'sctp-udp',
-   * which is SCTP inside UDP and needs no privileges. The kernel's SCTP and raw sockets are used only if you name them. Default:
-   * RSERPOOL_TRANSPORT, or 'auto'.
+   * which is SCTP inside UDP and needs no privileges, or 'tcp' on Bun. The kernel's SCTP and raw sockets are used only if you name them.
+   * Default: RSERPOOL_TRANSPORT, or 'auto'.
    */
   readonly transport?: TransportName;
   /**
@@ -52,6 +52,8 @@ export function chooseTransport(options: TransportOptions): TransportChoice {
     throw wrongTransport(`expected 'tls' or 'auto' with TLS options, got 'tcp'`);
   if (transport === 'tls' && !hasTls)
     throw wrongTransport(`'tls' needs the option tls, which names the certificates`);
+  if (transport === 'auto' && !hasTls && 'bun' in process.versions)
+    return { name: 'tcp', reason: 'the default on Bun', sctp: 'sctp-udp', tcp: 'tcp' };
   if (transport === 'auto')
     return hasTls
       ? { name: 'tls', reason: 'TLS options are given', sctp: undefined, tcp: 'tls' }

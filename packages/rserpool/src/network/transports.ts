@@ -35,6 +35,7 @@ export interface TransportsOptions extends EndpointOptions, PathOptions {
   readonly security: Security;
   readonly namesOf: (address: string) => readonly string[];
   readonly mtuBytes?: number;
+  readonly lifelines: boolean | undefined;
 }
 
 /** @throws RSerPoolError invalid-argument for options out of range, transport-unavailable */

@@ -78,6 +78,7 @@ export const networkChecks: Checks<NetworkOptions> = {
   ),
   environment: flag,
   ...pathChecks,
+  lifelines: flag,
   mtuBytes: integer(1_280, 65_535),
 };
 

@@ -37,6 +37,7 @@ const networkVariables: Variables = {
   scope: ['scope', networkChecks.scope],
   ...switchVariables,
   transport: ['transport', networkChecks.transport],
+  lifelines: ['lifelines', flag],
   announce: ['announce', (text, variable) => (flag(text, variable) === true ? {} : undefined)],
 };
 

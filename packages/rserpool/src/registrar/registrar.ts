@@ -80,7 +80,7 @@ export interface RegistrarOptions
   readonly registrarId?: number | undefined;
   /**
    * The address at which the registrar accepts servers and clients, which speak the protocol ASAP to it. A list may mix transports:
-   * `['10.0.0.1', 'tcp://10.0.0.1']`. Port 0 picks a free port. Default: 127.0.0.1:3863, or port 3864 with TLS.
+   * `['10.0.0.1', 'tcp://10.0.0.1']`. Port 0 picks a free port. Default: 127.0.0.1:3863, also over TCP, or port 3864 with TLS.
    */
   readonly asap?: AddressTexts | undefined;
   /**
@@ -165,7 +165,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
   readonly engine: RegistrarEngine;
   /** Certificates and access rules, for metrics. @internal */
   readonly security: Security;
-  readonly #endpoints: readonly Endpoint[];
+  readonly #endpoints: Endpoint[];
   readonly #multicast: RegistrarMulticast;
   #probes: HttpServer | undefined;
 
@@ -258,6 +258,12 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     try {
       const probed = () => registrarProbes(registrar, options.httpNames);
       registrar.#probes = await openProbes(options, (...entry) => network.host.log(...entry), probed);
+      // Bun has only TCP. Peers are not told of this endpoint, and another program may have its port.
+      const { local } = asap.endpoints[0];
+      if (!options.asap?.length && (options.transport ?? 'auto') === 'auto' && local.protocol === 'sctp') {
+        const tcp = network.listenChannels({ ...local, protocol: 'tcp' }, asapCodec, asap.acceptor.accept);
+        await tcp.then((endpoint) => registrar.#endpoints.push(endpoint)).catch(() => undefined);
+      }
       asap.acceptor.serve(registrar.engine.acceptAsap);
       enrp.acceptor.serve(registrar.engine.acceptEnrp);
       if (options.announce !== undefined)

@@ -329,10 +329,10 @@ class WatchedPeer {
     if (isNews) for (const { onRefused } of [...this.watchers]) onRefused(roundTripMs);
   }
 
-  /** Ever more rarely, since clients and earlier releases offer none, and a firewall may block it. */
+  /** Ever more rarely, since clients and earlier releases offer none, and a firewall may block it. Deno hears no ICMP, even on its own machine. */
   #askForLifeline(socket: Socket): void {
     if (!Lifeline.isWanted(this.key) || !Number.isInteger(Math.log2(++this.#answersWithoutLifeline))) return;
-    if (!machine.isOwn(this.#remote.address))
+    if (!machine.isOwn(this.#remote.address) || 'deno' in process.versions)
       socket.send(lifelineNote(0), (error) => error && this.#failed(error));
   }
 

@@ -26,6 +26,8 @@ export interface UdpLinksOptions extends CompatibilityOptions {
   readonly clientAddresses?: readonly IpAddress[];
   /** The largest IP packet, 1,280 to 65,535. Default: 1,280, and 1,500 on loopback. */
   readonly mtuBytes?: number;
+  /** Whether endpoints accept lifelines. Default true. */
+  readonly lifelines?: boolean | undefined;
 }
 
 /** All clients share a link. Endpoints have their own links, or share one if they have the same fixed UDP port and the same addresses. */
@@ -44,6 +46,7 @@ export class UdpLinks implements SctpLinks {
     this.#linkOptions = {
       compatibility,
       environment,
+      offersLifelines: options.lifelines ?? true,
       log: (level, event, fields) => host.log(level, event, fields),
       peerUdpPorts: { conventions: conventionsBeside(udpPort), ...peerUdpPorts },
       ...(mtuBytes === undefined ? {} : { mtuBytes }),
@@ -72,12 +75,12 @@ export class UdpLinks implements SctpLinks {
     return share;
   }
 
-  #openLink(addresses: readonly IpAddress[] | undefined, udpPort: number, offersLifelines = true): UdpLink {
+  #openLink(addresses: readonly IpAddress[] | undefined, udpPort: number, isEndpoint = true): UdpLink {
     const link = new UdpLink({
       ...this.#linkOptions,
       ...(addresses === undefined ? {} : { addresses }),
       udpPort,
-      offersLifelines,
+      ...(!isEndpoint && { offersLifelines: false }),
     });
     link.attachDefault(new SctpEndpoint(this.#host, link, { port: 0 }));
     return link;
