@@ -1,10 +1,13 @@
 import { once } from 'node:events';
-import { connect as connectTls } from 'node:tls';
+import type { AddressInfo, Socket } from 'node:net';
+import { connect as connectTls, createServer } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TcpTransport } from '../src/tcp/tcp-transport.ts';
 import type { TlsTransportOptions } from '../src/tcp/tls-options.ts';
 import { preSharedKeyTls } from '../src/tcp/tls-options.ts';
+import { peerWithCertificate } from '../src/tcp/tls-peer.ts';
 import { EchoEndpoint, message, works } from './support/echo-endpoint.ts';
 import { RawPeer } from './support/raw-peer.ts';
 import { testCertificate, testKey } from './support/test-certificate.ts';
@@ -101,6 +104,50 @@ describe('pre-shared keys (RFC 5352 section 9.2)', () => {
       outcome: 'unreachable',
       accepted: 0,
     });
+  });
+});
+
+it('one alternative name with commas, which Deno does not escape, does not pass for several', () => {
+  const uri = 'spiffe://example.org/a, URI:spiffe://example.org/b';
+  const shown = {
+    valid_to: '2100',
+    subjectaltname: `URI:${uri}, DNS:web`,
+    raw: Buffer.from(`\0${uri}\0web`),
+  };
+  const socket = { authorized: true, getPeerCertificate: () => shown } as unknown as TLSSocket;
+  expect(peerWithCertificate(socket).names).toEqual(['DNS:web']);
+});
+
+describe('a denial', () => {
+  async function failureAt(port: number, client: TlsTransportOptions['client'] = { ca: testCertificate }) {
+    const remote = { protocol: 'tcp', port, use: 'data', addresses: ['127.0.0.1'] } as const;
+    const onDown = vi.fn();
+    const association = new TcpTransport({ tls: { client } }).connect(remote, {
+      onUp: vi.fn(),
+      onMessage: vi.fn(),
+      onWritable: vi.fn(),
+      onDown,
+    });
+    await until(() => expect(onDown).toHaveBeenCalled());
+    return association;
+  }
+
+  it.each(['connection', 'secureConnection'])('is not a server that dies at its event %s', async (event) => {
+    const dying = createServer(server).listen(0, '127.0.0.1');
+    dying.on(event, (socket: Socket) => {
+      dying.close();
+      socket.destroy();
+    });
+    await once(dying, 'listening');
+    const { denial, tlsFailure } = await failureAt((dying.address() as AddressInfo).port);
+    expect(denial).toBeUndefined();
+    expect(tlsFailure).toMatch(/^TLS: /);
+  });
+
+  it('is a failed verification, or an alert', async () => {
+    const { local } = await EchoEndpoint.open({ tls: { server: { ...server, requestCert: true } } });
+    expect((await failureAt(local.port, {})).denial).toContain('not from a trusted authority');
+    expect((await failureAt(local.port)).denial).toContain('wants a client certificate');
   });
 });
 

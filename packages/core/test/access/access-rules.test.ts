@@ -96,3 +96,35 @@ test("without 'match' a * is part of a name, and 'match' can be a name", () => {
   expect(literal.denial('a.example.org', 'operate')).toContain("a pattern needs 'match' before it");
   expect(literal.allows('match', 'use', poolHandle('orders'))).toBe(true);
 });
+
+test.each([
+  ['uri spiffe://example.org/ns/*/sa/web', 'URI:spiffe://example.org/ns/shop/sa/web', true],
+  ['uri spiffe://example.org/*', 'URI:spiffe://example.org/a/b', false],
+  ['uri spiffe://example.org/web', 'URI:spiffe://example.org/Web', false],
+  ['dns *.shop.svc', 'DNS:Web.SHOP.svc', true],
+  ['dns *.shop.svc', 'DNS:*.shop.svc', true],
+  ['dns web.shop.svc', 'DNS:*.shop.svc', false],
+  ['dns *.shop.svc', 'DNS:a.b.shop.svc', false],
+  ['dns web', 'URI:web', false],
+  ['dns registrar', 'DNS:registrar', true],
+  ['match *.shop.svc', 'DNS:web.shop.svc', false],
+])('%s admits the alternative name %s: %s', (start, name, isAllowed) => {
+  const peer = { identity: 'web', names: ['DNS:first', name] };
+  expect(new AccessRules(`${start} use orders`).allows(peer, 'use')).toBe(isAllowed);
+});
+
+test("identities may be called 'dns' and 'uri'", () => {
+  const old = new AccessRules('dns use registrar\ndns operate\nuri serve use orders');
+  expect([old.identities, old.judgesNames]).toEqual([['dns', 'uri'], false]);
+});
+
+test.each([
+  'uri web.svc',
+  'uri URI:spiffe://a/b',
+  'uri spiffe://*/b',
+  'dns spiffe://a/b',
+  'dns *',
+  'dns *.*',
+])('%s is refused', (start) => {
+  expect(() => new AccessRules(`${start} use orders`)).toThrow('line 1: expected');
+});

@@ -107,7 +107,7 @@ class Machine implements Routes {
 
   #refresh(ageMs: number): void {
     const nowMs = performance.now();
-    if (Math.abs(nowMs - this.#readAtMs) < ageMs) return; // the clock goes back when a program's fake timers end
+    if (Math.abs(nowMs - this.#readAtMs) < ageMs) return; // the clock goes back when a test's mock of it ends
     this.#readAtMs = nowMs;
     this.#sources.clear();
     this.#neighbours.clear();

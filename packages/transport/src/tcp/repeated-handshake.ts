@@ -52,7 +52,7 @@ function startNext(): void {
  * (docs/formats/tcp.md), and OpenSSL judges it like any other.
  */
 export class RepeatedHandshake {
-  /** Before TLS 1.3, two connections can be made to export the same key (RFC 7627). */
+  /** Before TLS 1.3, two connections can be made to export the same key (RFC 7627). Deno exports none. */
   readonly isOffered: boolean;
   readonly #socket: TLSSocket;
   readonly #side: Side;
@@ -71,7 +71,7 @@ export class RepeatedHandshake {
   #demandTimer: NodeJS.Timeout | undefined;
 
   constructor(socket: TLSSocket, side: Side, handshaker: Handshaker, onRound: OnRound) {
-    this.isOffered = socket.getProtocol() === 'TLSv1.3';
+    this.isOffered = socket.getProtocol() === 'TLSv1.3' && 'exportKeyingMaterial' in socket;
     this.#socket = socket;
     this.#side = side;
     this.#handshaker = handshaker;

@@ -33,14 +33,14 @@ const httpRefusal =
  *
  * Reasons of its end: `unreachable` if refused, or without a route, the right TLS or a hello; `closed` when both have sent CLOSE; `aborted`
  * for ABORT or an exceeded limit; `lost` if the connection ends or is reset, the peer is silent, or CLOSE is not answered.
- *
- * The file is long because every frame and socket event has to be read together with these phases.
  */
 export class TcpAssociation implements Association {
   identity: string | undefined;
   names: readonly string[] | undefined;
   denial: string | undefined;
   tlsFailure: string | undefined;
+  /** `onDown` waits while the cause of a failure is being found out. */
+  diagnosis: Promise<void> | undefined;
   isPeerStalled = false;
   /** Only with TLS. */
   handshakes: RepeatedHandshake | undefined;
@@ -444,14 +444,16 @@ export class TcpAssociation implements Association {
     if (wasUp && (this.#isDismissed || this.denial !== undefined)) endAfterWriting(this.#socket);
     else if (wasUp && (reason === 'lost' || this.#sender.socketFull)) reset(this.#socket);
     else this.#socket.destroy();
-    queueMicrotask(() => {
+    const report = (): void => {
       try {
         for (let last; (last = this.#lastMessages.pop()) !== undefined;) this.#handler?.onMessage(last);
       } finally {
         this.#acceptsMessages = false;
         this.#handler?.onDown(reason, this.#sender.outbox.undelivered());
       }
-    });
+    };
+    if (this.diagnosis === undefined) queueMicrotask(report);
+    else void this.diagnosis.finally(() => queueMicrotask(report));
   }
 
   #notify(call: (handler: AssociationHandler) => void): void {

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls';
 import type { ConnectionOptions, SecureContext, Server, TLSSocket } from 'node:tls';
 import { TransportError } from '@rserpool/core';
-import { performance } from '../real-time.ts';
+import { clearTimeout, setTimeout } from '../real-time.ts';
 import type { TransportLog } from '../transport-log.ts';
 import { RepeatedHandshake, innerOptions } from './repeated-handshake.ts';
 import type { Handshaker, Side } from './repeated-handshake.ts';
@@ -11,9 +11,8 @@ import type { TlsTransportOptions } from './tls-options.ts';
 import { authoritiesIn, peerWithCertificate, peerWithKey, tlsFailureText, whyRefused } from './tls-peer.ts';
 import type { TlsPeer } from './tls-peer.ts';
 
-/** A server that hangs up later than this after the handshake has not judged a certificate, but was busy. */
+/** A server that takes longer to hang up has not judged a certificate, but is busy. */
 const refusalMs = 2_000;
-const maxRememberedHangUps = 10_000;
 
 type Associate = (socket: Socket) => TcpAssociation;
 
@@ -43,8 +42,6 @@ export class TlsLayer {
   #options: TlsTransportOptions;
   /** Shared by outgoing connections, since reading the certificates costs as much as a handshake. */
   #context: SecureContext | undefined;
-  /** The servers that have hung up after the handshake of the last attempt. */
-  readonly #hangUps = new Set<string>();
   /** The last logged failure, which repeated attempts do not log again. */
   #failure: string | undefined;
 
@@ -82,8 +79,31 @@ export class TlsLayer {
     const nameCheck = this.#nameCheck(to.host);
     const socket = this.#connect(nameCheck, to);
     const association = associate(socket);
-    this.#explainFailure(association, socket, to);
+    const failed = (text: string, isDenial: boolean): void => {
+      association.tlsFailure = `TLS: ${text}`;
+      if (isDenial) association.denial = association.tlsFailure;
+      if (text !== this.#failure)
+        this.#around.log('warn', 'TLS failed', { text, address: to.host, port: to.port });
+      this.#failure = text;
+    };
+    let isSecure = false;
+    const ended = (error?: NodeJS.ErrnoException): void => {
+      if (!association.isOpening) return;
+      if (isSecure && (error === undefined || error.syscall !== undefined))
+        association.diagnosis = refuses(this.#connect(nameCheck, to)).then((isDenial) => {
+          const cause = isDenial ? whyRefused(client) : 'it may be busy, or have ended';
+          failed(`the peer hung up after the handshake: ${cause}`, isDenial);
+        });
+      else if (error !== undefined) {
+        const isRefused = /ALERT_(?!INTERNAL)/.test(error.code ?? '');
+        failed(tlsFailureText(error), isRefused || Boolean(socket.authorizationError));
+      }
+    };
+    socket.once('connect', () => socket.prependOnceListener('error', ended));
     socket.once('secureConnect', () => {
+      isSecure = true;
+      socket.prependOnceListener('close', () => ended());
+      socket.once('data', () => (this.#failure = undefined));
       const shared =
         client.pskCallback && socket.getPeerX509Certificate() === undefined ? client.pskCallback(null) : null;
       const peer = shared ? peerWithKey(shared.identity, shared.psk) : peerWithCertificate(socket);
@@ -94,42 +114,6 @@ export class TlsLayer {
       association.connected();
     });
     return association;
-  }
-
-  /**
-   * Only a failed verification or a refusal is a denial. In TLS 1.3 the server judges the client after the client has finished, and Node's
-   * server then just hangs up, as one that crashes does. So that counts as a refusal only if the next attempt ends alike.
-   */
-  #explainFailure(association: TcpAssociation, socket: TLSSocket, { host, port }: ConnectionOptions): void {
-    const server = `${host} ${port}`;
-    const hasHungUpBefore = this.#hangUps.has(server);
-    let securedAtMs: number | undefined;
-    const failed = (text: string, isDenial: boolean): void => {
-      association.tlsFailure = `TLS: ${text}`;
-      if (isDenial) association.denial = association.tlsFailure;
-      if (text !== this.#failure) this.#around.log('warn', 'TLS failed', { text, address: host, port });
-      this.#failure = text;
-    };
-    const ended = (error?: NodeJS.ErrnoException): void => {
-      if (!association.isOpening) return;
-      this.#hangUps.delete(server);
-      if (securedAtMs !== undefined && (error === undefined || error.syscall !== undefined)) {
-        const isPrompt = performance.now() - securedAtMs < refusalMs;
-        if (this.#hangUps.size >= maxRememberedHangUps) this.#hangUps.clear();
-        if (isPrompt) this.#hangUps.add(server);
-        const cause = isPrompt ? whyRefused(this.#options.client) : 'it may be busy, or have ended';
-        failed(`the peer hung up after the handshake: ${cause}`, isPrompt && hasHungUpBefore);
-      } else if (error !== undefined && error.syscall !== 'connect' && error.syscall !== 'bind') {
-        const isRefused = /ALERT_(?!INTERNAL)/.test(error.code ?? '');
-        failed(tlsFailureText(error), isRefused || Boolean(socket.authorizationError));
-      }
-    };
-    socket.prependOnceListener('error', ended).prependOnceListener('close', () => ended());
-    socket.once('secureConnect', () => (securedAtMs = performance.now()));
-    socket.once('data', () => {
-      this.#failure = undefined;
-      this.#hangUps.delete(server);
-    });
   }
 
   #connect(nameCheck: ConnectionOptions, to: ConnectionOptions): TLSSocket {
@@ -236,7 +220,9 @@ export class TlsLayer {
         handshakes.demand(() => association.dismiss(`the authority of '${identity}' is no longer trusted`));
       else {
         handshakes.stopWaiting();
-        if (before[side]?.cert !== options[side]?.cert) handshakes.start(); // the peer may be waiting for it
+        // While an authority is replaced, the peer may be waiting for the new certificate.
+        const isNew = before[side]?.cert !== options[side]?.cert;
+        if (isNew && authoritiesIn(options[side]).size > 1) handshakes.start();
       }
     }
   }
@@ -253,4 +239,22 @@ export class TlsLayer {
     const present = authoritiesIn(this.#options[side]);
     return [...authoritiesIn(earlier[side])].every((authority) => present.has(authority));
   }
+}
+
+/**
+ * In TLS 1.3 the server judges the client after the client has finished, and Node's server then just hangs up, as one that crashes does.
+ * Only a server that refuses the client does the same to a second connection.
+ */
+function refuses(second: TLSSocket): Promise<boolean> {
+  return new Promise((resolve) => {
+    let isSecure = false;
+    const end = (isRefused: boolean): void => {
+      resolve(isRefused);
+      clearTimeout(timer);
+      second.destroy();
+    };
+    const timer = setTimeout(() => end(false), refusalMs);
+    second.once('secureConnect', () => (isSecure = true)).resume();
+    for (const event of ['error', 'close']) second.on(event, () => end(isSecure));
+  });
 }

@@ -25,10 +25,13 @@ export function peerWithCertificate(socket: TLSSocket): TlsPeer {
   const own: Partial<PeerCertificate> = socket.authorized ? socket.getPeerCertificate() : {};
   if (own.valid_to === undefined) return { identity: undefined };
   const alternative = /(?:^|, )(?:URI|DNS):([^,"]+)/.exec(own.subjectaltname ?? '')?.[1];
+  const names = (own.subjectaltname ?? '').split(', ');
+  // Node escapes a comma within a name. Deno does not, so there one name could pass for several.
+  const isWhole = (name: string): boolean =>
+    [`, ${name}`, `${name.slice(4)}, `].every((text) => own.raw?.includes(text) === false);
   return {
     identity: asIdentity(own.subject?.CN ?? alternative),
-    // Node quotes a name that has a comma, and escapes the comma, so that one name cannot pass for two.
-    names: (own.subjectaltname ?? '').split(', ').filter((name) => /^(URI|DNS):[!#-~]{1,1024}$/.test(name)),
+    names: names.filter((name) => /^(URI|DNS):[!#-~]{1,1024}$/.test(name) && isWhole(name)),
     expiresAtMs: Date.parse(own.valid_to),
   };
 }

@@ -116,7 +116,7 @@ export class EnrpLinks {
           this.#core.enrp.service.receive(link(), message);
       },
       onDown: () => {
-        link().denial ??= link().channel.denial ?? link().channel.tlsFailure; // in doubt, it stays unready
+        link().denial ??= link().channel.denial ?? link().channel.tlsFailure; // a peer without TLS counts too
         link().isRefused = link().denial !== undefined || (link().isUp && !link().isBound);
         link().isUp = false;
         if (!this.#links.delete(link())) return;
