@@ -34,3 +34,16 @@ test.skipIf(lacks(whyNoNetworks()))(
     await until(() => expect(output.match(/lost/g)).toHaveLength(14));
   },
 );
+
+test.skipIf(lacks(whyNoNetworks()))('with RSERPOOL_LIFELINES=false, a server opens no TCP port', async () => {
+  const lan = new Lan();
+  onTestFinished(() => lan.close());
+  const [near, closed, open] = [lan.machine(1), lan.machine(2), lan.machine(3)];
+  near.run('registrar', '--asap', near.address);
+  const program = [process.execPath, '--input-type=module', '-e', start + server];
+  closed.start('env', 'RSERPOOL_LIFELINES=false', ...program);
+  await until(() => expect(closed.exec('ss', '-Htn')).toContain('ESTAB')); // its own, to the registrar
+  open.start('env', ...program);
+  await until(() => expect(open.exec('ss', '-Hltn')).toContain('LISTEN'));
+  expect(closed.exec('ss', '-Hltn')).toBe('');
+});

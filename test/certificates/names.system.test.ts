@@ -1,0 +1,116 @@
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { until } from '@rserpool/testkit/until';
+import { connect, type Log, Registrar, serve } from 'rserpool';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { drainServers } from '../../packages/operations/src/servers.ts';
+import { OpensslSite } from './openssl-site.ts';
+
+const rules = `dns *.registrars.svc registrar
+uri spiffe://example.org/web use shop
+uri spiffe://example.org/admin operate
+uri spiffe://example.org/shop serve shop`;
+const web = 'URI:spiffe://example.org/web';
+const handlers = { hello: () => 'hello' };
+
+async function startSite() {
+  const site = new OpensslSite();
+  const { root, issuer } = site.authority('our');
+  const logged: unknown[] = [];
+  const log: Log = (_level, event, fields) => void logged.push(fields?.['text'] ?? event);
+  const as = (
+    name: string,
+    names: string,
+    { subject = `/CN=${name}`, access = rules, ca = root, by = issuer } = {},
+  ) => ({
+    credential: site.credential(name, site.certify(subject, `subjectAltName=${names}`, by), ca, access),
+    log,
+  });
+  const other = site.authority('other');
+  const asRegistrar = (access = rules) =>
+    as('east', 'DNS:east.registrars.svc', { access, ca: root + other.root });
+  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...asRegistrar() });
+  onTestFinished(() => registrar.stop());
+  const patient = { registrars: [registrar.asapAddress], timeoutMs: 100_000 };
+  const server = await serve('shop', handlers, {
+    ...patient,
+    signals: false,
+    ...as('pod', 'DNS:pod.svc,URI:spiffe://example.org/shop'),
+  });
+  onTestFinished(() => server.abort());
+  const call = (options: ReturnType<typeof as>): Promise<unknown> => {
+    const shop = connect<typeof handlers>('shop', { ...patient, ...options });
+    onTestFinished(() => shop.close());
+    return shop.hello().catch((error: unknown) => error);
+  };
+  return { as, asRegistrar, call, logged, other, registrar };
+}
+
+describe.skipIf(lacks(missingProgram('openssl')))('certificates of openssl', () => {
+  test('are admitted by any name of the field that a rule names, and by no other', async () => {
+    const { as, call, logged, other } = await startSite();
+    expect(await call(as('spire', `DNS:web.svc,URI:urn:other,${web}`))).toBe('hello');
+    expect(await call(as('nameless', `critical,${web}`, { subject: '/' }))).toBe('hello');
+    for (const refused of [
+      as('spelled', 'URI:spiffe://example.org/x', { subject: '/CN=spiffe:\\/\\/example.org\\/web' }),
+      as('comma', `@names\n[names]\nURI=urn:x, ${web}, DNS:x`),
+      as('field', 'DNS:spiffe://example.org/web'),
+      as('known-to-the-registrar-only', web, { by: other.issuer }),
+    ])
+      expect(await call(refused), refused.credential).toMatchObject({ code: 'access-denied' });
+    void call(as('usage', `${web}\nextendedKeyUsage=serverAuth`));
+    await until(() => expect(logged.join()).toContain('lacks the usage clientAuth'));
+  });
+
+  test('do not keep a name that only a removed authority has vouched for', async () => {
+    const site = new OpensslSite();
+    const [old, fresh] = [site.authority('old'), site.authority('new')];
+    const both = old.root + fresh.root;
+    const east = site.certify('/CN=east', 'subjectAltName=DNS:east.registrars.svc', fresh.issuer);
+    const pod = (path: string, { issuer } = old): string =>
+      site.credential(
+        'pod',
+        site.certify('/CN=pod', `subjectAltName=URI:spiffe://example.org/${path}`, issuer),
+        both,
+        rules,
+      );
+    const events: string[] = [];
+    const log: Log = (_level, event) => void events.push(event);
+    const registrar = await Registrar.start({
+      asap: '127.0.0.1:0',
+      enrp: '127.0.0.1:0',
+      log,
+      credential: site.credential('east', east, both, rules),
+    });
+    onTestFinished(() => registrar.stop());
+    const server = await serve('shop', handlers, {
+      registrars: [registrar.asapAddress],
+      timeoutMs: 100_000,
+      signals: false,
+      log,
+      credential: pod('shop'),
+    });
+    onTestFinished(() => server.abort());
+    pod('web', fresh);
+    await until(() => events.includes('files reloaded'));
+    site.credential('east', east, fresh.root, rules);
+    await until(() => events.includes('connection denied'));
+  });
+
+  test('let an operator drain, and keep a server registered until its rule goes', async () => {
+    const { as, asRegistrar, logged, registrar } = await startSite();
+    const events: string[] = [];
+    registrar.on('event', ({ type }) => events.push(type));
+    asRegistrar(`${rules}\nnewcomer use shop`);
+    await until(() => expect(logged).toContain('files reloaded'));
+    expect(events.join()).not.toContain('removed');
+    const operator = {
+      registrars: [registrar.enrpAddress],
+      ...as('alice', 'URI:spiffe://example.org/admin'),
+    };
+    expect(await drainServers({ ...operator, pool: 'shop', force: true, timeoutMs: 100_000 })).toMatchObject([
+      { state: 'drained' },
+    ]);
+    asRegistrar(rules.replace('serve', 'use'));
+    await until(() => expect(registrar.servers).toEqual([]));
+  });
+});

@@ -1,0 +1,54 @@
+// Runs the packed library in Bun and Deno, and under the fake timers of Jest and Vitest. It only reads the build.
+// Arguments choose checks: `npx tsx test/runtimes/main.ts node bun`.
+import { execFileSync } from 'node:child_process';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+/** Only ends what hangs. */
+const limitMs = 10 * 60_000;
+const root = join(import.meta.dirname, '../..');
+const project = mkdtempSync(join(tmpdir(), 'rserpool-runtimes-'));
+const modules = join(project, 'node_modules');
+const vitest = join(root, 'node_modules/.bin/vitest');
+const env: NodeJS.ProcessEnv = { ...process.env, DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1' };
+process.on('exit', () => rmSync(project, { recursive: true, force: true }));
+
+const checks: Record<string, () => void> = {
+  jest: () => {
+    for (const enableGlobally of [false, true])
+      run(
+        project,
+        join(modules, '.bin/jest'),
+        '--testTimeout=60000',
+        '--config',
+        JSON.stringify({ fakeTimers: { enableGlobally } }),
+      );
+  },
+  vitest: () => run(project, vitest, 'run'),
+  node: () => run(project, 'node', 'failover.mjs', 'node'),
+  bun: () => checkRuntime(join(modules, '@oven/bun-linux-x64/bin/bun')),
+  deno: () => checkRuntime(join(modules, '@deno/linux-x64-glibc/deno'), 'run', '-A'),
+};
+
+cpSync(join(import.meta.dirname, 'project'), project, { recursive: true });
+run(project, 'npm', 'ci', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund');
+run(root, process.execPath, '--import', 'tsx', 'scripts/npm-packages.ts', modules);
+for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(checks)) {
+  const check = checks[name];
+  if (check === undefined)
+    throw new Error(`expected one of ${Object.keys(checks).join(', ')}, got '${name}'`);
+  check();
+  console.log(`${name}: passed`);
+}
+
+function checkRuntime(...command: string[]): void {
+  env['TEST_RUNTIME'] = command.join(' ');
+  run(project, ...command, 'failover.mjs', ...command);
+  run(root, vitest, 'run', '--mode', 'slow', 'test/certificates');
+  run(root, vitest, 'run', '--mode', 'system', 'test/manual/guide');
+}
+
+function run(cwd: string, ...[program = '', ...args]: string[]): void {
+  execFileSync(program, args, { cwd, env, stdio: ['ignore', 'inherit', 'inherit'], timeout: limitMs });
+}

@@ -1,0 +1,1 @@
+export default { test: { globals: true, testTimeout: 60_000, cache: false } };
