@@ -166,7 +166,7 @@ export class RepeatedHandshake {
    * both, and therefore has to speak first.
    */
   #bind(inner: TLSSocket, onShown: ReturnType<OnRound>): void {
-    inner.on('error', () => inner.destroy());
+    inner.on('error', () => inner.destroy()).once('end', () => inner.end());
     if (!this.#socket.writable) return;
     const hasTwoLabels = inner.alpnProtocol === protocol;
     const bindingOf = (side: Side): Buffer => {
