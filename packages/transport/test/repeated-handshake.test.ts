@@ -77,7 +77,7 @@ test.each([[innerOptions.ALPNProtocols], [undefined]])(
   'an echo with the protocols %j convinces nobody',
   async (ALPNProtocols) => {
     const echo = createServer({ ...pem, ALPNProtocols }, (inner) => {
-      inner.on('data', (data) => inner.writable && inner.write(data));
+      inner.on('data', (data: Buffer) => inner.writable && inner.write(data));
       setTimeout(() => inner.end(), 100);
     });
     const { ends, seen } = connection({ server: (stream) => echo.emit('connection', stream) });

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import type { Association, AssociationHandler } from '@rserpool/core';
-import type { MessageTransport } from '@rserpool/wire';
+import { encodeControlFrame, type MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';
 import type { InboxOptions } from './inbox.ts';
@@ -24,4 +24,11 @@ export interface ConnectingRole {
 export interface AcceptingRole {
   /** Called after the peer's hello, so that the application never sees connections without one. */
   accept(association: Association): AssociationHandler;
+}
+
+/** Tells the peer the options that concern it. */
+export function helloOf({ limits, timing }: TcpAssociationOptions, repeatsHandshake: boolean): Uint8Array {
+  const [{ maxMessageBytes }, { heartbeatTimeoutMs }] = [limits, timing];
+  const hello = { type: 'hello', maxMessageBytes, heartbeatTimeoutMs, readsWhilePaused: true } as const;
+  return encodeControlFrame(repeatsHandshake ? { ...hello, repeatsHandshake } : hello);
 }

@@ -20,10 +20,10 @@ const protocol = 'rserpool-handshake/2';
 export const innerOptions = { ALPNProtocols: [protocol], ALPNCallback: undefined };
 
 /**
- * A peer has 30 s to pass a demanded handshake, since it may be busy or behind a slow line, but only 3 s after one has failed. Both are
- * counted in intervals, so that a blocked event loop does not blame the peer.
+ * A peer has 30 s to pass a demanded handshake, since it may be busy, but only 3 s and four round trips once its certificate is due. Both
+ * are counted in intervals, so that a blocked event loop does not blame the peer.
  */
-const demand = { intervalMs: 250, intervals: 120, failedIntervals: 12 };
+const demand = { intervalMs: 250, intervals: 120, dueIntervals: 12 };
 /** Further rounds that a peer begins or asks for are ignored, since each costs far more than its frame. */
 const maxRoundsPerSecond = 5;
 /** A peer that asks for handshakes and does not read gets no more. */
@@ -66,8 +66,8 @@ export class RepeatedHandshake {
   #stream: Duplex | undefined;
   #unwrittenBytes = 0;
   #asked = { second: 0, rounds: 0 };
-  /** The last round has ended, and this side has asked for no other. */
-  #hasEnded = false;
+  /** The last round has ended, or the client has begun it: a client that refuses this side falls silent. */
+  #isDue = false;
   #demandTimer: NodeJS.Timeout | undefined;
 
   constructor(socket: TLSSocket, side: Side, handshaker: Handshaker, onRound: OnRound) {
@@ -96,12 +96,13 @@ export class RepeatedHandshake {
   }
 
   /** Begins a handshake. @param onMissing `stopWaiting` was not called in time, or the peer cannot repeat handshakes */
-  demand(onMissing: () => void): void {
+  demand(onMissing: () => void, roundTripMs = 0): void {
     this.start();
-    let { intervals, failedIntervals } = demand;
+    let { intervals } = demand;
+    let dueIntervals = demand.dueIntervals + Math.floor((4 * roundTripMs) / demand.intervalMs);
     const count = (): void => {
-      const hasFailed = this.#isPossible === false || (this.#hasEnded && !queued.has(this.#start));
-      if (--intervals === 0 || (hasFailed && --failedIntervals === 0)) onMissing();
+      const isDue = this.#isPossible === false || (this.#isDue && !queued.has(this.#start));
+      if (--intervals === 0 || (isDue && --dueIntervals === 0)) onMissing();
     };
     if (this.#isPossible === false) onMissing();
     else this.#demandTimer ??= setInterval(count, demand.intervalMs).unref();
@@ -129,7 +130,7 @@ export class RepeatedHandshake {
   }
 
   readonly #start = (): void => {
-    this.#hasEnded = false;
+    this.#isDue = false;
     this.#startsWhenOpen = this.#isPossible === undefined;
     if (this.#isPossible !== true) return;
     if (this.#side === 'client') this.#begin((this.#round + 1) & 0xffff);
@@ -140,7 +141,7 @@ export class RepeatedHandshake {
   #begin(round: number): void {
     this.#stream?.destroy();
     this.#round = round;
-    this.#hasEnded = false;
+    this.#isDue = this.#side === 'server';
     queued.delete(this.#start); // this round shows the present certificates of both sides
     const stream = new Duplex({
       read: () => undefined,
@@ -154,7 +155,7 @@ export class RepeatedHandshake {
     stream.once('close', () => {
       if (this.#stream !== stream) return;
       this.#stream = undefined;
-      this.#hasEnded = true;
+      this.#isDue = true;
     });
     const onShown = this.#onRound();
     this.#handshaker(stream, (inner) => this.#bind(inner, onShown));

@@ -5,25 +5,19 @@ import type { Association, AssociationHandler, DownReason, Message } from '@rser
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
 import { clearTimeout, queueMicrotask, setTimeout } from '../real-time.ts';
-import type { TcpAssociationOptions } from './association-options.ts';
+import { helloOf, type TcpAssociationOptions } from './association-options.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';
 import { Receipt } from './receipt.ts';
 import type { RepeatedHandshake } from './repeated-handshake.ts';
 import { Sender } from './sender.ts';
 import { shareReads } from './shared-reads.ts';
-import { endAfterWriting, reset } from './socket-endings.ts';
+import { denialPattern, endAfterWriting, httpRefusal, reset } from './socket-endings.ts';
 import { tcpTransportOf } from './tcp-address.ts';
 import { mustWait, waitForTurn } from './turns.ts';
 
 /** HEARTBEAT is the longest of those that come regularly. More bytes are part of a message. */
 const maxControlFrameBytes = 16;
-
-/** How release 0.2 ends a connection that an old authority vouched for. A new handshake may well succeed, so that is no denial. */
-const distrustOf02 = 'access denied: the authority of ';
-
-const httpRefusal =
-  'HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: text/plain\r\n\r\nThis port speaks RSerPool, not HTTP.\n';
 
 /**
  * An association over one TCP or TLS connection with the framing of `@rserpool/wire`. docs/formats/tcp.md explains the rules.
@@ -303,8 +297,7 @@ export class TcpAssociation implements Association {
         else this.handshakes.receive(frame);
         break;
       case 'abort':
-        if (frame.text.startsWith('access denied') && !frame.text.startsWith(distrustOf02))
-          this.denial = printable(frame.text);
+        if (denialPattern.test(frame.text)) this.denial = printable(frame.text);
         this.#logPeer('info', 'association aborted by the peer', { text: frame.text });
         this.#finish('aborted');
         break;
@@ -419,11 +412,7 @@ export class TcpAssociation implements Association {
   }
 
   #sayHello(): void {
-    const { maxMessageBytes } = this.#options.limits;
-    const { heartbeatTimeoutMs } = this.#options.timing;
-    const repeatsHandshake = this.handshakes?.isOffered === true;
-    const hello = { type: 'hello', maxMessageBytes, heartbeatTimeoutMs, readsWhilePaused: true } as const;
-    this.#socket.write(encodeControlFrame(repeatsHandshake ? { ...hello, repeatsHandshake } : hello));
+    this.#socket.write(helloOf(this.#options, this.handshakes?.isOffered === true));
   }
 
   /** Sends ABORT only if no data waits before it. So the peer may see 'lost' instead of 'aborted'. */

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { checkServerIdentity, connect, createSecureContext, createServer } from 'node:tls';
 import type { ConnectionOptions, SecureContext, Server, TLSSocket } from 'node:tls';
 import { TransportError } from '@rserpool/core';
-import { clearTimeout, setTimeout } from '../real-time.ts';
+import { encodeControlFrame } from '@rserpool/wire';
 import type { TransportLog } from '../transport-log.ts';
 import { RepeatedHandshake, innerOptions } from './repeated-handshake.ts';
 import type { Handshaker, Side } from './repeated-handshake.ts';
@@ -212,12 +212,13 @@ export class TlsLayer {
     const options = this.#options;
     for (const { association, handshakes, socket, peer, verifiedWith, side } of connections) {
       const { identity = '', key } = peer;
+      const dismiss = (): void => association.dismiss(`the authority of '${identity}' is no longer trusted`);
       if (key !== undefined && side === 'server') {
         const now = options.server?.pskCallback?.(socket, identity);
         if (!(now instanceof Uint8Array) || Buffer.compare(now, key) !== 0)
           association.deny(`access denied: the key '${identity}' was removed`);
       } else if (peer.names !== undefined && !this.#trusts(verifiedWith, side))
-        handshakes.demand(() => association.dismiss(`the authority of '${identity}' is no longer trusted`));
+        handshakes.demand(dismiss, association.roundTripTimeMs());
       else {
         handshakes.stopWaiting();
         // While an authority is replaced, the peer may be waiting for the new certificate.
@@ -235,7 +236,6 @@ export class TlsLayer {
 
   /** Whether all authorities of earlier options are still trusted. */
   #trusts(earlier: TlsTransportOptions, side: Side): boolean {
-    if (earlier[side]?.ca === this.#options[side]?.ca) return true;
     const present = authoritiesIn(this.#options[side]);
     return [...authoritiesIn(earlier[side])].every((authority) => present.has(authority));
   }
@@ -246,15 +246,10 @@ export class TlsLayer {
  * Only a server that refuses the client does the same to a second connection.
  */
 function refuses(second: TLSSocket): Promise<boolean> {
-  return new Promise((resolve) => {
-    let isSecure = false;
-    const end = (isRefused: boolean): void => {
-      resolve(isRefused);
-      clearTimeout(timer);
-      second.destroy();
-    };
-    const timer = setTimeout(() => end(false), refusalMs);
-    second.once('secureConnect', () => (isSecure = true)).resume();
-    for (const event of ['error', 'close']) second.on(event, () => end(isSecure));
-  });
+  const hello = encodeControlFrame({ type: 'hello', maxMessageBytes: 0xffff, heartbeatTimeoutMs: 0 });
+  return new Promise<boolean>((resolve) => {
+    second.once('secureConnect', () => second.write(hello)).setTimeout(refusalMs);
+    for (const event of ['data', 'timeout']) second.on(event, () => resolve(false));
+    for (const event of ['error', 'close']) second.on(event, () => resolve(second.authorized));
+  }).finally(() => second.destroy());
 }
