@@ -26,7 +26,7 @@ const checks: Record<string, () => void> = {
       );
   },
   vitest: () => run(project, vitest, 'run'),
-  node: () => run(project, 'node', 'failover.mjs', 'node'),
+  node: () => checkFailovers(['node']),
   bun: () => checkRuntime(join(modules, '@oven/bun-linux-x64/bin/bun')),
   deno: () => checkRuntime(join(modules, '@deno/linux-x64-glibc/deno'), 'run', '-A'),
 };
@@ -44,9 +44,14 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
 
 function checkRuntime(...command: string[]): void {
   env['TEST_RUNTIME'] = command.join(' ');
-  run(project, ...command, 'failover.mjs', ...command);
+  checkFailovers(command);
   run(root, vitest, 'run', '--mode', 'slow', 'test/certificates');
   run(root, vitest, 'run', '--mode', 'system', 'test/manual/guide');
+}
+
+function checkFailovers(command: string[]): void {
+  for (const transport of ['tcp', 'auto'])
+    run(project, 'env', `RSERPOOL_TRANSPORT=${transport}`, ...command, 'failover.mjs', ...command);
 }
 
 function run(cwd: string, ...[program = '', ...args]: string[]): void {

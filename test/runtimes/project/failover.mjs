@@ -1,4 +1,4 @@
-// Kills a session's server five times, on the runtime's default transport. The arguments are the command of this runtime.
+// Kills a session's server five times, on the transport of RSERPOOL_TRANSPORT. The arguments are the command of this runtime.
 // Silence counts for nothing here, so a call succeeds only if its client is told of the death.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -42,6 +42,6 @@ if (command === 'serve') {
     timesMs.push(Math.round(performance.now() - startMs));
   }
   assert.equal(answer.count, 6);
-  console.log(`${command}: failovers took ${timesMs.join(', ')} ms`);
+  console.log(`${process.env.RSERPOOL_TRANSPORT}: failovers took ${timesMs.join(', ')} ms`);
   process.exit(0);
 }
