@@ -21,7 +21,7 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
       'run',
       '--set',
       'elements=1',
-      '--runs',
+      '--repetitions',
       '2',
       '-S',
       'a',
