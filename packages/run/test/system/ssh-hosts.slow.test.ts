@@ -17,15 +17,7 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
   test('simulates with the Node that the run has found', async () => {
     await host('a');
     const study = [
-      'sim',
-      'run',
-      '--set',
-      'elements=1',
-      '--repetitions',
-      '2',
-      '-S',
-      'a',
-      '--ssh',
+      ...'sim run --vary elements=1 --repetitions 2 -S a --ssh'.split(' '),
       `ssh -F ${path('config')}`,
     ];
     const simulation = new CliProcess(study, {
