@@ -62,6 +62,7 @@ const fileSchema = z.object({
   modifiedAtMs: z.number().optional(),
   /** With `workdir`, where both sides may see the same file. */
   inode: z.number().optional(),
+  bornAtMs: z.number().optional(),
 });
 export type FileEntry = z.infer<typeof fileSchema>;
 

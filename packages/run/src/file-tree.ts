@@ -46,7 +46,7 @@ export async function listTree(
     if (listed.add(path).size > maxFiles) throw new Error(`${path} is one of more than ${maxFiles} files`);
     if (found?.isFile() === true) {
       const file = { path, sizeBytes: found.size, mode: modeOf(found), modifiedAtMs: found.mtimeMs };
-      tree.files.push(withInodes ? { ...file, inode: found.ino } : file);
+      tree.files.push(withInodes ? { ...file, inode: found.ino, bornAtMs: bornAtMs(found) } : file);
       return;
     }
     const folder = found?.isDirectory() === true ? fs.realpathSync.native(resolve(root, path)) : undefined;
@@ -139,4 +139,21 @@ export function restoreLayout(root: string, layout: Layout | undefined): void {
     if (old !== undefined) fs.unlinkSync(place);
     fs.symlinkSync(target, place);
   }
+}
+
+/**
+ * On a shared file system, a file's destination can be its source. Other jobs may have added to it, so it must not be replaced. Two file systems
+ * can use the same inode number, which the time of birth shows.
+ */
+export function isOriginal(root: string, file: Omit<FileEntry, 'sizeBytes'>): boolean {
+  const found = file.inode ? fs.statSync(join(root, file.path), { throwIfNoEntry: false }) : undefined;
+  if (found === undefined || found.ino !== file.inode || found.mtimeMs < (file.modifiedAtMs ?? 0))
+    return false;
+  return file.bornAtMs === undefined || (bornAtMs(found) ?? file.bornAtMs) === file.bornAtMs;
+}
+
+/** Node gives 0 if the file system has no such time. If the kernel cannot tell it, Node gives the time of the last change, even for the root. */
+function bornAtMs({ birthtimeMs }: fs.Stats): number | undefined {
+  const root = fs.statSync('/');
+  return birthtimeMs > 0 && root.birthtimeMs !== root.ctimeMs ? birthtimeMs : undefined;
 }

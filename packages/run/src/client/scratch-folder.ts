@@ -1,10 +1,10 @@
-import { accessSync, constants, existsSync, mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { copyFile, mkdir, open, rename, rm } from 'node:fs/promises';
 import { hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { FileEntry, Layout } from '../conversation.ts';
 import { hasCode, messageOf } from '../errors.ts';
-import { restoreAttributes, restoreLayout, withoutLinked } from '../file-tree.ts';
+import { isOriginal, restoreAttributes, restoreLayout, withoutLinked } from '../file-tree.ts';
 import type { ResultNames } from './result-names.ts';
 
 /** Waiting for the disk with several files at once is faster, but a process can open only so many. */
@@ -117,12 +117,6 @@ export class ScratchFolder {
     rmSync(this.#folder, { recursive: true, force: true, maxRetries: 3 });
     inUse.delete(this.#folder);
   }
-}
-
-/** On a shared file system, a file's destination can be its source. Other jobs may have added to it, so it must not be replaced. */
-export function isOriginal(root: string, file: Omit<FileEntry, 'sizeBytes'>): boolean {
-  const found = file.inode ? statSync(join(root, file.path), { throwIfNoEntry: false }) : undefined;
-  return found !== undefined && found.ino === file.inode && found.mtimeMs >= (file.modifiedAtMs ?? 0);
 }
 
 /** The place may be on another disk, through a link or a mount. */
