@@ -61,12 +61,12 @@ export function demoProblems(result: DemoResult): readonly string[] {
     if (sent === 0) problems.push(`${user} sent nothing`);
     if (lost > 0) problems.push(`${user} lost ${lost} of ${sent} requests`);
     if (failovers.length === 0 && !visited)
-      problems.push(`${user} had no failover although its element was killed`);
+      problems.push(`${user} had no failover although its server was killed`);
   }
   if (pictures.missingPoints > 0)
     problems.push(`the pictures lack ${counted(pictures.missingPoints, 'point')}`);
   if (pictures.parts === 0 && !visited) problems.push('no part of a picture arrived');
   if (takeovers.length === 0 && !visited)
-    problems.push('nobody took over the elements of the killed registrar');
+    problems.push('nobody took over the servers of the killed registrar');
   return problems;
 }

@@ -118,6 +118,6 @@ class Guest {
     if (this.#link.denial !== undefined)
       return 'refuses this secret: each demo has a new one, so copy the command that it has printed';
     if (reason === 'unreachable') return 'cannot be reached: it may have ended, or a firewall is in the way';
-    return 'is lost; the elements on this machine have been ended';
+    return 'is lost; the servers on this machine have been ended';
   }
 }

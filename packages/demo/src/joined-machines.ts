@@ -145,7 +145,7 @@ export class JoinedMachines {
     if (hello.version !== linkVersion) return 'it runs another version of rserpool';
     if (this.#offer === undefined) return 'it is ending';
     if (hello.address !== address)
-      return `it sees this machine as ${address} and not as ${hello.address}: behind NAT, users cannot reach the elements`;
+      return `it sees this machine as ${address} and not as ${hello.address}: behind NAT, clients cannot reach the servers`;
     const taken = this.components.map(({ name }) => name);
     const elements = guestNames.filter((name) => !taken.includes(name)).slice(0, elementsPerMachine);
     if (elements.length < elementsPerMachine)

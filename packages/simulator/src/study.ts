@@ -285,7 +285,7 @@ export function hintsOf(experiment: Experiment): string[] {
     (meanUptimeMs < Infinity && cleanShutdowns < 1) || events.some(({ action }) => action === 'kill');
   if (!isSet('sessionKeepAliveMs') && some((scenario) => scenario.profile === 'paper' && mayVanish(scenario)))
     hints.push(
-      'elements vanish, and keep-alives and timeouts are 50 s: set them (the papers use 1 s), or use the profile shipped',
+      'servers vanish, and keep-alives and timeouts are 50 s: set them (the papers use 1 s), or use the profile shipped',
     );
   return hints;
 }

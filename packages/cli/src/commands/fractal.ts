@@ -73,12 +73,12 @@ export const fractalCommand = defineCommand({
         onSession: (session) =>
           session.on('failover', ({ from, to, reason, tookMs }) =>
             output.line(
-              `element ${idText(to.elementId)} continues after ${tookMs.toFixed(0)} ms: ${idText(from.elementId)} ${reason}`,
+              `server ${idText(to.elementId)} continues after ${tookMs.toFixed(0)} ms: ${idText(from.elementId)} ${reason}`,
             ),
           ),
       });
       await writeFile(values.output, await toPng(picture));
-      output.table(['element', 'points', 'share'], shares(picture));
+      output.table(['server', 'points', 'share'], shares(picture));
       output.line(`wrote ${values.output}`);
       if (picture.missingPoints === 0) return ExitCode.ok;
       log('error', 'the picture is incomplete', { missingPoints: picture.missingPoints });

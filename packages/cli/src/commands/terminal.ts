@@ -82,7 +82,7 @@ function reportFailovers(session: Session, { output, log }: CommandContext, json
     for (const { data } of notResent) {
       const line = Buffer.from(data).toString('utf8');
       if (json) output.json({ event: 'not-sent-again', text: line });
-      else output.line(`(not sent again, because every element fails on this line: ${printable(line)})`);
+      else output.line(`(not sent again, because every server fails on this line: ${printable(line)})`);
     }
   });
 }

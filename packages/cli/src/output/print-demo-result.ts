@@ -16,7 +16,7 @@ export function printDemoResult(result: DemoResult, output: Output): void {
   );
   output.line('');
   output.table(
-    ['taken over by', 'from', 'elements', 'after'],
+    ['taken over by', 'from', 'servers', 'after'],
     [
       ...result.takeovers.map(({ byId, targetId, elements, afterMs }) => [
         nameOf(byId),

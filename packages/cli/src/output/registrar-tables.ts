@@ -22,7 +22,7 @@ export function printView(view: RegistrarView, output: Output): void {
   if (view.servers.length > 0) {
     output.line('');
     output.table(
-      ['pool', 'element', 'policy', 'home', 'life', 'address', 'registers from'],
+      ['pool', 'server', 'policy', 'home', 'life', 'address', 'registers from'],
       elementRows(view),
     );
   }
@@ -33,14 +33,14 @@ export function printView(view: RegistrarView, output: Output): void {
   }
   if (view.peers.length > 0) {
     output.line('');
-    output.table(['peer', 'address', 'elements'], peerRows(view));
+    output.table(['peer', 'address', 'servers'], peerRows(view));
   }
 }
 
 /** The last four columns are there only if a server has something to say in them. */
 function printDescriptions(servers: readonly ServerEntry[], output: Output): void {
   const head = [
-    'element',
+    'server',
     'host',
     'version',
     'state',

@@ -54,10 +54,13 @@ export function topScreen(view: PoolView, { columns, rows }: ScreenSize): readon
   return [...head, '', ...shown, ...last].slice(0, rows).map((line) => line.slice(0, columns));
 }
 
+/** Programs read the RFCs' words in `--json`, and people read those of the manual. */
+const totalTitles: Readonly<Record<string, string>> = { elements: 'servers', users: 'clients' };
+
 function totalLines(totals: PoolView['totals'], columns: number): readonly string[] {
   const lines: string[] = [];
   for (const [name, value] of totals) {
-    const [last, text] = [lines.at(-1), `${name}: ${value}`];
+    const [last, text] = [lines.at(-1), `${totalTitles[name] ?? name}: ${value}`];
     if (last === undefined || `${last}   ${text}`.length > columns) lines.push(text);
     else lines[lines.length - 1] = `${last}   ${text}`;
   }

@@ -34,7 +34,7 @@ export class ElementChanges {
     const { handlespace, settings } = this.#core;
     const { maxElementBytes } = settings.limits;
     if (elementBytes(parameter) > maxElementBytes) {
-      const text = `element ${idText(parameter.elementId)}: expected at most ${maxElementBytes} bytes, got ${elementBytes(parameter)}`;
+      const text = `server ${idText(parameter.elementId)}: expected at most ${maxElementBytes} bytes, got ${elementBytes(parameter)}`;
       return { ok: false, cause: { code: CauseCode.lackOfResources, data: new Uint8Array() }, text };
     }
     const before = handlespace.find(poolHandle, parameter.elementId);

@@ -416,7 +416,7 @@ function resolutionError(
     case 'no-element':
       return new RSerPoolError(
         ErrorCode.noElement,
-        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? 'has no element'}`,
+        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? 'has no server'}`,
       );
     case 'stopped':
       return new RSerPoolError(ErrorCode.closed, `${what}: the pool user was closed while it resolved`);

@@ -245,7 +245,7 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
     const reply = deferred<Message>();
     const onReply = (message: Message | undefined): void => {
       if (message === undefined)
-        reply.reject(new RSerPoolError(ErrorCode.noElement, `${what}: every element failed on the request`));
+        reply.reject(new RSerPoolError(ErrorCode.noElement, `${what}: every server failed on the request`));
       else if (this.#derive(message)) reply.resolve(message);
     };
     let cancel: (() => void) | undefined;

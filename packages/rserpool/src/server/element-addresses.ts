@@ -119,9 +119,8 @@ export async function asapAddresses(
 
 /** Explains the causes that users can do something about. The registrar's log has the others. */
 const explanations: Readonly<Partial<Record<number, string>>> = {
-  [CauseCode.inconsistentPolicy]:
-    'the pool has another policy, and all elements of a pool must name the same',
-  [CauseCode.nonUniquePoolElementId]: 'another element of the pool has this elementId',
+  [CauseCode.inconsistentPolicy]: 'the pool has another policy, and all servers of a pool must name the same',
+  [CauseCode.nonUniquePoolElementId]: 'another server of the pool has this elementId',
 };
 
 /** Says why a registrar refuses a registration. */
@@ -176,14 +175,14 @@ function aboutAddresses(
       ? `leave out the option 'listen', or set it to '${everywhere}:0'`
       : source !== undefined && seen.every(isLoopback)
         ? 'let the connection bypass the proxy or sidecar'
-        : `if addresses are translated between the two, set 'advertise.users' to where users reach this element`;
+        : `if addresses are translated between the two, set 'advertise.users' to where clients reach this server`;
   // A server that merely listens at the wrong address should not be told to weaken the registrar.
   const otherwise =
     hasSessions && !isTranslated
       ? ''
       : ", or let the registrar take other addresses: the role 'advertise' in its access file, or --no-check-addresses";
   return (
-    `the element wants users to connect to ${registered.join(', ')}, but reaches the registrar at ` +
+    `the server wants clients to connect to ${registered.join(', ')}, but reaches the registrar at ` +
     `${addressText(home)} from ${from}, and a registrar takes only addresses that it sees; ${remedy}${otherwise}`
   );
 }

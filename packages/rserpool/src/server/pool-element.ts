@@ -400,7 +400,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       await starting?.catch((thrown: unknown) => healthy.reject(RSerPoolError.from(thrown)));
       if (wasHealthy && sickness !== undefined) void this.#reportSickness(sickness);
     }
-    healthy.reject(new RSerPoolError(ErrorCode.closed, 'element: ended before it was healthy'));
+    healthy.reject(new RSerPoolError(ErrorCode.closed, 'server: ended before it was healthy'));
   }
 
   async #reportSickness(sickness: string): Promise<void> {
@@ -452,7 +452,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const [address = ''] = association.remote.addresses;
     const refusal = this.#service.acceptsSessions
       ? this.#served.refusalOf(address)
-      : `the element is ${this.status.state}`;
+      : `the server is ${this.status.state}`;
     const places = refusal === undefined ? this.#served : this.#rejected;
     const isTooMany = places.refusalOf(address) !== undefined;
     places.take(address);

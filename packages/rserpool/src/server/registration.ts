@@ -149,7 +149,7 @@ export class Registration {
         break;
       case 'stopped':
         this.#answered();
-        this.#joined.reject(new RSerPoolError(ErrorCode.closed, 'element: ended before it was registered'));
+        this.#joined.reject(new RSerPoolError(ErrorCode.closed, 'server: ended before it was registered'));
         this.stopped.resolve();
         break;
       default: // only the application needs these

@@ -35,7 +35,7 @@ export function checkAddresses(
       ok: false,
       cause: { code: CauseCode.invalidValues, data },
       text:
-        `registration of element ${idText(element.elementId)}: expected user transport addresses out of ` +
+        `registration of server ${idText(element.elementId)}: expected user transport addresses out of ` +
         `${allowed.join(', ')}, got ${addressesOf(element.userTransport).join(', ')}`,
     };
   }

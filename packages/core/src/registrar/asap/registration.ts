@@ -70,7 +70,7 @@ export class Registrations {
     return {
       ok: false,
       cause: { code: CauseCode.invalidValues, data: new Uint8Array() },
-      text: `registration of element ${idText(elementId)}: expected a life above 0, got ${registrationLifeMs} ms`,
+      text: `registration of server ${idText(elementId)}: expected a life above 0, got ${registrationLifeMs} ms`,
     };
   }
 
@@ -78,10 +78,10 @@ export class Registrations {
     const { elementsPerChannel } = this.#core.settings.limits;
     const reason =
       link.elements.size >= elementsPerChannel
-        ? `expected at most ${elementsPerChannel} elements of an association, got one more`
+        ? `expected at most ${elementsPerChannel} servers of an association, got one more`
         : element === undefined && this.#core.asap.monitor.refusalOf(link);
     if (typeof reason !== 'string') return undefined;
-    const text = `registration of element ${idText(message.element.elementId)}: ${reason}`;
+    const text = `registration of server ${idText(message.element.elementId)}: ${reason}`;
     return { ok: false, cause: lackOfResources, text };
   }
 
@@ -299,6 +299,6 @@ function identifierTaken(message: Registration): Refusal {
   return {
     ok: false,
     cause: { code: CauseCode.nonUniquePoolElementId, data: new Uint8Array() },
-    text: `registration: element ${idText(message.element.elementId)} is registered by another association`,
+    text: `registration: server ${idText(message.element.elementId)} is registered by another association`,
   };
 }
