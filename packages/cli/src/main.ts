@@ -17,7 +17,14 @@ export async function main(argv: readonly string[]): Promise<number> {
     return exitCode;
   } catch (error) {
     // Commander has already printed the mistake, or the requested help.
-    if (error instanceof CommanderError) return error.exitCode === 0 ? ExitCode.ok : ExitCode.usage;
+    if (error instanceof CommanderError) {
+      const file = /(?:unknown command|command-argument value) '(.+\.[cm]?[jt]s)'/.exec(error.message)?.[1];
+      if (file !== undefined)
+        printError(
+          `your own server is a program that calls serve(). To start it: ${file.endsWith('ts') ? 'npx tsx' : 'node'} ${file}`,
+        );
+      return error.exitCode === 0 ? ExitCode.ok : ExitCode.usage;
+    }
     const errorCode = exitCodeOf(error);
     const text = errorText(error);
     printError(text);

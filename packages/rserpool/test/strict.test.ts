@@ -65,3 +65,47 @@ test('a stream that times out commits nothing', async () => {
   const [code] = await failureOf(all(meter.run(undefined, { timeoutMs: 50 })));
   expect([code, await meter.view()]).toEqual(['timeout', 0]);
 });
+
+class Mistakes {
+  *withoutAsync(): Generator<number> {
+    yield 1;
+  }
+  withoutAwait(): object {
+    return { cents: turn(1) };
+  }
+  withoutInput(call: Call): unknown {
+    return call.step('quote', () => 1);
+  }
+  response(_: unknown, call: Call): unknown {
+    return call.step('fetch', () => new Response('1'));
+  }
+  streamInStep(_: unknown, call: Call): unknown {
+    return call.step('lines', () => new Log().lines('', call));
+  }
+}
+
+test.each([
+  ['withoutAsync', [], "needs 'async *'"],
+  ['withoutAwait', [], "is an 'await' missing?"],
+  ['withoutInput', [], 'as in withoutInput(input, call)'],
+  ['withoutInput', [{}], 'as in withoutInput(input, call)'],
+  ['response', [], 'await response.json()'],
+  ['streamInStep', [], "'call.stream'"],
+  ['response', ['tea', 2], 'put all inputs into one object'],
+  ['unlisted', [], "the server's option 'methods'"],
+])('the error of %s with %j says what to do', async (method, args, remedy) => {
+  const methods = Object.getOwnPropertyNames(Mistakes.prototype).filter((name) => name !== 'constructor');
+  const { pool } = await servedPool(Mistakes, { strict: true, methods });
+  const call = Reflect.get(pool.session(), method) as (...args: unknown[]) => Promise<unknown>;
+  await expect(async () => call(...args)).rejects.toThrow(remedy);
+});
+
+test('a constructor that wants its dependencies is told of the context', async () => {
+  class Cart {
+    currency: string;
+    constructor(shop: { currency: string }) {
+      this.currency = shop.currency;
+    }
+  }
+  await expect(servedPool(Cart, strict)).rejects.toThrow(/gets no arguments.*'context'/);
+});

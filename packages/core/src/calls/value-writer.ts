@@ -103,7 +103,7 @@ export class ValueWriter {
     if (tag === 'ArrayBuffer')
       return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
     if (tag !== 'Map' && tag !== 'Set' && tag !== 'Date')
-      throw this.#refusal(place, `an instance of ${classOf(value)}`);
+      throw this.#refusal(place, `an instance of ${classOf(value)}`, remedies.get(tag));
     this.#checkBuiltIn(value, place, tag);
     if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
     const members = this.#visitArray([...(value as Iterable<unknown>)], place);
@@ -154,10 +154,10 @@ export class ValueWriter {
     return json;
   }
 
-  #refusal(step: Step, what: string): TransportError {
+  #refusal(step: Step, what: string, remedy?: string): TransportError {
     const steps = pathOf(step).slice(this.#isState ? 0 : 1, 20);
     const path = steps.map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`)).join('');
-    return cannotTravel(this.#name + path, what);
+    return cannotTravel(this.#name + path, what, remedy);
   }
 }
 
@@ -166,8 +166,17 @@ const maxNotes = 100_000;
 
 export const hiddenProperty = 'a getter, a symbol key or a property that is not enumerable';
 
-export function cannotTravel(path: string, what: string): TransportError {
-  return new TransportError('invalid-argument', `${path} is ${what}, which cannot be serialised`);
+/** What to do about the objects that ordinary mistakes produce, by their tags. */
+const remedies = new Map([
+  ['Promise', "is an 'await' missing?"],
+  ['Generator', "a stream needs 'async *', not only '*'"],
+  ['AsyncGenerator', "pass its items on with 'yield*', or record them with 'call.stream'"],
+  ['Response', "read its body, as with 'await response.json()'"],
+]);
+
+export function cannotTravel(path: string, what: string, remedy?: string): TransportError {
+  const text = `${path} is ${what}, which cannot be serialised`;
+  return new TransportError('invalid-argument', remedy === undefined ? text : `${text} (${remedy})`);
 }
 
 /** The first own property that a copy would not have as it is. */

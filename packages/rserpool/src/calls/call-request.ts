@@ -1,5 +1,13 @@
 import type { CallSession, EncodedValue, KeyOrder } from '@rserpool/core';
-import { abortSignal, anObject, check, checkOptions, milliseconds, text } from '../options/check-options.ts';
+import {
+  abortSignal,
+  anObject,
+  check,
+  checkOptions,
+  milliseconds,
+  text,
+  wrongArgument,
+} from '../options/check-options.ts';
 import type { Checks } from '../options/check-options.ts';
 import type { CallOptions } from './call-types.ts';
 import type { CallingPool } from './calling-pool.ts';
@@ -19,7 +27,13 @@ const callChecks: Checks<CallOptions> = {
 
 /** @throws RSerPoolError invalid-argument */
 export function checkCallOptions(method: string, options: CallOptions | null | undefined): CallOptions {
-  return options === undefined || options === null ? {} : checkOptions(method, options, callChecks);
+  if (options === undefined || options === null) return {};
+  if (typeof options === 'object') return checkOptions(method, options, callChecks);
+  throw wrongArgument(
+    method,
+    'an object of options after the input (put all inputs into one object)',
+    options,
+  );
 }
 
 /** What servers get for a key that a caller has chosen. */

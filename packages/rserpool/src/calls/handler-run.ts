@@ -239,7 +239,12 @@ export class HandlerRun {
     if (!isObeying)
       this.#handler.log('error', 'handler threw', { text: inspect(thrown), method: this.#call.method });
     const message = thrown instanceof CallError ? innerMessageOf(thrown) : messageOf(thrown);
-    return { code: callFailures.failed, message, done };
+    // These are V8's texts for `pay(call)`, which has got the input in place of its Call.
+    const lacksCall =
+      this.#handler.method.length === 1 &&
+      /\(reading 'step'\)$|\bcall\.(step|stream) is not a function/.test(message);
+    const hint = lacksCall ? `: the Call comes second, as in ${this.#call.method}(input, call)` : '';
+    return { code: callFailures.failed, message: message + hint, done };
   }
 }
 

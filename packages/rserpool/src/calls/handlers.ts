@@ -2,6 +2,7 @@ import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from 
 import { wrongArgument } from '../options/check-options.ts';
 import type { Log } from '../log.ts';
 import { callRulesOf } from '../compatibility/call-table.ts';
+import { strictRules } from './call-rules.ts';
 import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
@@ -17,6 +18,7 @@ export class Handlers implements CallService {
   readonly once: ReadonlySet<string>;
   readonly methods: readonly string[];
   readonly hidesSave: boolean;
+  readonly methodHint: string;
   readonly migrate: CallService['migrate'];
   readonly codec: ValueCodec;
   readonly waitsForHandlers: boolean;
@@ -83,6 +85,7 @@ export class Handlers implements CallService {
     this.hasOwners = options.owner !== undefined;
     this.once = new Set(once);
     this.methods = [...methods.keys()];
+    this.methodHint = rules === strictRules ? " in the server's option 'methods'" : '';
     this.hidesSave =
       Session !== undefined &&
       !methods.has('save') &&

@@ -57,6 +57,10 @@ function construct(Session: SessionClass): { readonly instance: object; readonly
   try {
     const instance = new Session();
     return { instance, isInWeakMap: keys.has(instance) };
+  } catch (thrown) {
+    if (Session.length === 0 || !(thrown instanceof TypeError)) throw thrown;
+    const text = `${thrown.message}: the constructor of ${Session.name} gets no arguments, so ${dependencies}`;
+    throw new TypeError(text, { cause: thrown });
   } finally {
     Reflect.set(WeakMap.prototype, 'set', set);
   }

@@ -208,7 +208,7 @@ export class CallServer implements ServedSessionHandler {
   #refusalOf({ method, attempt }: CallHead, { kept }: HostedSession): CallFailure | undefined {
     const { service } = this.#options;
     if (service.newState !== undefined && kept === undefined) {
-      const message = 'these servers keep a state for each session: open one first';
+      const message = "these servers keep a state for each session: open one first, with 'session()'";
       return { code: callFailures.needsSession, message };
     }
     if (method === sealMethod) {
@@ -216,7 +216,7 @@ export class CallServer implements ServedSessionHandler {
       return kept === undefined ? { code: callFailures.noState, message } : undefined;
     }
     if (service.kindOf(method) === undefined) {
-      const hint = method === 'save' && kept !== undefined ? saveHint : '';
+      const hint = method === 'save' && kept !== undefined ? saveHint : (service.methodHint ?? '');
       return {
         code: callFailures.unknownMethod,
         message: `there is no method '${method.slice(0, 200)}'${hint}`,

@@ -106,6 +106,8 @@ export interface CallService {
   readonly methods?: readonly string[];
   /** It has a method 'save' that is not among those. */
   readonly hidesSave?: boolean | undefined;
+  /** Follows the message for a method that it lacks. */
+  readonly methodHint?: string;
   /** Makes the state of a new session. Undefined for a service without state. */
   readonly newState: (() => object) | undefined;
   /** Brings a stored state up to date, in place. `stored` has all its fields, also those that now name a getter or a method. */
