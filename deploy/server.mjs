@@ -16,6 +16,7 @@ class Order {
 }
 
 const server = await serve('orders', Order, {
+  strict: true,
   methods: ['add', 'track'],
   maxConcurrentCalls: 100, // write how many your database takes at once; further calls wait, or go to another server
 });

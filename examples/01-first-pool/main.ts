@@ -1,29 +1,41 @@
-// An order that survives its servers. Run it with `npx tsx examples/01-first-pool/main.ts`.
-import { Registrar, connect, serve } from 'rserpool';
+// A payment that survives its server. Run it with `npx tsx examples/01-first-pool/main.ts`.
+import { Registrar, connect, serve, type Call } from 'rserpool';
 
 class Order {
   apples = 0;
 
   add({ apples }: { apples: number }) {
-    this.apples += apples;
-    return this.apples;
+    return (this.apples += apples);
   }
+
+  async pay(_: undefined, call: Call) {
+    const cents = await call.step('charge', ({ key }) => charge(40 * this.apples, key));
+    this.apples = 0;
+    return `paid ${cents} cents`;
+  }
+}
+
+// Like a real bank, this one charges once for each idempotency key.
+const charges = new Map<string, number>();
+async function charge(cents: number, key: string) {
+  if (!charges.has(key)) {
+    charges.set(key, cents);
+    await server.abort(); // the server dies before it hears the answer
+    server = await start();
+  }
+  return cents;
 }
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
 const registrars = [registrar.asapAddress];
-const anna = await serve('orders', Order, { strict: true, methods: ['add'], registrars });
-const ben = await serve('orders', Order, { strict: true, methods: ['add'], registrars });
+const start = () => serve('orders', Order, { strict: true, methods: ['add', 'pay'], registrars });
+let server = await start();
 
 const orders = connect<typeof Order>('orders', { registrars });
 const order = orders.session();
-console.log(await order.add({ apples: 2 }));
-await anna.abort(); // as if her process had died
-const carla = await serve('orders', Order, { strict: true, methods: ['add'], registrars });
-console.log(await order.add({ apples: 3 }));
-await ben.abort();
-console.log(await order.add({ apples: 5 }));
+await order.add({ apples: 5 });
+console.log(`${await order.pay()} in ${charges.size} charge`);
 
 await orders.close();
-await carla.drain();
+await server.drain();
 await registrar.stop();

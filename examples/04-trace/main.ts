@@ -7,12 +7,13 @@ import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@
 import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
 import { telemetry } from '@rserpool/opentelemetry';
 import { Registrar, connect, serve } from 'rserpool';
+import type { Call } from 'rserpool';
 
 class Order {
   paid = 0;
 
-  async pay({ cents }: { cents: number }): Promise<number> {
-    await pause(100); // asks the bank
+  async pay({ cents }: { cents: number }, call: Call): Promise<number> {
+    await call.step('charge', () => pause(100)); // stands for a bank, which would get the step's key
     return (this.paid += cents);
   }
 }
@@ -20,7 +21,7 @@ class Order {
 const [, program = '', address] = process.argv;
 if (address === undefined) await trace();
 else {
-  await serve('orders', Order, { registrars: [address] });
+  await serve('orders', Order, { strict: true, methods: ['pay'], registrars: [address] });
   process.send?.('serving');
 }
 
@@ -35,7 +36,12 @@ async function trace(): Promise<void> {
   const orders = connect<typeof Order>('orders', { registrars, around: telemetry });
   const order = orders.session();
   await order.pay({ cents: 100 });
-  const next = await serve('orders', Order, { registrars, around: telemetry });
+  const next = await serve('orders', Order, {
+    strict: true,
+    methods: ['pay'],
+    registrars,
+    around: telemetry,
+  });
 
   spans.reset();
   const paid = order.pay({ cents: 250 });

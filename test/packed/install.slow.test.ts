@@ -34,7 +34,8 @@ const files = {
     for await (const line of createInterface(process.stdin))
       console.log(String(await order.add({ apples: Number(line) })));`,
   'typed.mts': `
-    import { connect } from 'rserpool';
+    import { connect, type Call } from 'rserpool';
+    declare function charge(cents: number, key: string): Promise<number>;
     ${typedOrder}
     // @ts-expect-error apples are counted in numbers
     await connect<typeof Order>('orders').session().add({ apples: 'two' });`,

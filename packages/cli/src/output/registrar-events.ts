@@ -9,7 +9,8 @@ No server has registered yet. This is one, server.mjs; start it as often as you 
 
   import { serve } from 'rserpool';
 
-  await serve('greeter', { hello: ({ name }) => \`Hello, \${name}\` });
+  const greeter = { hello: ({ name }) => \`Hello, \${name}\` };
+  await serve('greeter', greeter, { strict: true, methods: ['hello'] });
   console.log('serving greeter');
 
 And its client, client.mjs:

@@ -1,0 +1,60 @@
+// Runs the README's payment: as it is printed, and with its class in processes of which one is killed.
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { Subprocess } from '@rserpool/transport/subprocess';
+import { transformSync } from 'esbuild';
+import { Registrar, connect, silent } from 'rserpool';
+import { expect, onTestFinished, test } from 'vitest';
+
+const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+
+function start(source = ''): Subprocess {
+  const { code } = transformSync(source, { loader: 'ts' });
+  const cwd = fileURLToPath(new URL('../../examples', import.meta.url));
+  const child = new Subprocess([process.execPath, '--input-type=module', '--eval', code], {
+    cwd,
+    stderr: 'inherit',
+  });
+  onTestFinished(() => child.kill('SIGKILL'));
+  return child;
+}
+
+test('the program prints what the README says, and ends', async () => {
+  const program = start(/```ts\n([^]*?)```/.exec(readme)?.[1]);
+  expect(readme).toContain(`prints \`${await program.stdout.take()}\``);
+  expect(await program.ended).toMatchObject({ code: 0 });
+});
+
+test('after kill -9 during the charge, the bank gets the same amount and key again', async () => {
+  const registrar = await Registrar.start({
+    asap: 'tcp://127.0.0.1:0',
+    enrp: 'tcp://127.0.0.1:0',
+    log: silent,
+  });
+  onTestFinished(() => registrar.stop());
+  const options = { transport: 'tcp', registrars: [registrar.asapAddress], timeoutMs: 600_000 } as const;
+  const startServer = (bankAnswer: string): Subprocess =>
+    start(`
+      import { serve } from 'rserpool';
+      ${/class Order \{[^]*?\n\}/.exec(readme)?.[0]}
+      function charge(cents, key) {
+        console.log(cents + ' ' + key);
+        return ${bankAnswer};
+      }
+      await serve('orders', Order, { strict: true, methods: ['add', 'pay'], ...${JSON.stringify(options)} });`);
+  type Order = new () => { add(input: { apples: number }): number; pay(): string };
+  await using orders = connect<Order>('orders', { ...options, log: silent });
+  const order = orders.session();
+
+  const first = startServer('new Promise(() => {})');
+  await order.add({ apples: 5 });
+  const paid = order.pay();
+  const request = await first.stdout.take();
+  await first.stop('SIGKILL');
+  const second = startServer('cents');
+
+  expect(await paid).toBe('paid 200 cents');
+  expect(request).toMatch(/^200 \S{20}/);
+  expect(await second.stdout.take()).toBe(request);
+  expect(await order.add({ apples: 1 })).toBe(1);
+});
