@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setImmediate as turn } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { CallError, silent } from '../src/index.ts';
 import type { Call, ServerHook } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
@@ -97,6 +97,26 @@ describe('a call with steps', () => {
     const cart = pool.session();
     await expect(cart.checkOut(1, { signal: stop.signal })).rejects.toMatchObject({ code: 'aborted' });
     expect([await cart.add(), runs]).toEqual([1, []]);
+  });
+
+  test('is not refused by a new version that stops short of its charge', async () => {
+    let [version, charges] = [1, 0];
+    class Order {
+      async pay(_: unknown, { step }: Call): Promise<number> {
+        if (version === 2) await step('fraud', () => Promise.reject(new CallError('declined', '')));
+        await step('charge', () => ++charges);
+        return step('ship', () => (version === 1 ? Promise.reject(new Error('away')) : charges));
+      }
+    }
+    const log = vi.fn();
+    const order = (await servedPool(Order, { log })).pool.session();
+    await failureOf(order.pay());
+    version = 2;
+    await expect(order.pay()).rejects.toThrow("step 'charge' may have run");
+    expect(await failureOf(order.pay())).toEqual(['unfinished', undefined]);
+    version = 3;
+    expect(await order.pay()).toBe(1);
+    expect(log).toHaveBeenCalledWith('warn', 'step left out', expect.objectContaining({ step: 'fraud' }));
   });
 
   test('can be abandoned', async () => {

@@ -72,7 +72,7 @@ export function failureOf(value: unknown): CallFailure {
 }
 
 export function diverged(method: string, received: number): CallFailure {
-  const message = `${method}: ran again, and did not yield the same first ${received} items. A handler can continue behind 'call.received' items instead, or commit each item with 'await call.checkpoint()' right after its 'yield'`;
+  const message = `${method}: ran again, and did not yield the same first ${received} items. A handler can continue behind 'call.received' items instead, or record their source with 'call.stream'`;
   return { code: callFailures.streamDiverged, message, done: 'perhaps' };
 }
 

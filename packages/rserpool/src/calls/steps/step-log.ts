@@ -48,6 +48,12 @@ export class StepLog {
     return this.#stop;
   }
 
+  /** The first step that may have started, and is none of these. */
+  reachedBeside(names: ReadonlySet<string>): string | undefined {
+    for (const name of this.#reached) if (!names.has(name)) return name;
+    return undefined;
+  }
+
   outcomesOf(name: string): readonly Outcome[] {
     return this.#outcomes.get(name) ?? [];
   }

@@ -239,13 +239,20 @@ export class StepRun {
   }
 
   #conclude(end: HandlerEnd): void {
-    const { journal, check } = this.#parts;
+    const { journal, check, served } = this.#parts;
     // A handler that refuses its caller before the first step has not continued anything.
     const hasContinued = this.#names.size > 0 || 'value' in end;
     if (hasContinued && check?.isReplay === false) {
       this.#finish(undefined, check);
       return;
     }
+    // Another version of the handler may have charged, so the caller must not hear "refused" from one that knows nothing of it.
+    const step = hasContinued ? this.#log.reachedBeside(this.#names) : undefined;
+    if (step !== undefined) served.host.log('warn', 'step left out', { method: served.method, step });
+    if (step !== undefined && 'thrown' in end)
+      return this.halt(
+        `step '${step}' may have run, and this run fails without it: ${messageOf(end.thrown)}`,
+      );
     if (hasContinued) journal.outcome = 'value' in end ? 'returned' : 'threw';
     this.#finish(end);
   }
