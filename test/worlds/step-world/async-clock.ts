@@ -35,17 +35,24 @@ export async function runUntil(clock: VirtualClock, holds: () => boolean, limitM
     setImmediate: setTimer,
     clearTimeout: (timer?: Timer) => timer?.cancel(),
   });
+  const timersBefore = realTimers();
   try {
     while (!holds()) {
       const { eventsRun } = clock;
       if (!clock.runUntil(() => clock.eventsRun > eventsRun, endMs - clock.nowMs)) return false;
       await promisesSettled();
+      if (realTimers() > timersBefore)
+        throw new Error('a real timer was set, so runs of one seed can differ');
     }
     return true;
   } finally {
     Object.assign(globalThis, real);
     Reflect.deleteProperty(performance, 'now');
   }
+}
+
+function realTimers(): number {
+  return process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length;
 }
 
 export function sleep(host: Pick<Host, 'setTimer'>, delayMs: number): Promise<void> {

@@ -80,6 +80,7 @@ export function poolOf(books: Books, user: UserProcess, name: string): CallingPo
   const pool: Partial<Record<keyof CallingPool, unknown>> = {
     name,
     host: user.host,
+    timers: globalThis, // `runUntil` makes them virtual
     timeoutMs: 3_000,
     rules: strictRules,
     client: user.newCallClient(name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),

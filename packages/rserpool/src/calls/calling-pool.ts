@@ -1,6 +1,6 @@
 import { CallClient } from '@rserpool/core';
 import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
-import { queueMicrotask } from '@rserpool/transport';
+import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { pick } from '../options/check-options.ts';
@@ -36,6 +36,8 @@ export class CallingPool implements ElementSelector {
   readonly timeoutMs: number;
   readonly rules: CallRules;
   readonly host: NodeHost;
+  /** For the timeouts of calls. Unlike the host's, they can be refreshed. A simulated world brings its own. */
+  readonly timers = { setTimeout, clearTimeout, setImmediate };
   readonly client: CallClient;
   readonly #newUser: () => PoolUser;
   #user: PoolUser;

@@ -1,7 +1,7 @@
 import { addAbortListener } from 'node:events';
 import { TransportError, callFailures } from '@rserpool/core';
 import type { CallAttempt, CallObserver, CallOutcome, FailoverReason, PendingCall } from '@rserpool/core';
-import { clearTimeout, performance, setImmediate, setTimeout } from '@rserpool/transport';
+import { performance } from '@rserpool/transport';
 import { ErrorCode } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -246,12 +246,13 @@ export class OutgoingCall implements CallObserver {
 
   #startTimer(timeoutMs: number): void {
     if (timeoutMs > longestTimerMs) return;
+    const { timers } = this.#request.target.pool;
     // While the event loop was blocked an answer may have arrived: it is read first.
-    this.#timer = setTimeout(() => setImmediate(() => this.#timeOut(timeoutMs)), timeoutMs);
+    this.#timer = timers.setTimeout(() => timers.setImmediate(() => this.#timeOut(timeoutMs)), timeoutMs);
   }
 
   #stopTimer(): void {
-    clearTimeout(this.#timer);
+    this.#request.target.pool.timers.clearTimeout(this.#timer);
     this.#timer = undefined;
   }
 }
