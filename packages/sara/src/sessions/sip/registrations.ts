@@ -58,18 +58,21 @@ function detached(text: string): string {
 /** The registration of a Contact. Phones behind different NATs may have the same one, so the user decides then. */
 export function registrationOf(calls: CallTable, contact: string, request: SipMessage): Call | undefined {
   const found = calls.about(contactTopic(contact));
-  const user = userTopic(uriOf(headerOf(request, 'To')));
-  return (
-    latestRegistration(found.filter(({ topics }) => topics?.includes(user))) ?? latestRegistration(found)
-  );
+  const called = uriOf(headerOf(request, 'To'));
+  const ofUser = found.filter(({ topics }) => topics?.includes(userTopic(called)));
+  return latestRegistration(ofUser, called) ?? latestRegistration(found, called);
 }
 
-/** The one that was made or refreshed last. Their order does not tell, since a standby gets them in any. */
-export function latestRegistration(sessions: readonly Call[]): Call | undefined {
-  let latest: Call | undefined;
-  for (const each of sessions)
-    if (each.kind === 'registration' && (each.startedAtMs ?? 0) >= (latest?.startedAtMs ?? 0)) latest = each;
-  return latest;
+/**
+ * The one that was made or refreshed last. Their order does not tell, since a standby gets them in any.
+ * @param uri whose domain goes first, since tenants share extensions. A trunk may call a user by any other domain
+ */
+export function latestRegistration(sessions: readonly Call[], uri: string): Call | undefined {
+  const domain = parseUri(uri)?.host;
+  const byTime = sessions
+    .filter(({ kind }) => kind === 'registration')
+    .sort((one, other) => (one.startedAtMs ?? 0) - (other.startedAtMs ?? 0));
+  return byTime.findLast(({ id }) => parseUri(id.split('\n', 1).join())?.host === domain) ?? byTime.at(-1);
 }
 
 /** Whether the way to a registered phone closes unless something is sent now and then. */

@@ -21,11 +21,14 @@ export function namedCall(calls: CallTable, request: SipMessage): Call | undefin
 
 /** What requests have in common that the operator wants at one server. */
 export function affinityTopic(request: SipMessage, affinity: Affinity | undefined): string | undefined {
-  if (affinity === undefined) return undefined;
-  const isRegister = request.method === 'REGISTER';
-  const uri =
-    isRegister || affinity === 'caller' ? uriOf(headerOf(request, isRegister ? 'To' : 'From')) : request.uri;
+  const uri = affinityUri(request, affinity);
   return userOf(uri) === '' ? undefined : userTopic(uri);
+}
+
+function affinityUri(request: SipMessage, affinity: Affinity | undefined): string {
+  if (affinity === undefined) return '';
+  if (request.method === 'REGISTER') return uriOf(headerOf(request, 'To'));
+  return affinity === 'caller' ? uriOf(headerOf(request, 'From')) : request.uri;
 }
 
 /**
@@ -54,7 +57,7 @@ export function chooseServer(
   const topic = affinityTopic(request, options.affinity);
   const related =
     topic === undefined ? [] : calls.about(topic).filter((call) => !isOver(call) && isUsable(call.server));
-  const registration = latestRegistration(related);
+  const registration = latestRegistration(related, affinityUri(request, options.affinity));
 
   const named = namedCall(calls, request);
   if (named !== undefined) {
