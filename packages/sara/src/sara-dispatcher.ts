@@ -35,6 +35,8 @@ export interface SaraDispatcherOptions extends DataPlaneOptions, ServerPoolOptio
   readonly allow?: readonly string[];
   /** Networks for which `sourceLimitPerSecond` does not hold, such as those of trunks. */
   readonly sourceLimitExempt?: readonly string[];
+  /** A client in one of these networks may send its media from any host in them, whatever its SDP says. */
+  readonly trunkNetworks?: readonly string[];
 }
 
 export interface SaraDispatcherEvents {
@@ -180,7 +182,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
   }
 
   #newHost(): DispatcherHost {
-    const { user, allow, sourceLimitExempt = [], address } = this.#options;
+    const { user, allow, sourceLimitExempt = [], trunkNetworks = [], address } = this.#options;
     const dns = new SipDns(systemDns(isIP(address.host)));
     return Object.assign<NodeHost, Omit<DispatcherHost, keyof NodeHost>>(new NodeHost(user?.log ?? silent), {
       dateMs: () => Date.now(),
@@ -188,6 +190,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       mayLackCalls: () => this.#partnership?.mayLackCalls ?? false,
       isAllowed: sourceTest(allow),
       isExempt: sourceTest(sourceLimitExempt),
+      isTrunk: sourceTest(trunkNetworks),
       findServers: (onFound) =>
         void this.#servers.forCall().then((servers) => onFound(this.#plane.usable(servers))),
       knownServers: () => this.#servers.known,

@@ -54,7 +54,11 @@ export class Scene extends TestDispatcher {
 
   /** Where a packet of the first stream goes that a side sends. */
   speak(side: Side, from: Address): Address | undefined {
-    return this.dispatcher.calls.route(side === 'client' ? 20_004 : 20_006, from)?.to;
+    return this.dispatcher.calls.route(
+      side === 'client' ? 20_004 : 20_006,
+      from,
+      this.dispatcher.host.isTrunk,
+    )?.to;
   }
 
   /** @returns what the dispatcher sends meanwhile */

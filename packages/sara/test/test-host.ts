@@ -10,6 +10,7 @@ export function testHost(base: Host, given: Partial<DispatcherHost>): Dispatcher
     mayLackCalls: () => false,
     isAllowed: () => true,
     isExempt: () => false,
+    isTrunk: () => false,
     sendSip: () => undefined,
     flowTo: (peer) => peer,
     isConnected: () => false,

@@ -96,6 +96,7 @@ export const settings = {
       { min: 1 },
     ),
     sourceLimitExempt: texts('<network>', 'network without a --source-limit, such as that of a trunk'),
+    trunkNetwork: texts('<network>', 'clients in these networks may send media from any host in them'),
     sourceHeader: text(
       '<name>',
       "SIP header in which servers get the client's IP address, such as X-Source-IP",
@@ -231,6 +232,7 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
       allow: networksIn('--allow', values.allow),
       sourceLimitPerSecond: values.sourceLimit,
       sourceLimitExempt: networksIn('--source-limit-exempt', values.sourceLimitExempt),
+      trunkNetworks: networksIn('--trunk-network', values.trunkNetwork),
       sourceHeader: values.sourceHeader,
       mediaLatching: values.mediaLatching,
       mediaTimeoutMs: values.mediaTimeout,

@@ -25,6 +25,7 @@ const media = z.object({ rtp: address.exactOptional(), rtcp: address.exactOption
 const formerEnd = media.extend({
   announced: media.exactOptional(),
   firstSource: z.enum(['nearby', 'any']).exactOptional(),
+  isSplit: z.boolean().exactOptional(),
 });
 const mediaEnd = formerEnd.extend({ former: formerEnd.exactOptional() });
 const description = list(media.extend({ isTwoWayAudio: z.boolean().exactOptional() })).exactOptional();

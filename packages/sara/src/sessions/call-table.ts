@@ -227,7 +227,7 @@ export class CallTable {
    * A packet has come to a port. Its source is remembered, see {@link endAfterPacket}.
    * @returns undefined: drop it
    */
-  route(port: number, from: Address): Onward | undefined {
+  route(port: number, from: Address, isTrunk: (host: string) => boolean = () => false): Onward | undefined {
     const offset = port % portUses.length;
     const found = this.#streams.get(port - offset);
     const stream = found?.entry.call.streams[found.index];
@@ -240,7 +240,7 @@ export class CallTable {
       late[offset] = 0;
     else {
       const { call } = entry;
-      const moved = endAfterPacket(call, stream, side, kind, from);
+      const moved = endAfterPacket(call, stream, side, kind, from, isTrunk);
       const count = late[offset] ?? 0;
       if (count < latePackets && isSameAddress(end.former?.[kind], from)) late[offset] = count + 1;
       else if (moved === undefined) return undefined;

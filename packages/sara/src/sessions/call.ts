@@ -28,6 +28,8 @@ export interface MediaEnd extends MediaAddresses {
   readonly announced?: MediaAddresses;
   /** It is behind NAT and has sent no RTP yet, which may then come from a host that no message names. */
   readonly firstSource?: 'nearby' | 'any';
+  /** It is a trunk that sends from another host than the one that it has announced, and may listen at either. */
+  readonly isSplit?: boolean;
   /** Where it was before it moved. Packets from there may be late, and it may move back. */
   readonly former?: Omit<MediaEnd, 'former'>;
 }

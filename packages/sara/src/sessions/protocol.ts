@@ -59,6 +59,8 @@ export interface DispatcherHost extends Host {
   isAllowed(host: string): boolean;
   /** Whether the limit for each source does not hold for this IP address. */
   isExempt(host: string): boolean;
+  /** Whether an IP address is in the networks of trunks. */
+  readonly isTrunk: (host: string) => boolean;
   /** Sends from the address that a side knows, over UDP, or over the connection that {@link flowTo} finds. */
   sendSip(data: Uint8Array, to: SipAddress, side: Side): void;
   /** The connection that leads to a peer, with its identity. It may be a new one. Undefined if there is none, and none can be opened. */

@@ -37,7 +37,8 @@ export function flowsOf({ streams }: Call): readonly Flow[] {
 export function secondAddress(end: MediaEnd, kind: keyof MediaAddresses): Address | undefined {
   const announced = end.announced?.[kind];
   const learned = end[kind];
-  return announced?.host === learned?.host && announced?.port !== learned?.port ? announced : undefined;
+  const mayListen = end.isSplit === true || announced?.host === learned?.host;
+  return mayListen && !isSameAddress(announced, learned) ? announced : undefined;
 }
 
 /**

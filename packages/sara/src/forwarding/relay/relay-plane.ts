@@ -93,7 +93,7 @@ export class RelayPlane implements DataPlane {
         startsAnywhere: host.mayLackCalls(),
       };
       this.#media = new MediaPorts(ports, (port, from) => {
-        const onward = host.isActive() ? calls.route(port, from) : undefined;
+        const onward = host.isActive() ? calls.route(port, from, host.isTrunk) : undefined;
         if (onward === undefined) refusals.drop('stray-media', from);
         return onward;
       });
