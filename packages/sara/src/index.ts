@@ -16,7 +16,7 @@ export { affinities } from './selection/affinity.ts';
 export { latchings } from './sessions/latching.ts';
 export { sourceTest } from './forwarding/allowed-sources.ts';
 export { whyUnusable } from './forwarding/data-planes.ts';
-export { reportLoad, untilCallsEnd, untilDrained } from './load/server-agent.ts';
+export { reportLoad, untilDrained } from './load/server-agent.ts';
 export type { Remaining } from './load/server-agent.ts';
 export { readCalls, readRecords, readStatus } from './status-client.ts';
 export type { CallDetailRecord } from './sessions/call-record.ts';

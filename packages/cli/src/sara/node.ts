@@ -7,7 +7,6 @@ import {
   saraRulesOf,
   shareAddress,
   sipServerCheck,
-  untilCallsEnd,
   untilDrained,
 } from '@rserpool/sara';
 import type { Remaining } from '@rserpool/sara';
@@ -121,19 +120,14 @@ export const nodeCommand = defineCommand({
     await element.deregister();
     const server = element.address.replace(/^\w+:\/\//, '');
     const limitMs = dispatchers.length === 0 ? 0 : values.drainLimit;
-    if (!saraRulesOf(values).drainsRegistrations) {
-      await untilCallsEnd(server, dispatchers, limitMs, (calls) => {
-        if (json) output.json({ event: 'draining', calls });
-        else output.line(callsText(calls));
-      });
-      endReports?.();
-      return ExitCode.ok;
-    }
-    const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, limitMs, (remaining) => {
+    const { drainsRegistrations } = saraRulesOf(values);
+    const drain = { limitMs, drainsRegistrations };
+    const { calls = 0, registrations = 0 } = await untilDrained(server, dispatchers, drain, (remaining) => {
       if (json) output.json({ event: 'draining', ...remaining });
-      else output.line(drainText(remaining));
+      else output.line(drainsRegistrations ? drainText(remaining) : callsText(remaining.calls));
     });
     endReports?.();
+    if (!drainsRegistrations) return ExitCode.ok;
     if (calls > 0) log('warn', 'calls still go on at the server after --drain-limit', { calls });
     if (registrations === 0) return ExitCode.ok;
     throw new CommandError(

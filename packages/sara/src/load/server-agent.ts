@@ -40,43 +40,18 @@ export interface Remaining {
  * @param onChange gets their numbers whenever they change
  * @returns what remains at the end
  */
-export function untilDrained(
+export async function untilDrained(
   server: string,
   dispatchers: readonly Address[],
-  limitMs: number,
-  onChange: (remaining: Remaining) => void,
-): Promise<Remaining> {
-  return untilNone(
-    async () => remainingAt(server, await Promise.all(dispatchers.map(readStatus))),
-    limitMs,
-    onChange,
-  );
-}
-
-/** As {@link untilDrained}, but only for calls. */
-export async function untilCallsEnd(
-  server: string,
-  dispatchers: readonly Address[],
-  limitMs: number,
-  onCalls: (calls: number | undefined) => void,
-): Promise<void> {
-  const ask = async (): Promise<Remaining> => ({
-    ...remainingAt(server, await Promise.all(dispatchers.map(readStatus))),
-    registrations: undefined,
-  });
-  await untilNone(ask, limitMs, ({ calls }) => onCalls(calls));
-}
-
-async function untilNone(
-  ask: () => Promise<Remaining>,
-  limitMs: number,
+  { limitMs, drainsRegistrations }: { readonly limitMs: number; readonly drainsRegistrations: boolean },
   onChange: (remaining: Remaining) => void,
 ): Promise<Remaining> {
   const endMs = performance.now() + limitMs;
   let known: Remaining | undefined;
   while (performance.now() < endMs && (known?.calls !== 0 || (known.registrations ?? 0) > 0)) {
     await sleep(askIntervalMs); // first, since a dispatcher may have chosen this server a moment ago
-    const remaining = await ask();
+    const all = remainingAt(server, await Promise.all(dispatchers.map(readStatus)));
+    const remaining = drainsRegistrations ? all : { ...all, registrations: undefined };
     if (!isDeepStrictEqual(remaining, known)) onChange(remaining);
     known = remaining;
   }
