@@ -270,10 +270,15 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
   #probe(): void {
     const { probes, pool } = this.#servers;
     const isServing = this.#isActive() && this.#isServing;
+    const { counts } = this.#plane.protocol.calls;
     for (const probe of probes) {
+      const { elementId } = probe.server;
       probe.ask(isServing ? this.#plane.returnHost : undefined);
-      if (isServing && this.#isDead(probe.server.elementId)) this.#onDead(probe);
+      if (isServing && this.#isDead(elementId)) this.#onDead(probe);
       else this.#lost.delete(probe);
+      if (!isServing || (counts.of(elementId)?.subscription ?? 0) === 0) continue;
+      if ((probe.state.isGone && this.#isDead(elementId)) || this.#servers.isDrained(probe, counts))
+        this.#plane.protocol.endSubscriptions?.(elementId);
     }
     const reached = probes.filter(({ state }) => state.isReached).map(({ server }) => server.elementId);
     // Sessions that the partner cannot continue are worth more than one server.

@@ -361,7 +361,7 @@ async function failDuringCopy(world: CallWorld): Promise<void> {
   await world.runFor(20);
   const dies = random.nextUint32() % 3 === 0;
   world.wasCopyCut = true;
-  for (const call of active.dispatcher.calls.values()) {
+  for (const call of active.dispatcher.calls.walk()) {
     // A request that comes again is new to whoever has not heard of it, and may get a second server.
     const [id = ''] = call.id.split('/');
     const isAsking =

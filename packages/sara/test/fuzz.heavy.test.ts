@@ -107,7 +107,7 @@ test('broken SIP: no exception, nothing is left behind, and a call goes on', () 
       expect(dispatcher.calls.route(20_004, phoneMedia)?.to).toEqual(serverMedia);
       clock.runFor(40_000); // the others are silent
     }
-    expect([...dispatcher.calls.values()]).toEqual([call]);
+    expect([...dispatcher.calls.walk()]).toEqual([call]);
     expect([...test.openPorts]).toEqual(call?.streams.map(({ port }) => port));
     expect(clock.pendingTimers).toBe(1);
   });
@@ -119,7 +119,7 @@ test('broken RTSP from clients and servers: no exception, nothing is left behind
     const { clock, dispatcher, openPorts } = test;
     const random = clock.randomStream(`messages ${seed}`);
     play(test.connect(1));
-    const [session] = dispatcher.calls.values();
+    const [session] = dispatcher.calls.walk();
     const ports = [...openPorts];
     for (let count = 0; count < messagesPerRound; count += recording.length) {
       const connection = test.connect(2 + (count % 50));
@@ -133,7 +133,7 @@ test('broken RTSP from clients and servers: no exception, nothing is left behind
       connection.session.end();
     }
     clock.runFor(10_000);
-    expect([...dispatcher.calls.values()]).toEqual([session]);
+    expect([...dispatcher.calls.walk()]).toEqual([session]);
     expect([...openPorts]).toEqual(ports);
     expect(clock.pendingTimers).toBe(0);
   });

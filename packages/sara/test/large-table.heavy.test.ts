@@ -39,14 +39,14 @@ class Visits {
       const { id } = make(number);
       calls.copy(make(number));
       const entry = calls.activity(id);
-      const call = calls.get(id);
+      let call = calls.get(id);
       const get = (): unknown => {
         this.all.add(id);
         this.most = Math.max(this.most, this.#ofTurn.add(id).size);
         return call;
       };
       // The table's own entry: every way to the session leads through it.
-      Object.defineProperty(entry, 'call', { get });
+      Object.defineProperty(entry, 'call', { get, set: (changed: Call) => void (call = changed) });
     }
     this.#ofTurn.clear();
     this.all.clear();
@@ -82,9 +82,9 @@ test('a takeover, a dead server and the status look at no registration', () => {
 
 test('the subscriptions of a dead server end in slices', () => {
   const { scene, visits } = sceneWith((number) => ({ ...registration(number), kind: 'subscription' }));
-  scene.dispatcher.onServerLost(one.elementId);
-  scene.wait(10);
-  expect([scene.dispatcher.calls.size, visits.most]).toEqual([0, sliceSize]);
+  scene.dispatcher.endSubscriptions(one.elementId);
+  scene.wait(300);
+  expect([scene.dispatcher.calls.counts.total('subscription'), visits.most]).toEqual([0, sliceSize]);
 });
 
 test('a standby that takes over sends the keep-alives that the other one has just missed', () => {

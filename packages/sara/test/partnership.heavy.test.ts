@@ -59,7 +59,7 @@ class Half {
   }
 
   get ids(): readonly string[] {
-    return this.calls.values().map(({ id }) => id);
+    return [...this.calls.walk()].map(({ id }) => id);
   }
 
   /** Whether anybody would notice that it serves. */
@@ -116,7 +116,7 @@ test('of two that start together, one serves, and the other has its calls when i
   pair.network.kill(addresses[0]);
   await pair.runFor(20);
   expect(pair.serving).toEqual([second]);
-  expect([...second.calls.values()]).toEqual([call('one')]);
+  expect([...second.calls.walk()]).toEqual([call('one')]);
 
   const third = pair.start(0);
   pair.halves[0] = third;

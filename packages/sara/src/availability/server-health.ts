@@ -13,6 +13,7 @@ export interface HealthOptions {
 export const healthKinds = ['up', 'refusing', 'silent', 'unreachable', 'dead'] as const;
 export type Health = (typeof healthKinds)[number];
 
+const defaultDeadAfterMs = 30_000;
 /** Media that has stopped with its server is over after this silence. */
 const quietMs = 500;
 /** Media that has outlived its server may pause this long, as it does between RTCP reports on hold. */
@@ -25,6 +26,8 @@ export class ServerHealth {
   readonly #options: HealthOptions;
   /** Questions are counted instead of time, so that a pause of this process is no silence of the server. */
   #unanswered = 0;
+  /** Questions since it was last seen working. A closed port answers them, but does not work. */
+  #missed = 0;
   #last: 'nothing' | 'answer' | 'refusal' | 'closed' = 'nothing';
   #diedAtMs: number | undefined;
 
@@ -33,7 +36,7 @@ export class ServerHealth {
   }
 
   get health(): Health {
-    const { suspectAfterMs = 800, deadAfterMs = 30_000 } = this.#options;
+    const { suspectAfterMs = 800, deadAfterMs = defaultDeadAfterMs } = this.#options;
     const silenceMs = this.#unanswered * probeIntervalMs;
     if (this.#last === 'closed' || silenceMs > deadAfterMs) return 'dead';
     if (silenceMs > suspectAfterMs) return 'silent';
@@ -45,8 +48,14 @@ export class ServerHealth {
     return this.#last !== 'nothing' && (this.health === 'up' || this.health === 'refusing');
   }
 
+  /** Whether it has been away for longer than a restart takes. */
+  get isGone(): boolean {
+    return this.#missed * probeIntervalMs > (this.#options.deadAfterMs ?? defaultDeadAfterMs);
+  }
+
   onAsked(): void {
     this.#unanswered = this.#last === 'nothing' && this.isInPool ? 0 : this.#unanswered + 1;
+    this.#missed = this.#last === 'closed' ? this.#missed + 1 : this.#unanswered;
     // The port was closed when it was last asked, and now nothing says so: a server without OPTIONS may be back.
     if (this.#last === 'closed' && this.isInPool && this.#unanswered * probeIntervalMs > pauseMs)
       this.#note('nothing');

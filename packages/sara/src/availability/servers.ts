@@ -12,6 +12,8 @@ export class Servers {
   readonly pool: ServerPool;
   readonly #options: ServerProbeOptions;
   readonly #probes = new Map<number, ServerProbe>();
+  /** How each server was when it was last in the pool. A restart takes a server out of the pool, as a drain does. */
+  readonly #lastHealth = new WeakMap<ServerProbe, Health>();
   #known: readonly SipServer[] = [];
 
   constructor(pool: ServerPool, options: ServerProbeOptions) {
@@ -42,6 +44,19 @@ export class Servers {
       : servers.filter(({ elementId }) => ['silent', 'refusing'].includes(this.healthOf(elementId)));
   }
 
+  /** Whether a server has left the pool in order, has no calls and registrations left, and another one can take its place. */
+  isDrained(probe: ServerProbe, counts: SessionCounts): boolean {
+    // A server gets another identifier when its `sara node` restarts.
+    const isIt = (server: SipServer): boolean => isSameAddress(server, probe.server);
+    const { servers } = this.pool;
+    return (
+      (this.#lastHealth.get(probe) ?? 'up') === 'up' &&
+      !servers.some(isIt) &&
+      servers.some(({ elementId }) => this.healthOf(elementId) === 'up') &&
+      counts.servers.every((of) => !isIt(of.server) || of.ringing + of.talking + of.registration === 0)
+    );
+  }
+
   /** Call this each second. */
   update(counts: SessionCounts): void {
     const inPool = new Map(this.pool.servers.map((server) => [server.elementId, withoutLoad(server)]));
@@ -51,6 +66,8 @@ export class Servers {
     for (const server of all.values()) this.#watch(server);
     for (const [elementId, probe] of this.#probes) {
       probe.state.isInPool = inPool.has(elementId);
+      if (this.pool.servers.some((server) => isSameAddress(server, probe.server)))
+        this.#lastHealth.set(probe, probe.state.health);
       if (all.has(elementId)) continue;
       probe.close();
       this.#probes.delete(elementId);

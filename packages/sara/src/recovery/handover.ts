@@ -79,7 +79,7 @@ async function endRinging(protocol: Protocol): Promise<void> {
   protocol.host.log('warn', 'ends calls that still ring on TCP or TLS connections', {
     calls: ringing.length,
   });
-  for (const call of ringing) protocol.endRinging(call);
+  for (const call of ringing) protocol.endRinging?.(call);
   await nextTurn(); // both sides have been told
 }
 

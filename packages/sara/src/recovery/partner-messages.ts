@@ -25,7 +25,6 @@ const media = z.object({ rtp: address.exactOptional(), rtcp: address.exactOption
 const formerEnd = media.extend({
   announced: media.exactOptional(),
   firstSource: z.enum(['nearby', 'any']).exactOptional(),
-  isSplit: z.boolean().exactOptional(),
 });
 const mediaEnd = formerEnd.extend({ former: formerEnd.exactOptional() });
 const description = list(media.extend({ isTwoWayAudio: z.boolean().exactOptional() })).exactOptional();
@@ -50,6 +49,7 @@ const dialog = z.object({
     latest: z.object({ client: maybeNumber, server: maybeNumber }),
   }),
 });
+const headers = list(z.tuple([z.string(), z.string()]));
 const call: z.ZodType<Call> = z.object({
   id: z.string(),
   leg: maybeNumber,
@@ -62,13 +62,15 @@ const call: z.ZodType<Call> = z.object({
   serverTag: z.string(),
   serverUri: z.string(),
   streams: list(z.object({ port: z.number(), client: mediaEnd, server: mediaEnd })),
-  request: list(z.tuple([z.string(), z.string()])),
+  request: headers,
   uri: z.string().exactOptional(),
   offer: description,
   dialogs: list(dialog).exactOptional(),
   tried: list(server).exactOptional(),
   isFlow: z.boolean().exactOptional(),
   isByeOwed: z.boolean().exactOptional(),
+  hasMissedNotify: z.boolean().exactOptional(),
+  owed: list(z.object({ start: z.string(), headers, body: z.string() })).exactOptional(),
   topics: list(z.string()).exactOptional(),
   keptMs: maybeNumber,
   revision: maybeNumber,

@@ -117,11 +117,6 @@ export class CallTable {
     for (const { call } of present(this.#groups.get(group) ?? new Set<Entry>())) yield call;
   }
 
-  /** All at once, which only a small table can afford. */
-  values(): readonly Call[] {
-    return [...this.walk()];
-  }
-
   /** Calls that ring or talk. */
   live(): readonly Call[] {
     return [...this.walkOf('live')];
@@ -225,6 +220,7 @@ export class CallTable {
 
   /**
    * A packet has come to a port. Its source is remembered, see {@link endAfterPacket}.
+   * @param isTrunk whether a host may send for the other hosts of trunks. It does not get their audio for that
    * @returns undefined: drop it
    */
   route(port: number, from: Address, isTrunk: (host: string) => boolean = () => false): Onward | undefined {
@@ -240,15 +236,12 @@ export class CallTable {
       late[offset] = 0;
     else {
       const { call } = entry;
-      const moved = endAfterPacket(call, stream, side, kind, from, isTrunk);
+      const moved = endAfterPacket(call, stream, side, kind, from);
       const count = late[offset] ?? 0;
       if (count < latePackets && isSameAddress(end.former?.[kind], from)) late[offset] = count + 1;
-      else if (moved === undefined) return undefined;
-      else
-        this.put({
-          ...call,
-          streams: call.streams.with(index, { ...stream, [side]: moved }),
-        });
+      else if (moved !== undefined)
+        this.put({ ...call, streams: call.streams.with(index, { ...stream, [side]: moved }) });
+      else if (side === 'server' || !isTrunk(call.client.host) || !isTrunk(from.host)) return undefined;
     }
     entry.packets[side]++;
     entry.mediaAtMs[side] = this.#host.nowMs();

@@ -1,7 +1,7 @@
 import type { Address, SipAddress } from './address.ts';
 import type { Dialog } from './sip/dialog.ts';
 import type { Description } from './sip/offer-answer.ts';
-import type { HeaderField } from './text-message.ts';
+import type { HeaderField, TextMessage } from './text-message.ts';
 
 /** A server of the pool. */
 export interface SipServer extends SipAddress {
@@ -28,8 +28,6 @@ export interface MediaEnd extends MediaAddresses {
   readonly announced?: MediaAddresses;
   /** It is behind NAT and has sent no RTP yet, which may then come from a host that no message names. */
   readonly firstSource?: 'nearby' | 'any';
-  /** It is a trunk that sends from another host than the one that it has announced, and may listen at either. */
-  readonly isSplit?: boolean;
   /** Where it was before it moved. Packets from there may be late, and it may move back. */
   readonly former?: Omit<MediaEnd, 'former'>;
 }
@@ -90,6 +88,10 @@ export interface Call {
   readonly isFlow?: boolean;
   /** The client never got the BYE, since it had no connection. */
   readonly isByeOwed?: boolean;
+  /** A NOTIFY has not reached the client, which has to subscribe again when it is back. */
+  readonly hasMissedNotify?: boolean;
+  /** Final responses that the client gets over its next connection. */
+  readonly owed?: readonly TextMessage[];
   /** Names by which others find it: a user, a Contact, an RTSP path. */
   readonly topics?: readonly string[];
   /** It is forgotten this long after its last change. Default: 32 s if it is over, and else never. */
@@ -120,7 +122,7 @@ export function isLiveCall(call: Call): boolean {
   return call.kind === undefined && !isOver(call);
 }
 
-/** Whether the dispatcher itself has ended a call, and told both sides. */
+/** Whether the dispatcher itself has ended a call or a subscription, and told its ends. */
 export function isGivenUp({ endReason, endedAtMs }: Call): boolean {
   return endReason === 'server-lost' || endReason === 'no-answer' || endedAtMs !== undefined;
 }

@@ -15,7 +15,6 @@ export type Latching = (typeof latchings)[number];
  * A side's end of a stream after a packet from an address that it was not known to have (RFC 7362). Clients and servers often send from
  * another address than they announce. But whoever moves an end gets its audio, so a host that the signalling does not name can only be
  * the first to send, and loses the stream to any host that it does name.
- * @param isTrunk whether a host is in the networks of trunks, whose hosts may send for each other
  * @returns undefined if the sender is a stranger
  */
 export function endAfterPacket(
@@ -24,20 +23,13 @@ export function endAfterPacket(
   side: Side,
   kind: keyof MediaAddresses,
   from: Address,
-  isTrunk: (host: string) => boolean,
 ): MediaEnd | undefined {
   const end = stream[side];
   const isKnown =
     [end[kind], end.rtp, end.announced?.[kind], call[side]].some((at) => at?.host === from.host) ||
     (side === 'client' && isBehindProxy(call, from.host));
-  const { firstSource, ...heard } = end;
-  if (!isKnown && side === 'client' && isTrunk(call.client.host) && isTrunk(from.host))
-    return {
-      ...heard,
-      [kind]: from,
-      isSplit: end.isSplit ?? end[kind]?.host === end.announced?.[kind]?.host,
-    };
   if (kind === 'rtcp') return isKnown ? { ...end, rtcp: from } : undefined;
+  const { firstSource, ...heard } = end;
   // The phone learns this port from the server's SDP. Who sends before that has guessed it.
   const isFirst =
     stream.server.announced !== undefined &&

@@ -28,7 +28,7 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly affinity?: Affinity;
   /** An INVITE or REGISTER without any response for this long goes to the next server. Default 2,000. */
   readonly retryAfterMs?: number;
-  /** Calls without any packet for this long are forgotten. Default one hour. */
+  /** Calls without any packet for this long end. Default one hour. */
   readonly silentCallMs?: number;
   /** SIP calls that are not on hold get BYEs after this time without any media. Default: never. */
   readonly mediaTimeoutMs?: number;
@@ -136,12 +136,15 @@ export abstract class Protocol {
       if (isLiveCall(call)) ended++;
       this.endOrphan(call);
     };
-    // Registrations stay, since other servers may share them.
+    // Registrations stay, since other servers may share them. Subscriptions stay, since the server may come back with them.
     inSlices(host, calls.walkOf(elementId), end, () => {
       this.#lost.delete(elementId);
       onDone?.(ended);
     });
   }
+
+  /** Has the subscribers of a server subscribe again, since it is drained or will not come back. */
+  endSubscriptions?(elementId: number): void;
 
   /** Calls that nobody could answer once the connections of this dispatcher have ended. */
   ringingOnConnections(): readonly Call[] {
@@ -149,9 +152,7 @@ export abstract class Protocol {
   }
 
   /** Ends one of them, and tells both sides. */
-  endRinging(call: Call): void {
-    this.endOrphan(call);
-  }
+  endRinging?(call: Call): void;
 
   /** Ends a session in place of its dead server. */
   protected abstract endOrphan(call: Call): void;

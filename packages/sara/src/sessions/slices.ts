@@ -12,6 +12,7 @@ export function inSlices<T>(
   items: Iterable<T>,
   visit: (item: T) => void,
   onDone?: () => void,
+  pauseMs = 0,
 ): void {
   const iterator = items[Symbol.iterator]();
   const slice = (): void => {
@@ -23,7 +24,7 @@ export function inSlices<T>(
       }
       visit(next.value);
     }
-    host.setTimer(0, slice);
+    host.setTimer(pauseMs, slice);
   };
   slice();
 }

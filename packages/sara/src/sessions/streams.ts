@@ -37,8 +37,7 @@ export function flowsOf({ streams }: Call): readonly Flow[] {
 export function secondAddress(end: MediaEnd, kind: keyof MediaAddresses): Address | undefined {
   const announced = end.announced?.[kind];
   const learned = end[kind];
-  const mayListen = end.isSplit === true || announced?.host === learned?.host;
-  return mayListen && !isSameAddress(announced, learned) ? announced : undefined;
+  return announced?.host === learned?.host && announced?.port !== learned?.port ? announced : undefined;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { callerOf, isLiveCall, isOver, otherSide } from '../call.ts';
+import { callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
 import { headerOf, trimmed } from '../text-message.ts';
@@ -23,7 +23,7 @@ export interface Passing {
 /** Of a subscription that does not say how long it lasts. */
 const defaultSubscriptionMs = 3_600_000;
 /** How long a BYE waits for a client that has no connection. */
-const owedByeMs = 3_600_000;
+export const owedByeMs = 3_600_000;
 const idIn = parameterReader('id');
 
 /** Number and method of the request that began a call. */
@@ -97,12 +97,12 @@ function afterFirstResponse(call: Call, { message, asker, description, own, date
   if (status < 200 && (!isOpen || toTag === '' || call.kind !== undefined)) return call;
   if (call.kind === 'request') return isOpen ? { ...call, state: 'ended', status } : call;
   const known = dialogFor(call, message, asker);
+  const fresh = newDialog(call, message, own); // it may have other routes than an earlier response or NOTIFY
   if (call.kind === 'subscription')
-    return known === undefined
-      ? withDialog(call, afterSubscribe(newDialog(call, message, own), message))
-      : call;
+    return known?.subscriptions.length === 0
+      ? call
+      : withDialog(call, afterSubscribe({ ...fresh, subscriptions: known?.subscriptions ?? [] }, message));
   if (known !== undefined && known.call !== 'early') return call; // sent again
-  const fresh = newDialog(call, message, own); // the final response may have other routes
   const media = afterFirstAnswer((known ?? fresh).media, otherSide(asker), description);
   // With 199, a proxy says that this fork is over (RFC 6228).
   const usage = status >= 200 ? 'confirmed' : status === 199 ? 'none' : 'early';
@@ -140,6 +140,7 @@ function afterNotify(dialog: Dialog, notify: SipMessage): Dialog {
 
 /** The call with a new or changed dialog, and all that follows from its dialogs. */
 function withDialog(call: Call, dialog: Dialog): Call {
+  if (call.kind === 'subscription' && isGivenUp(call)) return call; // a late response does not revive it
   const dialogs = [...dialogsOf(call)];
   const index = dialogs.findIndex(({ tag }) => tag === dialog.tag);
   // They are in the order in which they were confirmed.

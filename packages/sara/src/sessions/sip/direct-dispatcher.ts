@@ -4,7 +4,7 @@ import type { Call, Side, SipServer } from '../call.ts';
 import { sdpOf } from './call-media.ts';
 import { callerTag, dialogFor, firstNegotiation, mediaDialog } from './dialog.ts';
 import { legOfTransaction, newLeg } from './legs.ts';
-import { lastCseq, ownTag } from './own-messages.ts';
+import { isOwnCseq, ownTag } from './own-messages.ts';
 import type { SipMessage } from './sip-message.ts';
 import { SipProtocol } from './sip-protocol.ts';
 import { withSource } from './via.ts';
@@ -28,7 +28,7 @@ export class DirectDispatcher extends SipProtocol {
     const { transactions } = this.outbox;
     if (!isRequest) transactions.onResponse(message);
     else if (transactions.absorbs(message)) return;
-    if (message.cseq === lastCseq || message.toTag === ownTag) return; // about what we have sent ourselves
+    if (isOwnCseq(message) || message.toTag === ownTag) return; // about what we have sent ourselves
     const call = this.#find(message, 'client', source);
     if (call !== undefined) pass(call);
     else if (!isRequest) this.refusals.drop('stray-response', source, message);

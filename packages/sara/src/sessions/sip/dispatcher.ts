@@ -14,16 +14,17 @@ import { relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-med
 import { afterBye, isOfFirstRequest } from './call-state.ts';
 import { dialogFor, hopTo } from './dialog.ts';
 import { Failures } from './failures.ts';
-import { isSameFlow, wayTo } from './flows.ts';
+import { wayTo } from './flows.ts';
 import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
 import type { Match, Sender } from './legs.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
-import { lastCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
-import { registrationOf, withReturnTopic } from './registrations.ts';
+import { isOwnCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
+import { followClient, movePhone, onEndConfirmed, oweResponse, withPhone } from './phones.ts';
+import { registrationOf } from './registrations.ts';
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 import { SipProtocol } from './sip-protocol.ts';
-import { senderAddress, withSourceHeader } from './sources.ts';
+import { registeredContact, senderAddress, withSourceHeader } from './sources.ts';
 import { bindingResponse } from './stun.ts';
 import {
   attemptIn,
@@ -134,7 +135,7 @@ export class Dispatcher extends SipProtocol {
 
   /** Does for a call what only the other dispatcher's transactions would have done. */
   #resume(call: Call): void {
-    if (isGivenUp(call)) this.outbox.hangUp(call, statusLine(call));
+    if (isGivenUp(call)) this.outbox.tellEnd(call);
     else if (call.topics?.includes(unacknowledged) === true)
       this.outbox.answerFirst(call, statusLine(call), 'repeat');
     else if (isLiveCall(call)) this.#failures.check(call);
@@ -168,11 +169,13 @@ export class Dispatcher extends SipProtocol {
     else if (server === undefined && at === 'server') this.reject(request, sender, 'source-not-allowed');
     else if (!this.mayBegin(request, sender)) return;
     else if (server !== undefined) this.#callOut(request, sender, server, flow);
-    else {
-      if (method === 'REGISTER' && from.transport !== undefined) this.#failures.onReconnected(request, from);
-      this.admit(request, from, (call) =>
-        this.#forwardFirst(withReturnTopic(call, uriOf(headerOf(request, 'Contact'))), request),
-      );
+    else if (method === 'REGISTER' || from.transport === undefined) {
+      if (from.transport !== undefined) movePhone(this, uriOf(headerOf(request, 'Contact')), from, true);
+      this.admit(request, from, (call) => this.#forwardFirst(call, request));
+    } else {
+      // A MESSAGE has no Contact.
+      const contact = uriOf(headerOf(request, 'Contact')) || registeredContact(this.calls, request, from);
+      this.admit(request, from, (call) => this.#forwardFirst(withPhone(call, contact ?? ''), request));
     }
   }
 
@@ -181,14 +184,13 @@ export class Dispatcher extends SipProtocol {
     const { from, server } = sender;
     const known = legOfTransaction(legsBegunBy(legs, request, sender), request);
     if (known === undefined) return undefined;
-    let call = known;
-    // A caller whose connection has ended asks again, or cancels, over a new one.
-    if (server === undefined && from.transport !== undefined && !isSameFlow(call.client, from))
-      call = { ...call, client: from };
-    if (request.method === 'ACK' && call.topics?.includes(unacknowledged) === true)
-      call = { ...call, topics: call.topics.filter((topic) => topic !== unacknowledged) };
-    if (call !== known) this.calls.put(call);
-    return this.calls.get(callKey(call));
+    if (request.method === 'ACK' && known.topics?.includes(unacknowledged) === true)
+      this.calls.put({ ...known, topics: known.topics.filter((topic) => topic !== unacknowledged) });
+    else if (server === undefined && from.transport !== undefined) {
+      if (request.method === 'ACK') onEndConfirmed(this, known);
+      else followClient(this, known, from);
+    }
+    return this.calls.get(callKey(known));
   }
 
   /** RFC 3261 section 16.3. */
@@ -224,9 +226,14 @@ export class Dispatcher extends SipProtocol {
       this.reject(request, sender, 'unknown-dialog');
       return;
     }
-    const { call, asker } = match;
+    const { asker } = match;
     const { method } = request;
-    const dialog = dialogFor(call, request, asker);
+    const dialog = dialogFor(match.call, request, asker);
+    const showsClient =
+      asker === 'client' &&
+      dialog !== undefined &&
+      (dialog.client.hop === undefined || !isHostOf(match.call, asker, sender.from.host));
+    const call = showsClient ? followClient(this, match.call, sender.from) : match.call;
     const to = hopTo(call, dialog, otherSide(asker));
     if (method === 'BYE' && isOver(call) && (dialog?.call !== 'confirmed' || isGivenUp(call)))
       this.outbox.answer(request, '200 OK', asker); // the answer was lost, and the other side may be gone by now
@@ -246,14 +253,11 @@ export class Dispatcher extends SipProtocol {
       (method === 'INVITE' || method === 'UPDATE' || (isGivenUp(call) && method !== 'ACK'))
     )
       this.reject(request, sender, 'unknown-dialog');
-    else {
-      const hasMoved =
-        asker === 'client' &&
-        dialog !== undefined &&
-        !isSameFlow(call.client, sender.from) &&
-        (dialog.client.hop === undefined || !isHostOf(call, asker, sender.from.host));
-      this.#forward(hasMoved ? { ...call, client: sender.from } : call, request, asker, to);
-    }
+    else if (method === 'SUBSCRIBE' && dialog !== undefined && headerOf(request, 'Route') === '') {
+      // A subscriber may take its routes from a NOTIFY (RFC 6665 section 4.4.1), in which many proxies fail to record theirs.
+      const routes = dialog[otherSide(asker)].routes.map((route) => ['Route', route] as const);
+      this.#forward(call, { ...request, headers: [...request.headers, ...routes] }, asker, to);
+    } else this.#forward(call, request, asker, to);
   }
 
   /** A server calls a phone or a trunk (RFC 3261 sections 16.5 and 16.6). */
@@ -275,7 +279,7 @@ export class Dispatcher extends SipProtocol {
         topics: [],
       } as const;
       this.#forwardFirst(
-        withReturnTopic(newLeg(request, ends, calls.legs(request.callId), host.dateMs()), request.uri),
+        withPhone(newLeg(request, ends, calls.legs(request.callId), host.dateMs()), request.uri),
         request,
       );
     };
@@ -351,7 +355,8 @@ export class Dispatcher extends SipProtocol {
     const call = named !== undefined && this.own.has(named) ? this.calls.get(key) : undefined;
     if (call === undefined || attempt === undefined) {
       this.outbox.transactions.onResponse(response);
-      if (response.cseq !== lastCseq) this.refusals.drop('stray-response', from, response);
+      if (!isOwnCseq(response)) this.refusals.drop('stray-response', from, response);
+      else if (call?.client.host === from.host && outwardIn(via) !== undefined) onEndConfirmed(this, call);
       return;
     }
     // The tags tell it for a request that an older release has forwarded.
@@ -419,15 +424,15 @@ export class Dispatcher extends SipProtocol {
     const awaitsAck = settles && status >= 300 && isOnce && to.transport === undefined;
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
     const body = this.#pass(known, response, asker, asker);
-    if (body === undefined)
+    if (body === undefined) {
       this.refusals.drop('no-port', call[side], response); // it will be sent again
-    else
-      this.outbox.transactions.respond(
-        { start: response.start, headers, body },
-        this.outbox.wayBack(to, call, asker),
-        asker,
-        isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined,
-      );
+      return;
+    }
+    const onward = { ...response, headers, body };
+    const way = this.outbox.wayBack(to, call, asker);
+    if (asker === 'client') oweResponse(this, callKey(call), onward, way);
+    const duty = isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined;
+    this.outbox.transactions.respond(onward, way, asker, duty);
   }
 
   /**

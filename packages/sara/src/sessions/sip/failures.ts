@@ -1,17 +1,15 @@
 import type { SipAddress } from '../address.ts';
-import { callKey, callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../call.ts';
+import { callKey, callerOf, isGivenUp, isLiveCall, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
-import { retransmissionMs } from '../call-table.ts';
 import type { Protocol } from '../protocol.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import type { Attempts } from './attempts.ts';
 import { afterLostBye, isOfFirstRequest } from './call-state.ts';
-import { dialogFor, dialogsOf, mediaDialog } from './dialog.ts';
-import { isSameFlow, wayTo } from './flows.ts';
+import { dialogFor } from './dialog.ts';
+import { wayTo } from './flows.ts';
 import type { Outbox } from './outbox.ts';
 import { answerTo, statusLine } from './own-messages.ts';
-import { returnTopic } from './registrations.ts';
-import { uriOf } from './sip-fields.ts';
+import { contactOf } from './phones.ts';
 import type { SipMessage } from './sip-message.ts';
 import type { Failure } from './transactions.ts';
 
@@ -40,8 +38,9 @@ export class Failures {
 
   /** A forwarded request will get no response from a side. @param sent its call at the time */
   onRequestFailed(sent: Call, request: SipMessage, side: Side, failure: Failure): void {
-    const call = this.#now(sent);
     const { method } = request;
+    if (method === 'NOTIFY' && side === 'client') this.#onNotifyLost(sent);
+    const call = this.#now(sent);
     // The sender's own timer F has fired, too (RFC 4320 section 4.2).
     if (call === undefined || (failure === 'timeout' && method !== 'INVITE')) return;
     if (call.tried?.length !== sent.tried?.length) return; // another server has it by now
@@ -89,23 +88,6 @@ export class Failures {
     }
   }
 
-  /** A client whose connection has ended, maybe with another dispatcher, registers over a new one, and gets the messages of its calls there. */
-  onReconnected(register: SipMessage, client: SipAddress): void {
-    const { calls, host } = this.#protocol;
-    const contact = uriOf(headerOf(register, 'Contact'));
-    for (const call of calls.about(returnTopic(client, contact))) {
-      const isOwed = call.isByeOwed === true || isGivenUp(call);
-      if (isSameFlow(call.client, client) || (isOver(call) && !isOwed)) continue;
-      // Its Contact may name the port of the new connection. But of two phones of one user, each keeps its calls.
-      if (contactOf(call) !== contact && host.isConnected(call.client)) continue;
-      const moved = { ...call, client };
-      const dialog = mediaDialog(call) ?? dialogsOf(call).at(-1);
-      calls.put(call.isByeOwed === true ? { ...moved, isByeOwed: false, keptMs: retransmissionMs } : moved);
-      if (call.isByeOwed === true && dialog !== undefined) this.#outbox.sendBye(moved, dialog, 'client');
-      else if (isOwed) this.#outbox.hangUp(moved, statusLine(call), ['client']);
-    }
-  }
-
   /** The call as it is now, unless it is gone, or another dispatcher looks after it. */
   #now(call: Call): Call | undefined {
     const { calls, host } = this.#protocol;
@@ -117,10 +99,17 @@ export class Failures {
   /** Ends a call that rings. @param mayRing whether its callee may have got the INVITE */
   #giveUp(call: Call, status: number, mayRing: boolean): void {
     if (call.state !== 'open') return;
-    const refused: Call = { ...call, state: 'refused', status, endReason: 'no-answer' };
     this.#attempts.end(call);
-    this.#protocol.calls.put(refused);
-    this.#outbox.hangUp(call, statusLine(refused), mayRing ? undefined : [callerOf(call)]);
+    this.#outbox.end(call, 'no-answer', status, mayRing ? undefined : [callerOf(call)]);
+  }
+
+  /** The subscriber's lamp is wrong now, and the server may drop the subscription without a word (RFC 6665 section 4.2.2). */
+  #onNotifyLost(sent: Call): void {
+    const call = this.#now(sent);
+    if (call?.kind !== 'subscription' || isGivenUp(call)) return;
+    const keptMs = Math.max(call.keptMs ?? 0, sent.keptMs ?? 0); // the NOTIFY may have been the last one
+    if (this.#protocol.host.isConnected(call.client)) this.#outbox.end({ ...call, keptMs }, 'no-answer');
+    else this.#protocol.calls.put({ ...call, hasMissedNotify: true, keptMs });
   }
 
   #answer(call: Call, request: SipMessage, side: Side, status: number, failure: Failure): void {
@@ -142,15 +131,6 @@ function statusFor({ isFlow }: Call, side: Side, failure: Failure): number {
 
 function cseqOf({ request }: Call): string {
   return headerOf({ headers: request }, 'CSeq');
-}
-
-/** The Contact of a call's client. */
-function contactOf(call: Call): string {
-  const dialog = mediaDialog(call) ?? dialogsOf(call).at(-1);
-  if (dialog !== undefined) return dialog.client.uri;
-  return callerOf(call) === 'client'
-    ? uriOf(headerOf({ headers: call.request }, 'Contact'))
-    : (call.uri ?? '');
 }
 
 function clientOf(call: Call): SipAddress {

@@ -118,6 +118,7 @@ const keptHeaders = [
   'Record-Route',
   'Route',
   'Expires',
+  'Event',
 ] as const;
 
 /** @param legs the others with its Call-ID */

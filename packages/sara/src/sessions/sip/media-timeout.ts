@@ -68,8 +68,10 @@ export class MediaTimeout {
     if (silenceMs < this.#timeoutMs) watch.timer = this.#lookLater(key, this.#timeoutMs - silenceMs, false);
     else if (!wasSilent) watch.timer = this.#lookLater(key, this.#blindMs + readingMs, true);
     else
-      for (const leg of legs)
-        this.#protocol.endSilent(leg, Math.max(leg.answeredAtMs ?? 0, host.dateMs() - silenceMs));
+      for (const leg of legs) {
+        const endedAtMs = Math.max(leg.answeredAtMs ?? 0, host.dateMs() - silenceMs);
+        this.#protocol.outbox.end({ ...leg, endedAtMs }, 'silence');
+      }
   }
 
   #heardAtMs(call: Call): number {

@@ -1,27 +1,30 @@
 import type { SipAddress } from '../address.ts';
 import { callerOf, otherSide, sides } from '../call.ts';
-import type { Call, Side } from '../call.ts';
-import type { DispatcherHost } from '../protocol.ts';
+import type { Call, EndReason, Side } from '../call.ts';
+import { retransmissionMs } from '../call-table.ts';
+import type { DispatcherHost, Protocol } from '../protocol.ts';
 import { writeMessage } from '../text-message.ts';
 import type { HeaderField, TextMessage } from '../text-message.ts';
-import { firstRequestOf } from './call-state.ts';
+import { firstRequestOf, owedByeMs } from './call-state.ts';
 import { callerTag, dialogsOf, hopTo, newDialog } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
 import { wayTo, withoutListener } from './flows.ts';
 import type { OwnAddresses } from './own-addresses.ts';
-import { answerTo, dialogRequest, transactionRequest } from './own-messages.ts';
+import { answerTo, deactivations, dialogRequest, statusLine, transactionRequest } from './own-messages.ts';
 import type { SipMessage } from './sip-message.ts';
-import { Transactions } from './transactions.ts';
+import { Transactions, timerCMs } from './transactions.ts';
 import { branchFrom, viaAddress } from './via.ts';
 
 /** Sends what the dispatcher says in place of a client or a server. */
 export class Outbox {
   readonly transactions: Transactions;
   readonly #host: DispatcherHost;
+  readonly #calls: Protocol['calls'];
   readonly #own: OwnAddresses;
 
-  constructor(host: DispatcherHost, own: OwnAddresses) {
+  constructor({ host, calls }: Protocol, own: OwnAddresses) {
     this.#host = host;
+    this.#calls = calls;
     this.#own = own;
     this.transactions = new Transactions(host);
   }
@@ -66,21 +69,40 @@ export class Outbox {
   }
 
   /**
-   * Says that a call is over. A server that seems dead may only have slept.
+   * Ends a call or a subscription, and tells its ends. A client on a connection is owed that news until it confirms it.
    * @param status for a caller who waits: one that has heard it ring does not ask again
    */
-  hangUp(call: Call, status: string, told: readonly Side[] = sides): void {
-    const confirmed = dialogsOf(call).filter((dialog) => dialog.call === 'confirmed');
+  end(call: Call, endReason: EndReason, status = 503, told: readonly Side[] = sides): void {
+    const isOpen = call.state === 'open';
+    const mayRely = callerOf(call) === 'client' || dialogsOf(call).length > 0;
+    const owedMs = isOpen ? timerCMs : (call.keptMs ?? owedByeMs);
+    const keptMs = mayRely && call.client.transport !== undefined ? owedMs : retransmissionMs;
+    const end = isOpen ? ({ state: 'refused', status } as const) : ({ state: 'ended' } as const);
+    const ended = { ...call, ...end, endReason, keptMs };
+    this.#calls.put(ended);
+    this.tellEnd(ended, told);
+  }
+
+  /** Says that a leg is over, maybe not for the first time. A server that seems dead may only have slept. */
+  tellEnd(call: Call, told: readonly Side[] = sides): void {
+    const dialogs = dialogsOf(call);
     const caller = callerOf(call);
     const callee = otherSide(caller);
-    if (confirmed.length > 0) {
+    if (call.kind === 'subscription') {
+      // The notifier learns it from the 481 for its next NOTIFY.
+      for (const dialog of told.includes(caller) ? dialogs : [])
+        for (const notify of deactivations(call, dialog, this.#own))
+          this.#request(notify, hopTo(call, dialog, caller), caller);
+    } else if (call.state === 'ended') {
       this.transactions.forget({ headers: call.request }); // its 200 is no longer true
-      for (const dialog of confirmed) for (const side of told) this.sendBye(call, dialog, side);
-      return;
+      const confirmed = dialogs.filter((dialog) => dialog.call === 'confirmed');
+      for (const dialog of call.isByeOwed === true ? dialogs.slice(-1) : confirmed)
+        for (const side of told) this.sendBye(call, dialog, side);
+    } else {
+      if (told.includes(caller)) this.answerFirst(call, statusLine(call), 'repeat');
+      if (told.includes(callee))
+        this.#request(transactionRequest(call, this.firstVia(call)), call[callee], callee);
     }
-    if (told.includes(caller)) this.answerFirst(call, status, 'repeat');
-    if (told.includes(callee))
-      this.#request(transactionRequest(call, this.firstVia(call)), call[callee], callee);
   }
 
   /** Our Via in the first request of a call, as its present callee got it. */

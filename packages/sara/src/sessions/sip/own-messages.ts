@@ -1,18 +1,19 @@
 import { hashOf } from '@rserpool/core';
 import { addressText } from '../address.ts';
-import { callKey, callerOf } from '../call.ts';
+import { callKey, callerOf, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { headerOf, headersOf } from '../text-message.ts';
 import type { HeaderField, TextMessage } from '../text-message.ts';
 import { firstRequestOf } from './call-state.ts';
-import { hopTo } from './dialog.ts';
+import { hopTo, maxDialogs } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
 import type { OwnAddresses } from './own-addresses.ts';
 import { fitsRequestLine, tagOf, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
 /** Above all that a side has sent. */
-export const lastCseq = 2_000_000_000;
+const lastCseq = 2_000_000_000;
+export const isOwnCseq = ({ cseq }: SipMessage): boolean => cseq >= lastCseq && cseq <= lastCseq + maxDialogs;
 /** In responses that the dispatcher makes up. */
 export const ownTag = 'sara';
 
@@ -47,11 +48,12 @@ export function answerTo(request: Pick<TextMessage, 'headers'>, status: string):
 
 /** A request to one side of a dialog, in the name of the other (RFC 3261 section 12.2.1.1). */
 export function dialogRequest(
-  method: 'ACK' | 'BYE',
+  method: 'ACK' | 'BYE' | 'NOTIFY',
   call: Call,
   dialog: Dialog,
   side: Side,
   own: OwnAddresses,
+  cseq = method === 'ACK' ? firstRequestOf(call).cseq : lastCseq,
 ): TextMessage {
   const first = { headers: call.request };
   const caller = headerOf(first, 'From');
@@ -59,7 +61,7 @@ export function dialogRequest(
   const isForCaller = side === callerOf(call);
   const hop = hopTo(call, dialog, side);
   const { uri, routes } = dialog[side];
-  const branch = `z9hG4bK-${method}-${side}-${hashOf(callKey(call))}-${hashOf(caller + callee)}`;
+  const branch = `z9hG4bK-${method}${cseq > lastCseq ? cseq : ''}-${side}-${hashOf(callKey(call))}-${hashOf(caller + callee)}`;
   return {
     start: `${method} ${fitsRequestLine(uri) ? uri : `sip:${addressText(hop)}`} SIP/2.0`,
     headers: [
@@ -68,11 +70,23 @@ export function dialogRequest(
       ['From', isForCaller ? callee : caller],
       ['To', isForCaller ? caller : callee],
       ['Call-ID', call.id],
-      ['CSeq', `${method === 'ACK' ? firstRequestOf(call).cseq : lastCseq} ${method}`],
+      ['CSeq', `${cseq} ${method}`],
       ['Max-Forwards', '70'],
     ],
     body: '',
   };
+}
+
+/** A NOTIFY for each event of a dialog, upon which its subscriber subscribes again at once (RFC 6665 section 4.1.3). */
+export function deactivations(call: Call, dialog: Dialog, own: OwnAddresses): readonly TextMessage[] {
+  const notified = dialog.subscriptions.map(([event]) => event.replace(/;$/, '').replace(';', ';id='));
+  const events = notified.some(Boolean) ? notified : [headerOf({ headers: call.request }, 'Event')];
+  return events.filter(Boolean).map((event, index) => {
+    const notify = dialogRequest('NOTIFY', call, dialog, callerOf(call), own, lastCseq + index);
+    const contact = ['Contact', `<${dialog[otherSide(callerOf(call))].uri}>`] as const;
+    const state = ['Subscription-State', 'terminated;reason=deactivated'] as const;
+    return { ...notify, headers: [...notify.headers, contact, ['Event', event], state] };
+  });
 }
 
 /**

@@ -1,5 +1,4 @@
-import { addressText, transportName } from '../address.ts';
-import type { SipAddress } from '../address.ts';
+import { addressText } from '../address.ts';
 import { plainSession } from '../call.ts';
 import type { Call } from '../call.ts';
 import type { CallTable } from '../call-table.ts';
@@ -78,15 +77,4 @@ export function latestRegistration(sessions: readonly Call[], uri: string): Call
 /** Whether the way to a registered phone closes unless something is sent now and then. */
 export function needsKeepAlive({ kind, client, uri = '' }: Call): boolean {
   return kind === 'registration' && client.transport === undefined && parseUri(uri)?.host !== client.host;
-}
-
-/** By this, the calls of a phone are found when it registers over a new connection. */
-export function returnTopic(client: SipAddress, contact: string): string {
-  const uri = parseUri(contact);
-  return `${transportName(client)} ${client.host} ${uri?.user ?? ''}@${uri?.host ?? ''}`;
-}
-
-export function withReturnTopic(call: Call, contact: string): Call {
-  if (call.client.transport === undefined || call.kind === 'request') return call;
-  return { ...call, topics: [...(call.topics ?? []), returnTopic(call.client, contact)] };
 }

@@ -79,7 +79,8 @@ export function chooseServer(
   const same = offeredFor(earlier);
   if (same !== undefined && admit([same]) === same) return same;
 
-  const home = registration ?? related[0];
+  // Subscriptions must not draw each other back to a server that is being drained.
+  const home = registration ?? related.find((call) => call.kind !== 'subscription' || offeredFor(call));
   if (request.method === 'REGISTER') {
     const registrar = offeredFor(home ?? registrationOf(calls, uriOf(headerOf(request, 'Contact')), request));
     if (registrar !== undefined) return registrar;

@@ -2,7 +2,7 @@ import type { RefusalReason } from '../../admission/admission-control.ts';
 import type { DropReason } from '../../admission/refusals.ts';
 import type { SipAddress } from '../address.ts';
 import { callKey, callerOf, isLiveCall, otherSide } from '../call.ts';
-import type { Call, EndReason, Side, SipServer } from '../call.ts';
+import type { Call, Side, SipServer } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
 import { Protocol } from '../protocol.ts';
@@ -22,27 +22,30 @@ import { affinityTopic, chooseServer } from './server-choice.ts';
 import { userOf, valuesOf } from './sip-fields.ts';
 import { parseSip } from './sip-message.ts';
 import type { SipMessage } from './sip-message.ts';
-import { isOfRegisteredPhone } from './sources.ts';
+import { registeredContact } from './sources.ts';
+import { timerCMs } from './transactions.ts';
 
-/** A call that nobody answers ends after this silence (RFC 3261 section 16.6, timer C). */
-const ringingLimitMs = 180_000;
 const sweepIntervalMs = 10_000;
 /** Many NATs forget after 30 s. */
 const keepAliveIntervalMs = 20_000;
 const keepAlive = Buffer.from('\r\n\r\n');
 /** A standby visits each session this much later than the active dispatcher, so a takeover leaves no keep-alive out. */
 const standbyLagMs = 3_000;
+/** Between two slices of subscribers that are told to subscribe again, so that the other servers can keep up. */
+const resubscribePauseMs = 50;
 /** Legs of one Call-ID. More are a loop. */
 const maxLegs = 256;
 /** Sessions of all kinds, with those that have ended a moment ago. More are refused. */
 const maxSessions = 500_000;
 /** After a 503, the caller would avoid the dispatcher's address, where the successor waits (RFC 3261 section 21.5.4). */
-const interrupted = '480 Temporarily Unavailable';
+const interrupted = 480;
 
 /** How SIP sessions begin and end, whether the dispatcher is their proxy or only watches them. */
 export abstract class SipProtocol extends Protocol {
   protected readonly own = new OwnAddresses(this.options);
-  protected readonly outbox = new Outbox(this.host, this.own);
+  readonly outbox: Outbox = new Outbox(this, this.own);
+  /** Servers whose subscriptions are being ended. */
+  readonly #gone = new Set<number>();
 
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
     super(host, options, events);
@@ -61,7 +64,7 @@ export abstract class SipProtocol extends Protocol {
     this.outbox.transactions.forgetForwarded();
     // The other dispatcher may have had no time to tell both sides.
     inSlices(this.host, this.calls.walkOf('given-up'), (call) => {
-      if (call.endReason === 'server-lost') this.outbox.hangUp(call, unavailable);
+      if (call.endReason === 'server-lost') this.outbox.tellEnd(call);
     });
   }
 
@@ -73,22 +76,28 @@ export abstract class SipProtocol extends Protocol {
   }
 
   override endRinging(call: Call): void {
-    this.#hangUp(call, 'no-answer', interrupted);
+    this.outbox.end(call, 'no-answer', interrupted);
   }
 
-  /** Hangs up a call whose ends have vanished. @param endedAtMs when it was last heard, in milliseconds since 1970 */
-  endSilent(call: Call, endedAtMs: number): void {
-    this.#hangUp({ ...call, endedAtMs }, 'silence', unavailable);
+  override endSubscriptions(elementId: number): void {
+    const { calls, host } = this;
+    if (this.#gone.has(elementId)) return;
+    this.#gone.add(elementId);
+    const end = (call: Call): void => {
+      if (!host.isActive() || call.kind !== 'subscription' || call.state !== 'established') return;
+      // A drained server that is itself the subscriber would only subscribe again.
+      if (callerOf(call) === 'client' || host.isDead(elementId)) this.outbox.end(call, 'server-lost');
+    };
+    inSlices(host, calls.walkOf(elementId), end, () => this.#gone.delete(elementId), resubscribePauseMs);
   }
 
   protected endOrphan(call: Call): void {
-    // A subscriber then gets 481, and subscribes anew.
-    if (isLiveCall(call)) this.#hangUp(call, 'server-lost', unavailable);
+    if (isLiveCall(call)) this.outbox.end(call, 'server-lost');
     else if (call.state === 'open') {
       // If this answer is lost, the request comes again, and is then a new one.
       if (callerOf(call) === 'client') this.outbox.answerFirst(call, unavailable);
       this.calls.remove(callKey(call));
-    } else if (call.kind === 'subscription') this.calls.remove(callKey(call));
+    }
   }
 
   /** Called now and then for each call that rings. */
@@ -139,7 +148,7 @@ export abstract class SipProtocol extends Protocol {
     else if (
       server === undefined &&
       !this.own.has(from) &&
-      !this.sourceLimit.admits(from, () => isOfRegisteredPhone(this.calls, request, from))
+      !this.sourceLimit.admits(from, () => registeredContact(this.calls, request, from) !== undefined)
     )
       this.reject(request, sender, 'source-limit');
     else if (legs.length >= maxLegs) this.reject(request, sender, 'loop');
@@ -218,15 +227,6 @@ export abstract class SipProtocol extends Protocol {
       : { ...call, offer: description };
   }
 
-  #hangUp(call: Call, endReason: EndReason, status: string): void {
-    const end =
-      call.state === 'open'
-        ? ({ state: 'refused', status: Number.parseInt(status) } as const)
-        : ({ state: 'ended' } as const);
-    this.calls.put({ ...call, ...end, endReason });
-    this.outbox.hangUp(call, status);
-  }
-
   /** Visits count from the start of a session, so both dispatchers have the same times, whenever they got it. */
   #untilVisitMs(call: Call): number {
     if (!isLiveCall(call) && !needsKeepAlive(call)) return Infinity;
@@ -252,10 +252,13 @@ export abstract class SipProtocol extends Protocol {
     )
       this.calls.put(afterLostBye(call, dialog, closing.side));
     else if (call.state === 'open') {
-      if (silenceMs > ringingLimitMs) this.#hangUp(call, 'no-answer', '408 Request Timeout');
+      if (silenceMs > timerCMs) this.outbox.end(call, 'no-answer', 408);
       else this.onStillRinging?.(call);
-    } else if (silenceMs > (this.options.silentCallMs ?? 3_600_000))
-      this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
+    } else if (silenceMs > (this.options.silentCallMs ?? 3_600_000)) {
+      // Media that does not pass the dispatcher may well flow on.
+      if (call.streams.length > 0) this.outbox.end({ ...call, endedAtMs: this.host.dateMs() }, 'silence');
+      else this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
+    }
   }
 }
 

@@ -29,16 +29,16 @@ export function senderAddress(
   if (named?.transport !== from.transport) return from;
   const { port, transport } = named;
   const isPublished = uri?.host === from.host && uriAddress({ ...uri, transport }).port === port;
-  return (isPublished || reconnectsBehindNat) && !isOfRegisteredPhone(calls, request, from)
+  return (isPublished || reconnectsBehindNat) && registeredContact(calls, request, from) === undefined
     ? { ...from, listeningPort: port }
     : from;
 }
 
-/** Whether a server has accepted a registration of the request's user from this very address and port. */
-export function isOfRegisteredPhone(calls: CallTable, request: SipMessage, from: SipAddress): boolean {
+/** The Contact with which a server has registered the request's user from this very address and port. */
+export function registeredContact(calls: CallTable, request: SipMessage, at: SipAddress): string | undefined {
   return calls
     .about(userTopic(uriOf(headerOf(request, 'From'))))
-    .some(({ kind, client }) => kind === 'registration' && isSameAddress(client, from));
+    .find(({ kind, client }) => kind === 'registration' && isSameAddress(client, at))?.uri;
 }
 
 /**

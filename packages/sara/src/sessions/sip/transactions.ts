@@ -13,7 +13,7 @@ const [t1Ms, t2Ms, t4Ms] = [500, 4_000, 5_000];
 /** Timers B, F, H and J, and timer L of RFC 6026. */
 const timeoutMs = 64 * t1Ms;
 /** How long an INVITE may ring after its last provisional response (RFC 3261 section 16.6). */
-const timerCMs = 180_000;
+export const timerCMs = 180_000;
 
 /** With more transactions, or more bytes in their messages, the oldest are forgotten. */
 const maxTransactions = 100_000;

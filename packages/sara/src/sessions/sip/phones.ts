@@ -1,0 +1,88 @@
+// Each phone's present connection, and what the phone is owed. A phone's record is the set of legs under its topic, since legs
+// are what a standby of any release copies. They move together, whatever their kind and state, and only here.
+import { transportName } from '../address.ts';
+import type { SipAddress } from '../address.ts';
+import { callKey, callerOf, isGivenUp, isOver } from '../call.ts';
+import type { Call } from '../call.ts';
+import { retransmissionMs } from '../call-table.ts';
+import { inSlices } from '../slices.ts';
+import { headerOf } from '../text-message.ts';
+import type { TextMessage } from '../text-message.ts';
+import { dialogsOf, mediaDialog } from './dialog.ts';
+import { isSameFlow } from './flows.ts';
+import { parseUri, uriOf } from './sip-fields.ts';
+import type { SipMessage } from './sip-message.ts';
+import type { SipProtocol } from './sip-protocol.ts';
+import { timerCMs } from './transactions.ts';
+
+/** Of one leg. With more, the oldest is forgotten. */
+const maxOwedResponses = 4;
+
+/** A phone is at this connection now. @param replaces whether its last connection is over even if that still seems open */
+export function movePhone(protocol: SipProtocol, contact: string, from: SipAddress, replaces: boolean): void {
+  const { calls, host } = protocol;
+  inSlices(host, calls.about(phoneTopic(from, contact)).map(callKey), (key) => {
+    const leg = host.isActive() ? calls.get(key) : undefined;
+    if (leg === undefined || isSameFlow(leg.client, from)) return;
+    // Its Contact may name the port of the new connection. But of two phones of one user, each keeps its legs.
+    if ((replaces && contactOf(leg) === contact) || !host.isConnected(leg.client))
+      moveLeg(protocol, leg, from);
+  });
+}
+
+/** A client has sent a request within a leg, maybe from a new address. @returns the leg after that */
+export function followClient(protocol: SipProtocol, leg: Call, from: SipAddress): Call {
+  if (isSameFlow(leg.client, from)) return leg;
+  moveLeg(protocol, leg, from);
+  if (!protocol.host.isConnected(leg.client)) movePhone(protocol, contactOf(leg), from, false);
+  return protocol.calls.get(callKey(leg)) ?? leg;
+}
+
+/** Keeps a final response that finds no connection. A refusal is kept until its ACK, since a connection may end at any time. */
+export function oweResponse(protocol: SipProtocol, key: string, response: SipMessage, to: SipAddress): void {
+  const { start, headers, body, method, status = 0 } = response;
+  const leg = to.transport === undefined || method === 'REGISTER' ? undefined : protocol.calls.get(key);
+  // A callee repeats its 200 over any transport (RFC 3261 section 13.3.1.4).
+  if (leg === undefined || status < (method === 'INVITE' ? 300 : 200)) return;
+  const isRefusal = method === 'INVITE' && leg.state === 'refused';
+  const isAway = !protocol.host.isConnected(to);
+  if (!isRefusal && !isAway) return;
+  const isOther = (kept: TextMessage): boolean => headerOf(kept, 'CSeq') !== headerOf(response, 'CSeq');
+  const owed = [...(leg.owed ?? []).filter(isOther), { start, headers, body }].slice(-maxOwedResponses);
+  protocol.calls.put({ ...leg, owed, ...(isRefusal && isAway && { keptMs: timerCMs }) });
+}
+
+/** A client has confirmed the end of a leg, by an ACK or a response. */
+export function onEndConfirmed(protocol: SipProtocol, leg: Call): void {
+  if (isOver(leg) && leg.client.transport !== undefined)
+    protocol.calls.put({ ...leg, owed: [], isByeOwed: false, keptMs: retransmissionMs });
+}
+
+function moveLeg({ calls, outbox }: SipProtocol, leg: Call, client: SipAddress): void {
+  const { owed = [] } = leg;
+  // A phone that reconnects again and again must not keep its ended legs for ever.
+  const left = isOver(leg) && { keptMs: Math.ceil(calls.leftMs(callKey(leg))) };
+  const moved = { ...leg, ...left, client, owed: leg.state === 'refused' ? owed : [] };
+  calls.put(moved);
+  for (const response of owed) outbox.transactions.respond(response, client, 'client');
+  if (leg.isByeOwed === true || isGivenUp(leg)) outbox.tellEnd(moved, ['client']);
+  else if (leg.hasMissedNotify === true) outbox.end(moved, 'no-answer');
+}
+
+/** A new leg as part of its phone's record. */
+export function withPhone(leg: Call, contact: string): Call {
+  if (leg.client.transport === undefined) return leg;
+  return { ...leg, topics: [...(leg.topics ?? []), phoneTopic(leg.client, contact)] };
+}
+
+/** The Contact of a leg's client. */
+export function contactOf(leg: Call): string {
+  const dialog = mediaDialog(leg) ?? dialogsOf(leg).at(-1);
+  if (dialog !== undefined) return dialog.client.uri;
+  return callerOf(leg) === 'client' ? uriOf(headerOf({ headers: leg.request }, 'Contact')) : (leg.uri ?? '');
+}
+
+function phoneTopic(client: SipAddress, contact: string): string {
+  const uri = parseUri(contact);
+  return `${transportName(client)} ${client.host} ${uri?.user ?? ''}@${uri?.host ?? ''}`;
+}
