@@ -12,16 +12,24 @@ test(
     let answered = 0;
     const scripts = new Set<string>();
     const answers = new Set<string>();
+    const deskEvents = new Set<string>();
     for (let seed = firstSeed; seed < firstSeed + worlds; seed++) {
       const world = await runCallWorld(seed).catch((error: unknown) => void problems.push(String(error)));
       answered += world?.answered ?? 0;
       for (const name of world?.finishedScripts ?? []) scripts.add(name);
       for (const answer of world?.officeAnswers ?? []) answers.add(answer);
+      for (const event of world?.deskEvents ?? []) deskEvents.add(event);
     }
     expect(problems).toEqual([]);
     expect(answered / worlds).toBeGreaterThan(30);
     expect(scripts.size).toBe(8);
     expect([...answers].sort()).toEqual(['INVITE 430', 'INVITE 486', 'MESSAGE 200', 'MESSAGE 430']);
+    expect([...deskEvents].sort()).toEqual([
+      'notified after a restart',
+      'refused on a new connection',
+      'told on TCP',
+      'told on UDP',
+    ]);
   },
   120_000 + 3_000 * worlds,
 );

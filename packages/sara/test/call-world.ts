@@ -19,12 +19,15 @@ import { VirtualCaller } from './virtual-caller.ts';
 import { VirtualConnection } from './virtual-connection.ts';
 import type { ConnectionEnd } from './virtual-connection.ts';
 import { VirtualConversation } from './virtual-conversation.ts';
+import { DeskPhone } from './virtual-desk-phone.ts';
 import { OfficePhone } from './virtual-office.ts';
 import { VirtualServer, callsPerServer, shared } from './virtual-server.ts';
 import { testHost } from './test-host.ts';
 
 const dispatcherHosts = ['10.0.0.3', '10.0.0.4'] as const;
 const probeIntervalMs = 200;
+/** A server that is away for longer has not merely restarted. */
+const deadAfterMs = 8_000;
 /** Two dispatchers may both believe for this long that they serve. */
 const twoServeMs = 150;
 
@@ -82,6 +85,9 @@ export class CallWorld {
   readonly phones = new Map<string, OfficePhone>();
   /** Methods and status codes of the answers that servers have got from those. */
   readonly officeAnswers = new Set<string>();
+  readonly deskPhones = new Map<string, DeskPhone>();
+  /** What has happened to those. */
+  readonly deskEvents = new Set<string>();
   connectionCount = 0;
   /** The dispatcher that has the shared address. */
   serving: VirtualDispatcher | undefined;
@@ -134,6 +140,18 @@ export class CallWorld {
   openOffice(): void {
     for (const phone of OfficePhone.office(this, `198.19.0.${this.phones.size / 2}`))
       this.phones.set(phone.id, phone);
+  }
+
+  /** A phone with a lamp is switched on. */
+  addDeskPhone(): void {
+    const number = this.deskPhones.size;
+    const phone = new DeskPhone(this, `198.19.1.${number}`, number % 3 === 0 ? 'UDP' : 'TCP');
+    this.deskPhones.set(phone.id, phone);
+  }
+
+  /** How long a host has been without a server. */
+  awayMs(host: string): number {
+    return this.servers.find((server) => server.host === host)?.deadMs ?? 0;
   }
 
   violate(id: string, text: string): void {
@@ -256,8 +274,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     void port.listen(at(dispatcherHosts[index]), (association) => link.accept(this.#keep(association)));
     const probe = (): void => {
       if (this.#partnership.isActive())
-        for (const { seemsDead, elementId } of world.allServers.values())
-          if (seemsDead) this.dispatcher.onServerLost(elementId);
+        for (const server of world.allServers.values()) this.#lookAfter(server);
       const { node } = world.dispatchers[index === 0 ? 1 : 0];
       this.#silentProbes = node.suspended ? this.#silentProbes + 1 : 0;
       if (this.#silentProbes > 2) for (const association of this.#associations.splice(0)) association.abort();
@@ -317,6 +334,16 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     this.dispatcher.onConnectionEnded(connection.peer.connection, true);
   }
 
+  #lookAfter(server: VirtualServer): void {
+    const { seemsDead, isDraining, elementId, host } = server;
+    const { calls } = this.dispatcher;
+    if (seemsDead) this.dispatcher.onServerLost(elementId);
+    if ((calls.counts.of(elementId)?.subscription ?? 0) === 0) return;
+    const isDrained = isDraining && calls.countOf(elementId) === 0;
+    server.wasDrained ||= isDrained;
+    if (isDrained || this.#world.awayMs(host) > deadAfterMs) this.dispatcher.endSubscriptions(elementId);
+  }
+
   #keep(association: Association): Association {
     this.#associations.push(association);
     return association;
@@ -336,6 +363,7 @@ function callAllTheTime(world: CallWorld): () => void {
     if (isOver) return;
     const choice = world.random.nextUint32() % 20;
     if (choice === 0) world.openOffice();
+    if (choice === 2) world.addDeskPhone();
     if (choice % 4 === 1) world.converse();
     else world.call();
     world.clock.setTimer(world.random.nextExponential(300), callLater);
@@ -402,6 +430,13 @@ function causeFault(world: CallWorld): void {
     if (fault === 0) clock.setTimer(random.nextBetween(20, 500), () => network.resume(node.address));
   } else if (fault === 3) dispatcher.kill();
   else if (fault === 4) server.isDraining = !server.isDraining;
-  else if (server.node.alive) server.kill();
-  else if (server.seemsDead) servers[servers.indexOf(server)] = world.newServer(server.host);
+  else if (server.node.alive) {
+    server.kill();
+    if (index === 0) clock.setTimer(random.nextBetween(1_000, deadAfterMs), () => restart(world, server));
+  } else if (server.seemsDead) restart(world, server);
+}
+
+function restart(world: CallWorld, server: VirtualServer): void {
+  const index = world.servers.indexOf(server);
+  if (index >= 0) world.servers[index] = world.newServer(server.host);
 }

@@ -184,7 +184,9 @@ export class VirtualConversation implements Receiver {
   }
 
   #onResponse(step: Ask, { status, start }: SipMessage): void {
-    if (status === 503 && step.begins !== undefined) this.#end();
+    // Desk phones check that the subscribers of a drained server are told.
+    const isDrained = this.#name === 'subscription' && this.#server?.wasDrained === true;
+    if ((status === 503 && step.begins !== undefined) || (status === 481 && isDrained)) this.#end();
     else if (status !== step.responses.at(-1)?.[0]) this.#fail(`gets ${status ?? ''}`);
     else {
       if (step.begins !== undefined) this.#server = this.#world.allServers.get(Number(start.split(' ')[2]));

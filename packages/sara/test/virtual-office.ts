@@ -215,7 +215,7 @@ export class OfficePhone implements ConnectionEnd {
   }
 }
 
-function responseTo(request: TextMessage, status: string): TextMessage {
+export function responseTo(request: TextMessage, status: string): TextMessage {
   const headers = headersOf(request, ['Via', 'From', 'Call-ID', 'CSeq', 'Record-Route', 'Contact']);
   return {
     start: `SIP/2.0 ${status}`,
@@ -225,7 +225,7 @@ function responseTo(request: TextMessage, status: string): TextMessage {
 }
 
 /** @param message an INVITE, or its refusal */
-function sameTransaction(method: 'ACK' | 'CANCEL', message: TextMessage): TextMessage {
+export function sameTransaction(method: 'ACK' | 'CANCEL', message: TextMessage): TextMessage {
   const headers = headersOf(message, ['Via', 'From', 'To', 'Call-ID']);
   return {
     start: `${method} sip:nobody@example.org SIP/2.0`,

@@ -60,6 +60,8 @@ export class VirtualServer implements Receiver {
   readonly hungUp = new Map<string, () => void>();
   /** It gets no new calls. */
   isDraining = false;
+  /** A drain has ended its subscriptions. */
+  wasDrained = false;
   readonly #world: CallWorld;
   /** Of all times, by port. */
   readonly #callIds = new Map<number, string>();
@@ -79,7 +81,12 @@ export class VirtualServer implements Receiver {
 
   /** Dispatchers have noticed that it is dead. */
   get seemsDead(): boolean {
-    return this.#world.clock.nowMs - this.#diedAtMs > 800;
+    return this.deadMs > 800;
+  }
+
+  /** How long it has been dead. */
+  get deadMs(): number {
+    return Math.max(0, this.#world.clock.nowMs - this.#diedAtMs);
   }
 
   kill(): void {
@@ -91,7 +98,7 @@ export class VirtualServer implements Receiver {
     const message = port === this.port ? parseSip(data) : undefined;
     const [id = ''] = (message?.callId ?? Buffer.from(data).toString()).split(/[ /]/);
     const conversation = this.#world.conversations.get(id);
-    const phone = this.#world.phones.get(id);
+    const phone = this.#world.phones.get(id) ?? this.#world.deskPhones.get(id);
     if (conversation !== undefined) conversation.receive('server', data, port, this);
     else if (phone !== undefined && message !== undefined) phone.atServer(message, this);
     else if (port !== this.port) this.#onAudio(data, port, from);
