@@ -167,7 +167,7 @@ export const saraMutations: readonly Mutation[] = [
     name: 'sent-refusal-forgotten',
     broken: 'a refusal is lost with a connection that seemed open',
     file: 'sessions/sip/phones.ts',
-    from: 'if (!isRefusal && !isAway) return;',
-    to: 'if (!isAway) return;',
+    from: '!isRefusal && protocol.host',
+    to: 'protocol.host',
   },
 ];

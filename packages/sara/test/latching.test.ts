@@ -98,3 +98,15 @@ test('neither a refresh nor a takeover opens a stream that has been heard', () =
   }
   for (const each of [scene, standby]) expect(after(each, neighbour)).toEqual([false, second]);
 });
+
+test("a trunk's other hosts may send its media, but not get it, and not send a phone's", () => {
+  const gateway = { host: '192.0.2.77', port: 30_000 };
+  const named = { host: proxy.host, port: 40_000 };
+  const isTrunk = (host: string): boolean => host.startsWith('192.0.2.');
+  const [trunk, phone] = [new Scene({}, { isTrunk }), new Scene({}, { isTrunk })];
+  trunk.call({ from: proxy, body: audio(named) });
+  phone.call();
+  expect(after(trunk, gateway, stranger)).toEqual([true, false, named]);
+  expect(trunk.speak('server', gateway)).toBeUndefined();
+  expect(after(phone, gateway)).toEqual([false, ear]);
+});

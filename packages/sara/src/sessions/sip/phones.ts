@@ -45,11 +45,11 @@ export function oweResponse(protocol: SipProtocol, key: string, response: SipMes
   // A callee repeats its 200 over any transport (RFC 3261 section 13.3.1.4).
   if (leg === undefined || status < (method === 'INVITE' ? 300 : 200)) return;
   const isRefusal = method === 'INVITE' && leg.state === 'refused';
-  const isAway = !protocol.host.isConnected(to);
-  if (!isRefusal && !isAway) return;
+  if (!isRefusal && protocol.host.isConnected(to)) return;
   const isOther = (kept: TextMessage): boolean => headerOf(kept, 'CSeq') !== headerOf(response, 'CSeq');
   const owed = [...(leg.owed ?? []).filter(isOther), { start, headers, body }].slice(-maxOwedResponses);
-  protocol.calls.put({ ...leg, owed, ...(isRefusal && isAway && { keptMs: timerCMs }) });
+  const hasRung = isRefusal && dialogsOf(leg).length > 0; // its caller has no timer any more
+  protocol.calls.put({ ...leg, owed, ...(hasRung && { keptMs: timerCMs }) });
 }
 
 /** A client has confirmed the end of a leg, by an ACK or a response. */
@@ -71,7 +71,7 @@ function moveLeg({ calls, outbox }: SipProtocol, leg: Call, client: SipAddress):
 
 /** A new leg as part of its phone's record. */
 export function withPhone(leg: Call, contact: string): Call {
-  if (leg.client.transport === undefined) return leg;
+  if (leg.client.transport === undefined || contact === '') return leg;
   return { ...leg, topics: [...(leg.topics ?? []), phoneTopic(leg.client, contact)] };
 }
 
