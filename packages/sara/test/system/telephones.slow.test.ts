@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { CallDetailRecord } from '@rserpool/sara';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
-import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
@@ -23,10 +24,15 @@ const publicIp = '203.0.113.100';
 const timeoutPatience = { timeout: 50_000 };
 const registered = /to \[?LinphoneRegistrationOk/;
 
+/** Where the reader has installed the package. */
+const project = mkdtempSync(join(tmpdir(), 'rserpool-recipe-'));
+
 /** The machines of the recipe. */
 class Office {
   readonly folder = mkdtempSync(join(tmpdir(), 'rserpool-phones-'));
   readonly dispatchers: CliProcess[] = [];
+  /** Kamailio's processes, by address. */
+  readonly servers = new Map<string, ChildProcess>();
   readonly #lan = new Lan();
   readonly #machines = [this.#lan.machine(2), this.#lan.machine(3)] as const;
   #options: readonly string[] = [];
@@ -99,6 +105,7 @@ class Office {
     number: number,
     place: 'near' | 'behind NAT',
     domain = virtualIp,
+    watched?: string,
   ): Promise<Baresip> {
     const machine = this.#lan.machine(number);
     if (place === 'behind NAT') {
@@ -128,6 +135,7 @@ class Office {
       machine,
       join(this.folder, name),
       account.replace(`ann@${virtualIp}`, `${name}@${domain}`),
+      watched,
     );
     onTestFailed(() => console.log(name, phone.log.slice(-4_000)));
     await phone.shows(/200 OK.*1 binding/);
@@ -146,9 +154,10 @@ class Office {
 
   async #startServer(machine: Machine): Promise<void> {
     const file = join(this.folder, `${machine.address}.cfg`);
-    writeFileSync(file, `${configuration.replace('10.9.0.11', machine.address)}\n`);
+    const swapped = configuration.replaceAll(/(?<=10\.9\.0\.1)[12]/g, (last) => (last === '1' ? '2' : '1'));
+    writeFileSync(file, `${machine.address === '10.9.0.11' ? configuration : swapped}\n`);
     // In a namespace of their own, its processes end together.
-    machine.start(
+    const kamailio = machine.start(
       'unshare',
       '--pid',
       '--kill-child',
@@ -163,12 +172,18 @@ class Office {
       '-Y',
       this.folder,
     );
+    this.servers.set(machine.address, kamailio);
     await this.#follow(machine, nodeLine).event('registered');
   }
 
   #follow(machine: Machine, line: string, ...more: readonly string[]): CliProcess {
     const words = line.split(' ').map((word) => (word === 'keys.txt' ? join(this.folder, word) : word));
-    return machine.run(...words.slice(2), ...more, '--json');
+    const program = join(project, 'node_modules/.bin/rserpool');
+    return machine.runNode(
+      [...words.slice(2), ...more, '--json'],
+      { NODE_PATH: '' },
+      { program, cwd: project },
+    );
   }
 }
 
@@ -177,6 +192,39 @@ async function allHear(...phones: readonly Telephone[]): Promise<void> {
 }
 
 const isSkipped = lacks(whyNoNetworks(), missingProgram('baresip', 'kamailio', 'nft', 'openssl', 'tcpdump'));
+
+// The reader has the tarball and what the page says to install, and nothing else of this repository.
+beforeAll(() => {
+  if (isSkipped) return;
+  const [root, packages] = [new URL('../../../..', import.meta.url), join(project, 'packages')];
+  const npm = (...args: string[]): string => execFileSync('npm', args, { cwd: project, encoding: 'utf8' });
+  execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts', packages], { cwd: root });
+  writeFileSync(join(project, 'package.json'), '{}');
+  const tarball = npm('pack', '--silent', join(packages, 'rserpool')).trim();
+  const named = page.match(/(?<=`npm install )[^`]+/g) ?? [];
+  npm('install', '--prefer-offline', '--no-audit', '--no-fund', `./${tarball}`, ...named);
+}, 300_000);
+afterAll(() => rmSync(project, { recursive: true }));
+
+test.skipIf(isSkipped)(
+  'the recipe: when a server dies, its phones are reached, and watched again',
+  async () => {
+    const office = new Office();
+    await office.start('--dead-after', '2');
+    const ben = await office.phone('ben', 22, 'behind NAT');
+    const ann = await office.phone('ann', 21, 'near', virtualIp, `sip:ben@${virtualIp}`);
+    expect(ann.log).toContain('expires=300');
+    await ann.shows(/Subscription-State: active/);
+    await ben.shows(/SUBSCRIBE sip/);
+    const [, home = ''] = /Record-Route: <sip:(10\.9\.0\.1[12])\b/.exec(ben.log) ?? [];
+    office.servers.get(home)?.kill('SIGKILL');
+    await ann.shows(/reason=deactivated/);
+    await ann.shows(/200 OK[^]*CSeq: 2000000000 NOTIFY/);
+    await ann.shows(/Subscription-State: active/);
+    ann.press('/dial ben');
+    await allHear(ann, ben);
+  },
+);
 
 test.skipIf(isSkipped)(
   'the recipe: phones register, call both ways, hold and transfer, while dispatchers die',

@@ -49,15 +49,17 @@ export class Telephone {
   }
 }
 
-/** A baresip that answers by itself, and says one long tone. */
+/** A baresip that answers by itself, says one long tone, and may subscribe to the presence of another phone. */
 export class Baresip extends Telephone {
-  constructor(machine: Machine, folder: string, line: string) {
+  constructor(machine: Machine, folder: string, line: string, watched?: string) {
     super(machine);
     const settings = [
       'module_path /usr/lib/baresip/modules',
       ...['cons', 'g711', 'ausine', 'aubridge'].map((name) => `module ${name}.so`),
       'module_tmp account.so',
       'module_app menu.so',
+      'module_app contact.so',
+      'module_app presence.so',
       'cons_listen 127.0.0.1:5555',
       'audio_source ausine,440',
       'audio_player aubridge,nowhere',
@@ -68,6 +70,7 @@ export class Baresip extends Telephone {
     mkdirSync(folder);
     writeFileSync(join(folder, 'config'), `${settings.join('\n')}\n`);
     writeFileSync(join(folder, 'accounts'), `${line};answermode=auto\n`);
+    writeFileSync(join(folder, 'contacts'), watched === undefined ? '' : `<${watched}>;presence=p2p\n`);
     machine
       .start('sh', '-c', 'exec baresip -4 -s -f "$0" 2>&1', folder)
       .stdout?.on('data', (text) => (this.log += String(text)));
