@@ -17,6 +17,7 @@ afterEach(endAll);
 const host = '127.0.0.1';
 const patiently = { timeout: 30_000 };
 const [release01, release02] = [await builtRelease('6cb51ea1'), await builtRelease('1cb8fd47')];
+const release03 = await builtRelease('2e7a7749');
 
 /** Bytes of a message, with the length that TCP needs. */
 const wire = (text: string): string => text.replace('\n', '\nContent-Length: 0\n').replaceAll('\n', '\r\n');
@@ -43,7 +44,14 @@ async function startPool() {
     const line = `sara node --service udp:${host}:${port} --registrar ${asap} --dispatcher ${host}:${http(1).port} --json ${options}`;
     const node = new CliProcess(line.trim().split(' '));
     await node.event('registered');
-    return { port, requests, answer, node };
+    /** Sends a request within a dialog that the phone has begun. */
+    const ask = (given: Omit<Request, 'from'>): void =>
+      socket.send(
+        wire(request({ from: { host, port }, fromTag: 'ben', toTag: 'anna', ...given })),
+        sip,
+        host,
+      );
+    return { port, requests, answer, ask, node };
   };
   const server = await addServer();
   const dispatcher = (id: 1 | 2, options = '', program?: string): CliProcess => {
@@ -67,6 +75,8 @@ async function dial(port: number): Promise<{
   socket: Socket;
   ask: (given: Partial<Request>, status: string) => Promise<void>;
   heard: () => string;
+  /** Answers the last NOTIFY. */
+  accept: () => void;
 }> {
   const socket = connect(port, host);
   onTestFinished(() => void socket.destroy());
@@ -79,7 +89,12 @@ async function dial(port: number): Promise<{
     socket.write(wire(request({ method: 'REGISTER', from, ...given })));
     await expect.poll(() => heard, patiently).toContain(`SIP/2.0 ${status}`);
   };
-  return { socket, ask, heard: () => heard };
+  const accept = (): void => {
+    const message = parseSip(Buffer.from(heard.slice(heard.lastIndexOf('NOTIFY sip'))));
+    if (message !== undefined)
+      socket.write(wire(response({ message, to: from }, '200 OK', 'anna').replace(/Contact.*\n/, '')));
+  };
+  return { socket, ask, heard: () => heard, accept };
 }
 
 test('a drain waits until its phone has registered elsewhere, and fails if the limit comes first', async () => {
@@ -125,6 +140,64 @@ test('a handover lets a call on a connection ring, and closes when the successor
   expect(code).toBe(1);
   await expect.poll(again.heard, patiently).toContain('SIP/2.0 480');
   await expect.poll(() => requests.map(({ method }) => method), patiently).toContain('CANCEL');
+});
+
+const subscribe = { method: 'SUBSCRIBE', callId: 'lamp', headers: 'Event: dialog\n' };
+
+test('a drain has its subscribers subscribe again', async () => {
+  const pool = await startPool();
+  await pool.first();
+  const phone = await dial(pool.sip);
+  await phone.ask(subscribe, '200');
+  const second = await pool.addServer();
+  pool.server.node.kill('SIGTERM');
+  await expect.poll(phone.heard, patiently).toContain('terminated;reason=deactivated');
+  await phone.ask({ ...subscribe, callId: 'again' }, '200');
+  expect(second.requests.map(({ callId }) => callId)).toContain('again');
+});
+
+test.each([
+  ['release 0.3 to this one', release03.command, undefined],
+  ['this release to 0.3', undefined, release03.command],
+])('a subscription, a refusal and an owed BYE go from %s', async (_way, from, to) => {
+  const pool = await startPool();
+  const { requests, answer, ask } = pool.server;
+  const settle = (id: string, status: string): void => {
+    for (const invite of requests.filter(({ callId }) => callId === id)) answer(invite, status);
+  };
+  const active = await pool.first('--handover-limit 60s', from);
+  const standby = pool.dispatcher(2, '', to);
+  await standby.event('standby-ready');
+  const behindNat = { from: { host: '192.168.7.31', port: 5060, transport: 'tcp' } } as const;
+  const notice = { method: 'NOTIFY', callId: 'lamp', headers: 'Event: dialog\nSubscription-State: active\n' };
+  const phone = await dial(pool.sip);
+  await phone.ask({ ...behindNat, ...subscribe }, '200');
+  ask(notice);
+  await expect.poll(phone.heard, patiently).toContain('NOTIFY sip');
+  phone.accept();
+  for (const callId of ['busy', 'talk']) await phone.ask({ ...behindNat, method: 'INVITE', callId }, '180');
+  settle('talk', '200 OK');
+  await expect.poll(phone.heard, patiently).toContain('SIP/2.0 200');
+  await once(phone.socket.resetAndDestroy(), 'close');
+  settle('busy', '486 Busy Here');
+  ask({ method: 'BYE', callId: 'talk' });
+  const idle = { subscriptions: 1, servers: [{ ringing: 0, talking: 0 }] };
+  await expect.poll(() => pool.status(2), patiently).toMatchObject(idle);
+  active.kill('SIGTERM');
+  expect((await active.end()).code).toBe(0);
+
+  const again = await dial(pool.sip);
+  await again.ask(behindNat, '200');
+  settle('busy', '486 Busy Here');
+  ask({ ...notice, number: 2 });
+  await expect.poll(again.heard, patiently).toMatch(/BYE sip[^]*CSeq: 2 NOTIFY/);
+  if (to !== undefined) return; // release 0.3 does neither of the rest
+  expect(again.heard()).toContain('SIP/2.0 486');
+  const second = await pool.addServer();
+  pool.server.node.kill('SIGTERM');
+  await expect.poll(() => pool.status(2), patiently).toMatchObject({ servers: [{ port: second.port }] });
+  await again.ask({ ...behindNat, number: 2 }, '200');
+  await expect.poll(again.heard, patiently).toMatch(/Event: dialog\r\n.*reason=deactivated/);
 });
 
 test('registrations go from release 0.2 to this one and back, and 0.1 does not lose them in silence', async () => {
