@@ -125,7 +125,7 @@ export const settings = {
       800,
     ),
     deadAfter: withDefault(
-      duration('<seconds>', "silence after which a server's calls end, unless their media flows", {
+      duration('<seconds>', "silence after which a server's subscriptions and calls without media end", {
         minMs: 200,
       }),
       30_000,
