@@ -82,7 +82,7 @@ test('a standby ends nothing, and counts from its takeover', () => {
   scene.isActive = false;
   scene.wait(3.9 * timeoutMs);
   scene.isActive = true;
-  scene.timeout.onActive();
+  scene.dispatcher.onActive();
   expect(scene.byesWithin(timeoutMs)).toEqual([]);
   expect(scene.byesWithin(1_100)).toEqual(byes);
 });

@@ -40,6 +40,24 @@ test('the response to a MESSAGE without a Contact is delivered once', () => {
   expect([comeBack(scene), comeBack(scene)].map(linesOf)).toEqual([['202 to 198.51.100.7:61000'], []]);
 });
 
+test.each(['before', 'after'])(
+  'a call that the other dispatcher brings %s the 200 for REGISTER finds its phone',
+  (when) => {
+    const [stalled, scene] = [new ConnectedScene(), new ConnectedScene()];
+    stalled.call({ from }, stalled.connect(outside));
+    const flow = scene.connect(outside);
+    const text = request({ method: 'REGISTER', from, callId: 'r' }).replace('<sip:ben', '<sip:anna');
+    const register = first(scene.take(text, flow));
+    if (when === 'after') scene.reply(register, 200);
+    for (const call of stalled.replicated.values()) {
+      scene.dispatcher.calls.copy(call);
+      scene.dispatcher.calls.onAdopted?.(call);
+    }
+    if (when === 'before') scene.reply(register, 200);
+    expect(scene.askBack('BYE').to).toEqual(flow);
+  },
+);
+
 test('a request in one call brings the other calls of a phone to its new connection', () => {
   const scene = new ConnectedScene();
   const flow = scene.connect(outside);

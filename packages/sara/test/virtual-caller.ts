@@ -2,6 +2,7 @@ import type { VirtualNode } from '@rserpool/world';
 import { audioDescription } from '../src/demo/answering-server.ts';
 import { addressText } from '../src/sessions/address.ts';
 import type { Address } from '../src/sessions/address.ts';
+import { isOwnCseq } from '../src/sessions/sip/own-messages.ts';
 import { mediaTargets } from '../src/sessions/sip/session-description.ts';
 import { tagOf, uriOf } from '../src/sessions/sip/sip-fields.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
@@ -32,6 +33,7 @@ export class VirtualCaller implements Receiver {
   #answer: SipMessage | undefined;
   #invites = 0;
   #heardAtMs = 0;
+  #byes = 0;
 
   constructor(world: CallWorld, host: string) {
     this.#world = world;
@@ -60,6 +62,8 @@ export class VirtualCaller implements Receiver {
   }
 
   #onBye(bye: SipMessage): void {
+    // Random loss seldom hits one of the few BYEs that dispatchers send, so some worlds lose the first copy of each.
+    if (this.#world.clock.seed % 3 === 1 && isOwnCseq(bye) && this.#byes++ === 0) return;
     this.#send({
       start: 'SIP/2.0 200 OK',
       headers: headersOf(bye, ['Via', 'From', 'To', 'Call-ID', 'CSeq']),

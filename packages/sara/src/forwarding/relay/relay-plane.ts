@@ -80,7 +80,6 @@ export class RelayPlane implements DataPlane {
   serve(isWanted: () => boolean): Promise<void> {
     const { address, reuseAddress = false, mediaPorts: [first, last] = [20_000, 59_999] } = this.#options;
     const { host, calls, refusals } = this.protocol;
-    this.#timeout?.onActive();
     return this.#signalling.listen(isWanted, () => {
       const inUse = calls.live().flatMap(({ streams }) => streams.map(({ port }) => port));
       const ports = {

@@ -19,7 +19,15 @@ import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg }
 import type { Match, Sender } from './legs.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
 import { isOwnCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
-import { followClient, movePhone, onEndConfirmed, oweResponse, withPhone } from './phones.ts';
+import {
+  contactOf,
+  findPhone,
+  followClient,
+  movePhone,
+  onEndConfirmed,
+  oweResponse,
+  withPhone,
+} from './phones.ts';
 import { registrationOf } from './registrations.ts';
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
@@ -51,7 +59,7 @@ const unacknowledged = 'unacknowledged';
  */
 export class Dispatcher extends SipProtocol {
   readonly #attempts = new Attempts(this, (call, request) => this.#forwardFirst(call, request));
-  readonly #failures = new Failures(this, this.outbox, this.#attempts, (call, response, side) =>
+  readonly #failures = new Failures(this, this.#attempts, (call, response, side) =>
     this.#respond(call, response, side, true),
   );
   readonly #events: CallTableEvents;
@@ -131,6 +139,7 @@ export class Dispatcher extends SipProtocol {
     if (isUnsent && admission.choose([call.server], (id) => calls.countOf(id) - 1) === 'servers-full')
       calls.remove(callKey(call));
     else this.#resume(call);
+    if (call.client.transport !== undefined) findPhone(this, call);
   }
 
   /** Does for a call what only the other dispatcher's transactions would have done. */
@@ -433,6 +442,8 @@ export class Dispatcher extends SipProtocol {
     if (asker === 'client') oweResponse(this, callKey(call), onward, way);
     const duty = isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined;
     this.outbox.transactions.respond(onward, way, asker, duty);
+    // The other dispatcher may have brought legs of this phone while its REGISTER was under way.
+    if (response.method === 'REGISTER' && this.host.isConnected(to)) movePhone(this, contactOf(call), to);
   }
 
   /**

@@ -1,16 +1,15 @@
 import type { SipAddress } from '../address.ts';
 import { callKey, callerOf, isGivenUp, isLiveCall, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
-import type { Protocol } from '../protocol.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import type { Attempts } from './attempts.ts';
 import { afterLostBye, isOfFirstRequest } from './call-state.ts';
 import { dialogFor } from './dialog.ts';
 import { wayTo } from './flows.ts';
-import type { Outbox } from './outbox.ts';
 import { answerTo, statusLine } from './own-messages.ts';
 import { contactOf } from './phones.ts';
 import type { SipMessage } from './sip-message.ts';
+import type { SipProtocol } from './sip-protocol.ts';
 import type { Failure } from './transactions.ts';
 
 /** A caller whose connection has ended has this long to get a new one. Then the callee stops ringing. */
@@ -18,20 +17,17 @@ const reconnectMs = 3_000;
 
 /** What follows when a request cannot be delivered, or a client's connection ends (RFC 3261 section 16.9, RFC 5626 section 5.3). */
 export class Failures {
-  readonly #protocol: Protocol;
-  readonly #outbox: Outbox;
+  readonly #protocol: SipProtocol;
   readonly #attempts: Attempts;
   readonly #respond: (call: Call, response: SipMessage, side: Side) => void;
 
   /** @param respond passes a response on as if it came from that side */
   constructor(
-    protocol: Protocol,
-    outbox: Outbox,
+    protocol: SipProtocol,
     attempts: Attempts,
     respond: (call: Call, response: SipMessage, side: Side) => void,
   ) {
     this.#protocol = protocol;
-    this.#outbox = outbox;
     this.#attempts = attempts;
     this.#respond = respond;
   }
@@ -80,8 +76,8 @@ export class Failures {
     if (this.#protocol.host.isConnected(clientOf(call))) return;
     if (callerOf(call) === 'client') this.onCallerLost(call);
     else {
-      const invite = { headers: withHeader(call.request, 'Via', this.#outbox.firstVia(call)[1]) };
-      this.#outbox.transactions.resume(invite, clientOf(call), 'client', (failure) => {
+      const invite = { headers: withHeader(call.request, 'Via', this.#protocol.outbox.firstVia(call)[1]) };
+      this.#protocol.outbox.transactions.resume(invite, clientOf(call), 'client', (failure) => {
         const later = this.#now(call);
         if (later !== undefined) this.#giveUp(later, statusFor(later, 'client', failure), false);
       });
@@ -100,16 +96,17 @@ export class Failures {
   #giveUp(call: Call, status: number, mayRing: boolean): void {
     if (call.state !== 'open') return;
     this.#attempts.end(call);
-    this.#outbox.end(call, 'no-answer', status, mayRing ? undefined : [callerOf(call)]);
+    this.#protocol.outbox.end(call, 'no-answer', status, mayRing ? undefined : [callerOf(call)]);
   }
 
   /** The subscriber's lamp is wrong now, and the server may drop the subscription without a word (RFC 6665 section 4.2.2). */
   #onNotifyLost(sent: Call): void {
+    const { calls, host, outbox } = this.#protocol;
     const call = this.#now(sent);
     if (call?.kind !== 'subscription' || isGivenUp(call)) return;
     const keptMs = Math.max(call.keptMs ?? 0, sent.keptMs ?? 0); // the NOTIFY may have been the last one
-    if (this.#protocol.host.isConnected(call.client)) this.#outbox.end({ ...call, keptMs }, 'no-answer');
-    else this.#protocol.calls.put({ ...call, hasMissedNotify: true, keptMs });
+    if (host.isConnected(call.client)) outbox.end({ ...call, keptMs }, 'no-answer');
+    else calls.put({ ...call, hasMissedNotify: true, keptMs });
   }
 
   #answer(call: Call, request: SipMessage, side: Side, status: number, failure: Failure): void {
@@ -120,7 +117,7 @@ export class Failures {
     if (dialog === undefined) return;
     // Who has said BYE does not say it again, whatever the answer is.
     this.#protocol.calls.put(afterLostBye(call, dialog, asker));
-    if (failure === 'broken') this.#outbox.sendBye(call, dialog, side);
+    if (failure === 'broken') this.#protocol.outbox.sendBye(call, dialog, side);
   }
 }
 

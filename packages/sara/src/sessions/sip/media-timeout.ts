@@ -23,7 +23,6 @@ export class MediaTimeout {
   readonly #blindMs: number;
   /** By the key of the call. */
   readonly #watches = new Map<string, Watch>();
-  #activeSinceMs = -Infinity;
 
   /** @param blindMs how long media may flow without the protocol hearing of it */
   constructor(protocol: SipProtocol, timeoutMs: number, blindMs: number) {
@@ -48,11 +47,6 @@ export class MediaTimeout {
     this.#watches.delete(callKey(call));
   }
 
-  /** Silence counts from now on, since another dispatcher has heard the calls until now. */
-  onActive(): void {
-    this.#activeSinceMs = this.#protocol.host.nowMs();
-  }
-
   #lookLater(key: string, delayMs: number, wasSilent: boolean): Timer {
     return this.#protocol.host.setTimer(Math.ceil(delayMs), () => this.#look(key, wasSilent));
   }
@@ -63,7 +57,7 @@ export class MediaTimeout {
     // The legs between two phones end together, or the BYE of one would pass for a hang-up in the other.
     const legs = calls.legs(calls.get(key)?.id ?? '').filter(expectsAudio);
     if (watch === undefined) return;
-    const heardAtMs = Math.max(this.#activeSinceMs, ...legs.map((leg) => this.#heardAtMs(leg)));
+    const heardAtMs = Math.max(...legs.map((leg) => this.#heardAtMs(leg)));
     const silenceMs = host.isActive() ? host.nowMs() - heardAtMs : 0;
     if (silenceMs < this.#timeoutMs) watch.timer = this.#lookLater(key, this.#timeoutMs - silenceMs, false);
     else if (!wasSilent) watch.timer = this.#lookLater(key, this.#blindMs + readingMs, true);

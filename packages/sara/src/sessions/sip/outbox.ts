@@ -40,9 +40,8 @@ export class Outbox {
     if (via.transport === undefined || via.host !== known.host || this.#host.isConnected(via)) return via;
     if (via.listeningPort !== undefined) return asker === 'client' ? known : via;
     // Behind NAT, the listening port that an older release has noted may be a neighbour's.
-    return known.connection === undefined && known.listeningPort !== undefined
-      ? withoutListener(known)
-      : known;
+    const isOlder = known.connection === undefined && known.listeningPort !== undefined;
+    return isOlder ? withoutListener(known) : known;
   }
 
   /**

@@ -10,6 +10,7 @@ import { headerOf } from '../text-message.ts';
 import type { TextMessage } from '../text-message.ts';
 import { dialogsOf, mediaDialog } from './dialog.ts';
 import { isSameFlow } from './flows.ts';
+import { userTopic } from './registrations.ts';
 import { parseUri, uriOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 import type { SipProtocol } from './sip-protocol.ts';
@@ -19,7 +20,7 @@ import { timerCMs } from './transactions.ts';
 const maxOwedResponses = 4;
 
 /** A phone is at this connection now. @param replaces whether its last connection is over even if that still seems open */
-export function movePhone(protocol: SipProtocol, contact: string, from: SipAddress, replaces: boolean): void {
+export function movePhone(protocol: SipProtocol, contact: string, from: SipAddress, replaces = false): void {
   const { calls, host } = protocol;
   inSlices(host, calls.about(phoneTopic(from, contact)).map(callKey), (key) => {
     const leg = host.isActive() ? calls.get(key) : undefined;
@@ -30,11 +31,18 @@ export function movePhone(protocol: SipProtocol, contact: string, from: SipAddre
   });
 }
 
+/** The other dispatcher may bring a leg after its phone has registered here. */
+export function findPhone(protocol: SipProtocol, leg: Call): void {
+  const user = uriOf(headerOf({ headers: leg.request }, callerOf(leg) === 'client' ? 'From' : 'To'));
+  for (const { kind, uri = '', client } of protocol.calls.about(userTopic(user)))
+    if (kind === 'registration' && protocol.host.isConnected(client)) movePhone(protocol, uri, client);
+}
+
 /** A client has sent a request within a leg, maybe from a new address. @returns the leg after that */
 export function followClient(protocol: SipProtocol, leg: Call, from: SipAddress): Call {
   if (isSameFlow(leg.client, from)) return leg;
   moveLeg(protocol, leg, from);
-  if (!protocol.host.isConnected(leg.client)) movePhone(protocol, contactOf(leg), from, false);
+  if (!protocol.host.isConnected(leg.client)) movePhone(protocol, contactOf(leg), from);
   return protocol.calls.get(callKey(leg)) ?? leg;
 }
 
