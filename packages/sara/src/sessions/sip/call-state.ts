@@ -38,6 +38,12 @@ export function isOfFirstRequest(call: Call, message: SipMessage, asker: Side): 
   return asker === callerOf(call) && message.cseq === cseq && message.method === method;
 }
 
+/** Whether a first request has had its effect, so that a receiver who has forgotten it would ring, or deliver it, again. */
+export function isDone(call: Call, method: string): boolean {
+  const isChallenge = call.status === 401 || call.status === 407;
+  return (method === 'INVITE' || method === 'MESSAGE') && isOver(call) && !isChallenge;
+}
+
 /** The call after a request within one of its dialogs; the same object if nothing has changed. */
 export function afterRequest(call: Call, passing: Passing): Call {
   const { message, asker, description, own } = passing;

@@ -11,7 +11,7 @@ import { inSlices } from '../slices.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import { Attempts } from './attempts.ts';
 import { relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-media.ts';
-import { afterBye, isOfFirstRequest } from './call-state.ts';
+import { afterBye, isDone, isOfFirstRequest } from './call-state.ts';
 import { dialogFor, hopTo } from './dialog.ts';
 import { Failures } from './failures.ts';
 import { wayTo } from './flows.ts';
@@ -19,15 +19,7 @@ import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg }
 import type { Match, Sender } from './legs.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
 import { isOwnCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
-import {
-  contactOf,
-  findPhone,
-  followClient,
-  movePhone,
-  onEndConfirmed,
-  oweResponse,
-  withPhone,
-} from './phones.ts';
+import { findPhone, followClient, movePhone, onEndConfirmed, noteResponse, withPhone } from './phones.ts';
 import { registrationOf } from './registrations.ts';
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
@@ -439,11 +431,9 @@ export class Dispatcher extends SipProtocol {
     }
     const onward = { ...response, headers, body };
     const way = this.outbox.wayBack(to, call, asker);
-    if (asker === 'client') oweResponse(this, callKey(call), onward, way);
+    if (asker === 'client') noteResponse(this, callKey(call), onward, way);
     const duty = isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined;
     this.outbox.transactions.respond(onward, way, asker, duty);
-    // The other dispatcher may have brought legs of this phone while its REGISTER was under way.
-    if (response.method === 'REGISTER' && this.host.isConnected(to)) movePhone(this, contactOf(call), to);
   }
 
   /**
@@ -466,10 +456,4 @@ export class Dispatcher extends SipProtocol {
       ? message.body
       : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
   }
-}
-
-/** Whether a first request has had its effect, so that a receiver who has forgotten it would ring, or deliver it, again. */
-function isDone(call: Call, method: string): boolean {
-  const isChallenge = call.status === 401 || call.status === 407;
-  return (method === 'INVITE' || method === 'MESSAGE') && isOver(call) && !isChallenge;
 }

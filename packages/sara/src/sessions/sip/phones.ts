@@ -47,11 +47,13 @@ export function followClient(protocol: SipProtocol, leg: Call, from: SipAddress)
 }
 
 /** Keeps a final response that finds no connection. A refusal is kept until its ACK, since a connection may end at any time. */
-export function oweResponse(protocol: SipProtocol, key: string, response: SipMessage, to: SipAddress): void {
+export function noteResponse(protocol: SipProtocol, key: string, response: SipMessage, to: SipAddress): void {
   const { start, headers, body, method, status = 0 } = response;
-  const leg = to.transport === undefined || method === 'REGISTER' ? undefined : protocol.calls.get(key);
+  const leg = to.transport === undefined ? undefined : protocol.calls.get(key);
+  // The other dispatcher may have brought legs of this phone while its REGISTER was under way.
+  if (leg && method === 'REGISTER' && protocol.host.isConnected(to)) movePhone(protocol, contactOf(leg), to);
   // A callee repeats its 200 over any transport (RFC 3261 section 13.3.1.4).
-  if (leg === undefined || status < (method === 'INVITE' ? 300 : 200)) return;
+  if (leg === undefined || method === 'REGISTER' || status < (method === 'INVITE' ? 300 : 200)) return;
   const isRefusal = method === 'INVITE' && leg.state === 'refused';
   if (!isRefusal && protocol.host.isConnected(to)) return;
   const isOther = (kept: TextMessage): boolean => headerOf(kept, 'CSeq') !== headerOf(response, 'CSeq');
