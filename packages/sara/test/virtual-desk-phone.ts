@@ -18,7 +18,8 @@ const place = '192.168.1.9:5060';
 /** A subscription in the database of a server's host, which survives a restart. */
 interface Watcher {
   readonly subscribe: SipMessage;
-  readonly first: VirtualServer;
+  /** The process that has notified last. */
+  last: VirtualServer;
   /** The value of the lamp that the phone has confirmed. */
   confirmed: number;
   /** The process that waits for the response to a NOTIFY. */
@@ -91,7 +92,7 @@ export class DeskPhone implements ConnectionEnd, Receiver {
     if (method === 'SUBSCRIBE' && !this.#watchers.has(key))
       this.#watchers.set(key, {
         subscribe: message,
-        first: server,
+        last: server,
         confirmed: -1,
         asking: undefined,
         isDropped: false,
@@ -153,11 +154,12 @@ export class DeskPhone implements ConnectionEnd, Receiver {
     }
   }
 
-  /** A server sends the lamp's value, and drops the subscription after any failure. */
+  /** A server sends the lamp's value after a change or a restart, and drops the subscription after any failure. */
   #notify(watcher: Watcher): void {
-    const { subscribe, first, confirmed, asking, isDropped } = watcher;
-    const server = this.#world.servers.find(({ host, node }) => host === first.host && node.alive);
-    if (server === undefined || server === asking || isDropped || confirmed === this.#truth) return;
+    const { subscribe, last, confirmed, asking, isDropped } = watcher;
+    const server = this.#world.servers.find(({ host, node }) => host === last.host && node.alive);
+    if (server === undefined || server === asking || isDropped) return;
+    if (server === last && confirmed === this.#truth) return;
     const [lamp, cseq] = [this.#truth, ++this.#requests];
     const headers: HeaderField[] = [
       ['Via', `SIP/2.0/UDP ${server.host};branch=z9hG4bK${cseq}`],
@@ -177,8 +179,8 @@ export class DeskPhone implements ConnectionEnd, Receiver {
     this.#waits.set(key, ({ status }) => {
       stop();
       this.#waits.delete(key);
-      Object.assign(watcher, { asking: undefined, confirmed: lamp, isDropped: status !== 200 });
-      if (status === 200 && server !== first) this.#world.deskEvents.add('notified after a restart');
+      Object.assign(watcher, { last: server, asking: undefined, confirmed: lamp, isDropped: status !== 200 });
+      if (status === 200 && server !== last) this.#world.deskEvents.add('notified after a restart');
     });
   }
 
