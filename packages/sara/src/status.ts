@@ -3,7 +3,7 @@ import type { AdmissionControl, ServerUse } from './admission/admission-control.
 import { healthKinds } from './availability/server-health.ts';
 import type { Health } from './availability/server-health.ts';
 import { roles } from './recovery/partner-messages.ts';
-import { addressText } from './sessions/address.ts';
+import { addressText, transports } from './sessions/address.ts';
 import type { SipServer } from './sessions/call.ts';
 import type { SessionCounts } from './sessions/session-counts.ts';
 
@@ -12,7 +12,7 @@ const counts = z.record(z.string(), z.number());
 const serverSchema = z.object({
   host: z.string(),
   port: z.number(),
-  transport: z.enum(['tcp', 'tls']).exactOptional(),
+  transport: z.enum(transports).exactOptional(),
   elementId: z.number(),
   /** One that has left the pool gets no new calls, but keeps those that it has. 'dead' is any health but 'up'. */
   state: z.enum(['works', 'full', 'dead', 'left']),

@@ -27,6 +27,7 @@ import { watchedCertificate } from './sip-certificate.ts';
 const sipPort = 5060;
 const partnerPort = 7060;
 const rtspPort = 554;
+const portRange = { min: 1, max: 0xffff };
 const addressOr = (port: number) => (text: string) => parseHostAndPort(text, { host: '127.0.0.1', port });
 
 export const settings = {
@@ -106,7 +107,9 @@ export const settings = {
       'PEM certificate chain: clients may use SIP over TLS, while servers keep UDP or TCP. Read again when it changes. NODE_EXTRA_CA_CERTS adds authorities for the certificates of trunks',
     ),
     sipTlsKey: text('<file>', 'its PEM private key (default: in the same file)'),
-    sipTlsPort: withDefault(integer('<port>', 'port for SIP over TLS', { min: 1, max: 0xffff }), 5061),
+    sipTlsPort: withDefault(integer('<port>', 'port for SIP over TLS', portRange), 5061),
+    sipWsPort: integer('<port>', 'port for SIP over WebSocket, from any origin (default: off)', portRange),
+    sipWssPort: integer('<port>', 'the same over TLS, with --sip-tls-certificate (default: off)', portRange),
   }),
   ...inGroup('Servers', {
     affinity: choice(
@@ -237,6 +240,8 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
       mediaLatching: values.mediaLatching,
       mediaTimeoutMs: values.mediaTimeout,
       sipTls: watchedCertificate(values.sipTlsCertificate, values.sipTlsKey, log),
+      wsPort: values.sipWsPort,
+      wssPort: values.sipWssPort,
       affinity: values.affinity,
       callsPerServer: values.callsPerServer,
       thresholds: values.thresholds,

@@ -23,6 +23,7 @@ export type DropReason =
   | 'no-port'
   | 'no-flow'
   | 'connection-failed'
+  | 'connection-limit'
   | 'send-failed'
   | 'stray-media';
 

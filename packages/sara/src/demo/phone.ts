@@ -48,7 +48,7 @@ export class Phone {
     return { host, port };
   }
 
-  get transport(): 'TCP' | 'TLS' | 'UDP' {
+  get transport(): string {
     return transportName(this.#proxy);
   }
 

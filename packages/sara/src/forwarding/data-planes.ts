@@ -42,6 +42,13 @@ export function whyUnusable(options: DataPlaneOptions, system = platform()): str
   if (options.innerInterface !== undefined && innerHost === undefined)
     return 'an inner interface needs an inner address';
   if (sipTls !== undefined && protocol !== 'sip') return 'TLS is for SIP only';
+  const { wsPort, wssPort, tlsPort = 5061 } = options;
+  if ((wsPort ?? wssPort) !== undefined && (protocol !== 'sip' || dataPlane === 'direct'))
+    return 'WebSockets are for SIP only, and not for direct server return';
+  if (wssPort !== undefined && sipTls === undefined) return 'WebSockets over TLS need a certificate';
+  const taken = [address.port, sipTls && tlsPort];
+  if ([wsPort, wssPort].some((port) => port !== undefined && (taken.includes(port) || wsPort === wssPort)))
+    return 'each kind of WebSocket needs a port of its own';
   if (options.mediaTimeoutMs !== undefined && (protocol !== 'sip' || dataPlane === 'direct'))
     return 'a media timeout is for SIP only, and not for direct server return, where the dispatcher neither hears the servers nor can send them a BYE';
   if (sourceHeader !== undefined && (protocol !== 'sip' || dataPlane === 'direct'))

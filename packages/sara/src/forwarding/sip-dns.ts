@@ -1,11 +1,11 @@
 import type { SrvRecord } from 'node:dns';
 import { lookup, Resolver } from 'node:dns/promises';
-import { isPort, transportName } from '../sessions/address.ts';
+import { isPort } from '../sessions/address.ts';
 import type { SipAddress } from '../sessions/address.ts';
 import { uriAddress } from '../sessions/sip/sip-fields.ts';
 import type { SipUri } from '../sessions/sip/sip-fields.ts';
 
-const services = { UDP: '_sip._udp', TCP: '_sip._tcp', TLS: '_sips._tcp' };
+const services = { udp: '_sip._udp', tcp: '_sip._tcp', tls: '_sips._tcp' };
 /** An answer is used for this long, so that a password returns to the machine that asked for it. */
 const keptMs = 60_000;
 const maxNames = 1_000;
@@ -33,7 +33,7 @@ export class SipDns {
   /** @returns undefined if the name has no address */
   async find(uri: SipUri): Promise<SipAddress | undefined> {
     const plain = uriAddress(uri);
-    const service = `${services[transportName(plain)]}.${uri.host}`;
+    const service = `${services[uri.transport ?? 'udp']}.${uri.host}`;
     const key = `${service}:${uri.port ?? ''}`;
     const known = this.#known.get(key);
     if (known !== undefined && performance.now() - known.atMs < keptMs) return known.address;

@@ -1,6 +1,6 @@
 import type { Association, AssociationHandler, Host, TransportPort } from '@rserpool/core';
 import type { MessageTransport } from '@rserpool/wire';
-import { partnerMessages } from './partner-messages.ts';
+import { partnerMessages, textOf } from './partner-messages.ts';
 import type { PartnerMessage } from './partner-messages.ts';
 import type { Partnership } from './partnership.ts';
 
@@ -37,7 +37,7 @@ export class PartnerLink {
   send(message: PartnerMessage): void {
     const association = this.#associations.at(-1);
     if (association === undefined) return;
-    const data = Buffer.from(JSON.stringify(message));
+    const data = Buffer.from(textOf(message));
     try {
       association.send({ payloadProtocolId: 0, streamId: 0, data });
     } catch (error) {

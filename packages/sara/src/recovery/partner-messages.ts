@@ -1,6 +1,8 @@
 import * as z from 'zod';
+import { isSecure, isWebSocket } from '../sessions/address.ts';
+import type { SipAddress } from '../sessions/address.ts';
 import { callKey, callerOf, endReasons, sides } from '../sessions/call.ts';
-import type { Call } from '../sessions/call.ts';
+import type { Call, SipServer } from '../sessions/call.ts';
 import { retransmissionMs } from '../sessions/call-table.ts';
 import { firstRequestOf } from '../sessions/sip/call-state.ts';
 import { kindFor } from '../sessions/sip/legs.ts';
@@ -20,7 +22,10 @@ const sipAddress = address.extend({
   connection: z.string().exactOptional(),
   name: z.string().exactOptional(),
 });
-const server = sipAddress.extend({ elementId: z.number() });
+const client = sipAddress
+  .extend({ webSocket: z.enum(['ws', 'wss']).optional() })
+  .transform(({ webSocket, ...peer }): SipAddress => (webSocket ? { ...peer, transport: webSocket } : peer));
+const server: z.ZodType<SipServer> = sipAddress.extend({ elementId: z.number() });
 const media = z.object({ rtp: address.exactOptional(), rtcp: address.exactOptional() });
 const formerEnd = media.extend({
   announced: media.exactOptional(),
@@ -57,7 +62,7 @@ const call: z.ZodType<Call> = z.object({
   caller: z.enum(sides).exactOptional(),
   state: z.enum(['open', 'established', 'refused', 'ended']),
   server,
-  client: sipAddress,
+  client,
   clientTag: z.string(),
   serverTag: z.string(),
   serverUri: z.string(),
@@ -111,6 +116,14 @@ export const partnerMessages = z.discriminatedUnion('type', [
 /** What one dispatcher tells the other. */
 export type PartnerMessage = z.infer<typeof partnerMessages>;
 
+/** Releases before 0.4 refuse an unknown transport. To them, a WebSocket is the connection beneath it. */
+export function textOf(message: PartnerMessage): string {
+  if (!('call' in message) || !isWebSocket(message.call.client)) return JSON.stringify(message);
+  const peer = message.call.client;
+  const client = { ...peer, transport: isSecure(peer) ? 'tls' : 'tcp', webSocket: peer.transport };
+  return JSON.stringify({ ...message, call: { ...message.call, client } });
+}
+
 /** Version 1 has one session for each Call-ID, which a client has begun over UDP or TCP. */
 export function fitsVersion1(session: Call): boolean {
   return (
@@ -118,7 +131,7 @@ export function fitsVersion1(session: Call): boolean {
     callerOf(session) === 'client' &&
     session.kind !== 'registration' &&
     session.kind !== 'request' &&
-    session.client.transport !== 'tls'
+    (session.client.transport ?? 'tcp') === 'tcp'
   );
 }
 

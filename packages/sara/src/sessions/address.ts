@@ -5,10 +5,14 @@ export interface Address {
   readonly port: number;
 }
 
+/** The kinds of connections. 'wss' is WebSocket over TLS (RFC 7118). */
+export const transports = ['tcp', 'tls', 'ws', 'wss'] as const;
+export type Transport = (typeof transports)[number];
+
 /** Where somebody takes SIP messages. */
 export interface SipAddress extends Address {
   /** Without it, UDP. */
-  readonly transport?: 'tcp' | 'tls';
+  readonly transport?: Transport;
   /** Where a client whose connection came from `port` accepts new ones. Behind NAT, it has none. */
   readonly listeningPort?: number;
   /** The identity of one connection. A later one with the same address may be somebody else's. */
@@ -27,8 +31,16 @@ export function isFrom(known: SipAddress, from: SipAddress): boolean {
 }
 
 /** As Via headers have it (RFC 3261 section 20.42). */
-export function transportName({ transport }: SipAddress): 'TCP' | 'TLS' | 'UDP' {
-  return transport === undefined ? 'UDP' : transport === 'tcp' ? 'TCP' : 'TLS';
+export function transportName({ transport }: SipAddress): string {
+  return transport?.toUpperCase() ?? 'UDP';
+}
+
+export function isWebSocket({ transport }: SipAddress): boolean {
+  return transport === 'ws' || transport === 'wss';
+}
+
+export function isSecure({ transport }: SipAddress): boolean {
+  return transport === 'tls' || transport === 'wss';
 }
 
 /** `host:port`, with brackets around an IPv6 address. */

@@ -1,7 +1,7 @@
 import { isToken, linesIn, token, trimmed } from './text-message.ts';
 
 /** Longest message of SIP or RTSP over TCP. A connection with a longer one is closed. */
-const maxMessageBytes = 65_536;
+export const maxMessageBytes = 65_536;
 
 /** A piece of what a connection carries. */
 export interface Part {

@@ -24,6 +24,9 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly domains?: readonly string[];
   /** The port for SIP over TLS. Default 5061. */
   readonly tlsPort?: number;
+  /** The ports for SIP over WebSocket, plain and over TLS. Default: off. */
+  readonly wsPort?: number;
+  readonly wssPort?: number;
   /** Gives all that is for one user or number ('callee'), or from one ('caller'), to one server. Default: off. */
   readonly affinity?: Affinity;
   /** An INVITE or REGISTER without any response for this long goes to the next server. Default 2,000. */

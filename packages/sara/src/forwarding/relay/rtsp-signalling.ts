@@ -9,6 +9,7 @@ import { refusalOf } from '../../sessions/rtsp/rtsp-message.ts';
 import { parseMessage } from '../../sessions/text-message.ts';
 import type { DataPlaneContext, Transmitter } from '../data-plane.ts';
 import { openWhenFree } from './open-socket.ts';
+import { lanes, paced } from './pacing.ts';
 import type { Signalling } from './relay-plane.ts';
 import { TcpListener, peerOf } from './tcp-listener.ts';
 
@@ -29,7 +30,7 @@ export class RtspSignalling implements Signalling {
     const host = context.hostWith({ takePorts });
     this.#reuseAddress = options.reuseAddress;
     this.protocol = new RtspDispatcher(host, options, events);
-    this.#listener = new TcpListener(host, options.address, (socket) => {
+    this.#listener = new TcpListener(this.protocol, options.address, (socket) => {
       if (this.protocol.mayConnect(peerOf(socket)))
         joinRtsp(socket, this.protocol, hostFor('server', options));
       else socket.destroy();
@@ -60,21 +61,22 @@ export class RtspSignalling implements Signalling {
 
 /** Joins a client's connection with that of its server. A slow reader slows the other side down. */
 function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: string): void {
+  const input = paced(client, lanes.clients);
   let server: Socket | undefined;
   const session = dispatcher.accept(peerOf(client), {
     toClient: (data) => {
       if (!client.write(data)) server?.pause();
     },
     toServer: (data) => {
-      if (server?.write(data) === false) client.pause();
+      if (server?.write(data) === false) input.pause();
     },
     connect: ({ host, port }) => {
       server?.removeAllListeners('close').destroy();
-      client.resume();
+      input.resume();
       // Servers send their streams to the machine that has connected.
       const socket = connect({ host, port, localAddress, noDelay: true });
       socket.on('data', (data) => session.onServerData(data));
-      socket.on('drain', () => client.resume());
+      socket.on('drain', () => input.resume());
       socket.on('error', () => undefined); // 'close' follows
       socket.on('close', () => session.onServerClosed());
       server = socket;
@@ -87,16 +89,15 @@ function joinRtsp(client: Socket, dispatcher: RtspDispatcher, localAddress: stri
       }
     },
   });
-  client.on('data', (data) => session.onClientData(data));
+  input.on('data', (data: Buffer) => session.onClientData(data));
   // It may have closed only its sending half, and wait for answers and streams.
-  client.allowHalfOpen = true;
-  client.on('end', () => {
+  input.on('end', () => {
     client.setTimeout(halfClosedMs, () => session.end());
     session.onClientEnd();
   });
   client.on('drain', () => server?.resume());
-  client.on('error', () => undefined);
-  client.on('close', () => session.end());
+  input.on('error', () => undefined);
+  input.on('close', () => session.end());
 }
 
 /** Tells a client that no server has room for it. Those that get one don't connect to this process. */

@@ -1,26 +1,29 @@
 import { randomBytes } from 'node:crypto';
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import type { Duplex } from 'node:stream';
+import { TLSSocket, connect as connectTls } from 'node:tls';
 import type { SecureContext } from 'node:tls';
-import type { SipAddress } from '../../sessions/address.ts';
-import { MessageReader } from '../../sessions/message-reader.ts';
+import { isSecure, isWebSocket } from '../../sessions/address.ts';
+import type { SipAddress, Transport } from '../../sessions/address.ts';
 import { Flows, listenerOf } from '../../sessions/sip/flows.ts';
 import type { Flow } from '../../sessions/sip/flows.ts';
+import { frameByLength, frameByWebSocket } from './framing.ts';
+import type { Carrier } from './framing.ts';
+import { lanes, paced } from './pacing.ts';
 import { maxConnections, peerOf } from './tcp-listener.ts';
 
-/** What waits for a peer that reads slowly, or not at all. With more, its connection is closed. */
-const maxUnsentBytes = 1_048_576;
+/** For a new connection, with its handshakes of TLS and WebSocket. */
 const connectLimitMs = 10_000;
 /** For a peer whose own connection has ended. Most such peers are gone, or have a firewall that says nothing. */
 const reconnectLimitMs = 2_000;
 /** How often a half-closed connection asks whether it is still needed. */
 const lingerMs = 100;
-const pong = Buffer.from('\r\n');
 
 interface SipConnectionOptions {
-  /** For connections that it opens. The peer's certificate is always checked. */
+  /** The certificate of a peer to which it connects is always checked. */
   readonly secureContext?: (() => SecureContext) | undefined;
+  readonly isServer?: (host: string) => boolean;
   readonly onError?: (peer: SipAddress, error: Error) => void;
   /** A connection brings nothing more. @param wasOpen whether anything may have been delivered */
   readonly onEnd?: (connection: string, wasOpen: boolean) => void;
@@ -29,12 +32,13 @@ interface SipConnectionOptions {
 }
 
 interface Connection extends Flow {
-  readonly socket: Socket;
+  readonly stream: Duplex;
+  readonly send: Carrier;
   wasOpen: boolean;
 }
 
 /**
- * SIP over TCP and TLS (RFC 3261 section 18). Each connection carries messages of any number of calls in both directions, and is used as long as it is open.
+ * SIP over TCP, TLS and WebSocket (RFC 3261 section 18). Each connection carries messages of any number of calls in both directions, and is used as long as it is open.
  */
 export class SipConnections {
   readonly #localAddress: string;
@@ -43,7 +47,8 @@ export class SipConnections {
   /** Those that work in both directions. */
   readonly #flows = new Flows<Connection>();
   /** With the half-closed ones, by their identity. */
-  readonly #sockets = new Map<string, Socket>();
+  readonly #connections = new Map<string, Connection>();
+  readonly #opened = new Set<Socket>();
 
   /** @param localAddress IP address from which it connects */
   constructor(
@@ -57,8 +62,12 @@ export class SipConnections {
   }
 
   /** Uses a connection that a peer has opened. */
-  readonly accept = (socket: Socket, transport: 'tcp' | 'tls' = 'tcp'): void =>
-    void this.#use(socket, { ...peerOf(socket), transport }, false);
+  readonly accept = (socket: Socket, transport: Transport = 'tcp'): void => {
+    const peer = { ...peerOf(socket), transport };
+    const plain = this.#paced(socket, peer);
+    if (transport === 'tcp') this.#use(plain, peer, false);
+    else this.#awaitHandshake(socket, plain, peer);
+  };
 
   has(peer: SipAddress): boolean {
     return this.#flows.find(peer) !== undefined;
@@ -71,84 +80,104 @@ export class SipConnections {
 
   /** Sends over the connection that there is, or a new one (RFC 3261 section 18.2.2). */
   sendSip(data: Uint8Array, to: SipAddress): void {
-    const socket = this.#connectionTo(to)?.socket;
-    const own = this.#sockets.get(to.connection ?? '');
-    if (socket !== undefined) write(socket, data);
+    const connection = this.#connectionTo(to);
+    const own = this.#connections.get(to.connection ?? '');
+    connection?.send(data);
     // Nobody can tell whether the peer of a half-closed connection still reads, so it gets the message both ways.
-    if (own !== socket && own?.readableEnded === true) write(own, data);
+    if (own !== connection && own?.stream.readableEnded === true) own.send(data);
   }
 
+  /** Ends the connections that it has opened. The others belong to their listener. */
   close(): void {
-    for (const socket of this.#sockets.values()) socket.destroy();
+    for (const socket of this.#opened) socket.destroy();
   }
 
   #connectionTo(peer: SipAddress): Connection | undefined {
     const known = this.#flows.find(peer);
     const listener = listenerOf(peer);
-    if (known !== undefined || listener === undefined || this.#sockets.size >= maxConnections) return known;
+    if (known !== undefined || listener === undefined || this.#opened.size >= maxConnections) return known;
     return this.#connect(listener, listener === peer ? connectLimitMs : reconnectLimitMs);
+  }
+
+  #paced(socket: Socket, { host }: SipAddress): Duplex {
+    return paced(socket, this.#options.isServer?.(host) === true ? lanes.servers : lanes.clients);
+  }
+
+  /** The time that a client waits for its turn does not count against its limit. */
+  #awaitHandshake(socket: Socket, plain: Duplex, peer: SipAddress): void {
+    const { onError, secureContext } = this.#options;
+    const onEarlyError = (error: Error): void => onError?.(peer, error);
+    const onSpoken = limit(plain.on('error', onEarlyError), connectLimitMs, 'no handshake');
+    const begin = (): void => {
+      if (socket.readable) {
+        plain.off('error', onEarlyError);
+        const stream = isSecure(peer)
+          ? new TLSSocket(plain, { isServer: true, secureContext: secureContext?.() })
+          : plain;
+        const onOpen = limit(stream, connectLimitMs, 'unfinished handshake');
+        if (!isWebSocket(peer)) stream.once('secure', onOpen);
+        this.#use(stream, peer, false, onOpen);
+      } else plain.destroy(); // the client has given up
+    };
+    plain.once('readable', () => {
+      onSpoken();
+      lanes.handshakes.add(begin);
+    });
   }
 
   #connect(to: SipAddress, limitMs: number): Connection {
     const { host, port, name } = to;
-    const plain = connect({ host, port, localAddress: this.#localAddress, noDelay: true });
-    const isTls = to.transport === 'tls';
-    const socket = isTls
+    const socket = connect({ host, port, localAddress: this.#localAddress, noDelay: true });
+    this.#opened.add(socket.on('close', () => this.#opened.delete(socket)));
+    const plain = this.#paced(socket, to);
+    const secure = isSecure(to)
       ? connectTls({ secureContext: this.#options.secureContext?.(), socket: plain, host, servername: name })
-      : plain;
-    const connection = this.#use(socket, to, true);
-    const limit = setTimeout(() => socket.destroy(new Error('no answer to a new connection')), limitMs);
-    socket.once('close', () => clearTimeout(limit));
-    socket.once(isTls ? 'secureConnect' : 'connect', () => {
-      clearTimeout(limit);
+      : undefined;
+    const connection = this.#use(secure ?? plain, to, true);
+    const onOpen = limit(connection.stream, limitMs, 'no answer to a new connection');
+    (secure ?? socket).once(secure === undefined ? 'connect' : 'secureConnect', () => {
+      onOpen();
       connection.wasOpen = true;
     });
     return connection;
   }
 
-  #use(socket: Socket, address: SipAddress, isOpened: boolean): Connection {
+  #use(stream: Duplex, address: SipAddress, isOpened: boolean, onUpgrade?: () => void): Connection {
     // Paths keep it, so no other process may ever choose it again.
     const id = randomBytes(8).toString('hex');
     const peer = { ...address, connection: id };
-    const connection = { peer, socket, isOpened, wasOpen: !isOpened };
-    const reader = new MessageReader();
+    const onSip: Carrier = (data) => this.#onSip(data, peer);
+    const send = isWebSocket(peer)
+      ? frameByWebSocket(stream, onSip, onUpgrade)
+      : frameByLength(stream, onSip);
+    const connection = { peer, stream, send, isOpened, wasOpen: !isOpened };
     const { onError, onEnd, isInUse } = this.#options;
     const end = (): void => {
       this.#flows.delete(connection);
       onEnd?.(id, connection.wasOpen);
     };
     const linger = (): void => {
-      if (!socket.destroyed && isInUse?.(id) === true) setTimeout(linger, lingerMs);
-      else setImmediate(() => socket.destroySoon()); // the last response may wait for the end of this turn
+      if (!stream.destroyed && isInUse?.(id) === true) setTimeout(linger, lingerMs);
+      else setImmediate(() => stream.end(() => stream.destroy())); // the last response may wait for the end of this turn
     };
     this.#flows.add(connection);
-    this.#sockets.set(id, socket);
-    socket.allowHalfOpen = true;
-    socket.on('error', (error) => onError?.(address, error)); // 'close' follows
-    socket.on('end', () => {
+    this.#connections.set(id, connection);
+    stream.on('error', (error) => onError?.(address, error)); // 'close' follows
+    stream.on('end', () => {
       end();
       linger();
     });
-    socket.on('close', () => {
-      this.#sockets.delete(id);
-      if (!socket.readableEnded) end();
-    });
-    socket.on('data', (data) => {
-      reader.push(data);
-      try {
-        for (let part = reader.next(); part !== undefined; part = reader.next())
-          if (part.kind === 'message') this.#onSip(part.data, peer);
-          else if (part.kind === 'ping') write(socket, pong); // it lives (RFC 5626 section 4.4.1)
-      } catch (error) {
-        socket.destroy(error instanceof Error ? error : undefined); // nobody can tell where the next message begins
-      }
+    stream.on('close', () => {
+      this.#connections.delete(id);
+      if (!stream.readableEnded) end();
     });
     return connection;
   }
 }
 
-function write(socket: Socket, data: Uint8Array): void {
-  if (!socket.writable) return;
-  socket.write(data);
-  if (socket.writableLength > maxUnsentBytes) socket.destroy(new Error('the peer does not read'));
+/** Closes a connection after some time. @returns lifts the limit */
+function limit(stream: Duplex, limitMs: number, problem: string): () => void {
+  const timer = setTimeout(() => lanes.clients.add(() => stream.destroy(new Error(problem))), limitMs);
+  stream.once('close', () => clearTimeout(timer));
+  return () => clearTimeout(timer);
 }

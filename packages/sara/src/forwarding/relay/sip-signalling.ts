@@ -1,7 +1,7 @@
 import type { Socket } from 'node:dgram';
-import { TLSSocket } from 'node:tls';
 import type { SecureContext } from 'node:tls';
-import type { Address, SipAddress } from '../../sessions/address.ts';
+import { isWebSocket } from '../../sessions/address.ts';
+import type { Address, SipAddress, Transport } from '../../sessions/address.ts';
 import { sides } from '../../sessions/call.ts';
 import type { Side } from '../../sessions/call.ts';
 import type { CallTableEvents } from '../../sessions/call-table.ts';
@@ -13,9 +13,6 @@ import { secureContexts } from './secure-contexts.ts';
 import { SipConnections } from './sip-connections.ts';
 import { TcpListener } from './tcp-listener.ts';
 
-/** A client that has not finished its TLS handshake after this time is disconnected. */
-const handshakeLimitMs = 10_000;
-
 /** The sockets at one address. */
 interface Face {
   readonly address: Address;
@@ -25,7 +22,7 @@ interface Face {
   udp: Socket | undefined;
 }
 
-/** SIP over UDP, TCP and TLS, at the outer and the inner address. */
+/** SIP over UDP, TCP, TLS and WebSocket, at the outer and the inner address. */
 export class SipSignalling implements Signalling {
   readonly protocol: Dispatcher;
   readonly #options: DataPlaneOptions;
@@ -34,7 +31,7 @@ export class SipSignalling implements Signalling {
   readonly #secureContext: (() => SecureContext) | undefined;
 
   constructor(context: DataPlaneContext, takePorts: Transmitter['takePorts'], events: CallTableEvents) {
-    const { address, innerHost, sipTls, tlsPort = 5061 } = (this.#options = context.options);
+    const { address, innerHost, sipTls, tlsPort = 5061, wsPort, wssPort } = (this.#options = context.options);
     this.#secureContext = sipTls && secureContexts(sipTls);
     const host = context.hostWith({
       takePorts,
@@ -53,15 +50,9 @@ export class SipSignalling implements Signalling {
       client,
       server: innerHost === undefined ? client : this.#face({ ...address, host: innerHost }, 'server'),
     };
-    if (sipTls === undefined) return;
-    this.#listeners.push(
-      new TcpListener(host, { ...address, port: tlsPort }, (plain) => {
-        const socket = new TLSSocket(plain, { isServer: true, secureContext: this.#secureContext?.() });
-        const limit = setTimeout(() => socket.destroy(new Error('no TLS handshake')), handshakeLimitMs);
-        for (const event of ['secure', 'close']) socket.once(event, () => clearTimeout(limit));
-        client.connections.accept(socket, 'tls');
-      }),
-    );
+    if (sipTls !== undefined) this.#accept('tls', { ...address, port: tlsPort }, client.connections);
+    if (wsPort !== undefined) this.#accept('ws', { ...address, port: wsPort }, client.connections);
+    if (wssPort !== undefined) this.#accept('wss', { ...address, port: wssPort }, client.connections);
   }
 
   async listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void> {
@@ -98,16 +89,22 @@ export class SipSignalling implements Signalling {
   #face(address: Address, side: Side | undefined): Face {
     const connections = new SipConnections(address.host, (data, from) => this.#onSip(data, from, side), {
       secureContext: this.#secureContext,
+      isServer: (host) => this.protocol.host.knownServers().some((server) => server.host === host),
       onError: (peer, error) => this.protocol.refusals.drop('connection-failed', peer, error),
       onEnd: (connection, wasOpen) => this.protocol.onConnectionEnded(connection, wasOpen),
       isInUse: (connection) => this.protocol.isInUse(connection),
     });
-    this.#listeners.push(new TcpListener(this.protocol.host, address, connections.accept));
+    this.#accept('tcp', address, connections);
     return { address, side, connections, udp: undefined };
   }
 
+  #accept(transport: Transport, address: Address, { accept }: SipConnections): void {
+    this.#listeners.push(new TcpListener(this.protocol, address, (socket) => accept(socket, transport)));
+  }
+
   #onSip(data: Uint8Array, from: SipAddress, side: Side | undefined): void {
-    if (this.protocol.host.isActive()) this.protocol.onSip(data, from, side);
+    // A browser on a server's machine, or behind a web proxy there, must not pass for that server.
+    if (this.protocol.host.isActive()) this.protocol.onSip(data, from, isWebSocket(from) ? 'client' : side);
   }
 
   #servingFace(side: Side): Face | undefined {

@@ -1,10 +1,11 @@
 import { createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import type { DropArgument, Server, Socket } from 'node:net';
 import type { Host, Timer } from '@rserpool/core';
+import type { Refusals } from '../../admission/refusals.ts';
 import { addressText } from '../../sessions/address.ts';
 import type { Address } from '../../sessions/address.ts';
 
-/** Connections of clients. More are closed at once, and no others are opened for SIP. */
+/** Connections at one port, of which more are closed at once. As many may be opened for SIP. */
 export const maxConnections = 10_000;
 /** After this silence, the system asks whether a peer is still there. */
 const keepAliveMs = 30_000;
@@ -14,14 +15,20 @@ const listenAgainMs = 200;
 /** Accepts connections at an address as soon as it is free, until it is closed. */
 export class TcpListener {
   readonly #host: Host;
+  readonly #refusals: Refusals | undefined;
   readonly #address: Address;
   readonly #onSocket: (socket: Socket) => void;
   readonly #sockets = new Set<Socket>();
   #server: Server | undefined;
   #again: Timer | undefined;
 
-  constructor(host: Host, address: Address, onSocket: (socket: Socket) => void) {
-    this.#host = host;
+  constructor(
+    owner: { host: Host; refusals?: Refusals },
+    address: Address,
+    onSocket: (socket: Socket) => void,
+  ) {
+    this.#host = owner.host;
+    this.#refusals = owner.refusals;
     this.#address = address;
     this.#onSocket = onSocket;
   }
@@ -30,6 +37,7 @@ export class TcpListener {
   async listen(): Promise<void> {
     const server = createServer({ keepAlive: true, keepAliveInitialDelay: keepAliveMs, noDelay: true });
     server.maxConnections = maxConnections;
+    server.on('drop', (peer = {}) => this.#refusals?.drop('connection-limit', peerOf(peer)));
     server.on('connection', (socket) => {
       this.#sockets.add(socket);
       socket.on('close', () => this.#sockets.delete(socket));
@@ -39,7 +47,8 @@ export class TcpListener {
     const { host, port } = this.#address;
     const error = await new Promise<unknown>((resolve) => {
       server.on('error', resolve);
-      server.listen({ host, port, exclusive: true }, () => resolve(undefined));
+      // Node accepts one connection in a turn, and after a takeover all clients come at once.
+      server.listen({ host, port, exclusive: true, backlog: maxConnections }, () => resolve(undefined));
     });
     if (this.#server !== server) server.close(); // it was closed meanwhile
     if (error === undefined || this.#server !== server) return;
@@ -67,6 +76,6 @@ export class TcpListener {
 }
 
 /** Where the other side of a connection is. */
-export function peerOf({ remoteAddress = '', remotePort = 0 }: Socket): Address {
+export function peerOf({ remoteAddress = '', remotePort = 0 }: Socket | DropArgument): Address {
   return { host: remoteAddress, port: remotePort };
 }

@@ -17,7 +17,7 @@ export function earlierHops(call: Call): readonly EarlierHop[] {
   return valuesOf({ headers: call.request }, 'Via')
     .slice(1)
     .map((via) => {
-      // Phones on WebSockets and SCTP have a Via that the dispatcher does not read.
+      // Phones on SCTP have a Via that the dispatcher does not read.
       const named = sentBy(via)?.host ?? '';
       return { named, seenAt: receivedIn(via)?.replaceAll(/[[\]]/g, '') ?? named };
     });

@@ -1,11 +1,11 @@
-import { addressText, isPrivate, isSameAddress, transportName } from '../address.ts';
-import type { SipAddress } from '../address.ts';
+import { addressText, isPrivate, isSameAddress, isWebSocket, transportName, transports } from '../address.ts';
+import type { SipAddress, Transport } from '../address.ts';
 import { parseUri } from './sip-fields.ts';
 
 /** In place of an identity that an older release has not noted: whichever connection there is with the address. */
 export const anyConnection = '';
 
-/** A TCP or TLS connection. */
+/** A TCP, TLS or WebSocket connection. */
 export interface Flow {
   /** With the identity of the connection. */
   readonly peer: SipAddress;
@@ -48,6 +48,7 @@ export class Flows<F extends Flow> {
 
 /** Where a new connection reaches a peer; undefined if only its own connection does. */
 export function listenerOf(peer: SipAddress): SipAddress | undefined {
+  if (isWebSocket(peer)) return undefined; // RFC 7118 section 5
   const { host, listeningPort, transport = 'tcp' } = peer;
   if (listeningPort !== undefined) return { host, port: listeningPort, transport };
   return peer.connection === undefined ? peer : undefined;
@@ -77,6 +78,11 @@ export function wayTo(peer: SipAddress, uri: string): SipAddress {
   if (peer.connection !== undefined || peer.listeningPort === undefined) return peer;
   const { host = '' } = parseUri(uri) ?? {};
   return isPrivate(host) && host !== peer.host ? withoutListener(peer) : peer;
+}
+
+/** The kind of connection whose name a text begins with. */
+export function transportAt(text = ''): Transport | undefined {
+  return transports.findLast((name) => text.toLowerCase().startsWith(name));
 }
 
 function keyOf(peer: SipAddress): string {

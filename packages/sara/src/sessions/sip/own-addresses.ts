@@ -1,20 +1,12 @@
-import { addressText, isNumeric, isPort, transportName } from '../address.ts';
-import type { Address, SipAddress } from '../address.ts';
+import { addressText, isNumeric, isPort, isSecure, isWebSocket, transportName } from '../address.ts';
+import type { Address, SipAddress, Transport } from '../address.ts';
 import { callerOf, otherSide, sides } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { hostFor } from '../protocol.ts';
 import type { DispatcherOptions } from '../protocol.ts';
 import type { HeaderField } from '../text-message.ts';
-import { withoutListener } from './flows.ts';
-import {
-  fitsRequestLine,
-  parameterReader,
-  parseUri,
-  transportNamed,
-  uriAddress,
-  uriOf,
-  valuesOf,
-} from './sip-fields.ts';
+import { transportAt, withoutListener } from './flows.ts';
+import { fitsRequestLine, parameterReader, parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipUri } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
@@ -40,24 +32,25 @@ export interface Routed {
 export class OwnAddresses {
   readonly #options: DispatcherOptions;
   readonly #hosts: ReadonlySet<string>;
-  readonly #tlsPort: number;
+  readonly #ports: Readonly<Record<Transport, number>>;
 
   constructor(options: DispatcherOptions) {
-    const { address, domains = [], tlsPort = 5061 } = options;
+    const { address, domains = [], tlsPort = 5061, wsPort = 80, wssPort = 443 } = options;
     const hosts = [address.host, ...sides.map((side) => hostFor(side, options)), ...domains];
     this.#options = options;
     this.#hosts = new Set(hosts.map((host) => host.toLowerCase()));
-    this.#tlsPort = tlsPort;
+    this.#ports = { tcp: address.port, tls: tlsPort, ws: wsPort, wss: wssPort };
   }
 
-  has({ host, port, transport }: SipAddress): boolean {
-    return (
-      this.#hosts.has(host) && port === (transport === 'tls' ? this.#tlsPort : this.#options.address.port)
-    );
+  has({ host, port, transport = 'tcp' }: SipAddress): boolean {
+    return this.#hosts.has(host) && port === this.#ports[transport];
   }
 
   /** Whether a URI leads here. For a name without a port, DNS may have told any. */
   isNamedBy(uri: SipUri): boolean {
+    // A URI says 'ws' with or without TLS (RFC 7118 section 5.2).
+    const isOurWebSocket = uri.port === this.#ports.ws || uri.port === this.#ports.wss;
+    if (isOurWebSocket && /;transport=ws/i.test(uri.parameters)) return this.#hosts.has(uri.host);
     return uri.port === undefined && !isNumeric(uri.host)
       ? this.#hosts.has(uri.host)
       : this.has(uriAddress(uri));
@@ -78,7 +71,7 @@ export class OwnAddresses {
    */
   recordRoutes(call: Call): readonly HeaderField[] {
     const routeFor = (side: Side): HeaderField => {
-      const scheme = call[side].transport === 'tls' && /^sips:/i.test(call.uri ?? '') ? 'sips' : 'sip';
+      const scheme = isSecure(call[side]) && /^sips:/i.test(call.uri ?? '') ? 'sips' : 'sip';
       return ['Record-Route', `<${scheme}:${this.#place(side, call[side])};lr${legParameter(call)}>`];
     };
     const ofCallee = routeFor(otherSide(callerOf(call)));
@@ -126,17 +119,16 @@ export class OwnAddresses {
     return { request: { ...request, start: `${request.method} ${uri} SIP/2.0`, uri, headers }, leg, flow };
   }
 
-  #addressFor(side: Side, { transport }: SipAddress): Address {
-    const { address, domains } = this.#options;
-    const host = hostFor(side, this.#options);
-    return transport === 'tls'
-      ? { host: domains?.[0] ?? host, port: this.#tlsPort }
-      : { host, port: address.port };
+  #addressFor(side: Side, peer: SipAddress): Address {
+    const name = isSecure(peer) ? this.#options.domains?.[0] : undefined;
+    return { host: name ?? hostFor(side, this.#options), port: this.#ports[peer.transport ?? 'tcp'] };
   }
 
   #place(side: Side, peer: SipAddress): string {
     const own = addressText(this.#addressFor(side, peer));
-    return peer.transport === undefined ? own : `${own};transport=${peer.transport}`;
+    return peer.transport === undefined
+      ? own
+      : `${own};transport=${isWebSocket(peer) ? 'ws' : peer.transport}`;
   }
 }
 
@@ -145,9 +137,9 @@ function legParameter({ leg = 0 }: Call): string {
 }
 
 function flowIn({ user, parameters }: SipUri): SipAddress | undefined {
-  const parts = /^(udp|tcp|tls)-([\da-f._]+)-(\d+)-(\d+)$/.exec(user);
+  const parts = /^(udp|tcp|tls|wss?)-([\da-f._]+)-(\d+)-(\d+)$/.exec(user);
   if (parts === null) return undefined;
-  const transport = transportNamed(parts[1]);
+  const transport = transportAt(parts[1]);
   const host = parts[2]?.replaceAll('_', ':') ?? '';
   const [port, listeningPort] = [Number(parts[3]), Number(parts[4])];
   if (!isPort(port) || !isPort(listeningPort)) return undefined;

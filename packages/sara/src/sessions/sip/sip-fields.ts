@@ -68,7 +68,7 @@ export interface SipUri {
   /** In lower case, and without brackets. */
   readonly host: string;
   readonly port: number | undefined;
-  readonly transport: SipAddress['transport'];
+  readonly transport: 'tcp' | 'tls' | undefined;
   /** Each with its semicolon. */
   readonly parameters: string;
 }
@@ -91,7 +91,7 @@ export function parseUri(text: string): SipUri | undefined {
   };
 }
 
-export function transportNamed(name = ''): SipAddress['transport'] {
+function transportNamed(name = ''): SipUri['transport'] {
   const lower = name.toLowerCase();
   return lower === 'tcp' || lower === 'tls' ? lower : undefined;
 }
@@ -101,7 +101,7 @@ export function uriAddress({
   host,
   port,
   transport,
-}: Pick<SipUri, 'host' | 'port' | 'transport'>): SipAddress {
+}: Pick<SipUri, 'host' | 'port'> & { readonly transport: SipAddress['transport'] }): SipAddress {
   if (transport === undefined) return { host, port: port ?? 5060 };
   return { host, port: port ?? (transport === 'tls' ? 5061 : 5060), transport };
 }

@@ -1,13 +1,13 @@
-import { isNumeric, isPort } from '../address.ts';
+import { isNumeric, isPort, isWebSocket } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import type { HeaderField, TextMessage } from '../text-message.ts';
-import { anyConnection } from './flows.ts';
-import { parameterReader, splitValues, transportNamed, uriAddress } from './sip-fields.ts';
+import { anyConnection, transportAt } from './flows.ts';
+import { parameterReader, splitValues, uriAddress } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
 const viaPattern =
-  /^SIP\s*\/\s*2\.0\s*\/\s*(UDP|TCP|TLS)\s+(?:\[([^\]]+)\]|([^\s:;]+))(?:\s*:\s*(\d{1,5}))?/i;
+  /^SIP\s*\/\s*2\.0\s*\/\s*(UDP|TCP|TLS|WSS?)\s+(?:\[([^\]]+)\]|([^\s:;]+))(?:\s*:\s*(\d{1,5}))?/i;
 const branchIn = parameterReader('branch');
 export const receivedIn = parameterReader('received');
 const rportIn = parameterReader('rport');
@@ -35,7 +35,7 @@ export function sentBy(via: string): SipAddress | undefined {
   const parts = viaPattern.exec(via);
   if (parts === null) return undefined;
   const port = parts[4] === undefined ? undefined : Number(parts[4]);
-  return uriAddress({ host: parts[2] ?? parts[3] ?? '', port, transport: transportNamed(parts[1]) });
+  return uriAddress({ host: parts[2] ?? parts[3] ?? '', port, transport: transportAt(parts[1]) });
 }
 
 /**
@@ -71,11 +71,11 @@ export function viaAddress(message: Pick<TextMessage, 'headers'>): SipAddress | 
   const port = Number(rportIn(via)) || listeningPort;
   if (!isPort(port) || !isPort(listeningPort) || !Number.isInteger(port)) return undefined;
   const flow = via.includes('sara-flow') ? flowIn(via) : undefined;
-  const transport = flow === undefined ? named.transport : transportNamed(flow.slice(0, 3));
+  const transport = flow === undefined ? named.transport : transportAt(flow);
   if (transport === undefined) return { host, port };
-  const connection = flow?.slice(3);
+  const connection = flow?.slice(transport.length);
   // The port in the Via is not at this host then, or not for this transport, as behind a TLS terminator.
-  if (isBehindNat(named, host) || transport !== named.transport)
+  if (isBehindNat(named, host) || transport !== named.transport || isWebSocket(named))
     return { host, port, transport, connection: connection ?? anyConnection };
   return { host, port, transport, listeningPort, ...(connection !== undefined && { connection }) };
 }
