@@ -147,6 +147,10 @@ export const settings = {
       'network interface that gets the virtual IP while this dispatcher serves (Linux, as root)',
     ),
     innerInterface: text('<name>', 'like --interface, for --inner-address'),
+    takeoverAfter: withDefault(
+      duration('<seconds>', 'silence after which the standby takes over; set it on both', { minMs: 300 }),
+      300,
+    ),
     handoverLimit: withDefault(
       duration(
         '<seconds>',
@@ -197,7 +201,7 @@ export const settings = {
 
 /** @throws CommandError usage for options that do not belong together, or that this system cannot follow */
 export function dispatcherOptions(values: SettingValues<typeof settings>, log: Log): SaraDispatcherOptions {
-  const partner = partnerOptions(values);
+  const [partner, takeoverMs] = [partnerOptions(values), values.takeoverAfter];
   const { host, port } = values.address ?? { host: '127.0.0.1', port: 0 };
   if (values.tcp && port === 0) throw wrongOption('--address', 'expected a port with --tcp');
   const dataPlane = values.tcp ? 'direct' : values.dataPlane;
@@ -245,7 +249,7 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
       affinity: values.affinity,
       callsPerServer: values.callsPerServer,
       thresholds: values.thresholds,
-      partner: partner && { ...partner, network: { log, ...partner.network } },
+      partner: partner && { ...partner, takeoverMs, network: { log, ...partner.network } },
     }),
   };
   const obstacle = whyUnusable(options);

@@ -99,6 +99,7 @@ export const partnerMessages = z.discriminatedUnion('type', [
     // Since release 0.3: how many calls it has got of the list that is coming, and whether all its ports are open.
     copied: maybeNumber,
     isListening: z.boolean().exactOptional(),
+    takeoverMs: maybeNumber, // since release 0.4
   }),
   // All calls follow, then 'listed'.
   z.object({ type: z.literal('list'), list: maybeNumber }),

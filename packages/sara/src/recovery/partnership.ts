@@ -7,12 +7,10 @@ import type { PartnerMessage, Role } from './partner-messages.ts';
 import { Replication } from './replication.ts';
 
 export interface PartnershipOptions {
-  /** Of two that start together, the lower one becomes active. */
+  /** Different for each. Of two that start together, the lower one becomes active. */
   readonly id: number;
-  /** Take over after this long without a word from the active dispatcher. Default 300. */
-  readonly takeoverMs?: number;
-  /** Wait this long for another dispatcher at the start. Default 1,000. */
-  readonly startMs?: number;
+  /** Take over after this long without a word from the active dispatcher. Both use the shorter of their times. Default 300. */
+  readonly takeoverMs?: number | undefined;
 }
 
 export interface PartnershipEvents {
@@ -34,8 +32,8 @@ export interface PartnerStatus {
 }
 
 const aliveIntervalMs = 50;
-/** A dispatcher that hears nobody for this long is cut off itself. */
-const cutOffMs = 500;
+/** Releases before 0.4 have no other time. */
+const defaultTakeoverMs = 300;
 /** If a server answers this long after the partner's last word, only the partner is silent. */
 const provenMs = 100;
 /** A dispatcher that was stopped first reads for this long what has arrived meanwhile, before it takes over. */
@@ -46,6 +44,13 @@ const deadMs = 10_000;
 const worseMs = 1_000;
 /** Packet counts are copied every five seconds. */
 const beatsPerCount = 100;
+
+/** After `cutOffMs` without a word from anybody, a dispatcher is cut off itself. It waits `startMs` for another one at the start. */
+export function timesFor(
+  takeoverMs = defaultTakeoverMs,
+): Record<'takeoverMs' | 'cutOffMs' | 'startMs', number> {
+  return { takeoverMs, cutOffMs: takeoverMs + 200, startMs: 2 * takeoverMs + 400 };
+}
 
 /**
  * Two dispatchers: one serves, the other has a copy of its calls and takes over when it dies or hangs.
@@ -58,8 +63,9 @@ export class Partnership {
   /** Whether the partner serves with all its ports open; undefined for releases before 0.3, which do not say. */
   isPartnerListening: boolean | undefined;
   readonly #host: Host;
-  readonly #options: Required<PartnershipOptions>;
+  readonly #options: PartnershipOptions;
   readonly #events: PartnershipEvents;
+  #times: ReturnType<typeof timesFor>;
   #role: Role = 'starting';
   #epoch = 0;
   /** When this process last looked at the clock. */
@@ -90,7 +96,8 @@ export class Partnership {
 
   constructor(host: Host, options: PartnershipOptions, calls: CallTable, events: PartnershipEvents) {
     this.#host = host;
-    this.#options = { takeoverMs: 300, startMs: 1_000, ...options };
+    this.#options = options;
+    this.#times = timesFor(options.takeoverMs);
     this.#events = events;
     this.replication = new Replication(
       host,
@@ -107,7 +114,7 @@ export class Partnership {
   }
 
   get partner(): PartnerStatus {
-    const isHeard = this.#host.nowMs() - this.#toldAtMs < cutOffMs;
+    const isHeard = this.#host.nowMs() - this.#toldAtMs < this.#times.cutOffMs;
     return isHeard && this.#partnerRole !== undefined
       ? { state: this.#partnerRole, version: this.replication.version }
       : { state: 'absent' };
@@ -147,7 +154,7 @@ export class Partnership {
   /** A server has answered this dispatcher, so its network works. */
   onAnswer(): void {
     const nowMs = (this.#answeredAtMs = this.#host.nowMs());
-    if (this.#role !== 'active' || this.#isProven || nowMs - this.#servesSinceMs >= this.#options.startMs)
+    if (this.#role !== 'active' || this.#isProven || nowMs - this.#servesSinceMs >= this.#times.startMs)
       return;
     this.#isProven = true;
     this.#epoch++;
@@ -160,7 +167,7 @@ export class Partnership {
     // The next one may be another release.
     this.#partnerRole = this.replication.version = undefined;
     this.#reachedByPartner = [];
-    const { takeoverMs } = this.#options;
+    const { takeoverMs } = this.#times;
     const nowMs = this.#host.nowMs();
     if (nowMs - this.#wokeAtMs < takeoverMs) {
       // The partner has given up a process that was stopped, and has served since. So this one begins anew, and does not take over with old calls.
@@ -181,7 +188,7 @@ export class Partnership {
     if (!this.isActive() || !this.isStandbyReady) return false;
     this.replication.sendPackets(true);
     this.#follow(reason, true);
-    this.#heardAtMs += this.#options.startMs; // the partner has much to open now
+    this.#heardAtMs += this.#times.startMs; // the partner has much to open now
     this.replication.sendExtended({ type: 'handover' });
     return true;
   }
@@ -242,7 +249,12 @@ export class Partnership {
     return true;
   }
 
-  #onAlive({ id, role, epoch }: PartnerMessage & { type: 'alive' }): void {
+  #onAlive({ id, role, epoch, takeoverMs = defaultTakeoverMs }: PartnerMessage & { type: 'alive' }): void {
+    // A dispatcher that wakes has to know whether the other one has taken over.
+    const commonMs = Math.min(takeoverMs, this.#options.takeoverMs ?? defaultTakeoverMs);
+    if (commonMs < this.#times.takeoverMs)
+      this.#host.log('warn', "uses the other dispatcher's shorter time for a takeover", { takeoverMs });
+    this.#times = timesFor(commonMs);
     const isFirst = id > this.#options.id;
     if (role === 'active') {
       this.#heardAtMs = this.#host.nowMs();
@@ -263,8 +275,8 @@ export class Partnership {
     const silenceMs = this.#host.nowMs() - this.#heardAtMs;
     const isProven = this.#answeredAtMs === undefined || this.#answeredAtMs > this.#heardAtMs + provenMs;
     // Without a whole copy, a needless takeover costs calls, and copying keeps both busy.
-    const patienceMs = this.replication.list > 0 ? this.#options.takeoverMs : this.#options.startMs;
-    if (this.#role === 'starting' && silenceMs >= this.#options.startMs)
+    const patienceMs = this.replication.list > 0 ? this.#times.takeoverMs : this.#times.startMs;
+    if (this.#role === 'starting' && silenceMs >= this.#times.startMs)
       this.#serve('there is no other dispatcher');
     else if (this.#role === 'standby' && silenceMs >= patienceMs && isProven)
       this.#serve('the other dispatcher does not answer');
@@ -281,6 +293,7 @@ export class Partnership {
       role: this.#role,
       epoch: this.#epoch,
       version: replicationVersion,
+      takeoverMs: this.#options.takeoverMs ?? defaultTakeoverMs,
       list: this.replication.list,
       copied: this.replication.copied,
       isListening: this.#role === 'active' && this.#isListening,
@@ -296,17 +309,17 @@ export class Partnership {
     const sleptMs = nowMs - this.#awakeAtMs - aliveIntervalMs;
     this.#awakeAtMs = nowMs;
     if (sleptMs < aliveIntervalMs) return;
-    if (sleptMs >= this.#options.takeoverMs - aliveIntervalMs) {
+    if (sleptMs >= this.#times.takeoverMs - aliveIntervalMs) {
       this.#wokeAtMs = nowMs;
       this.#hasAllCalls = this.replication.isInStep = false;
     }
     // Its own sleep is no silence of the partner, whose messages it may read in a moment.
-    const limitMs = this.#role === 'starting' ? this.#options.startMs : this.#options.takeoverMs;
+    const limitMs = this.#role === 'starting' ? this.#times.startMs : this.#times.takeoverMs;
     this.#heardAtMs = Math.max(this.#heardAtMs + sleptMs, nowMs - limitMs + wakeMs);
     if (this.#answeredAtMs !== undefined) this.#answeredAtMs = nowMs;
     // What counts is how long the partner has heard nothing.
     // One that has started meanwhile, or just before, serves too by now. To stand by drops the messages that have waited.
-    const { takeoverMs, startMs } = this.#options;
+    const { takeoverMs, startMs } = this.#times;
     const patienceMs = this.#hasPartner ? takeoverMs : startMs - takeoverMs;
     if (this.#role === 'active' && nowMs - this.#spokeAtMs >= patienceMs)
       this.#follow(`this process was stopped for ${Math.round(sleptMs)} ms`);
@@ -316,11 +329,11 @@ export class Partnership {
   #checkNetwork(): void {
     const nowMs = this.#host.nowMs();
     const silenceMs = nowMs - this.#toldAtMs;
-    if (this.#answeredAtMs === undefined || nowMs - this.#answeredAtMs < cutOffMs) {
-      if (silenceMs >= deadMs) this.#hasPartner = false;
+    if (this.#answeredAtMs === undefined || nowMs - this.#answeredAtMs < this.#times.cutOffMs) {
+      if (silenceMs >= Math.max(deadMs, this.#times.startMs)) this.#hasPartner = false;
       return;
     }
-    if (silenceMs < cutOffMs || (this.#role === 'active' && !this.#hasPartner)) return;
+    if (silenceMs < this.#times.cutOffMs || (this.#role === 'active' && !this.#hasPartner)) return;
     const wasActive = this.#role === 'active';
     this.#role = 'starting';
     this.#hasAllCalls = false;

@@ -2,13 +2,11 @@ import { Network } from 'rserpool';
 import type { Log, NetworkOptions } from 'rserpool';
 import type { CallTable } from '../sessions/call-table.ts';
 import { PartnerLink } from './partner-link.ts';
-import { Partnership } from './partnership.ts';
-import type { PartnershipEvents } from './partnership.ts';
+import { Partnership, timesFor } from './partnership.ts';
+import type { PartnershipEvents, PartnershipOptions } from './partnership.ts';
 
 /** How the two dispatchers find and trust each other. */
-export interface PartnerOptions {
-  /** Different for each. Of two that start together, the lower one serves. */
-  readonly id: number;
+export interface PartnerOptions extends PartnershipOptions {
   /** Where this dispatcher listens for the other one, such as `tls://10.0.0.2:7000`. */
   readonly listen: string;
   /** Where the other one listens. */
@@ -16,9 +14,6 @@ export interface PartnerOptions {
   /** With keys, so that nobody else can tell it about calls. Without TLS, anybody who reaches `listen` can. */
   readonly network?: Pick<NetworkOptions, 'transport' | 'tls' | 'log'>;
 }
-
-/** After a fault of the network, dispatchers have to find each other before either thinks that it is alone. */
-const partnerTiming = { connectTimeoutMs: 500, heartbeatIntervalMs: 100, heartbeatTimeoutMs: 500 };
 
 /**
  * Runs a partnership over the network.
@@ -32,14 +27,16 @@ export async function joinPartner(
   onMade: (partnership: Partnership) => void,
 ): Promise<() => void> {
   const log = options.network?.log;
+  const { cutOffMs } = timesFor(options.takeoverMs);
   const network = await Network.open({
-    timing: partnerTiming,
+    // After a fault of the network, dispatchers have to find each other before either thinks that it is alone.
+    timing: { connectTimeoutMs: cutOffMs, heartbeatIntervalMs: 100, heartbeatTimeoutMs: cutOffMs },
     ...options.network,
     ...(log && { log: withoutRepeats(log) }),
   });
   const local = await network.resolve(options.listen, 'partner.listen', 'any port');
   const remote = await network.resolve(options.address, 'partner.address', 'any port');
-  const partnership = new Partnership(network.host, { id: options.id }, calls, {
+  const partnership = new Partnership(network.host, options, calls, {
     ...events,
     send: (message) => link.send(message),
   });
