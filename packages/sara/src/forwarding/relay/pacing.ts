@@ -76,3 +76,14 @@ export function paced(socket: Socket, lane: Lane): Duplex {
   for (const event of ['data', 'end', 'error', 'close']) socket.on(event, wake);
   return stream;
 }
+
+const { port1: nowhere } = new MessageChannel();
+nowhere.close();
+
+/**
+ * Call this before each TLS handshake. About 1,200 connections exceed V8's limit for external memory, and then each RTP packet pays
+ * for a step of a full collection. Memory that is held for a moment starts that collection early, so it runs in the background.
+ */
+export function collectEarly(): void {
+  nowhere.postMessage(undefined, [Buffer.allocUnsafeSlow(16 * 2 ** 20).buffer]);
+}

@@ -10,7 +10,7 @@ import { Flows, listenerOf } from '../../sessions/sip/flows.ts';
 import type { Flow } from '../../sessions/sip/flows.ts';
 import { frameByLength, frameByWebSocket } from './framing.ts';
 import type { Carrier } from './framing.ts';
-import { lanes, paced } from './pacing.ts';
+import { collectEarly, lanes, paced } from './pacing.ts';
 import { maxConnections, peerOf } from './tcp-listener.ts';
 
 /** For a new connection, with its handshakes of TLS and WebSocket. */
@@ -111,6 +111,7 @@ export class SipConnections {
     const begin = (): void => {
       if (socket.readable) {
         plain.off('error', onEarlyError);
+        collectEarly();
         const stream = isSecure(peer)
           ? new TLSSocket(plain, { isServer: true, secureContext: secureContext?.() })
           : plain;
