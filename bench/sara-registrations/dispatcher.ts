@@ -7,6 +7,8 @@ import type { SaraDispatcherOptions } from '@rserpool/sara';
 export interface DispatcherReport {
   readonly isActive: boolean;
   readonly isStandbyReady: boolean;
+  /** How often it has begun to serve. */
+  readonly takeovers: number;
   readonly servers: number;
   readonly registrations: number;
   readonly calls: number;
@@ -19,6 +21,8 @@ export interface DispatcherReport {
 }
 
 const dispatcher = new SaraDispatcher(JSON.parse(process.argv[2] ?? '') as SaraDispatcherOptions); // written by run.ts
+let takeovers = 0;
+dispatcher.on('active', () => takeovers++);
 await dispatcher.start();
 
 const schedstat = openSync('/proc/thread-self/schedstat', 'r');
@@ -44,7 +48,7 @@ process.on('message', (order) => {
   // Makes V8 begin a full collection in its usual way, in steps. gc() would do it all at once.
   if (order === 'collect') Buffer.allocUnsafeSlow(2 ** 29);
   const { role, isStandbyReady = false, servers, registrations = 0, load } = dispatcher.status;
-  const counts = { servers: servers.length, registrations, calls: dispatcher.calls.length };
+  const counts = { takeovers, servers: servers.length, registrations, calls: dispatcher.calls.length };
   const costs = { load, heapMiB: process.memoryUsage().heapUsed / 2 ** 20, turnCpuMs, collectorMs };
   process.send?.({
     isActive: role === 'active',

@@ -14,6 +14,31 @@ export async function openSocket(): Promise<Socket> {
   return socket;
 }
 
+export function requestText(
+  method: string,
+  user: string,
+  number: number,
+  transport: string,
+  body = '',
+): string {
+  return [
+    `${method} sip:sara.example SIP/2.0`,
+    `Via: SIP/2.0/${transport} 192.168.1.20:5060;rport;branch=z9hG4bK-${user}-${number}`,
+    'Max-Forwards: 70',
+    `From: <sip:${user}@sara.example>;tag=${number}`,
+    `To: <sip:${user}@sara.example>`,
+    `Call-ID: ${method}-${user}-${number}@phone.example`,
+    `CSeq: 1 ${method}`,
+    `Contact: <sip:${user}@192.168.1.20:5060>`,
+    body === '' ? 'Expires: 3600' : 'Content-Type: application/sdp',
+    `Content-Length: ${body.length}`,
+    '',
+    body,
+  ].join('\r\n');
+}
+
+const callIdIn = (text: string): string => /^Call-ID: (.*)$/m.exec(text)?.[1] ?? '';
+
 /** Phones behind one port of a NAT. */
 export class SipClient {
   keepAlives = 0;
@@ -29,29 +54,14 @@ export class SipClient {
     socket.on('message', (data) => {
       const text = data.toString('latin1');
       if (text.trim() === '') this.keepAlives++;
-      else if (text.startsWith('SIP/2.0 200'))
-        this.#waiting.get(/^Call-ID: (.*)$/m.exec(text)?.[1] ?? '')?.(text);
+      else if (text.startsWith('SIP/2.0 200')) this.#waiting.get(callIdIn(text))?.(text);
     });
   }
 
   /** Sends a request until it is accepted. @returns the response */
   ask(method: 'INVITE' | 'REGISTER', user: string, body = ''): Promise<string> {
-    const number = ++this.#requests;
-    const callId = `${method}-${user}-${number}@phone.example`;
-    const request = [
-      `${method} sip:sara.example SIP/2.0`,
-      `Via: SIP/2.0/UDP 192.168.1.20:5060;rport;branch=z9hG4bK-${user}-${number}`,
-      'Max-Forwards: 70',
-      `From: <sip:${user}@sara.example>;tag=${number}`,
-      `To: <sip:${user}@sara.example>`,
-      `Call-ID: ${callId}`,
-      `CSeq: 1 ${method}`,
-      `Contact: <sip:${user}@192.168.1.20:5060>`,
-      body === '' ? 'Expires: 3600' : 'Content-Type: application/sdp',
-      `Content-Length: ${body.length}`,
-      '',
-      body,
-    ].join('\r\n');
+    const request = requestText(method, user, ++this.#requests, 'UDP', body);
+    const callId = callIdIn(request);
     const send = (): void => this.#socket.send(request, this.#proxyPort, host);
     return new Promise((resolve) => {
       const timer = setInterval(send, sendAgainMs);

@@ -10,6 +10,8 @@ export type TalkersOrder = { readonly calls: number } | 'talk' | 'hush' | 'repor
 export interface TalkersReport {
   /** Longest time of a packet to the server and back, which is twice through the dispatcher. */
   readonly pauseMs: number;
+  /** Longest time between two packets that a caller has heard, which also shows lost ones. */
+  readonly gapMs: number;
   readonly callsHeard: number;
   readonly sent: number;
   readonly heard: number;
@@ -20,8 +22,9 @@ const [proxyPort = 0, serverPort = 0] = process.argv.slice(2).map(Number);
 await AnsweringServer.start({ host, port: serverPort }, 'server', () => undefined);
 const client = new SipClient(await openSocket(), proxyPort);
 const calls: { readonly socket: Socket; readonly port: number }[] = [];
-const callsHeard = new Set<Socket>();
-let [pauseMs, sent, heard] = [0, 0, 0];
+/** When each caller last heard a packet. */
+const callsHeard = new Map<Socket, number>();
+let [pauseMs, gapMs, sent, heard] = [0, 0, 0, 0];
 let timer: NodeJS.Timeout | undefined;
 
 async function dial(): Promise<void> {
@@ -30,7 +33,8 @@ async function dial(): Promise<void> {
   const answer = await client.ask('INVITE', `caller${calls.length}`, offer);
   socket.on('message', (packet) => {
     pauseMs = Math.max(pauseMs, performance.now() - packet.readDoubleBE(12));
-    callsHeard.add(socket);
+    gapMs = Math.max(gapMs, performance.now() - (callsHeard.get(socket) ?? Infinity));
+    callsHeard.set(socket, performance.now());
     heard++;
   });
   calls.push({ socket, port: Number(/m=audio (\d+)/.exec(answer)?.[1]) });
@@ -55,9 +59,9 @@ async function obey(order: TalkersOrder): Promise<void> {
   if (order === 'talk') talk();
   else if (order === 'hush') clearInterval(timer);
   else if (order !== 'report') while (calls.length < order.calls) await dial();
-  process.send?.({ pauseMs, callsHeard: callsHeard.size, sent, heard } satisfies TalkersReport);
+  process.send?.({ pauseMs, gapMs, callsHeard: callsHeard.size, sent, heard } satisfies TalkersReport);
   callsHeard.clear();
-  pauseMs = sent = heard = 0;
+  pauseMs = gapMs = sent = heard = 0;
 }
 
 process.on('message', (order: TalkersOrder) => void obey(order));
