@@ -63,6 +63,7 @@ export const settings = {
     ),
     'proxy',
   ),
+  mediaBypass: flag('leave SDP unchanged, so that media goes around the dispatcher, as WebRTC needs'),
   mediaTimeout: duration(
     '<seconds>',
     'hang up a SIP call that is not on hold after this time without any media; not with direct server return (default: off)',
@@ -221,6 +222,7 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
     dataPlane,
     pool: values.pool,
     mediaPorts: values.mediaPorts,
+    mediaBypass: values.mediaBypass,
     domains: values.domain,
     tlsPort: values.sipTlsPort,
     user: { log, ...clientOptions(values, 'connects') },

@@ -21,6 +21,7 @@ export type DropReason =
   | 'stray-response'
   | 'wrong-source'
   | 'no-port'
+  | 'needs-media-bypass'
   | 'no-flow'
   | 'connection-failed'
   | 'connection-limit'

@@ -49,6 +49,9 @@ export function whyUnusable(options: DataPlaneOptions, system = platform()): str
   const taken = [address.port, sipTls && tlsPort];
   if ([wsPort, wssPort].some((port) => port !== undefined && (taken.includes(port) || wsPort === wssPort)))
     return 'each kind of WebSocket needs a port of its own';
+  const needsMedia = (options.mediaTimeoutMs ?? options.mediaLatching) !== undefined || dataPlane !== 'proxy';
+  if (options.mediaBypass === true && (needsMedia || protocol !== 'sip'))
+    return 'with a media bypass the dispatcher sees only SIP, so it has no media timeout, latching, other data plane or RTSP';
   if (options.mediaTimeoutMs !== undefined && (protocol !== 'sip' || dataPlane === 'direct'))
     return 'a media timeout is for SIP only, and not for direct server return, where the dispatcher neither hears the servers nor can send them a BYE';
   if (sourceHeader !== undefined && (protocol !== 'sip' || dataPlane === 'direct'))

@@ -67,6 +67,7 @@ const call: z.ZodType<Call> = z.object({
   serverTag: z.string(),
   serverUri: z.string(),
   streams: list(z.object({ port: z.number(), client: mediaEnd, server: mediaEnd })),
+  isBypassed: z.boolean().exactOptional(),
   request: headers,
   uri: z.string().exactOptional(),
   offer: description,

@@ -75,6 +75,8 @@ export interface Call {
   /** The server's Contact in that dialog; empty before it has said so. */
   readonly serverUri: string;
   readonly streams: readonly Stream[];
+  /** Its media goes around the dispatcher. That holds to its end, whatever options a successor has. */
+  readonly isBypassed?: boolean;
   /** Headers of the first request, to answer it, or to hang up, in place of a dead server. */
   readonly request: readonly HeaderField[];
   /** Its Request-URI, and its SDP. */

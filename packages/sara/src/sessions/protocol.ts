@@ -10,6 +10,7 @@ import type { Call, Side, SipServer } from './call.ts';
 import { CallTable } from './call-table.ts';
 import type { CallTableEvents } from './call-table.ts';
 import type { Latching } from './latching.ts';
+import { bypassesServer } from './sip/media-bypass.ts';
 import type { SipUri } from './sip/sip-fields.ts';
 import { inSlices } from './slices.ts';
 
@@ -31,10 +32,12 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly affinity?: Affinity;
   /** An INVITE or REGISTER without any response for this long goes to the next server. Default 2,000. */
   readonly retryAfterMs?: number;
-  /** Calls without any packet for this long end. Default one hour. */
+  /** Calls without any packet for this long end. Default one hour, or twelve with a media bypass. */
   readonly silentCallMs?: number;
   /** SIP calls that are not on hold get BYEs after this time without any media. Default: never. */
   readonly mediaTimeoutMs?: number;
+  /** Leaves the SDP of new calls unchanged, so that their media goes around the dispatcher. Default false. */
+  readonly mediaBypass?: boolean;
   /** Default 'nearby'. */
   readonly mediaLatching?: Latching;
   /**
@@ -132,7 +135,8 @@ export abstract class Protocol {
     this.#lost.add(elementId);
     let ended = 0;
     const hasMedia = (leg: Call): boolean =>
-      leg.state === 'established' && isFlowing(calls.activity(callKey(leg))?.mediaAtMs.server ?? -Infinity);
+      leg.state === 'established' &&
+      (bypassesServer(leg) || isFlowing(calls.activity(callKey(leg))?.mediaAtMs.server ?? -Infinity));
     const end = (call: Call): void => {
       // Between two phones, one of which is on hold, only one leg hears anything from the server's side.
       if (!host.isActive() || calls.legs(call.id).some(hasMedia)) return;

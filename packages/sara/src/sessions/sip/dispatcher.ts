@@ -1,5 +1,5 @@
 // Longer than most files, because it is the one place that follows a message through RFC 3261 section 16.
-import { isFrom, isNumeric } from '../address.ts';
+import { isFrom, isNumeric, isWebSocket } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callKey, callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side, SipServer } from '../call.ts';
@@ -17,6 +17,7 @@ import { Failures } from './failures.ts';
 import { wayTo } from './flows.ts';
 import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
 import type { Match, Sender } from './legs.ts';
+import { bypassedStreams, isWebRtc } from './media-bypass.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
 import { isOwnCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
 import { findPhone, followClient, movePhone, onEndConfirmed, noteResponse, withPhone } from './phones.ts';
@@ -301,6 +302,10 @@ export class Dispatcher extends SipProtocol {
   /** RFC 3261 section 16.6. */
   #forward(call: Call, request: SipMessage, asker: Side, to: SipAddress): void {
     const side = otherSide(asker);
+    if (this.#breaksWebRtc(call, request) && request.method !== 'ACK') {
+      this.outbox.answer(request, '488 WebRTC Needs Media Bypass', asker);
+      return;
+    }
     const body = this.#pass(call, request, asker, side);
     if (body === undefined) {
       this.refuse(request, asker, 'no-port');
@@ -424,6 +429,7 @@ export class Dispatcher extends SipProtocol {
     const settles = isFirst && isLiveCall(call) && status >= 200;
     const awaitsAck = settles && status >= 300 && isOnce && to.transport === undefined;
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
+    this.#breaksWebRtc(call, response); // nobody can refuse a response, but the log tells
     const body = this.#pass(known, response, asker, asker);
     if (body === undefined) {
       this.refusals.drop('no-port', call[side], response); // it will be sent again
@@ -436,6 +442,17 @@ export class Dispatcher extends SipProtocol {
     this.outbox.transactions.respond(onward, way, asker, duty);
   }
 
+  #bypasses(call: Call): boolean {
+    return call.isBypassed ?? (this.options.mediaBypass === true && call.streams.length === 0);
+  }
+
+  /** Whether the relay would leave a browser without audio. If so, that is counted. Other phones do without ICE. */
+  #breaksWebRtc(call: Call, message: SipMessage): boolean {
+    const breaks = isWebSocket(call.client) && !this.#bypasses(call) && isWebRtc(message);
+    if (breaks) this.refusals.drop('needs-media-bypass', call.client, message);
+    return breaks;
+  }
+
   /**
    * Notes what a message does to its call. The standby learns that before the message goes on.
    * @returns the body for the receiver; undefined if there is no port for a stream
@@ -443,6 +460,10 @@ export class Dispatcher extends SipProtocol {
   #pass(known: Call, message: SipMessage, asker: Side, receiver: Side): string | undefined {
     const { calls, host, options } = this;
     const sdp = isLiveCall(known) ? sdpOf(message) : undefined;
+    if (sdp !== undefined && this.#bypasses(known)) {
+      calls.put({ ...this.after(known, message, asker, bypassedStreams(sdp)), isBypassed: true });
+      return message.body;
+    }
     const after = this.after(known, message, asker, sdp?.description);
     const call = withStreams(
       after,

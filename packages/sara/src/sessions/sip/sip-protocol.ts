@@ -254,7 +254,7 @@ export abstract class SipProtocol extends Protocol {
     else if (call.state === 'open') {
       if (silenceMs > timerCMs) this.outbox.end(call, 'no-answer', 408);
       else this.onStillRinging?.(call);
-    } else if (silenceMs > (this.options.silentCallMs ?? 3_600_000)) {
+    } else if (silenceMs > (this.options.silentCallMs ?? (call.isBypassed === true ? 12 : 1) * 3_600_000)) {
       // Media that does not pass the dispatcher may well flow on.
       if (call.streams.length > 0) this.outbox.end({ ...call, endedAtMs: this.host.dateMs() }, 'silence');
       else this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
