@@ -34,7 +34,13 @@ class Half {
   readonly partnership: Partnership;
   isUnplugged: boolean;
 
-  constructor(network: VirtualNetwork, transport: VirtualTransport, index: 0 | 1, isUnplugged = false) {
+  constructor(
+    network: VirtualNetwork,
+    transport: VirtualTransport,
+    index: 0 | 1,
+    isUnplugged = false,
+    takeoverMs?: number,
+  ) {
     this.isUnplugged = isUnplugged;
     this.node = network.node(addresses[index]);
     const host = this.node.host();
@@ -44,7 +50,7 @@ class Half {
       onCall: (changed) => this.partnership.replication.onCall(changed),
       onCallGone: ({ id }) => this.partnership.replication.onCallGone(id),
     });
-    this.partnership = new Partnership(host, { id: 1 + index }, this.calls, {
+    this.partnership = new Partnership(host, { id: 1 + index, takeoverMs }, this.calls, {
       onActive: (reason) => this.reasons.push(reason),
       onStandby: (reason) => this.reasons.push(reason),
       send: (message) => link.send(message),
@@ -78,15 +84,20 @@ class Pair {
   readonly network: VirtualNetwork;
   readonly transport = new VirtualTransport();
   readonly halves: [Half, Half];
+  readonly #takeoverMs: readonly number[];
 
-  constructor(seed: number) {
+  constructor(seed: number, takeoverMs: readonly number[] = []) {
+    this.#takeoverMs = takeoverMs;
     this.clock = new VirtualClock(seed);
-    this.network = new VirtualNetwork(this.clock, { failureDetectionMs: 700, connectTimeoutMs: 500 });
+    this.network = new VirtualNetwork(this.clock, {
+      failureDetectionMs: 400 + Math.max(300, ...takeoverMs),
+      connectTimeoutMs: 500,
+    });
     this.halves = [this.start(0), this.start(1)];
   }
 
   start(index: 0 | 1, isUnplugged = false): Half {
-    return new Half(this.network, this.transport, index, isUnplugged);
+    return new Half(this.network, this.transport, index, isUnplugged, this.#takeoverMs[index]);
   }
 
   /** Pulls a network cable, or puts it back. */
@@ -335,6 +346,26 @@ test.each([
   replication.sendPackets();
   expect(sent).toEqual(types);
 });
+
+test.each([
+  [[2_000, 2_000], 1_700, 0],
+  [[2_000, 2_000], 2_200, 1],
+  [[2_000, 300], 500, 1],
+  [[300, 2_000], 500, 1],
+] as const)(
+  'with takeoverMs of %j, a stop of %i ms leaves only dispatcher %i serving',
+  async (times, stopMs, index) => {
+    const pair = new Pair(1, times);
+    await pair.runFor(6_000);
+    pair.network.suspend(addresses[0]);
+    await pair.runFor(stopMs);
+    pair.network.resume(addresses[0]);
+    for (const laterMs of [0, 6_000]) {
+      await pair.runFor(laterMs);
+      expect(pair.halves.map(({ serves }) => serves)).toEqual([index === 0, index === 1]);
+    }
+  },
+);
 
 describe('whatever happens to them', () => {
   test.each(Array.from({ length: 6 }, (_, index) => index + 10))('seed %i', async (seed) => {

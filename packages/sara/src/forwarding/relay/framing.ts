@@ -12,13 +12,7 @@ const maxUnsentBytes = 1_048_576;
 /** Keep-alives (RFC 5626 section 4.4.1). */
 const [ping, pong] = [Buffer.from('\r\n\r\n'), Buffer.from('\r\n')];
 const notSip = 'expected a WebSocket with the subprotocol sip';
-
-const webSockets = new WebSocketServer({
-  noServer: true,
-  clientTracking: false,
-  maxPayload: maxMessageBytes,
-  handleProtocols: () => 'sip',
-});
+const settings = { noServer: true, maxPayload: maxMessageBytes, handleProtocols: () => 'sip' };
 
 /** SIP over TCP and TLS, where Content-Length ends a message (RFC 3261 section 18.3). */
 export function frameByLength(stream: Duplex, onSip: Carrier): Carrier {
@@ -47,13 +41,15 @@ export function frameByWebSocket(stream: Duplex, onSip: Carrier, onOpen?: () => 
   const http = createServer(refuse).on('upgrade', (request, _stream, head) => {
     if (!/(?:^|,)\s*sip\s*(?:,|$)/.test(request.headers['sec-websocket-protocol'] ?? '')) refuse();
     else
-      webSockets.handleUpgrade(request, stream, head, (socket) => {
-        // A browser closes the connection at a text message that is no UTF-8.
-        send = limited(stream, (data) => socket.send(data, { binary: !isUtf8(data) }));
-        socket.on('error', (error) => stream.end(() => stream.destroy(error)));
-        socket.on('message', (data: Buffer) => (ping.equals(data) ? send?.(pong) : onSip(data)));
-        onOpen?.();
-      });
+      new WebSocketServer(settings)
+        .on('wsClientError', refuse)
+        .handleUpgrade(request, stream, head, (socket) => {
+          // A browser closes the connection at a text message that is no UTF-8.
+          send = limited(stream, (data) => socket.send(data, { binary: !isUtf8(data) }));
+          socket.on('error', (error) => stream.end(() => stream.destroy(error)));
+          socket.on('message', (data: Buffer) => (ping.equals(data) ? send?.(pong) : onSip(data)));
+          onOpen?.();
+        });
   });
   http.emit('connection', stream);
   return (data) => send?.(data);
