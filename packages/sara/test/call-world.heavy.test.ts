@@ -23,7 +23,10 @@ test(
     expect(problems).toEqual([]);
     expect(answered / worlds).toBeGreaterThan(30);
     expect(scripts.size).toBe(8);
-    expect([...answers].sort()).toEqual(['INVITE 430', 'INVITE 486', 'MESSAGE 200', 'MESSAGE 430']);
+    const outcomes = ['INVITE 430', 'INVITE 486', 'MESSAGE 200', 'MESSAGE 430'];
+    expect([...answers].sort()).toEqual(
+      ['tcp', 'ws', 'wss'].flatMap((transport) => outcomes.map((outcome) => `${transport} ${outcome}`)),
+    );
     expect([...deskEvents].sort()).toEqual([
       'notified after a restart',
       'refused on a new connection',

@@ -242,7 +242,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     });
     this.dispatcher = new Dispatcher(
       host,
-      { address: shared, silentCallMs: 30_000, callsPerServer },
+      { address: shared, wsPort: 80, wssPort: 443, silentCallMs: 30_000, callsPerServer },
       {
         onCall: (call) => {
           this.#partnership.replication.onCall(call);
@@ -316,7 +316,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
   }
 
   /** @returns undefined if it refuses the connection */
-  accept(from: Address, phone: ConnectionEnd): VirtualConnection | undefined {
+  accept(from: SipAddress, phone: ConnectionEnd): VirtualConnection | undefined {
     if (!this.isActive) return undefined;
     const connection = new VirtualConnection(this.#world, from, phone, this);
     this.#flows.add(connection);

@@ -1,5 +1,5 @@
 import type { VirtualNode } from '@rserpool/world';
-import type { Address, SipAddress } from '../src/sessions/address.ts';
+import type { SipAddress } from '../src/sessions/address.ts';
 import type { Flow } from '../src/sessions/sip/flows.ts';
 import type { CallWorld } from './call-world.ts';
 
@@ -12,7 +12,7 @@ export interface ConnectionEnd {
   onEnd(connection: VirtualConnection): void;
 }
 
-/** A TCP connection from a phone to a dispatcher. It loses nothing, until it ends. */
+/** A TCP connection or WebSocket from a phone to a dispatcher. It loses nothing, until it ends. */
 export class VirtualConnection implements Flow {
   readonly peer: SipAddress & { readonly connection: string };
   readonly isOpened = false;
@@ -21,9 +21,9 @@ export class VirtualConnection implements Flow {
   readonly #world: CallWorld;
   readonly #phone: ConnectionEnd;
 
-  constructor(world: CallWorld, from: Address, phone: ConnectionEnd, dispatcher: ConnectionEnd) {
+  constructor(world: CallWorld, from: SipAddress, phone: ConnectionEnd, dispatcher: ConnectionEnd) {
     this.#world = world;
-    this.peer = { ...from, transport: 'tcp', connection: String(++world.connectionCount) };
+    this.peer = { transport: 'tcp', ...from, connection: String(++world.connectionCount) };
     this.#phone = phone;
     this.dispatcher = dispatcher;
   }

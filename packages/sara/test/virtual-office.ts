@@ -1,4 +1,5 @@
 import type { VirtualNode } from '@rserpool/world';
+import type { Transport } from '../src/sessions/address.ts';
 import { parseSip } from '../src/sessions/sip/sip-message.ts';
 import type { SipMessage } from '../src/sessions/sip/sip-message.ts';
 import { headerOf, headersOf, writeMessage } from '../src/sessions/text-message.ts';
@@ -14,7 +15,7 @@ const events = 12;
 const ringingLimitMs = 45_000;
 
 /**
- * A phone on TCP that registers, is called, gets messages, calls, and loses its connection. It says everything once, and forgets
+ * A phone on TCP or a WebSocket that registers, is called, gets messages, calls, and loses its connection. It says everything once, and forgets
  * it. This class plays the part of its servers, too, which use UDP.
  */
 export class OfficePhone implements ConnectionEnd {
@@ -22,7 +23,9 @@ export class OfficePhone implements ConnectionEnd {
   readonly id: string;
   readonly #world: CallWorld;
   readonly #neighbours: readonly OfficePhone[];
+  readonly #transport: Transport;
   readonly #place: string;
+  readonly #sentBy: string;
   #connection: VirtualConnection | undefined;
   #isOn = true;
   #requests = 0;
@@ -34,11 +37,11 @@ export class OfficePhone implements ConnectionEnd {
   /** What a server does with the messages of a call, by Call-ID and server. */
   readonly #waits = new Map<string, (message: SipMessage) => void>();
 
-  /** Two phones behind one NAT, which gives each connection the lowest free port from 5060 on. */
+  /** Two phones and two browsers behind one NAT, which gives each connection the lowest free port from 5060 on. */
   static office(world: CallWorld, host: string): readonly OfficePhone[] {
     const node = world.network.node(host);
     const phones: OfficePhone[] = [];
-    for (const number of [1, 2]) phones.push(new OfficePhone(world, node, number, phones));
+    for (const number of [1, 2, 3, 4]) phones.push(new OfficePhone(world, node, number, phones));
     return phones;
   }
 
@@ -51,7 +54,9 @@ export class OfficePhone implements ConnectionEnd {
     this.#world = world;
     this.node = node;
     this.id = `phone-${node.address}.${number}`;
-    this.#place = `192.168.1.${number}:5060`;
+    this.#transport = number <= 2 ? 'tcp' : number === 3 ? 'ws' : 'wss';
+    this.#place = this.#transport === 'tcp' ? `192.168.1.${number}:5060` : `browser${number}.invalid`;
+    this.#sentBy = `${this.#transport.toUpperCase()} ${this.#place}`;
     this.#neighbours = neighbours;
     this.#connect();
     this.#live(events);
@@ -111,12 +116,15 @@ export class OfficePhone implements ConnectionEnd {
     if (!this.#isOn) return;
     let port = 5060;
     while (this.#neighbours.some((phone) => phone.#connection?.peer.port === port)) port++;
-    this.#connection = this.#world.serving?.accept({ host: this.node.address, port }, this);
+    this.#connection = this.#world.serving?.accept(
+      { host: this.node.address, port, transport: this.#transport },
+      this,
+    );
     if (this.#connection === undefined) {
       this.onEnd();
       return;
     }
-    const register = this.#request('REGISTER', `TCP ${this.#place}`, 'sip:example.org', ['Expires', '40']);
+    const register = this.#request('REGISTER', this.#sentBy, 'sip:example.org', ['Expires', '40']);
     this.#registeredOn.set(headerOf(register, 'Call-ID'), this.#connection);
     this.#send(register);
   }
@@ -124,7 +132,7 @@ export class OfficePhone implements ConnectionEnd {
   /** It calls, and gives up. Without the connection that it has called over, it says nothing more, until it is switched off. */
   #call(): void {
     const connection = this.#connection;
-    const invite = this.#request('INVITE', `TCP ${this.#place}`, 'sip:nobody@example.org');
+    const invite = this.#request('INVITE', this.#sentBy, 'sip:nobody@example.org');
     this.#send(invite);
     this.#within(2_000, () => {
       if (connection?.isOpen === true) this.#send(sameTransaction('CANCEL', invite));
@@ -172,7 +180,7 @@ export class OfficePhone implements ConnectionEnd {
       const hasFailed = connection?.isOpen !== true || connection.dispatcher !== this.#world.serving;
       if (status !== (method === 'INVITE' ? 486 : 200) && !(status === 430 && hasFailed))
         this.#violation(`its server gets ${status} for ${method}`);
-      else this.#world.officeAnswers.add(`${method} ${status}`);
+      else this.#world.officeAnswers.add(`${this.#transport} ${method} ${status}`);
     };
     this.#waits.set(`${headerOf(request, 'Call-ID')} ${server.elementId}`, onMessage);
     const check = (): void => {
@@ -182,7 +190,7 @@ export class OfficePhone implements ConnectionEnd {
   }
 
   get #contact(): string {
-    return `sip:${this.id}@${this.#place};transport=tcp`;
+    return `sip:${this.id}@${this.#place};transport=${this.#transport === 'tcp' ? 'tcp' : 'ws'}`;
   }
 
   #request(method: string, sentBy: string, uri: string, ...more: readonly HeaderField[]): TextMessage {

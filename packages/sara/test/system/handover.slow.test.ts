@@ -7,9 +7,10 @@ import { freePorts } from '@rserpool/testkit';
 import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
 import { builtRelease } from '@rserpool/testkit/releases';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { WebSocket } from 'ws';
 import { parseSip } from '../../src/sessions/sip/sip-message.ts';
 import type { SipMessage } from '../../src/sessions/sip/sip-message.ts';
-import { request, response } from '../signalling.ts';
+import { audio, request, response } from '../signalling.ts';
 import type { Request } from '../signalling.ts';
 
 afterEach(endAll);
@@ -198,6 +199,33 @@ test.each([
   await expect.poll(() => pool.status(2), patiently).toMatchObject({ servers: [{ port: second.port }] });
   await again.ask({ ...behindNat, number: 2 }, '200');
   await expect.poll(again.heard, patiently).toMatch(/Event: dialog\r\n.*reason=deactivated/);
+});
+
+test("a browser's call goes to release 0.3 and back, and can be hung up", async () => {
+  const pool = await startPool();
+  const [port] = await freePorts(1);
+  const options = `--handover-limit 60s --sip-ws-port ${port} --media-bypass --takeover-after 1`;
+  const first = await pool.first(options);
+  const { requests, answer } = pool.server;
+  const say = async (given: Omit<Request, 'from'>): Promise<void> => {
+    const socket = new WebSocket(`ws://${host}:${port}`, 'sip');
+    await once(socket, 'open');
+    const from = { host: 'k3x9.invalid', port: 5060, transport: 'ws' } as const;
+    socket.send(request({ from, ...given }).replaceAll('\n', '\r\n'));
+    await expect.poll(() => requests.at(-1)?.method, patiently).toBe(given.method);
+  };
+  await say({ method: 'INVITE', body: audio({ host, port: 9 }) });
+  for (const invite of requests) answer(invite, '200 OK');
+  const handOver = async (active: CliProcess, standby: CliProcess): Promise<CliProcess> => {
+    await standby.event('standby-ready');
+    active.kill('SIGTERM');
+    expect((await active.end()).code).toBe(0);
+    return standby;
+  };
+  const old = await handOver(first, pool.dispatcher(2, '--handover-limit 60s', release03.command));
+  expect(first.stderr).toContain('shorter time for a takeover');
+  await handOver(old, pool.dispatcher(1, options));
+  await say({ method: 'BYE', toTag: 'ben', number: 2 });
 });
 
 test('registrations go from release 0.2 to this one and back, and 0.1 does not lose them in silence', async () => {
