@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { whyUnusable } from '../src/forwarding/data-planes.ts';
 import { partnerMessages, textOf } from '../src/recovery/partner-messages.ts';
 import { MediaTimeout } from '../src/sessions/sip/media-timeout.ts';
@@ -44,8 +44,9 @@ test('the copy of a WebSocket has a transport that release 0.3 knows', () => {
   expect(partnerMessages.parse(sent[0])).toEqual({ type: 'call', call: calls[0] });
 });
 
-test('without a bypass, WebRTC from or for a browser is refused, but other phones go on without ICE', () => {
+test('without a bypass, WebRTC from or for a browser is refused, but other phones go on with a warning', () => {
   const scene = new ConnectedScene(ports);
+  const log = vi.spyOn(scene.dispatcher.host, 'log');
   const flow = scene.connect({ ...outside, transport: 'wss' });
   scene.reply(scene.ask('REGISTER', { from: browser, callId: 'r' }, flow), 200);
   const sent = [
@@ -59,6 +60,7 @@ test('without a bypass, WebRTC from or for a browser is refused, but other phone
   expect(scene.dispatcher.refusals.dropped).toEqual({ 'needs-media-bypass': 2 });
   expect(scene.dispatcher.calls.live()).toEqual([]);
   expect(scene.ask('INVITE', { callId: 'udp', body: webRtc }).to).toEqual(one);
+  expect(log).toHaveBeenLastCalledWith('warn', expect.stringContaining('--media-bypass'));
 });
 
 test.each([true, false])('a call that began with mediaBypass %s stays so at a successor', (mediaBypass) => {

@@ -44,10 +44,15 @@ async function start(transport: Transport) {
     },
   );
   const refusals = new Refusals(new NodeHost(silent));
-  const listener = new TcpListener({ host: new NodeHost(silent), refusals }, { host, port }, (socket) => {
-    seen.sockets.push(socket);
-    connections.accept(socket, transport);
-  });
+  const listener = new TcpListener(
+    new NodeHost(silent),
+    { host, port },
+    (socket) => {
+      seen.sockets.push(socket);
+      connections.accept(socket, transport);
+    },
+    refusals,
+  );
   await listener.listen();
   onTestFinished(() => listener.close());
   const dial = (): Socket => connect(port, host).on('error', () => undefined);

@@ -39,7 +39,7 @@ export class AnsweringServer {
     };
     this.#socket = socket;
     this.#connections = new SipConnections(host, onSip);
-    this.#listener = new TcpListener({ host: new NodeHost(silent) }, this.address, this.#connections.accept);
+    this.#listener = new TcpListener(new NodeHost(silent), this.address, this.#connections.accept);
     this.#name = name;
     this.#onCalls = onCalls;
     socket.on('message', onSip);

@@ -31,6 +31,8 @@ export interface PartnerStatus {
   readonly version?: number | undefined;
 }
 
+type Times = Readonly<Record<'takeoverMs' | 'cutOffMs' | 'startMs', number>>;
+
 const aliveIntervalMs = 50;
 /** Releases before 0.4 have no other time. */
 const defaultTakeoverMs = 300;
@@ -46,9 +48,7 @@ const worseMs = 1_000;
 const beatsPerCount = 100;
 
 /** After `cutOffMs` without a word from anybody, a dispatcher is cut off itself. It waits `startMs` for another one at the start. */
-export function timesFor(
-  takeoverMs = defaultTakeoverMs,
-): Record<'takeoverMs' | 'cutOffMs' | 'startMs', number> {
+export function timesFor(takeoverMs = defaultTakeoverMs): Times {
   return { takeoverMs, cutOffMs: takeoverMs + 200, startMs: 2 * takeoverMs + 400 };
 }
 
@@ -65,7 +65,7 @@ export class Partnership {
   readonly #host: Host;
   readonly #options: PartnershipOptions;
   readonly #events: PartnershipEvents;
-  #times: ReturnType<typeof timesFor>;
+  #times: Times;
   #role: Role = 'starting';
   #epoch = 0;
   /** When this process last looked at the clock. */

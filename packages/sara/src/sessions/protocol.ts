@@ -10,7 +10,7 @@ import type { Call, Side, SipServer } from './call.ts';
 import { CallTable } from './call-table.ts';
 import type { CallTableEvents } from './call-table.ts';
 import type { Latching } from './latching.ts';
-import { bypassesServer } from './sip/media-bypass.ts';
+import { bypassesServer } from './sip/call-media.ts';
 import type { SipUri } from './sip/sip-fields.ts';
 import { inSlices } from './slices.ts';
 

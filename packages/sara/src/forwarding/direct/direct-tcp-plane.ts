@@ -51,7 +51,7 @@ export class DirectTcpPlane implements DataPlane {
       context.options,
       this.#link.eventsFor(context, elementsOf),
     );
-    this.#listener = protocol === 'rtsp' ? new TcpListener(this.protocol, address, refuseRtsp) : undefined;
+    this.#listener = protocol === 'rtsp' ? new TcpListener(host, address, refuseRtsp) : undefined;
   }
 
   open(): Promise<void> {

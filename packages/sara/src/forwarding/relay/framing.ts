@@ -38,18 +38,17 @@ export function frameByWebSocket(stream: Duplex, onSip: Carrier, onOpen?: () => 
     if (stream.writable)
       stream.end(`HTTP/1.1 400 Bad Request\r\n\r\n${notSip}\n`, () => stream.destroy(new Error(notSip)));
   };
+  const upgrader = new WebSocketServer(settings).on('wsClientError', refuse);
   const http = createServer(refuse).on('upgrade', (request, _stream, head) => {
     if (!/(?:^|,)\s*sip\s*(?:,|$)/.test(request.headers['sec-websocket-protocol'] ?? '')) refuse();
     else
-      new WebSocketServer(settings)
-        .on('wsClientError', refuse)
-        .handleUpgrade(request, stream, head, (socket) => {
-          // A browser closes the connection at a text message that is no UTF-8.
-          send = limited(stream, (data) => socket.send(data, { binary: !isUtf8(data) }));
-          socket.on('error', (error) => stream.end(() => stream.destroy(error)));
-          socket.on('message', (data: Buffer) => (ping.equals(data) ? send?.(pong) : onSip(data)));
-          onOpen?.();
-        });
+      upgrader.handleUpgrade(request, stream, head, (socket) => {
+        // A browser closes the connection at a text message that is no UTF-8.
+        send = limited(stream, (data) => socket.send(data, { binary: !isUtf8(data) }));
+        socket.on('error', (error) => stream.end(() => stream.destroy(error)));
+        socket.on('message', (data: Buffer) => (ping.equals(data) ? send?.(pong) : onSip(data)));
+        onOpen?.();
+      });
   });
   http.emit('connection', stream);
   return (data) => send?.(data);

@@ -5,45 +5,40 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 /** What a connection may deliver before the next connection gets its turn. */
 const sliceBytes = 4_096;
 
-/** Runs tasks in order, for a limited time in each turn of the event loop. Audio and the partner's heartbeat come in between. */
-class Lane {
-  readonly #turnMs: number;
-  readonly #tasks = new Set<() => void>();
-  #isRunning = false;
+/** Queues a task. One that waits already keeps its place. */
+type Lane = (task: () => void) => void;
 
-  constructor(turnMs: number) {
-    this.#turnMs = turnMs;
-  }
-
-  /** A task that waits already keeps its place. */
-  add(task: () => void): void {
-    this.#tasks.add(task);
-    if (!this.#isRunning) void this.#run();
-  }
-
-  async #run(): Promise<void> {
-    this.#isRunning = true;
+/** Runs tasks in order, for this long in each turn of the event loop. Audio and the partner's heartbeat come in between. */
+function newLane(turnMs: number): Lane {
+  const tasks = new Set<() => void>();
+  let running: Promise<void> | undefined;
+  const run = async (): Promise<void> => {
     let endMs = 0;
-    for (const task of this.#tasks) {
-      if (performance.now() >= endMs) endMs = await nextTurn().then(() => performance.now() + this.#turnMs);
-      this.#tasks.delete(task);
+    for (const task of tasks) {
+      if (performance.now() >= endMs) endMs = await nextTurn().then(() => performance.now() + turnMs);
+      tasks.delete(task);
       task();
       await new Promise((resolve) => process.nextTick(resolve)); // what the task has left to promises counts too
     }
-    this.#isRunning = false;
-  }
+    running = undefined;
+  };
+  return (task) => {
+    tasks.add(task);
+    running ??= run();
+  };
 }
 
 /** Handshakes begin more slowly than they can be finished. A server's one connection answers all clients, so it must not wait behind them. */
-export const lanes = { handshakes: new Lane(1), clients: new Lane(5), servers: new Lane(5) };
+export const lanes = { handshakes: newLane(1), clients: newLane(5), servers: newLane(5) };
 
 /**
  * A connection whose bytes and end arrive as tasks of a lane. That bounds the work of all layers above it: TLS, HTTP, WebSocket and SIP.
  * TCP slows down a peer that sends more.
  */
 export function paced(socket: Socket, lane: Lane): Duplex {
+  let held: Buffer = Buffer.alloc(0);
   let isWanted = false;
-  const wake = (): void => lane.add(deliver);
+  const wake = (): void => lane(deliver);
   const stream = new Duplex({
     read: () => {
       isWanted = true;
@@ -57,7 +52,6 @@ export function paced(socket: Socket, lane: Lane): Duplex {
       done(error);
     },
   });
-  let held: Buffer = Buffer.alloc(0);
   const deliver = (): void => {
     if (isWanted && (held.length > 0 || socket.readableEnded)) {
       const slice = held.subarray(0, sliceBytes);

@@ -30,11 +30,12 @@ export class RtspSignalling implements Signalling {
     const host = context.hostWith({ takePorts });
     this.#reuseAddress = options.reuseAddress;
     this.protocol = new RtspDispatcher(host, options, events);
-    this.#listener = new TcpListener(this.protocol, options.address, (socket) => {
+    const accept = (socket: Socket): void => {
       if (this.protocol.mayConnect(peerOf(socket)))
         joinRtsp(socket, this.protocol, hostFor('server', options));
       else socket.destroy();
-    });
+    };
+    this.#listener = new TcpListener(host, options.address, accept, this.protocol.refusals);
   }
 
   async listen(isWanted: () => boolean, onBound: () => Promise<void>): Promise<void> {

@@ -8,8 +8,7 @@ import { isSecure, isWebSocket } from '../../sessions/address.ts';
 import type { SipAddress, Transport } from '../../sessions/address.ts';
 import { Flows, listenerOf } from '../../sessions/sip/flows.ts';
 import type { Flow } from '../../sessions/sip/flows.ts';
-import { frameByLength, frameByWebSocket } from './framing.ts';
-import type { Carrier } from './framing.ts';
+import { type Carrier, frameByLength, frameByWebSocket } from './framing.ts';
 import { collectEarly, lanes, paced } from './pacing.ts';
 import { maxConnections, peerOf } from './tcp-listener.ts';
 
@@ -122,7 +121,7 @@ export class SipConnections {
     };
     plain.once('readable', () => {
       onSpoken();
-      lanes.handshakes.add(begin);
+      lanes.handshakes(begin);
     });
   }
 
@@ -148,9 +147,7 @@ export class SipConnections {
     const id = randomBytes(8).toString('hex');
     const peer = { ...address, connection: id };
     const onSip: Carrier = (data) => this.#onSip(data, peer);
-    const send = isWebSocket(peer)
-      ? frameByWebSocket(stream, onSip, onUpgrade)
-      : frameByLength(stream, onSip);
+    const send = (isWebSocket(peer) ? frameByWebSocket : frameByLength)(stream, onSip, onUpgrade);
     const connection = { peer, stream, send, isOpened, wasOpen: !isOpened };
     const { onError, onEnd, isInUse } = this.#options;
     const end = (): void => {
@@ -178,7 +175,7 @@ export class SipConnections {
 
 /** Closes a connection after some time. @returns lifts the limit */
 function limit(stream: Duplex, limitMs: number, problem: string): () => void {
-  const timer = setTimeout(() => lanes.clients.add(() => stream.destroy(new Error(problem))), limitMs);
+  const timer = setTimeout(() => lanes.clients(() => stream.destroy(new Error(problem))), limitMs);
   stream.once('close', () => clearTimeout(timer));
   return () => clearTimeout(timer);
 }

@@ -99,7 +99,8 @@ export class SipSignalling implements Signalling {
   }
 
   #accept(transport: Transport, address: Address, { accept }: SipConnections): void {
-    this.#listeners.push(new TcpListener(this.protocol, address, (socket) => accept(socket, transport)));
+    const { host, refusals } = this.protocol;
+    this.#listeners.push(new TcpListener(host, address, (socket) => accept(socket, transport), refusals));
   }
 
   #onSip(data: Uint8Array, from: SipAddress, side: Side | undefined): void {

@@ -22,13 +22,9 @@ export class TcpListener {
   #server: Server | undefined;
   #again: Timer | undefined;
 
-  constructor(
-    owner: { host: Host; refusals?: Refusals },
-    address: Address,
-    onSocket: (socket: Socket) => void,
-  ) {
-    this.#host = owner.host;
-    this.#refusals = owner.refusals;
+  constructor(host: Host, address: Address, onSocket: (socket: Socket) => void, refusals?: Refusals) {
+    this.#host = host;
+    this.#refusals = refusals;
     this.#address = address;
     this.#onSocket = onSocket;
   }

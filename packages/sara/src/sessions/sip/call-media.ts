@@ -31,6 +31,17 @@ export function sdpOf(message: SipMessage): Sdp | undefined {
   return { place, targets, description: targets.map((target) => target ?? {}) };
 }
 
+/** Whether a body has ICE and DTLS. A browser needs both (RFC 8835), and the relay removes ICE. */
+export function isWebRtc({ body }: SipMessage): boolean {
+  return /^a=ice-ufrag:/m.test(body) && /^a=fingerprint:/m.test(body);
+}
+
+/** Whether media that the dispatcher cannot hear may outlive the server, since the SDP names another machine. */
+export function bypassesServer(call: Call): boolean {
+  const { server = [] } = mediaDialog(call)?.media.agreed ?? {};
+  return call.isBypassed === true && server.every(({ rtp }) => rtp?.host !== call.server.host);
+}
+
 /** The call with ports for at least `count` streams; undefined if there are none. */
 export function withStreams(
   call: Call,

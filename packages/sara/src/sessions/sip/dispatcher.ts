@@ -10,14 +10,13 @@ import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
 import { inSlices } from '../slices.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import { Attempts } from './attempts.ts';
-import { relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-media.ts';
+import { isWebRtc, relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-media.ts';
 import { afterBye, isDone, isOfFirstRequest } from './call-state.ts';
 import { dialogFor, hopTo } from './dialog.ts';
 import { Failures } from './failures.ts';
 import { wayTo } from './flows.ts';
 import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
 import type { Match, Sender } from './legs.ts';
-import { bypassedStreams, isWebRtc } from './media-bypass.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
 import { isOwnCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
 import { findPhone, followClient, movePhone, onEndConfirmed, noteResponse, withPhone } from './phones.ts';
@@ -56,6 +55,7 @@ export class Dispatcher extends SipProtocol {
     this.#respond(call, response, side, true),
   );
   readonly #events: CallTableEvents;
+  #relayedWebRtc = 0;
 
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
     super(host, options, {
@@ -302,7 +302,13 @@ export class Dispatcher extends SipProtocol {
   /** RFC 3261 section 16.6. */
   #forward(call: Call, request: SipMessage, asker: Side, to: SipAddress): void {
     const side = otherSide(asker);
-    if (this.#breaksWebRtc(call, request) && request.method !== 'ACK') {
+    if (
+      isWebSocket(call.client) &&
+      request.method === 'INVITE' &&
+      !this.#bypasses(call) &&
+      isWebRtc(request)
+    ) {
+      this.refusals.drop('needs-media-bypass', call.client, request);
       this.outbox.answer(request, '488 WebRTC Needs Media Bypass', asker);
       return;
     }
@@ -429,7 +435,6 @@ export class Dispatcher extends SipProtocol {
     const settles = isFirst && isLiveCall(call) && status >= 200;
     const awaitsAck = settles && status >= 300 && isOnce && to.transport === undefined;
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
-    this.#breaksWebRtc(call, response); // nobody can refuse a response, but the log tells
     const body = this.#pass(known, response, asker, asker);
     if (body === undefined) {
       this.refusals.drop('no-port', call[side], response); // it will be sent again
@@ -446,13 +451,6 @@ export class Dispatcher extends SipProtocol {
     return call.isBypassed ?? (this.options.mediaBypass === true && call.streams.length === 0);
   }
 
-  /** Whether the relay would leave a browser without audio. If so, that is counted. Other phones do without ICE. */
-  #breaksWebRtc(call: Call, message: SipMessage): boolean {
-    const breaks = isWebSocket(call.client) && !this.#bypasses(call) && isWebRtc(message);
-    if (breaks) this.refusals.drop('needs-media-bypass', call.client, message);
-    return breaks;
-  }
-
   /**
    * Notes what a message does to its call. The standby learns that before the message goes on.
    * @returns the body for the receiver; undefined if there is no port for a stream
@@ -461,9 +459,13 @@ export class Dispatcher extends SipProtocol {
     const { calls, host, options } = this;
     const sdp = isLiveCall(known) ? sdpOf(message) : undefined;
     if (sdp !== undefined && this.#bypasses(known)) {
-      calls.put({ ...this.after(known, message, asker, bypassedStreams(sdp)), isBypassed: true });
+      // Without a promise of audio, a successor's media timeout spares the call.
+      const description = sdp.description.map((stream) => ({ ...stream, isTwoWayAudio: false }));
+      calls.put({ ...this.after(known, message, asker, description), isBypassed: true });
       return message.body;
     }
+    if (sdp !== undefined && isWebRtc(message) && this.#relayedWebRtc++ === 0)
+      host.log('warn', 'removes ICE from SDP, so browsers get no audio without --media-bypass');
     const after = this.after(known, message, asker, sdp?.description);
     const call = withStreams(
       after,

@@ -1,4 +1,4 @@
-import { addressText, isNumeric, isPort, isSecure, isWebSocket, transportName } from '../address.ts';
+import { addressText, isNumeric, isPort, isSecure, transportName } from '../address.ts';
 import type { Address, SipAddress, Transport } from '../address.ts';
 import { callerOf, otherSide, sides } from '../call.ts';
 import type { Call, Side } from '../call.ts';
@@ -35,7 +35,7 @@ export class OwnAddresses {
   readonly #ports: Readonly<Record<Transport, number>>;
 
   constructor(options: DispatcherOptions) {
-    const { address, domains = [], tlsPort = 5061, wsPort = 80, wssPort = 443 } = options;
+    const { address, domains = [], tlsPort = 5061, wsPort = address.port, wssPort = tlsPort } = options;
     const hosts = [address.host, ...sides.map((side) => hostFor(side, options)), ...domains];
     this.#options = options;
     this.#hosts = new Set(hosts.map((host) => host.toLowerCase()));
@@ -126,9 +126,7 @@ export class OwnAddresses {
 
   #place(side: Side, peer: SipAddress): string {
     const own = addressText(this.#addressFor(side, peer));
-    return peer.transport === undefined
-      ? own
-      : `${own};transport=${isWebSocket(peer) ? 'ws' : peer.transport}`;
+    return peer.transport === undefined ? own : `${own};transport=${peer.transport.replace('wss', 'ws')}`;
   }
 }
 
