@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { duplexPair } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { connect as connectTls } from 'node:tls';
 import type { TLSSocket } from 'node:tls';
@@ -64,6 +65,15 @@ test.skipIf(lacks(missingProgram('openssl')))(
     await expect.poll(async () => nameAt(await open()), patience).toBe('second');
     old.write('\r\n\r\n');
     expect(String(await once(old, 'data'))).toBe('\r\n');
+
+    // A broken record ends its connection, which could carry nothing more.
+    const [plain, [socket, wire]] = [connect(port, host), duplexPair()];
+    plain.pipe(wire).pipe(plain);
+    const broken = connectTls({ socket, rejectUnauthorized: false }).on('error', () => undefined);
+    broken.write('\r\n\r\n');
+    await once(broken, 'data');
+    plain.unpipe().resume().write('no record of TLS');
+    await once(plain, 'end');
   },
 );
 

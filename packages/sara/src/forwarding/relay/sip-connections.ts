@@ -114,6 +114,7 @@ export class SipConnections {
         const stream = isSecure(peer)
           ? new TLSSocket(plain, { isServer: true, secureContext: secureContext?.() })
           : plain;
+        stream.on('_tlsError', (error: Error) => stream.destroy(error)); // outside a tls.Server, no 'error' follows
         const onOpen = limit(stream, connectLimitMs, 'unfinished handshake');
         if (!isWebSocket(peer)) stream.once('secure', onOpen);
         this.#use(stream, peer, false, onOpen);
