@@ -142,7 +142,10 @@ test.each([
   onTestFinished(() => void vi.useRealTimers());
   dial().write(said);
   while (seen.sockets[0]?.bytesRead !== said.length) await nextTurn();
-  for (; seen.errors.length === 0; await nextTurn()) vi.advanceTimersByTime(10);
+  while (seen.errors.length === 0) {
+    vi.advanceTimersByTime(10);
+    await nextTurn();
+  }
   expect(seen.errors).toEqual([error]);
   while (!seen.sockets[0].destroyed) await nextTurn();
 });

@@ -5,12 +5,11 @@ import { callKey, callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../
 import type { Call, Side, SipServer } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
-import { hostFor } from '../protocol.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
 import { inSlices } from '../slices.ts';
 import { headerOf, withHeader } from '../text-message.ts';
 import { Attempts } from './attempts.ts';
-import { isWebRtc, relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-media.ts';
+import { isWebRtc } from './call-media.ts';
 import { afterBye, isDone, isOfFirstRequest } from './call-state.ts';
 import { dialogFor, hopTo } from './dialog.ts';
 import { Failures } from './failures.ts';
@@ -54,8 +53,6 @@ export class Dispatcher extends SipProtocol {
   readonly #failures = new Failures(this, this.#attempts, (call, response, side) =>
     this.#respond(call, response, side, true),
   );
-  readonly #events: CallTableEvents;
-  #relayedWebRtc = 0;
 
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
     super(host, options, {
@@ -65,7 +62,6 @@ export class Dispatcher extends SipProtocol {
         events.onCallGone(call);
       },
     });
-    this.#events = events;
     this.calls.onAdopted = (call) => this.#onAdopted(call);
   }
 
@@ -305,14 +301,14 @@ export class Dispatcher extends SipProtocol {
     if (
       isWebSocket(call.client) &&
       request.method === 'INVITE' &&
-      !this.#bypasses(call) &&
+      !this.bypasses(call) &&
       isWebRtc(request)
     ) {
       this.refusals.drop('needs-media-bypass', call.client, request);
       this.outbox.answer(request, '488 WebRTC Needs Media Bypass', asker);
       return;
     }
-    const body = this.#pass(call, request, asker, side);
+    const body = this.pass(call, request, asker, side);
     if (body === undefined) {
       this.refuse(request, asker, 'no-port');
       return;
@@ -435,7 +431,7 @@ export class Dispatcher extends SipProtocol {
     const settles = isFirst && isLiveCall(call) && status >= 200;
     const awaitsAck = settles && status >= 300 && isOnce && to.transport === undefined;
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
-    const body = this.#pass(known, response, asker, asker);
+    const body = this.pass(known, response, asker, asker);
     if (body === undefined) {
       this.refusals.drop('no-port', call[side], response); // it will be sent again
       return;
@@ -445,38 +441,5 @@ export class Dispatcher extends SipProtocol {
     if (asker === 'client') noteResponse(this, callKey(call), onward, way);
     const duty = isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined;
     this.outbox.transactions.respond(onward, way, asker, duty);
-  }
-
-  #bypasses(call: Call): boolean {
-    return call.isBypassed ?? (this.options.mediaBypass === true && call.streams.length === 0);
-  }
-
-  /**
-   * Notes what a message does to its call. The standby learns that before the message goes on.
-   * @returns the body for the receiver; undefined if there is no port for a stream
-   */
-  #pass(known: Call, message: SipMessage, asker: Side, receiver: Side): string | undefined {
-    const { calls, host, options } = this;
-    const sdp = isLiveCall(known) ? sdpOf(message) : undefined;
-    if (sdp !== undefined && this.#bypasses(known)) {
-      // Without a promise of audio, a successor's media timeout spares the call.
-      const description = sdp.description.map((stream) => ({ ...stream, isTwoWayAudio: false }));
-      calls.put({ ...this.after(known, message, asker, description), isBypassed: true });
-      return message.body;
-    }
-    if (sdp !== undefined && isWebRtc(message) && this.#relayedWebRtc++ === 0)
-      host.log('warn', 'removes ICE from SDP, so browsers get no audio without --media-bypass');
-    const after = this.after(known, message, asker, sdp?.description);
-    const call = withStreams(
-      after,
-      sdp?.targets.length ?? 0,
-      () => host.takePorts(),
-      (port) => this.#events.onPortsFree(port),
-    );
-    if (call === undefined) return undefined;
-    if (call !== calls.get(callKey(call))) calls.put(withNegotiatedMedia(call, options));
-    return sdp === undefined
-      ? message.body
-      : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
   }
 }

@@ -5,10 +5,11 @@ import { callKey, callerOf, isLiveCall, otherSide } from '../call.ts';
 import type { Call, Side, SipServer } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
-import { Protocol } from '../protocol.ts';
+import { Protocol, hostFor } from '../protocol.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
 import { inSlices } from '../slices.ts';
 import { withHeader } from '../text-message.ts';
+import { isWebRtc, relayedBody, sdpOf, withNegotiatedMedia, withStreams } from './call-media.ts';
 import { afterLostBye, afterRequest, afterResponse, firstRequestOf } from './call-state.ts';
 import { dialogsOf } from './dialog.ts';
 import { legsBegunBy, newLeg, senderSide } from './legs.ts';
@@ -46,9 +47,12 @@ export abstract class SipProtocol extends Protocol {
   readonly outbox: Outbox = new Outbox(this, this.own);
   /** Servers whose subscriptions are being ended. */
   readonly #gone = new Set<number>();
+  readonly #events: CallTableEvents;
+  #relayedWebRtc = 0;
 
   constructor(host: DispatcherHost, options: DispatcherOptions, events: CallTableEvents) {
     super(host, options, events);
+    this.#events = events;
     this.calls.visitor = {
       waitMs: (call) => this.#untilVisitMs(call),
       visit: (call) => {
@@ -198,6 +202,39 @@ export abstract class SipProtocol extends Protocol {
         }
       },
     );
+  }
+
+  protected bypasses(call: Call): boolean {
+    return call.isBypassed ?? (this.options.mediaBypass === true && call.streams.length === 0);
+  }
+
+  /**
+   * Notes what a message does to its call. The standby learns that before the message goes on.
+   * @returns the body for the receiver; undefined if there is no port for a stream
+   */
+  protected pass(known: Call, message: SipMessage, asker: Side, receiver: Side): string | undefined {
+    const { calls, host, options } = this;
+    const sdp = isLiveCall(known) ? sdpOf(message) : undefined;
+    if (sdp !== undefined && this.bypasses(known)) {
+      // Without a promise of audio, a successor's media timeout spares the call.
+      const description = sdp.description.map((stream) => ({ ...stream, isTwoWayAudio: false }));
+      calls.put({ ...this.after(known, message, asker, description), isBypassed: true });
+      return message.body;
+    }
+    if (sdp !== undefined && isWebRtc(message) && this.#relayedWebRtc++ === 0)
+      host.log('warn', 'removes ICE from SDP, so browsers get no audio without --media-bypass');
+    const after = this.after(known, message, asker, sdp?.description);
+    const call = withStreams(
+      after,
+      sdp?.targets.length ?? 0,
+      () => host.takePorts(),
+      (port) => this.#events.onPortsFree(port),
+    );
+    if (call === undefined) return undefined;
+    if (call !== calls.get(callKey(call))) calls.put(withNegotiatedMedia(call, options));
+    return sdp === undefined
+      ? message.body
+      : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
   }
 
   /** The call after a message, of which the table does not know yet. */
