@@ -93,6 +93,14 @@ test.each(['tcp', 'ws'] as const)(
   },
 );
 
+test('a connection that fails is closed in its turn, not at once', async () => {
+  const { seen, dial } = await start('tcp');
+  dial();
+  await until(() => expect(seen.sockets).toHaveLength(1));
+  expect(seen.sockets[0]?.destroy(new Error('reset')).destroyed).toBe(false);
+  await until(() => expect([seen.errors, seen.sockets[0]?.destroyed]).toEqual([['reset'], true]));
+});
+
 test('a connection over the limit is counted', async () => {
   const { seen, refusals, dial } = await start('tcp');
   dial();

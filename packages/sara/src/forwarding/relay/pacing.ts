@@ -62,6 +62,9 @@ export function paced(socket: Socket, lane: Lane): Duplex {
       else if (held.length === 0) socket.resume();
     } else if (socket.destroyed) stream.destroy(socket.errored ?? undefined);
   };
+  // Node would close each reset connection at once, and a firewall may reset thousands.
+  const destroy = socket.destroy.bind(socket);
+  socket.destroy = (error) => (error ? (lane(() => destroy(error)), socket) : destroy());
   socket.allowHalfOpen = true;
   socket.on('data', (data: Buffer) => {
     held = held.length === 0 ? data : Buffer.concat([held, data]);
