@@ -27,6 +27,7 @@ import { watchedCertificate } from './sip-certificate.ts';
 const sipPort = 5060;
 const partnerPort = 7060;
 const rtspPort = 554;
+const portRange = { min: 1, max: 0xffff };
 const addressOr = (port: number) => (text: string) => parseHostAndPort(text, { host: '127.0.0.1', port });
 
 export const settings = {
@@ -62,6 +63,7 @@ export const settings = {
     ),
     'proxy',
   ),
+  mediaBypass: flag('leave SDP unchanged, so that media goes around the dispatcher, as WebRTC needs'),
   mediaTimeout: duration(
     '<seconds>',
     'hang up a SIP call that is not on hold after this time without any media; not with direct server return (default: off)',
@@ -96,6 +98,7 @@ export const settings = {
       { min: 1 },
     ),
     sourceLimitExempt: texts('<network>', 'network without a --source-limit, such as that of a trunk'),
+    trunkNetwork: texts('<network>', 'clients in these networks may send media from any host in them'),
     sourceHeader: text(
       '<name>',
       "SIP header in which servers get the client's IP address, such as X-Source-IP",
@@ -105,7 +108,9 @@ export const settings = {
       'PEM certificate chain: clients may use SIP over TLS, while servers keep UDP or TCP. Read again when it changes. NODE_EXTRA_CA_CERTS adds authorities for the certificates of trunks',
     ),
     sipTlsKey: text('<file>', 'its PEM private key (default: in the same file)'),
-    sipTlsPort: withDefault(integer('<port>', 'port for SIP over TLS', { min: 1, max: 0xffff }), 5061),
+    sipTlsPort: withDefault(integer('<port>', 'port for SIP over TLS', portRange), 5061),
+    sipWsPort: integer('<port>', 'port for SIP over WebSocket, from any origin (default: off)', portRange),
+    sipWssPort: integer('<port>', 'the same over TLS, with --sip-tls-certificate (default: off)', portRange),
   }),
   ...inGroup('Servers', {
     affinity: choice(
@@ -124,7 +129,7 @@ export const settings = {
       800,
     ),
     deadAfter: withDefault(
-      duration('<seconds>', "silence after which a server's calls end, unless their media flows", {
+      duration('<seconds>', "silence after which a server's subscriptions and calls without media end", {
         minMs: 200,
       }),
       30_000,
@@ -143,6 +148,10 @@ export const settings = {
       'network interface that gets the virtual IP while this dispatcher serves (Linux, as root)',
     ),
     innerInterface: text('<name>', 'like --interface, for --inner-address'),
+    takeoverAfter: withDefault(
+      duration('<seconds>', 'silence after which the standby takes over; set it on both', { minMs: 300 }),
+      300,
+    ),
     handoverLimit: withDefault(
       duration(
         '<seconds>',
@@ -193,7 +202,7 @@ export const settings = {
 
 /** @throws CommandError usage for options that do not belong together, or that this system cannot follow */
 export function dispatcherOptions(values: SettingValues<typeof settings>, log: Log): SaraDispatcherOptions {
-  const partner = partnerOptions(values);
+  const [partner, takeoverMs] = [partnerOptions(values), values.takeoverAfter];
   const { host, port } = values.address ?? { host: '127.0.0.1', port: 0 };
   if (values.tcp && port === 0) throw wrongOption('--address', 'expected a port with --tcp');
   const dataPlane = values.tcp ? 'direct' : values.dataPlane;
@@ -213,6 +222,7 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
     dataPlane,
     pool: values.pool,
     mediaPorts: values.mediaPorts,
+    mediaBypass: values.mediaBypass,
     domains: values.domain,
     tlsPort: values.sipTlsPort,
     user: { log, ...clientOptions(values, 'connects') },
@@ -231,14 +241,17 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
       allow: networksIn('--allow', values.allow),
       sourceLimitPerSecond: values.sourceLimit,
       sourceLimitExempt: networksIn('--source-limit-exempt', values.sourceLimitExempt),
+      trunkNetworks: networksIn('--trunk-network', values.trunkNetwork),
       sourceHeader: values.sourceHeader,
       mediaLatching: values.mediaLatching,
       mediaTimeoutMs: values.mediaTimeout,
       sipTls: watchedCertificate(values.sipTlsCertificate, values.sipTlsKey, log),
+      wsPort: values.sipWsPort,
+      wssPort: values.sipWssPort,
       affinity: values.affinity,
       callsPerServer: values.callsPerServer,
       thresholds: values.thresholds,
-      partner: partner && { ...partner, network: { log, ...partner.network } },
+      partner: partner && { ...partner, takeoverMs, network: { log, ...partner.network } },
     }),
   };
   const obstacle = whyUnusable(options);

@@ -21,8 +21,10 @@ export type DropReason =
   | 'stray-response'
   | 'wrong-source'
   | 'no-port'
+  | 'needs-media-bypass'
   | 'no-flow'
   | 'connection-failed'
+  | 'connection-limit'
   | 'send-failed'
   | 'stray-media';
 

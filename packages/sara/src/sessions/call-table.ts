@@ -117,11 +117,6 @@ export class CallTable {
     for (const { call } of present(this.#groups.get(group) ?? new Set<Entry>())) yield call;
   }
 
-  /** All at once, which only a small table can afford. */
-  values(): readonly Call[] {
-    return [...this.walk()];
-  }
-
   /** Calls that ring or talk. */
   live(): readonly Call[] {
     return [...this.walkOf('live')];
@@ -225,9 +220,10 @@ export class CallTable {
 
   /**
    * A packet has come to a port. Its source is remembered, see {@link endAfterPacket}.
+   * @param isTrunk whether a host may send for the other hosts of trunks. It does not get their audio for that
    * @returns undefined: drop it
    */
-  route(port: number, from: Address): Onward | undefined {
+  route(port: number, from: Address, isTrunk: (host: string) => boolean = () => false): Onward | undefined {
     const offset = port % portUses.length;
     const found = this.#streams.get(port - offset);
     const stream = found?.entry.call.streams[found.index];
@@ -243,12 +239,9 @@ export class CallTable {
       const moved = endAfterPacket(call, stream, side, kind, from);
       const count = late[offset] ?? 0;
       if (count < latePackets && isSameAddress(end.former?.[kind], from)) late[offset] = count + 1;
-      else if (moved === undefined) return undefined;
-      else
-        this.put({
-          ...call,
-          streams: call.streams.with(index, { ...stream, [side]: moved }),
-        });
+      else if (moved !== undefined)
+        this.put({ ...call, streams: call.streams.with(index, { ...stream, [side]: moved }) });
+      else if (side === 'server' || !isTrunk(call.client.host) || !isTrunk(from.host)) return undefined;
     }
     entry.packets[side]++;
     entry.mediaAtMs[side] = this.#host.nowMs();

@@ -1,7 +1,7 @@
 import type { Address, SipAddress } from './address.ts';
 import type { Dialog } from './sip/dialog.ts';
 import type { Description } from './sip/offer-answer.ts';
-import type { HeaderField } from './text-message.ts';
+import type { HeaderField, TextMessage } from './text-message.ts';
 
 /** A server of the pool. */
 export interface SipServer extends SipAddress {
@@ -75,6 +75,8 @@ export interface Call {
   /** The server's Contact in that dialog; empty before it has said so. */
   readonly serverUri: string;
   readonly streams: readonly Stream[];
+  /** Its media goes around the dispatcher. That holds to its end, whatever options a successor has. */
+  readonly isBypassed?: boolean;
   /** Headers of the first request, to answer it, or to hang up, in place of a dead server. */
   readonly request: readonly HeaderField[];
   /** Its Request-URI, and its SDP. */
@@ -88,6 +90,10 @@ export interface Call {
   readonly isFlow?: boolean;
   /** The client never got the BYE, since it had no connection. */
   readonly isByeOwed?: boolean;
+  /** A NOTIFY has not reached the client, which has to subscribe again when it is back. */
+  readonly hasMissedNotify?: boolean;
+  /** Final responses that the client gets over its next connection. */
+  readonly owed?: readonly TextMessage[];
   /** Names by which others find it: a user, a Contact, an RTSP path. */
   readonly topics?: readonly string[];
   /** It is forgotten this long after its last change. Default: 32 s if it is over, and else never. */
@@ -118,7 +124,7 @@ export function isLiveCall(call: Call): boolean {
   return call.kind === undefined && !isOver(call);
 }
 
-/** Whether the dispatcher itself has ended a call, and told both sides. */
+/** Whether the dispatcher itself has ended a call or a subscription, and told its ends. */
 export function isGivenUp({ endReason, endedAtMs }: Call): boolean {
   return endReason === 'server-lost' || endReason === 'no-answer' || endedAtMs !== undefined;
 }

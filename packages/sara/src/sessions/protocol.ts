@@ -10,6 +10,7 @@ import type { Call, Side, SipServer } from './call.ts';
 import { CallTable } from './call-table.ts';
 import type { CallTableEvents } from './call-table.ts';
 import type { Latching } from './latching.ts';
+import { bypassesServer } from './sip/call-media.ts';
 import type { SipUri } from './sip/sip-fields.ts';
 import { inSlices } from './slices.ts';
 
@@ -24,14 +25,19 @@ export interface DispatcherOptions extends AdmissionOptions {
   readonly domains?: readonly string[];
   /** The port for SIP over TLS. Default 5061. */
   readonly tlsPort?: number;
+  /** The ports for SIP over WebSocket, plain and over TLS. Default: off. */
+  readonly wsPort?: number;
+  readonly wssPort?: number;
   /** Gives all that is for one user or number ('callee'), or from one ('caller'), to one server. Default: off. */
   readonly affinity?: Affinity;
   /** An INVITE or REGISTER without any response for this long goes to the next server. Default 2,000. */
   readonly retryAfterMs?: number;
-  /** Calls without any packet for this long are forgotten. Default one hour. */
+  /** Calls without any packet for this long end. Default one hour, or twelve with a media bypass. */
   readonly silentCallMs?: number;
   /** SIP calls that are not on hold get BYEs after this time without any media. Default: never. */
   readonly mediaTimeoutMs?: number;
+  /** Leaves the SDP of new calls unchanged, so that their media goes around the dispatcher. Default false. */
+  readonly mediaBypass?: boolean;
   /** Default 'nearby'. */
   readonly mediaLatching?: Latching;
   /**
@@ -59,6 +65,8 @@ export interface DispatcherHost extends Host {
   isAllowed(host: string): boolean;
   /** Whether the limit for each source does not hold for this IP address. */
   isExempt(host: string): boolean;
+  /** Whether an IP address is in the networks of trunks. */
+  readonly isTrunk: (host: string) => boolean;
   /** Sends from the address that a side knows, over UDP, or over the connection that {@link flowTo} finds. */
   sendSip(data: Uint8Array, to: SipAddress, side: Side): void;
   /** The connection that leads to a peer, with its identity. It may be a new one. Undefined if there is none, and none can be opened. */
@@ -127,19 +135,23 @@ export abstract class Protocol {
     this.#lost.add(elementId);
     let ended = 0;
     const hasMedia = (leg: Call): boolean =>
-      leg.state === 'established' && isFlowing(calls.activity(callKey(leg))?.mediaAtMs.server ?? -Infinity);
+      leg.state === 'established' &&
+      (bypassesServer(leg) || isFlowing(calls.activity(callKey(leg))?.mediaAtMs.server ?? -Infinity));
     const end = (call: Call): void => {
       // Between two phones, one of which is on hold, only one leg hears anything from the server's side.
       if (!host.isActive() || calls.legs(call.id).some(hasMedia)) return;
       if (isLiveCall(call)) ended++;
       this.endOrphan(call);
     };
-    // Registrations stay, since other servers may share them.
+    // Registrations stay, since other servers may share them. Subscriptions stay, since the server may come back with them.
     inSlices(host, calls.walkOf(elementId), end, () => {
       this.#lost.delete(elementId);
       onDone?.(ended);
     });
   }
+
+  /** Has the subscribers of a server subscribe again, since it is drained or will not come back. */
+  endSubscriptions?(elementId: number): void;
 
   /** Calls that nobody could answer once the connections of this dispatcher have ended. */
   ringingOnConnections(): readonly Call[] {
@@ -147,9 +159,7 @@ export abstract class Protocol {
   }
 
   /** Ends one of them, and tells both sides. */
-  endRinging(call: Call): void {
-    this.endOrphan(call);
-  }
+  endRinging?(call: Call): void;
 
   /** Ends a session in place of its dead server. */
   protected abstract endOrphan(call: Call): void;

@@ -80,7 +80,6 @@ export class RelayPlane implements DataPlane {
   serve(isWanted: () => boolean): Promise<void> {
     const { address, reuseAddress = false, mediaPorts: [first, last] = [20_000, 59_999] } = this.#options;
     const { host, calls, refusals } = this.protocol;
-    this.#timeout?.onActive();
     return this.#signalling.listen(isWanted, () => {
       const inUse = calls.live().flatMap(({ streams }) => streams.map(({ port }) => port));
       const ports = {
@@ -93,7 +92,7 @@ export class RelayPlane implements DataPlane {
         startsAnywhere: host.mayLackCalls(),
       };
       this.#media = new MediaPorts(ports, (port, from) => {
-        const onward = host.isActive() ? calls.route(port, from) : undefined;
+        const onward = host.isActive() ? calls.route(port, from, host.isTrunk) : undefined;
         if (onward === undefined) refusals.drop('stray-media', from);
         return onward;
       });
