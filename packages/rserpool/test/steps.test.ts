@@ -99,7 +99,7 @@ describe('a call with steps', () => {
     expect([await cart.add(), runs]).toEqual([1, []]);
   });
 
-  test('is not refused by a new version that stops short of its charge', async () => {
+  test('that a new version refuses after its charge is logged as an error', async () => {
     let [version, charges] = [1, 0];
     class Order {
       async pay(_: unknown, { step }: Call): Promise<number> {
@@ -112,11 +112,12 @@ describe('a call with steps', () => {
     const order = (await servedPool(Order, { log })).pool.session();
     await failureOf(order.pay());
     version = 2;
-    await expect(order.pay()).rejects.toThrow("step 'charge' may have run");
-    expect(await failureOf(order.pay())).toEqual(['unfinished', undefined]);
-    version = 3;
-    expect(await order.pay()).toBe(1);
-    expect(log).toHaveBeenCalledWith('warn', 'step left out', expect.objectContaining({ step: 'fraud' }));
+    await expect(order.pay()).rejects.toMatchObject({ code: 'declined' });
+    expect(log).toHaveBeenCalledWith(
+      'error',
+      'steps left out',
+      expect.objectContaining({ steps: 'charge, ship' }),
+    );
   });
 
   test('can be abandoned', async () => {

@@ -48,10 +48,9 @@ export class StepLog {
     return this.#stop;
   }
 
-  /** The first step that may have started, and is none of these. */
-  reachedBeside(names: ReadonlySet<string>): string | undefined {
-    for (const name of this.#reached) if (!names.has(name)) return name;
-    return undefined;
+  /** The steps that may have started, other than these. */
+  reachedBeside(names: ReadonlySet<string>): string[] {
+    return [...this.#reached].filter((name) => !names.has(name));
   }
 
   outcomesOf(name: string): readonly Outcome[] {

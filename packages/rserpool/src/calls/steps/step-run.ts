@@ -246,13 +246,13 @@ export class StepRun {
       this.#finish(undefined, check);
       return;
     }
-    // Another version of the handler may have charged, so the caller must not hear "refused" from one that knows nothing of it.
-    const step = hasContinued ? this.#log.reachedBeside(this.#names) : undefined;
-    if (step !== undefined) served.host.log('warn', 'step left out', { method: served.method, step });
-    if (step !== undefined && 'thrown' in end)
-      return this.halt(
-        `step '${step}' may have run, and this run fails without it: ${messageOf(end.thrown)}`,
-      );
+    // Only the application knows whether a step of another version was a charge, or is no longer needed.
+    const steps = hasContinued ? this.#log.reachedBeside(this.#names) : [];
+    if (steps.length > 0) {
+      const text = 'an earlier run has started steps that this one has ended without, and their effects stay';
+      const fields = { text, method: served.method, steps: steps.slice(0, 10).join(', ') };
+      served.host.log('thrown' in end ? 'error' : 'warn', 'steps left out', fields);
+    }
     if (hasContinued) journal.outcome = 'value' in end ? 'returned' : 'threw';
     this.#finish(end);
   }
