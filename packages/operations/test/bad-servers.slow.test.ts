@@ -87,9 +87,9 @@ test.skipIf(lacks(whyNoNetworks() ?? missingProgram('prometheus') ?? missingProg
         keys.path('operator'),
       );
     const top = shown('top');
-    expect(top).toMatch(/100 % .* throws .* failing/);
-    expect(top).toMatch(/100 % +\d{4,} ms .* hangs .* failing/);
-    expect(top).toMatch(/ 0 % +\d{3,} ms .* slow /);
+    expect(top).toMatch(/throws .* failing.* 100 %/);
+    expect(top).toMatch(/hangs .* failing.* 100 % +\d{4,} ms/);
+    expect(top).toMatch(/ slow .* 0 % +\d{3,} ms/);
     expect(shown('dump')).toMatch(/throws .* 100 %/);
   },
 );
