@@ -170,8 +170,8 @@ export const hiddenProperty = 'a getter, a symbol key or a property that is not 
 const remedies = new Map([
   ['Promise', "is an 'await' missing?"],
   ['Generator', "a stream needs 'async *', not only '*'"],
-  ['AsyncGenerator', "pass its items on with 'yield*', or record them with 'call.stream'"],
-  ['Response', "read its body, as with 'await response.json()'"],
+  ['AsyncGenerator', "use 'yield*' or 'call.stream'"],
+  ['Response', "use 'await response.json()'"],
 ]);
 
 export function cannotTravel(path: string, what: string, remedy?: string): TransportError {
