@@ -1,3 +1,4 @@
+// Longer than most files, because the world and its dispatchers call each other, and its checks read both.
 import type { Association } from '@rserpool/core';
 import type { MessageTransport } from '@rserpool/wire';
 import {
