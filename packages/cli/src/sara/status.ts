@@ -103,7 +103,7 @@ function show(
     if (count > 0)
       output.line(`refused ${count} calls since its start, because ${refusalTexts[reason] ?? reason}`);
   output.table(
-    ['SERVER', 'ELEMENT', 'STATE', 'TALKING', 'RINGING', 'LOAD'],
+    ['SERVER', 'ID', 'STATE', 'TALKING', 'RINGING', 'LOAD'],
     servers.map(({ elementId, state, health = state, talking, ringing: rings, load, ...place }) => [
       ...[
         hostAndPortText(place),
