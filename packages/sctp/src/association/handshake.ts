@@ -24,6 +24,7 @@ import type { ControlBlock } from './control-block.ts';
 import type { TransferStart } from './data-transfer.ts';
 import type { SctpExtension } from './extension.ts';
 import type { Path } from './path.ts';
+import { wasAnnounced } from './state-cookie.ts';
 import type { StateCookie } from './state-cookie.ts';
 
 /** RFC 9260 section 3.3.2: the smallest window that a side may announce. */
@@ -198,9 +199,10 @@ export class Handshake {
   }
 
   /** Both sides have opened at once, and the peer has taken our INIT ACK, which may have named more addresses than our INIT. */
-  onCookie({ source, addresses, localAddress }: StateCookie): void {
+  onCookie(cookie: StateCookie): void {
     const { link, paths } = this.#block;
-    paths.changeLocalAddresses(announcedTo(link, [source.address, ...addresses], localAddress));
+    const present = announcedTo(link, [cookie.source.address, ...cookie.addresses], cookie.localAddress);
+    paths.changeLocalAddresses(present.filter((address) => wasAnnounced(cookie, address)));
   }
 
   /**

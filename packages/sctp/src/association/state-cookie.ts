@@ -19,6 +19,8 @@ export interface StateCookie {
   /** Where the INIT came from, and where to. */
   readonly source: PathAddress;
   readonly localAddress: string;
+  /** Further addresses of ours that the INIT ACK names. */
+  readonly furtherLocalAddresses?: readonly string[];
   /** Further addresses that the INIT names. */
   readonly addresses: readonly string[];
   /** Chunk types that the peer supports beyond RFC 9260 (RFC 5061 section 4.2.7). */
@@ -27,17 +29,25 @@ export interface StateCookie {
   readonly remembered: readonly Uint8Array[];
 }
 
+/** Whether the peer has heard of this address of ours. It would abort on a packet from one that the machine has gained since the INIT ACK. */
+export function wasAnnounced(cookie: StateCookie, address: string): boolean {
+  return address === cookie.localAddress || cookie.furtherLocalAddresses?.includes(address) === true;
+}
+
 const decoder = new TextDecoder();
 const lengthBytes = 1;
+const maxTexts = 255;
 const rememberedLengthBytes = 2;
 const fixedBytes = 8 + 8 * 4 + 4 * 2;
 
 /**
  * The bytes of a cookie, before its signature. Only we read them, so their form is our own: fixed numbers, then texts and types with
- * their count, then what extensions remember.
+ * their count, then what extensions remember. An empty text parts the peer's addresses from our further ones.
  */
 export function encodeStateCookie(cookie: StateCookie): Uint8Array {
-  const texts = [cookie.localAddress, cookie.source.address, ...cookie.addresses];
+  const { localAddress, source, addresses, furtherLocalAddresses: further = [] } = cookie;
+  const own = further.length > 0 ? ['', ...further] : [];
+  const texts = [localAddress, source.address, ...addresses, ...own].slice(0, maxTexts);
   const textBytes = texts.reduce((sum, text) => sum + lengthBytes + text.length, 0);
   const rememberedStart = fixedBytes + 2 + textBytes + cookie.supportedExtensions.length;
   const rememberedBytes = cookie.remembered.reduce(
@@ -94,6 +104,7 @@ export function decodeStateCookie(bytes: Uint8Array): StateCookie {
     offset = end;
   }
   const [localAddress = '', address = '', ...addresses] = texts;
+  const own = addresses.includes('') ? addresses.splice(addresses.indexOf('')) : [];
   return {
     createdAtMs: view.getFloat64(0),
     lifeMs: uint32(0),
@@ -109,6 +120,7 @@ export function decodeStateCookie(bytes: Uint8Array): StateCookie {
     remotePort: uint16(2),
     source: { address, udpPort: uint16(3) },
     localAddress,
+    furtherLocalAddresses: own.slice(1),
     addresses,
     supportedExtensions: [...bytes.subarray(offset, offset + extensionCount)],
     remembered: readRemembered(bytes, view, offset + extensionCount),

@@ -9,6 +9,7 @@ import type { PacketReader } from '../packet/packet-reader.ts';
 import { announcedTo } from '../port/address-scope.ts';
 import type { EndpointParts } from './endpoint-parts.ts';
 import type { PathAddress } from '../port/packet-link.ts';
+import { wasAnnounced } from '../association/state-cookie.ts';
 import type { StateCookie } from '../association/state-cookie.ts';
 
 type NewAssociation = (
@@ -96,12 +97,12 @@ export class CookieReceipt {
     }
     // The machine may have lost the address that the INIT came to.
     const own = link.localAddresses.includes(cookie.localAddress) ? cookie.localAddress : localAddress;
-    const announced = announcedTo(link, [cookie.source.address, ...cookie.addresses], own);
+    const present = announcedTo(link, [cookie.source.address, ...cookie.addresses], own);
     const association = this.#newAssociation(
       cookie.remotePort,
       cookie.localTag,
       cookie.localInitialTsn,
-      announced,
+      present.filter((address) => address === own || wasAnnounced(cookie, address)),
     );
     table.add(association);
     association.acceptCookie({ ...cookie, localAddress: own }, accept);

@@ -20,7 +20,8 @@ class UdpNetwork {
     const accepted: TestEnd[] = [];
     const link = {
       localAddresses: [address],
-      send: (packet: Uint8Array, _local: string, remote: PathAddress): void => {
+      send: (packet: Uint8Array, _local: string, path: PathAddress): void => {
+        const remote = { address: path.address, udpPort: path.udpPort }; // the path may change while the packet travels
         const seenAs = { address, udpPort: this.translations.get(udpPort) ?? udpPort };
         const copy = packet.slice();
         this.clock.setTimer(10, () => {
@@ -202,4 +203,14 @@ test('both open at the same time, one through port forwarding that its own packe
     const heard = [toOne, toTwo, ...one.accepted, ...two.accepted].flatMap(({ messages }) => messages);
     expect(heard.sort()).toEqual(['x', 'y']);
   }
+});
+
+test('a repeated COOKIE ECHO is answered at the UDP port that a NAT has given its sender since', () => {
+  network.process(server);
+  network.translations.set(40_001, 50_001);
+  const end = network.connect(network.process(here(40_001)).endpoint, server);
+  network.clock.run(35); // the COOKIE ACK is on its way
+  network.translations.set(40_001, 50_002);
+  network.clock.run(1_100); // one timeout
+  expect(end.events).toEqual(['up']);
 });

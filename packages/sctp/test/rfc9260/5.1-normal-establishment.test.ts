@@ -358,3 +358,21 @@ test('a machine that has lost the address which the INIT came to uses the one of
   expect(end.events[0]).toBe('up');
   expect(z.accepted[0]?.association.status().paths.map(({ localAddress }) => localAddress)).toEqual([second]);
 });
+
+test.each(['one side opens', 'both open'])(
+  'an address gained after the INIT ACK is not used if %s',
+  (who) => {
+    const bench = new SctpBench();
+    const [a, z] = [bench.endpoint('A'), bench.endpoint('Z', { homes: 2 })];
+    const announced = [...z.addresses];
+    bench.lose(/A > Z\d INIT.ACK/, Infinity); // so that Z comes up by its cookie
+    bench.connect(a, z);
+    const opened = who === 'both open' ? bench.connect(z, a) : undefined;
+    bench.clock.run(15);
+    z.gain('10.0.7.2', 'Z3');
+    bench.clock.run(100);
+    const { association } = opened ?? z.accepted[0];
+    expect(association.state).toBe('established');
+    expect(association.localAddresses).toEqual(announced);
+  },
+);
