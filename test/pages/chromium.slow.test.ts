@@ -134,6 +134,28 @@ async function raceTabs(): Promise<void> {
   }
 }
 
+/** The other tab's write crosses the logout, and that tab then stands still, as under `alert`. */
+async function logOutBesideBlockedTab(logOut: string): Promise<void> {
+  const { tab, openAt } = await openShop('handler');
+  const other = await openAt('shop.test');
+  await other.evaluate(`
+    const { setItem } = Storage.prototype;
+    const block = (ms) => { for (const end = Date.now() + ms; Date.now() < end; ); };
+    Storage.prototype.setItem = function (name, text) {
+      Storage.prototype.setItem = setItem;
+      this.setItem('writes', 'soon');
+      block(1000);
+      this.setItem(name, text);
+      block(2500);
+    };`);
+  await tab.evaluate(`addEventListener('storage', () => localStorage.${logOut}, { once: true })`);
+  await other.pressAndWait('add', 'mug');
+  await expect
+    .poll(() => tab.evaluate("localStorage.getItem('/handler/shop')"), { timeout: 5_000 })
+    .toBeNull();
+  expect((await viewOf(tab)).cart).toEqual([]);
+}
+
 async function stopWithoutTurn(): Promise<void> {
   const { tab } = await openShop('handler');
   const hold: Hold = (site.outside.hold = { what: 'word', skips: 12 });
@@ -157,6 +179,10 @@ describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLin
 
     test('Stop counts although the page is reloaded before it gets the lock', stopWithoutTurn);
     test('two tabs lose no click, and bring nothing back that one has cleared', raceTabs, 300_000);
+    test.each(['clear()', "removeItem('/handler/shop')"])(
+      'a blocked tab does not undo %s',
+      logOutBesideBlockedTab,
+    );
 
     describe.each([
       ['gateway', 'sessionStorage'],

@@ -10,8 +10,8 @@ interface Shared {
   id?: string | undefined;
   /** How often the entry has been seen to go. */
   removals: number;
-  /** When this page has last written over the entry; undefined if it has made a new one since. */
-  overwrittenAtMs?: number | undefined;
+  /** Until then, the news of a logout may have raced with this page's last write; 0 if that write made a new entry. */
+  raceEndMs?: number;
   /** The entry's at that write. */
   writtenId?: string | undefined;
 }
@@ -103,9 +103,12 @@ export class PageSession {
   }
 
   write(head: Head, isChange = false, beginsJournal = false): void {
-    this.#shared.overwrittenAtMs = this.entry.head.token ? Date.now() : undefined;
+    const shared = this.#shared;
+    shared.raceEndMs = this.entry.head.token ? Infinity : 0;
+    // A blocked page hears no news, so the time counts from when it runs again.
+    setTimeout(() => (shared.raceEndMs &&= performance.now() + outdatedMs), lookAgainMs);
     this.entry.write(head, beginsJournal);
-    this.#shared.id = this.#shared.writtenId = this.entry.id;
+    shared.id = shared.writtenId = this.entry.id;
     if (isChange) this.changes++;
   }
 
@@ -131,7 +134,7 @@ function sharedOf(storage: SessionStore, name: string): Shared {
   // A logout takes no lock, so a write of this tab may have crossed it, and brought the entry back.
   if (!byName.has(name))
     page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
-      const isRecent = Date.now() - (shared.overwrittenAtMs ?? 0) < outdatedMs;
+      const isRecent = performance.now() < (shared.raceEndMs ?? 0);
       if (storageArea !== storage || (key ?? name) !== name || newValue || !isRecent) return;
       const { id } = new StoredEntry(storage, name);
       if (id === '' || (id && id === shared.writtenId)) storage.removeItem?.(name);
