@@ -371,8 +371,8 @@ test.each(['one side opens', 'both open'])(
     bench.clock.run(15);
     z.gain('10.0.7.2', 'Z3');
     bench.clock.run(100);
-    const { association } = opened ?? z.accepted[0];
-    expect(association.state).toBe('established');
-    expect(association.localAddresses).toEqual(announced);
+    const association = (opened ?? z.accepted[0])?.association;
+    expect(association?.state).toBe('established');
+    expect(association?.localAddresses).toEqual(announced);
   },
 );
