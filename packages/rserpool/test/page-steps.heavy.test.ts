@@ -77,6 +77,16 @@ describe.each([1, 3, Infinity])('with %d instances', (instances) => {
   );
 });
 
+test('a reader who leaves learns that the call has failed meanwhile', async () => {
+  const { open, storage } = appOf();
+  const page = open();
+  const words = page.session({ storage }).ask(3)[Symbol.asyncIterator]();
+  await words.next();
+  await page.close();
+  await expect(words.return?.()).rejects.toMatchObject({ code: 'closed' });
+  expect(await unfinished(open().session({ storage }))).toEqual({ method: 'ask', input: 3 });
+});
+
 test('a page finds its unfinished call, which keeps others from changing the state', async () => {
   const { world, open, storage } = appOf();
   const app = open().session({ storage });

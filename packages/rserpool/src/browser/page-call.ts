@@ -99,11 +99,11 @@ export class PageCall {
         return next;
       },
       return: async () => {
-        const hasFailed = !!this.#failure;
+        const code = this.#failure?.code;
         this.#isLeaving = true;
-        if (isAtItem && !this.#record?.hasSteps && this.#failure?.code !== 'aborted') await this.#next();
-        else this.#stop('aborted', 'aborted');
-        if (!hasFailed) await this.#left;
+        if (isAtItem && (code ? code !== 'aborted' : !this.#record?.hasSteps)) await this.#next();
+        else this.#stop('aborted');
+        if (!code) await this.#left;
         return { done: true, value: undefined };
       },
     };
@@ -158,7 +158,7 @@ export class PageCall {
     } finally {
       this.#passTurn();
       this.#rejectNext = undefined;
-      this.#stop('closed', 'closed');
+      this.#stop('closed');
     }
   }
 
@@ -233,7 +233,7 @@ export class PageCall {
   }
 
   /** @returns why the call has stopped first */
-  #stop(code: string, text: string, cause?: unknown): CallError {
+  #stop(code: string, text = code, cause?: unknown): CallError {
     const [method, done] = [this.#method, Promise.resolve(this.#tries ? undefined : false)];
     if (!this.#failure && code === 'aborted' && this.#isIterated && this.#record?.hasSteps) {
       this.#left = this.#leaveSteps(this.#record);

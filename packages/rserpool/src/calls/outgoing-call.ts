@@ -109,8 +109,9 @@ export class OutgoingCall implements CallObserver {
     const paced = this.#pending?.paced;
     const wasSettled = this.#isSettled;
     this.#giveUp(ErrorCode.aborted, 'nobody reads it any more');
-    // A call with steps may have failed while its reader was busy, who has to learn that it is unfinished.
-    if (this.#departure !== undefined || this.#pending?.journal !== undefined) {
+    // A call with steps may have failed while its reader was busy, who has to learn that steps have not run.
+    const hasFailed = this.isFinished && this.#outcome !== undefined && 'failure' in this.#outcome;
+    if (this.#departure !== undefined || this.#pending?.journal !== undefined || hasFailed) {
       await this.result.catch((thrown: unknown) => {
         if (thrown !== this.#departure) throw thrown;
       });
