@@ -149,22 +149,25 @@ export class RegistrarHunt {
     return this.#known.isAt(remote.addresses);
   }
 
-  #beginRound(): void {
+  /** @param looksUp false if a lookup has cut the pause short, since another would cut the next pause short too */
+  #beginRound(looksUp = true): void {
     this.#endHunt();
     this.#phase = 'round';
     const timeoutMs = backOffMs(timeoutsMs(this.#options.huntTimeoutMs, this.#options), this.#timedOutRounds);
     this.#timer = this.#host.setTimer(timeoutMs, () => this.#roundTimedOut());
-    this.#beginPass(timeoutMs > retryPausesMs(this.#options).max);
+    this.#beginPass(timeoutMs > retryPausesMs(this.#options).max, looksUp);
   }
 
-  #beginPass(isRoundLong: boolean): void {
+  #beginPass(isRoundLong: boolean, looksUp = true): void {
     // As long as the longest pause is on average.
     const passMs = Math.max(shortestPassMs, 0.75 * retryPausesMs(this.#options).max);
     if (isRoundLong) this.#passTimer = this.#host.setTimer(passMs, () => this.#passEnded());
     this.#passBeganAtMs = this.#host.nowMs();
     this.#triedThisPass.clear();
-    this.#isLookupDue = this.#known.isLookingUp;
-    this.#known.lookUpNames(() => this.#lookedUp());
+    if (looksUp) {
+      this.#isLookupDue = this.#known.isLookingUp;
+      this.#known.lookUpNames(() => this.#lookedUp());
+    }
     this.#fillAttempts();
   }
 
@@ -186,7 +189,7 @@ export class RegistrarHunt {
     if (this.#phase !== 'round' && this.#phase !== 'waiting') return;
     this.#abortAttempts([...this.#attempts].filter(([, key]) => !this.#known.has(key)));
     if (this.#phase === 'round') this.#fillAttempts();
-    else if (this.#candidates().some(([key]) => !this.#triedThisPass.has(key))) this.#beginRound();
+    else if (this.#candidates().some(([key]) => !this.#triedThisPass.has(key))) this.#beginRound(false);
     if (!this.#isLookupDue) return;
     this.#isLookupDue = false;
     this.#known.lookUpNames(() => this.#lookedUp());

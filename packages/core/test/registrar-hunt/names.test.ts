@@ -57,6 +57,34 @@ describe('registrars that are configured by name', () => {
     world.until(() => homes.length === 2, 10_000);
   });
 
+  it('backs off from registrars that close each connection, although some addresses stay untried', () => {
+    const world = new AsapWorld();
+    world.lookupMs = 20;
+    const addresses = ['a', 'b', 'c', 'd'];
+    for (const address of addresses) new FakeRegistrar(world, address);
+    world.names.set('registrars', addresses);
+    const { hunt, homes } = hunter(world, { registrars: ['registrars'] });
+    hunt.start();
+    while (world.clock.nowMs < 10_000) {
+      world.until(() => hunt.home !== undefined);
+      hunt.home?.abort();
+      world.until(() => hunt.home === undefined);
+    }
+    expect(homes.length).toBeLessThan(20);
+  });
+
+  it('backs off although each lookup gives another address', () => {
+    const world = new AsapWorld();
+    world.lookupMs = 20;
+    for (const address of ['a', 'b']) world.network.node(address);
+    let lookups = 0;
+    world.names.get = () => [++lookups % 2 === 0 ? 'a' : 'b'];
+    hunter(world, { registrars: ['rotating'] }).hunt.start();
+    world.clock.runFor(10_000);
+    expect(lookups).toBeGreaterThan(3);
+    expect(lookups).toBeLessThan(20);
+  });
+
   it('does not let a lookup that hangs hold up the other registrars', () => {
     const world = new AsapWorld();
     world.lookupMs = 60_000;

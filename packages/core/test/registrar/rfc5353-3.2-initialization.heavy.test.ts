@@ -66,6 +66,19 @@ describe('finding a mentor (section 3.2.2.1)', () => {
     world.mustBecomeTrue('found again', 20_000, () => knows(two.engine, 3) && knows(three.engine, 2));
   });
 
+  it('pauses between lookups of a name that always gives another address', () => {
+    const world = new RegistrarWorld(1);
+    let lookups = 0;
+    world.names.get = () => [++lookups % 2 === 0 ? 'r2' : 'r3'];
+    const two = world.registrar('r2', 2);
+    const three = world.registrar('r3', 3);
+    for (const peer of [two, three]) world.kill(peer, 'process');
+    world.registrar('r1', 1, { peers: ['name:rotating'] });
+    world.clock.runFor(10_000);
+    expect(lookups).toBeGreaterThan(1);
+    expect(lookups).toBeLessThan(50);
+  });
+
   it('its own transport among the configured peers does not matter', () => {
     const world = new RegistrarWorld(1);
     const one = world.registrar('r1', 1, { peers: ['r1'] });

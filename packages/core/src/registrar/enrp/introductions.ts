@@ -173,13 +173,14 @@ export class Introductions {
       for (const transport of name.transports) {
         if (this.#static.some((contact) => sameEndpoint(contact.transport, transport))) continue;
         const contact = this.#add(transport, name);
-        if (contact !== undefined) this.#connect(contact);
+        if (contact !== undefined) this.#connect(contact, false);
       }
       this.#core.enrp.mentorHunt.namesLookedUp();
     });
   }
 
-  #connect(contact: StaticPeer): void {
+  /** @param looksUp false right after a lookup, or a name whose answers vary would be looked up without a pause */
+  #connect(contact: StaticPeer, looksUp = true): void {
     const { timers } = this.#core.settings;
     if (this.#isKnown(contact.transport)) {
       contact.pauseMs = timers.reconnectMinMs;
@@ -187,7 +188,7 @@ export class Introductions {
       contact.alarm.set(timers.reconnectMaxMs, () => this.#connect(contact));
       return;
     }
-    if (contact.name !== undefined) this.#lookUp(contact.name); // the peer may have moved
+    if (looksUp && contact.name !== undefined) this.#lookUp(contact.name); // the peer may have moved
     contact.link = this.#core.enrp.links.open(contact.transport);
     if (contact.link === undefined) this.#connectLater(contact);
     else {
