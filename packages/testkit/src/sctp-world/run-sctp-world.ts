@@ -12,7 +12,7 @@ import type { SctpBounds, SctpPlan } from './sctp-plan.ts';
 import { SctpWorldDigest } from './sctp-world-digest.ts';
 import { SctpWorldStatistics } from './sctp-world-statistics.ts';
 import type { SctpWorldCounts } from './sctp-world-statistics.ts';
-import { SctpWorld } from './sctp-world.ts';
+import { SctpWorld, addressCheckMs } from './sctp-world.ts';
 import type { SctpWorldObserver } from './sctp-world.ts';
 import { Traffic } from './traffic.ts';
 
@@ -202,7 +202,9 @@ class SctpRun {
     }
     for (let leftMs = this.#bounds.shutdownMs; leftMs > 0 && this.#isSomethingLeft(); leftMs -= lookEveryMs)
       this.#runFor(lookEveryMs);
-    this.#runFor(this.#plan.roundTripMs);
+    // The check of a machine's addresses is a timer of the world, which would count as the endpoint's.
+    const checksInMs = processes.map(({ machine }) => machine.renumberedAtMs + addressCheckMs - clock.nowMs);
+    this.#runFor(Math.max(0, ...checksInMs) + this.#plan.roundTripMs);
     this.#invariants.ended();
     for (const { endpoint } of processes) endpoint.close();
     clock.runFor(0);
