@@ -2,6 +2,7 @@
 // timeout: 240
 import { deepEqual, equal } from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Capture } from '../support/capture.ts';
 import type { Sending } from '../support/numbered-messages.ts';
 import { PeerProcess, killPeers } from '../support/peer-process.ts';
@@ -38,6 +39,7 @@ async function crashKernelPeer(meanwhile: () => Promise<unknown> = () => Promise
   await carry(kernel, ours, oneMessage); // also carries the acknowledgement of our last message, which could otherwise wait for 200 ms
   for (const link of links) impair(link, 'loss 100%');
   await kernel.kill();
+  await sleep(500); // our delayed SACK has to be lost too, or the kernel answers it with an ABORT
   await meanwhile();
   for (const link of links) heal(link);
   kernel = await startKernel();
