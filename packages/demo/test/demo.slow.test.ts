@@ -125,8 +125,8 @@ test.each([
     expect(totals()).toMatchObject({ lost: '0', 'points lost': '0' });
     expect(Number(totals()['sessions moved'])).toBeGreaterThanOrEqual(4);
     leave();
-    const { code, stdout } = await demo.end();
-    expect(code).toBe(ExitCode.ok);
+    const { code, stdout, stderr } = await demo.end();
+    expect(code, `${stdout}\n${stderr}`).toBe(ExitCode.ok);
     expect(JSON.parse(stdout.split('\n').at(-1) ?? '')).toMatchObject({
       visited: true,
       killed: [killed, 'R1'],
