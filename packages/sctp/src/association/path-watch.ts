@@ -78,6 +78,7 @@ export class PathWatch {
     if (path.isRefused || path.state !== 'active') return;
     if (state === 'shutdown-sent' || state === 'shutdown-ack-sent') return; // RFC 9260 section 8.3: no HEARTBEATs any more
     path.isRefused = true;
+    this.#timer?.cancel(); // the timer of a refusal that was answered would cut this one's wait short
     const waitMs =
       probedMs === undefined
         ? initialTimeoutsWaited * this.#block.parameters.rtoInitialMs
