@@ -5,6 +5,7 @@ import { valuesOf } from '../src/sessions/sip/sip-fields.ts';
 import { branchOf } from '../src/sessions/sip/via.ts';
 import { first, linesOf, one, outside, Scene, two, voice } from './scene.ts';
 import { phone, request } from './signalling.ts';
+import type { Sent } from './signalling.ts';
 
 test('after a 503 the next server gets the INVITE, and the caller hears only the last refusal', () => {
   const scene = new Scene();
@@ -173,12 +174,40 @@ test.each([one, two])('with affinity, a call goes to where its callee has regist
 test('after a takeover, a server may repeat a lost answer before it gets the INVITE again', () => {
   const scene = new Scene();
   const invite = scene.ask('INVITE');
-  const again = (): unknown => scene.take(request({ method: 'INVITE', from: phone }), phone);
+  scene.dispatcher.onActive();
+  scene.wait(1_200);
+  expect(inviteAgain(scene)).toEqual([invite]);
   scene.dispatcher.onActive();
   scene.wait(500);
-  expect(again()).toEqual([]);
-  scene.wait(1_000);
-  expect(again()).toEqual([invite]);
+  expect(inviteAgain(scene)).toEqual([]);
+  expect(scene.wait(600)).toEqual([]);
   const ok = scene.reply(invite, 200);
-  expect(again()).toEqual([ok]);
+  expect(scene.wait(1_000)).toEqual([]);
+  expect(inviteAgain(scene)).toEqual([ok]);
 });
+
+test('an INVITE that comes again soon after a takeover goes on once, if its server stays silent', () => {
+  const scene = new Scene();
+  const invite = scene.ask('INVITE');
+  scene.dispatcher.onActive();
+  expect([...inviteAgain(scene), ...inviteAgain(scene), ...scene.wait(1_100)]).toEqual([]);
+  expect(scene.wait(100)).toEqual([invite]);
+  const { to, message } = first(scene.wait(2_100));
+  expect([to, message.method]).toEqual([two, 'INVITE']);
+});
+
+test.each([
+  ['its server rings', (scene: Scene, invite: Sent) => scene.reply(invite, 180)],
+  ['the dispatcher stands by again', (scene: Scene) => (scene.isActive = false)],
+])('an INVITE that has waited after a takeover goes nowhere if %s', (_, meanwhile) => {
+  const scene = new Scene();
+  const invite = scene.ask('INVITE');
+  scene.dispatcher.onActive();
+  inviteAgain(scene);
+  meanwhile(scene, invite);
+  expect(scene.wait(5_000)).toEqual([]);
+});
+
+function inviteAgain(scene: Scene): readonly Sent[] {
+  return scene.take(request({ method: 'INVITE', from: phone }), phone);
+}

@@ -86,9 +86,12 @@ export class Dispatcher extends SipProtocol {
     super.onActive();
     this.#attempts.clear();
     const sinceMs = this.host.dateMs() - retransmissionMs;
-    for (const call of this.calls.live())
-      if (call.state === 'open' ? callerOf(call) === 'client' : (call.answeredAtMs ?? 0) >= sinceMs)
-        this.outbox.transactions.acceptFor({ headers: call.request }, answerAgainMs);
+    for (const call of this.calls.live()) {
+      // The server may never have got an open call, and its caller waits twice as long after each copy, so none may be dropped.
+      const isOpen = call.state === 'open';
+      if (isOpen ? callerOf(call) === 'client' : (call.answeredAtMs ?? 0) >= sinceMs)
+        this.outbox.transactions.acceptFor({ headers: call.request }, answerAgainMs, { defersCopy: isOpen });
+    }
   }
 
   /** It has its addresses now, and does what another dispatcher may have left undone. */
@@ -159,7 +162,7 @@ export class Dispatcher extends SipProtocol {
     const sender = { from, server, mayBeServer };
     const legs = this.calls.legs(request.callId);
     const first = toTag === '' || method === 'ACK' ? this.#legBegunBefore(legs, request, sender) : undefined;
-    if (this.outbox.transactions.absorbs(request)) return;
+    if (this.outbox.transactions.absorbs(request, () => this.#onRequest(received, source, at))) return;
     if ((method === 'ACK' && toTag === ownTag) || !this.#isValid(request, sender)) return;
 
     if (first !== undefined) this.#onFirstAgain(first, request, sender);

@@ -46,6 +46,8 @@ interface Transaction {
   /** Identity of the connection on which its response has to travel. */
   readonly connection?: string | undefined;
   readonly onFailure?: ((failure: Failure) => void) | undefined;
+  /** If it ends without any response, the last copy of its request goes on. */
+  readonly defersCopy?: boolean;
 }
 
 interface Entry {
@@ -53,6 +55,8 @@ interface Entry {
   readonly sizeBytes: number;
   readonly end: Timer;
   repetition: Timer | undefined;
+  /** Decides the last absorbed copy anew. Only set while a transaction that defers it has no response. */
+  decideCopy: (() => void) | undefined;
 }
 
 /**
@@ -87,9 +91,9 @@ export class Transactions {
     });
   }
 
-  /** Begins a server transaction that ends soon, so that a later copy goes on. */
-  acceptFor(request: Headers, lastsMs: number): void {
-    this.#enter(keyOf('server', request), { role: 'server', state: 'trying', lastsMs });
+  /** Begins a server transaction that ends soon, so that a later copy goes on, or with `defersCopy` one that came meanwhile. */
+  acceptFor(request: Headers, lastsMs: number, { defersCopy = false } = {}): void {
+    this.#enter(keyOf('server', request), { role: 'server', state: 'trying', lastsMs, defersCopy });
   }
 
   /** Begins a server transaction for the time of a lookup. @returns ends it, and tells whether the request still waits */
@@ -105,8 +109,11 @@ export class Transactions {
     return this.#entries.get(keyOf('server', cancel, 'INVITE'))?.transaction.state === 'trying';
   }
 
-  /** Whether a request is a copy. If so, it has got the last response again. An ACK ends timer G, and goes on. */
-  absorbs(request: SipMessage): boolean {
+  /**
+   * Whether a request is a copy. If so, it has got the last response again. An ACK ends timer G, and goes on.
+   * @param decideCopy called later if the copy was only deferred
+   */
+  absorbs(request: SipMessage, decideCopy?: () => void): boolean {
     if (request.method === 'ACK') {
       if (this.#find('server', request, 'INVITE')?.state === 'completed')
         this.#enter(keyOf('server', request, 'INVITE'), {
@@ -116,10 +123,12 @@ export class Transactions {
         });
       return false;
     }
-    const known = this.#find('server', request);
-    if (known?.packet !== undefined)
-      this.#send({ ...known.packet, to: viaAddress(request) ?? known.packet.to });
-    return known !== undefined;
+    const entry = this.#entryOf('server', request);
+    if (entry === undefined) return false;
+    const { packet, defersCopy } = entry.transaction;
+    if (packet !== undefined) this.#send({ ...packet, to: viaAddress(request) ?? packet.to });
+    else if (defersCopy === true) entry.decideCopy = decideCopy;
+    return true;
   }
 
   /**
@@ -215,9 +224,11 @@ export class Transactions {
   }
 
   #find(role: Role, message: Headers, method?: string): Transaction | undefined {
-    return this.#entries.size === 0
-      ? undefined
-      : this.#entries.get(keyOf(role, message, method))?.transaction;
+    return this.#entryOf(role, message, method)?.transaction;
+  }
+
+  #entryOf(role: Role, message: Headers, method?: string): Entry | undefined {
+    return this.#entries.size === 0 ? undefined : this.#entries.get(keyOf(role, message, method));
   }
 
   #send({ data, to, side }: Packet): void {
@@ -230,9 +241,10 @@ export class Transactions {
     const end = this.#host.setTimer(lastsMs, () => {
       this.#terminate(key);
       if (role === 'client' && state === 'trying') onFailure?.('timeout');
+      if (entry.decideCopy !== undefined && this.#host.isActive()) entry.decideCopy();
     });
     const sizeBytes = key.length + (packet?.data.length ?? 0);
-    const entry: Entry = { transaction, sizeBytes, end, repetition: undefined };
+    const entry: Entry = { transaction, sizeBytes, end, repetition: undefined, decideCopy: undefined };
     this.#entries.set(key, entry);
     this.#sizeBytes += sizeBytes;
     if (connection !== undefined)
