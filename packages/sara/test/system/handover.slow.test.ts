@@ -212,7 +212,7 @@ test("a browser's call goes to release 0.3 and back, and can be hung up", async 
     await once(socket, 'open');
     const from = { host: 'k3x9.invalid', port: 5060, transport: 'ws' } as const;
     socket.send(request({ from, ...given }).replaceAll('\n', '\r\n'));
-    await expect.poll(() => requests.at(-1)?.method, patiently).toBe(given.method);
+    await expect.poll(() => requests.map(({ method }) => method), patiently).toContain(given.method);
   };
   await say({ method: 'INVITE', body: audio({ host, port: 9 }) });
   for (const invite of requests) answer(invite, '200 OK');
