@@ -162,6 +162,7 @@ test('a call that must run once fails if its server is lost, and others run agai
   const anna = await serveAt(registrar, server('Anna'), { once: ['pay'] });
   const pool = open<ReturnType<typeof server>>(registrar);
   const paid = pool.pay().catch((error: unknown) => error);
+  await until(() => runs.length === 1); // only a session's calls have an order
   const got = pool.get();
   await until(() => runs.length === 2);
   await serveAt(registrar, server('Ben'), { once: ['pay'] });
