@@ -4,6 +4,7 @@ import type { Socket } from 'node:dgram';
 import { canReach, isUnicast, isLinkLocal, isLoopback } from '../port/address-scope.ts';
 import type { Routes } from '../port/packet-link.ts';
 import { SctpError } from '../sctp-error.ts';
+import { AsyncContext } from './async-context.ts';
 import { isOnNetwork, readInterfaces } from './interfaces.ts';
 import type { InterfaceAddress } from './interfaces.ts';
 import { processWide } from './process-wide.ts';
@@ -80,10 +81,11 @@ class Machine implements Routes {
   watch(listener: AddressListener): () => void {
     if (this.#listeners.size === 0) {
       this.#toldAddresses = this.addresses;
-      this.#watching = setInterval(() => {
+      const poll = (): void => {
         this.#refresh(freshMs / 2);
         if (this.#owesCall || this.#toldAddresses !== this.#addresses) this.#tell();
-      }, freshMs).unref();
+      };
+      this.#watching = AsyncContext.root.run(() => setInterval(poll, freshMs).unref());
     }
     this.#listeners.add(listener);
     return () => {
@@ -118,7 +120,7 @@ class Machine implements Routes {
 
   #ask(remoteAddress: string): string | undefined {
     const family = remoteAddress.includes(':') ? 6 : 4;
-    const asker = this.#askers.get(family) ?? openAsker(family);
+    const asker = this.#askers.get(family) ?? AsyncContext.root.run(() => openAsker(family));
     this.#askers.set(family, asker);
     try {
       asker.connect(anyPort, remoteAddress);

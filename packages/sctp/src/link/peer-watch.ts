@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { releasePacket } from '../packet/packet-writer.ts';
 import type { PathAddress, ProcessWatch } from '../port/packet-link.ts';
+import { AsyncContext } from './async-context.ts';
 import { Lifeline } from './lifeline.ts';
 import { isBareNote, lifelineNote, lifelinePortOf, noteOf, packetOfNote } from './link-note.ts';
 import { machine } from './machine.ts';
@@ -41,6 +42,7 @@ const probeBytes = 4;
 export class PeerWatch {
   readonly #udpPort: number;
   readonly #peers = new Map<string, WatchedPeer>();
+  readonly #context = AsyncContext.capture();
   /** Endpoints that are opening an association. */
   #calls = 0;
 
@@ -130,7 +132,7 @@ export class PeerWatch {
     const nowMs = performance.now();
     if (nowMs - peer.heardAtMs < answerMs || peer.doubt !== undefined || !peer.isAnswering) return;
     const dueAtMs = Math.max(peer.sentAtMs, peer.askedAtMs) + this.#intervalOf(peer) / paceWithData;
-    peer.doubt = setTimeout(() => this.#probe(peer), Math.max(answerMs, Math.ceil(dueAtMs - nowMs))).unref();
+    peer.doubt = this.#setTimer(Math.max(answerMs, Math.ceil(dueAtMs - nowMs)), () => this.#probe(peer));
   }
 
   /** Data passes, so somebody may wait for the peer again. Most calls are over before that costs a probe. */
@@ -189,7 +191,12 @@ export class PeerWatch {
   #probeIn(peer: WatchedPeer, delayMs: number, probe = () => this.#probe(peer)): void {
     clearTimeout(peer.timer);
     peer.isResting = false;
-    peer.timer = setTimeout(probe, delayMs).unref();
+    peer.timer = this.#setTimer(delayMs, probe);
+  }
+
+  /** Each probe schedules the next one, so the timers use the link's async context, and not that of the request that sent data. */
+  #setTimer(delayMs: number, onExpiry: () => void): NodeJS.Timeout {
+    return this.#context.run(() => setTimeout(onExpiry, delayMs).unref());
   }
 
   #probe(peer: WatchedPeer): void {

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { AssociationHandler } from '../association/association-handler.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
+import { AsyncContext } from '../link/async-context.ts';
 import { setTimeout } from '../link/real-time.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 import { SctpEndpoint } from '../endpoint/sctp-endpoint.ts';
@@ -45,6 +46,7 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   readonly #ownLink: UdpLink | undefined;
   readonly #associations = new Set<SocketAssociation>();
   readonly #accepted: IncomingQueue<SocketAssociation>;
+  readonly #context = AsyncContext.capture();
   #isRefusing = false;
   #isClosed = false;
 
@@ -130,7 +132,9 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
     const address = await peerAddressOf(peer);
     if (this.#isClosed) throw new SctpError('closed', 'the socket is closed');
     throwIfAborted(signal);
-    const association = new SocketAssociation((handler) => this.#endpoint.connect(address, handler, options));
+    const association = new SocketAssociation((handler) =>
+      this.#context.run(() => this.#endpoint.connect(address, handler, options)),
+    );
     this.#adopt(association);
     if (signal !== undefined) abortWith(signal, association);
     try {
@@ -172,7 +176,7 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
       association.abort('too many associations wait to be taken');
       return { onMessage: () => undefined, onDown: () => undefined };
     }
-    const accepted = new SocketAssociation(() => association);
+    const accepted = this.#context.run(() => new SocketAssociation(() => association));
     this.#adopt(accepted);
     this.#accepted.push(accepted);
     return accepted.handler;

@@ -5,6 +5,7 @@ import type { AttachedExtension, UsableExtension } from '../association/extensio
 import type { OutgoingMessage } from '../association/message.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
 import type { ErrorCause } from '../causes/error-cause.ts';
+import { AsyncContext } from '../link/async-context.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
 import { SctpError } from '../sctp-error.ts';
 import { deferred } from './deferred.ts';
@@ -50,6 +51,8 @@ export class SocketAssociation
   readonly handler: AssociationHandler;
   readonly #association: SctpAssociation;
   readonly #incoming: IncomingQueue<SocketMessage>;
+  /** The async context of its listeners: that of `connect`, or of `bind` for an accepted association. */
+  readonly #context = AsyncContext.capture();
   readonly #up = deferred();
   readonly #down = deferred();
   /** Set while the send buffer is full. */
@@ -68,11 +71,11 @@ export class SocketAssociation
         this.#room?.resolve();
         this.#room = undefined;
       },
-      onPathChange: (path, change) => void this.emit('path', path, change),
-      onPeerError: (causes) => void this.emit('peer-error', causes),
+      onPathChange: (path, change) => void this.#context.run(() => this.emit('path', path, change)),
+      onPeerError: (causes) => void this.#context.run(() => this.emit('peer-error', causes)),
       onPeerShutdown: () => {
         this.#unsendable ??= 'the peer has shut the association down';
-        this.emit('peer-shutdown');
+        this.#context.run(() => this.emit('peer-shutdown'));
       },
       onDown: (reason, undelivered, causes) => this.#onDown({ reason, undelivered, causes }),
     };
@@ -201,7 +204,7 @@ export class SocketAssociation
     else this.#room?.reject(error);
     this.#incoming.end(end.reason === 'closed' ? undefined : error);
     this.#down.resolve();
-    this.emit('end', end);
+    this.#context.run(() => this.emit('end', end));
   }
 }
 
