@@ -60,7 +60,7 @@ async function makeCall(call: ClientCall, next: () => Promise<unknown>): Promise
 async function serveCall(call: Call, next: () => Promise<unknown>): Promise<unknown> {
   const attributes = attributesOf(call);
   const measured = measure(currentInstruments().server, attributes);
-  // The active context is that in which the server's socket was opened.
+  // The active context may be the one in which the server was started.
   const caller = propagation.extract(ROOT_CONTEXT, call.meta);
   const attempt = { 'rserpool.attempt': call.attempt };
   const span = startSpan(

@@ -1,5 +1,6 @@
 // `rserpool/handler`: serves `rserpool/browser` from a route of the application, without a registrar or a gateway.
 import type { ApiTag } from './calls/api-tag.ts';
+import { backgroundContext } from './calls/background-context.ts';
 import { strictRules } from './calls/call-rules.ts';
 import { guardedLog } from './calls/guarded.ts';
 import { Handlers } from './calls/handlers.ts';
@@ -92,7 +93,7 @@ function routeOf(
   const options = checkOptions('handler', given, handlerChecks, ['pool', 'methods']);
   const { pool: name, origins = [], forwardHeaders = ['authorization', 'cookie'] } = options;
   const log = guardedLog(options.log ?? consoleLog);
-  const host = new NodeHost(log);
+  const host = backgroundContext(options).run(() => new NodeHost(log));
   const service = new Handlers(name, handlers, options, log, strictRules);
   const keys = new StateKeys(name, options);
   const ciphers = journalCiphers(name, () => keys.keys.map(({ bytes }) => bytes));

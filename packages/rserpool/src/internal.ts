@@ -10,6 +10,7 @@ export {
 } from './options/variables.ts';
 export { type HostAndPort, hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
 export { callPolicy, describeThrown, policyFailureLog, wrongResult } from '@rserpool/core';
+export { AsyncContext } from '@rserpool/transport';
 export { consoleLog } from './log.ts';
 export { meantName } from './options/misspelling.ts';
 export { jsonText } from './http/json-text.ts';

@@ -1,5 +1,6 @@
 // `rserpool/testing`: a pool for an application's own tests.
 import { randomBytes } from 'node:crypto';
+import { AsyncContext } from '@rserpool/transport';
 import { connect } from './calls/connect.ts';
 import type { ConnectOptions, Pool } from './calls/connect.ts';
 import type { ServeOptions } from './calls/serve-options.ts';
@@ -57,12 +58,14 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
     compatibility,
     registrars,
   };
+  const startupContext = AsyncContext.capture();
+  const addServer = (): Promise<PoolElement> =>
+    startServer(name, handlers, options, { movesSessions: moveAfterEachCall });
   const servers: PoolElement[] = [];
   const abort = (count: number): Promise<unknown> =>
     Promise.all(servers.splice(0, count).map((server) => server.abort()));
   const crashServers = async (): Promise<void> => {
-    for (let count = 0; count < 2; count++)
-      servers.push(await startServer(name, handlers, options, { movesSessions: moveAfterEachCall }));
+    for (let count = 0; count < 2; count++) servers.push(await startupContext.run(addServer));
     await abort(servers.length - 2);
   };
   let pool: Pool<H> | undefined;

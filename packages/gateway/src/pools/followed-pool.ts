@@ -4,6 +4,7 @@ import type { PoolMember } from '@rserpool/core';
 import type { Labels } from '@rserpool/wire';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
 import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
+import { AsyncContext } from 'rserpool/internal';
 import { gatewayRulesOf } from '../compatibility.ts';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
@@ -65,6 +66,8 @@ export class FollowedPool {
   readonly #connectTimeoutMs: number;
   readonly #preferred: Labels;
   readonly #asksForUnknownPolicy: boolean;
+  /** A request can cause a refresh, and the polling that follows must not keep that request's async context. */
+  readonly #context = AsyncContext.capture();
   #problem: RSerPoolError | undefined;
   #isKnown = false;
   #hasRegistrar = false;
@@ -241,7 +244,8 @@ export class FollowedPool {
     }
     clearTimeout(this.#next);
     const isDenied = this.#problem?.code === ErrorCode.accessDenied;
-    this.#next = setTimeout(() => void this.#refresh(), isDenied ? deniedIntervalMs : askIntervalMs);
+    const delayMs = isDenied ? deniedIntervalMs : askIntervalMs;
+    this.#next = this.#context.run(() => setTimeout(() => void this.#refresh(), delayMs));
   }
 
   async #ask(): Promise<readonly PoolMember[] | undefined> {

@@ -1,6 +1,7 @@
 import { CallClient } from '@rserpool/core';
 import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
 import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from '@rserpool/transport';
+import type { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
 import { pick } from '../options/check-options.ts';
@@ -24,6 +25,8 @@ export interface CallingPoolOptions {
   readonly user: Given<PoolUserOptions>;
   readonly sharedUser: PoolUser | undefined;
   readonly rules: CallRules;
+  /** The async context of the sockets and timers that all calls share. */
+  readonly background: AsyncContext;
 }
 
 /** Servers that have joined get calls after this time at the latest. */
@@ -39,6 +42,7 @@ export class CallingPool implements ElementSelector {
   /** For the timeouts of calls. Unlike the host's, they can be refreshed. A simulated world brings its own. */
   readonly timers = { setTimeout, clearTimeout, setImmediate };
   readonly client: CallClient;
+  readonly #background: AsyncContext;
   readonly #newUser: () => PoolUser;
   #user: PoolUser;
   readonly #ownsUser: boolean;
@@ -54,15 +58,16 @@ export class CallingPool implements ElementSelector {
 
   constructor(
     name: string,
-    { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules }: CallingPoolOptions,
+    { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules, background }: CallingPoolOptions,
   ) {
     const log = guardedLog(user.log ?? consoleLog);
     this.name = name;
     this.timeoutMs = timeoutMs;
     this.rules = rules;
-    this.host = new NodeHost(log);
+    this.#background = background;
+    this.host = background.run(() => new NodeHost(log));
     user.signal?.addEventListener('abort', () => void this.close(), { once: true });
-    this.#newUser = () => new PoolUser({ defaultStaleCacheMs, ...user, log });
+    this.#newUser = () => background.run(() => new PoolUser({ defaultStaleCacheMs, ...user, log }));
     this.#user = sharedUser ?? this.#newUser();
     this.#ownsUser = sharedUser === undefined;
     this.#mayRest = this.#ownsUser && originOf(CallingPool).isInDevServer;
@@ -93,7 +98,7 @@ export class CallingPool implements ElementSelector {
     if (this.#attempts !== undefined && !this.#isResting) return this.#attempts.selector.select(...request);
     let selection: Timer | undefined;
     let isCancelled = false;
-    const started = this.#isResting ? this.#wake() : (this.#starting ??= this.#start());
+    const started = this.#isResting ? this.#wake() : this.#startOnce();
     started.then(
       () => (selection = isCancelled ? undefined : this.select(...request)),
       (thrown: unknown) => {
@@ -162,6 +167,10 @@ export class CallingPool implements ElementSelector {
     return this.#closed;
   }
 
+  #startOnce(): Promise<void> {
+    return (this.#starting ??= this.#background.run(() => this.#start()));
+  }
+
   async #start(): Promise<void> {
     this.#attempts = await this.#user.elementAttempts(this.name, {
       // Not inside the selection that has found it out.
@@ -175,7 +184,7 @@ export class CallingPool implements ElementSelector {
   async #wake(): Promise<void> {
     await Promise.resolve(); // a session counts as searching once `select` has returned
     const isNeeded = this.client.searching.size > 0 || this.client.links.usable.size > 0;
-    return isNeeded ? (this.#starting ??= this.#start()) : new Promise(() => undefined);
+    return isNeeded ? this.#startOnce() : new Promise(() => undefined);
   }
 
   #refuse(refusal: { readonly code: string; readonly text: string }): void {

@@ -1,4 +1,5 @@
 import { setMaxListeners } from 'node:events';
+import { AsyncContext } from '@rserpool/transport';
 
 /** The signals of a handler or a step. Most need none, so each is made when it is read. */
 export class Cancellation {
@@ -6,6 +7,8 @@ export class Cancellation {
   #own: AbortController | undefined;
   #inner: AbortController | undefined;
   #reason: Error | undefined;
+  /** Abort listeners run in the async context of their handler or step, whoever causes the cancellation. */
+  #context = AsyncContext.capture();
 
   get hasFired(): boolean {
     return this.#phase !== 'none';
@@ -31,13 +34,20 @@ export class Cancellation {
     return (this.#inner ??= newController()).signal;
   }
 
+  /** Makes abort listeners run in the current async context, which includes what hooks have added to it. */
+  captureContext(): void {
+    this.#context = AsyncContext.capture();
+  }
+
   /** @param hasMoved the call goes on at another server */
   fire(hasMoved = false): void {
     if (hasMoved && !this.hasFired)
       this.#reason = Object.assign(abortError('the call has moved to another server'), { moved: true });
     if (this.#phase !== 'cancelled') this.#phase = hasMoved ? 'moved' : 'cancelled';
-    this.#own?.abort(this.#reason);
-    if (!hasMoved) this.#inner?.abort();
+    this.#context.run(() => {
+      this.#own?.abort(this.#reason);
+      if (!hasMoved) this.#inner?.abort();
+    });
   }
 }
 

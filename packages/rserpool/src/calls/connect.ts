@@ -13,9 +13,11 @@ import { callRulesOf } from '../compatibility/call-table.ts';
 import type { AnyIfCompared, UnknownIfCompared } from '../compatibility/hand-made-types.ts';
 import { poolUserChecks } from '../client/pool-user.ts';
 import type { PoolUser, PoolUserOptions } from '../client/pool-user.ts';
+import { backgroundContext } from './background-context.ts';
 import { CallError } from './call-error.ts';
 import type { Methods } from './call-types.ts';
 import { CallingPool } from './calling-pool.ts';
+import { outsideHooks } from './hooked-calls.ts';
 import { hookOrList, nested } from './hooks.ts';
 import type { ClientHook } from './hooks.ts';
 import { remoteObject } from './remote-object.ts';
@@ -165,7 +167,15 @@ export function clientOf(pool: string, given: ConnectOptions, sharedUser?: PoolU
     ...user
   } = checkOptions('connect', given, connectChecks);
   const rules = callRulesOf(user);
-  const calling = new CallingPool(pool, { timeoutMs, silenceTimeoutMs, onFailover, user, sharedUser, rules });
+  const calling = new CallingPool(pool, {
+    timeoutMs,
+    silenceTimeoutMs,
+    onFailover: onFailover && ((event) => outsideHooks(() => onFailover(event))),
+    user,
+    sharedUser,
+    rules,
+    background: backgroundContext(user),
+  });
   return { pool: calling, session: undefined, around: around && nested(around) };
 }
 

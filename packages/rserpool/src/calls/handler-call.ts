@@ -209,6 +209,7 @@ export class HandlerCall implements RunningCall, ParentCall {
   /** The handler is about to run. @returns its input, with the upload if there is one */
   beginRun(input: unknown): unknown {
     const { upload } = this.#served;
+    this.#cancellation.captureContext();
     this.#inner = this.#innerAt = undefined;
     this.#hasReadReceived = this.#hasReadKey = false;
     if (upload === undefined) return input;

@@ -18,7 +18,12 @@ interface Queue {
   last: Promise<unknown> | undefined;
 }
 
-const turns = new AsyncLocalStorage<Turn>();
+const turns = new AsyncLocalStorage<Turn | undefined>();
+
+/** Calls that `work` makes wait for their turn, even if it runs in the async context of a hook. */
+export function outsideHooks<Result>(work: () => Result): Result {
+  return turns.run(undefined, work);
+}
 
 /**
  * The calls of one session, or those without one, inside the application's hooks. A hook may wait before it makes its call, and may make it

@@ -1,7 +1,7 @@
 import { addAbortListener } from 'node:events';
 import { TransportError, callFailures } from '@rserpool/core';
 import type { CallAttempt, CallObserver, CallOutcome, FailoverReason, PendingCall } from '@rserpool/core';
-import { performance } from '@rserpool/transport';
+import { AsyncContext, performance } from '@rserpool/transport';
 import { ErrorCode } from '../rserpool-error.ts';
 import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -15,6 +15,8 @@ const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond i
 
 /** One try of a call: its timeout, its signals, and the promise of its result. */
 export class OutgoingCall implements CallObserver {
+  /** The async context of the caller, or of the hook that has called `next`. */
+  readonly context = AsyncContext.capture();
   readonly #request: CallRequest;
   /** What the application's hooks know of the call, if it has any. */
   readonly #hooked: ClientCall | undefined;
@@ -152,11 +154,14 @@ export class OutgoingCall implements CallObserver {
   }
 
   onPull(): void {
-    if (this.#pending === undefined) return;
+    const pending = this.#pending;
+    const { upload } = this.#request;
+    if (pending === undefined || upload === undefined) return;
     const onPart = (): void => {
       if (!this.#isDeadlineExplicit) this.#timer?.refresh();
     };
-    this.#request.upload?.feed(this.#pending, onPart).catch((thrown: unknown) => {
+    const feeding = this.context.run(() => upload.feed(pending, onPart));
+    feeding.catch((thrown: unknown) => {
       const code = thrown instanceof TransportError ? ErrorCode.invalidArgument : ErrorCode.aborted;
       this.#giveUp(code, `the upload failed: ${messageOf(thrown)}`, thrown);
     });
@@ -199,7 +204,7 @@ export class OutgoingCall implements CallObserver {
   }
 
   #tell(event: string, emit: () => unknown): void {
-    guarded(event, emit, this.#request.target.pool.host.log)();
+    this.context.run(guarded(event, emit, this.#request.target.pool.host.log));
   }
 
   #obey(signal: AbortSignal): void {
@@ -242,7 +247,8 @@ export class OutgoingCall implements CallObserver {
     this.#isSettled = true;
     this.#stopTimer();
     for (const listener of this.#listeners ?? []) listener[Symbol.dispose]();
-    this.#request.upload?.close(isDone);
+    const { upload } = this.#request;
+    if (upload !== undefined) this.context.run(() => upload.close(isDone));
   }
 
   #startTimer(timeoutMs: number): void {

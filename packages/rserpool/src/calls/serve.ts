@@ -1,5 +1,6 @@
 import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
 import type { CallServerOptions } from '@rserpool/core';
+import { AsyncContext } from '@rserpool/transport';
 import { checkOptions, pick, poolName } from '../options/check-options.ts';
 import type { Given } from '../options/check-options.ts';
 import { elementVariables, withClientEnvironment } from '../options/environment.ts';
@@ -68,6 +69,7 @@ export async function startServer(
   testing: { readonly movesSessions: boolean } | undefined,
   origin?: Origin,
 ): Promise<PoolElement> {
+  const startupContext = AsyncContext.capture();
   poolName(pool, 'pool');
   const options = checkOptions<typeof given>('serve', given, serveChecks);
   const { signals = true, drainTimeoutMs = 10_000 } = options;
@@ -86,7 +88,16 @@ export async function startServer(
     if (keys.isKeyless && isReachable) guardKeyless(pool, false, log);
     return keys.keys.map(({ bytes }) => bytes);
   });
-  const engine = { host, service, digest, scheduler, sealing, ciphers, maxVersion: rules.maxVersion };
+  const engine = {
+    host,
+    service,
+    digest,
+    scheduler,
+    sealing,
+    ciphers,
+    maxVersion: rules.maxVersion,
+    requestContext: () => startupContext,
+  };
   const drainSignals = signals === true ? (['SIGTERM'] as const) : signals === false ? [] : signals;
   const started = new AbortController();
   const meter = new CallMetrics(service.methods);

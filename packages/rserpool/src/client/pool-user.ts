@@ -18,6 +18,7 @@ import type {
   Resolution,
   SelectedElement,
 } from '@rserpool/core';
+import { AsyncContext } from '@rserpool/transport';
 import type { AnnounceGroup } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { Labels, LabelSelector, PoolElementParameter, ServerState } from '@rserpool/wire';
@@ -142,6 +143,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   readonly #options: Given<PoolUserOptions>;
   readonly #selector: LabelSelector | undefined;
   readonly #sessions = new Set<Session>();
+  /** The async context of its listeners and sockets, whichever request uses it first. */
+  readonly #context = AsyncContext.capture();
   #started: Promise<Started> | undefined;
   #attempts: RegistrarAttempts | undefined;
   #engine: PoolUserEngine | undefined;
@@ -268,7 +271,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
       what: `pool '${pool}'`,
       selector: engine,
       connect: network.guard.connector({ role: 'serve', pool: poolHandle(pool) }, (remote, handler) =>
-        network.transport.connect(remote, handler),
+        this.#context.run(() => network.transport.connect(remote, handler)),
       ),
       labels: this.#selector,
       addressOf: (remote) => network.addressOf(remote),
@@ -352,7 +355,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   #start(): Promise<Started> {
     if (this.#closing.signal.aborted)
       throw new RSerPoolError(ErrorCode.closed, 'pool user: used after it was closed');
-    this.#started ??= this.#startNow();
+    this.#started ??= this.#context.run(() => this.#startNow());
     return this.#started;
   }
 
@@ -387,7 +390,9 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
         'lossJitterMs',
       ]),
     };
-    const engine = new PoolUserEngine(host, options, (event) => this.emit('event', event));
+    const engine = new PoolUserEngine(host, options, (event) =>
+      this.#context.run(() => this.emit('event', event)),
+    );
     if (this.#options.announce !== undefined) {
       this.#group = await openAsapGroup(this.#options.announce, network, (announce, source) =>
         engine.serverAnnounced(announce, source),

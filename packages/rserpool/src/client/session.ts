@@ -14,6 +14,7 @@ import type {
   SessionHandler,
   SessionState,
 } from '@rserpool/core';
+import { AsyncContext } from '@rserpool/transport';
 import type { IncomingQueue } from '@rserpool/transport';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
@@ -135,6 +136,8 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   readonly #sending: SendQueue;
   readonly #opened: Promise<void>;
   readonly #closed: Promise<void>;
+  /** The async context in which the session was opened, for its listeners. */
+  readonly #context = AsyncContext.capture();
   readonly #host: Host;
   readonly #attempts: Attempts;
   /** Messages other than requests were sent. Only the application knows which of them still lack an answer. */
@@ -242,11 +245,12 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
     } = checkOptions('request', options, requestChecks);
     if (this.#end !== undefined) throw this.#end;
     if (this.#iterating) throw inUse(what, 'a `for await` loop reads this session and would take the reply');
+    const callerContext = AsyncContext.capture();
     const reply = deferred<Message>();
     const onReply = (message: Message | undefined): void => {
       if (message === undefined)
         reply.reject(new RSerPoolError(ErrorCode.noElement, `${what}: every server failed on the request`));
-      else if (this.#derive(message)) reply.resolve(message);
+      else if (this.#derive(message, callerContext)) reply.resolve(message);
     };
     let cancel: (() => void) | undefined;
     this.#requests.add(reply);
@@ -308,10 +312,10 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
         this.#attempts.found();
         opened.resolve();
         this.#layer?.onOpen(element);
-        this.emit('open', element);
+        this.#context.run(() => this.emit('open', element));
       },
       onMessage: (message) => {
-        if (!this.#derive(message)) return;
+        if (!this.#derive(message, this.#context)) return;
         if (this.#layer === undefined) this.#incoming.push(applicationMessage(message));
         else this.#layer.onMessage(message);
       },
@@ -328,17 +332,17 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
           obstacle: () => this.#attempts.obstacle,
         });
         this.#layer?.onFailover(event);
-        this.emit('disconnect', event);
+        this.#context.run(() => this.emit('disconnect', event));
       },
       onResumed: (event) => {
         this.#attempts.found();
         resumed.resolve();
         this.#layer?.onResumed(event);
-        this.emit('failover', event);
+        this.#context.run(() => this.emit('failover', event));
       },
       onCookie: (sizeBytes) => {
         this.#layer?.onCookie(sizeBytes);
-        this.emit('cookie', sizeBytes);
+        this.#context.run(() => this.emit('cookie', sizeBytes));
       },
       // The engine logs it, and the stored cookie stays.
       onCookieRejected: (reason, sizeBytes) => this.#layer?.onCookieRejected(reason, sizeBytes),
@@ -357,15 +361,16 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
         this.#endRequests(error);
         closed.resolve();
         this.#layer?.onClosed(event);
-        this.emit('close', event);
+        this.#context.run(() => this.emit('close', event));
       },
     };
   }
 
   /** @returns false if that has ended the session, since the next element would continue at the wrong place */
-  #derive(message: Message): boolean {
-    if (this.#deriveState === undefined) return true;
-    this.#failure = fillInDerived(this.#engine.cookie, this.#deriveState, message);
+  #derive(message: Message, context: AsyncContext): boolean {
+    const deriveState = this.#deriveState;
+    if (deriveState === undefined) return true;
+    this.#failure = context.run(() => fillInDerived(this.#engine.cookie, deriveState, message));
     if (this.#failure !== undefined) this.#engine.abort();
     return this.#failure === undefined;
   }

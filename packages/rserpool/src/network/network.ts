@@ -17,7 +17,7 @@ import type {
   Place,
   TransportPort,
 } from '@rserpool/core';
-import { limitedLog } from '@rserpool/transport';
+import { AsyncContext, limitedLog } from '@rserpool/transport';
 import type { TransportTiming } from '@rserpool/transport';
 import type { IpAddress, MessageTransport, Profile } from '@rserpool/wire';
 import { WellKnownPort, addressText, hasNames, lookUpHost, parseAddress, wrongAddress } from './address.ts';
@@ -120,6 +120,8 @@ export class Network {
   readonly #udpPort: UdpPort;
   readonly #peerUdpPorts: Map<string, number>;
   readonly #channelOptions: CodecChannelOptions;
+  /** Channels are opened in this async context, because they outlive the request that first needs them. */
+  readonly #context = AsyncContext.capture();
 
   private constructor(parts: Parts) {
     const { host, transport, choice, udpPort, peerUdpPorts, profile, unread } = parts;
@@ -288,7 +290,8 @@ export class Network {
     const connect: TransportPort['connect'] = (remote, handler) => {
       // With several candidates nobody knows which one has the route.
       const [origin, another] = [from].flat().filter(({ local }) => canReach(local, remote));
-      return (another === undefined && origin ? origin : this.transport).connect(remote, handler);
+      const opener = another === undefined && origin ? origin : this.transport;
+      return this.#context.run(() => opener.connect(remote, handler));
     };
     return channelConnector(this.guard.connector(need, connect), codec, this.#channelOptions);
   }

@@ -16,7 +16,7 @@ import type {
   RegistrarEvent,
   RegistrarEngineOptions,
 } from '@rserpool/core';
-import { setImmediate } from '@rserpool/transport';
+import { AsyncContext, setImmediate } from '@rserpool/transport';
 import type { AsapMessage, EnrpMessage } from '@rserpool/wire';
 import type { AnnounceOptions } from '../network/announcements.ts';
 import {
@@ -165,6 +165,8 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
   readonly engine: RegistrarEngine;
   /** Certificates and access rules, for metrics. @internal */
   readonly security: Security;
+  /** The async context in which the registrar was started, for its listeners. */
+  readonly #context = AsyncContext.capture();
   readonly #endpoints: Endpoint[];
   readonly #multicast: RegistrarMulticast;
   #probes: HttpServer | undefined;
@@ -201,7 +203,7 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
       multicast: announce !== undefined,
       policies: new PolicyRegistry([...policyDefinitions, ...customPolicies]),
       onEvent: (event) => {
-        this.emit('event', event);
+        this.#context.run(() => this.emit('event', event));
         if (event.type === 'identifier-taken' && event.leaving) void this.stop();
       },
       ...pick(options, [

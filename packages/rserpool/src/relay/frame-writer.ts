@@ -1,5 +1,5 @@
 import type { Writable } from 'node:stream';
-import { clearTimeout, setImmediate, setInterval, setTimeout } from '@rserpool/transport';
+import { AsyncContext, clearTimeout, setImmediate, setInterval, setTimeout } from '@rserpool/transport';
 import { eventType, frameType } from '../browser/protocol.ts';
 import type { Frame } from '../browser/protocol.ts';
 
@@ -33,6 +33,8 @@ export class FrameWriter {
   readonly #newTicket: (() => string) | undefined;
   /** Defined exactly while it is `writing`. */
   #body: Writable | undefined;
+  /** The async context of the request that `#body` answers. Writing can run the application's middleware and listeners. */
+  #context = AsyncContext.root;
   /** Defined exactly while it is `paused`. */
   #pause: { readonly ticket: string; readonly onConfirmed: () => void } | undefined;
   /** For signs of life, or for the end of a pause. */
@@ -93,13 +95,14 @@ export class FrameWriter {
   close(): void {
     if ((this.#body ?? this.#pause) === undefined) return;
     clearTimeout(this.#timer);
-    this.#body?.end();
+    this.#context.run(() => this.#body?.end());
     this.#body = this.#pause = undefined;
     this.#hasLastFrame = true;
     this.#source.onClose();
   }
 
   #begin(respond: Respond): void {
+    this.#context = AsyncContext.capture();
     const body = (this.#body = respond(headersOf(this.#newTicket !== undefined)));
     clearTimeout(this.#timer);
     this.#timer = setInterval(() => body.writableNeedDrain || this.#source.onQuiet(), signOfLifeMs);
@@ -108,6 +111,10 @@ export class FrameWriter {
   }
 
   #write(): void {
+    this.#context.run(() => this.#writeFrames());
+  }
+
+  #writeFrames(): void {
     this.split();
     const [body, text] = [this.#body, this.#unsent];
     if (body === undefined || body.writableEnded) return;

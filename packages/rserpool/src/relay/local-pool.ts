@@ -4,9 +4,10 @@ import type {
   AssociationHandler,
   CallServerOptions,
   ElementSelector,
+  Host,
   Message,
 } from '@rserpool/core';
-import { setImmediate } from '@rserpool/transport';
+import { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';
 
@@ -29,8 +30,13 @@ const onlyServer: ElementSelector = {
   reportFailure: ignore,
 };
 
-/** The client of a pool whose only server is in this process. Both are the usual engines, with a queue in place of a socket. */
-export function localClient(pool: string, server: CallServerOptions): CallClient {
+/**
+ * The client of a pool whose only server is in this process. Both are the usual engines, with a queue in place of a socket.
+ *
+ * The client sends each call in the async context of its HTTP request. The queue delivers it in that context, where the server captures it.
+ */
+export function localClient(pool: string, options: CallServerOptions): CallClient {
+  const server = { ...options, requestContext: () => AsyncContext.capture() };
   const common = { host: server.host, poolHandle: poolHandle(pool) };
   return new CallClient({
     ...common,
@@ -38,14 +44,14 @@ export function localClient(pool: string, server: CallServerOptions): CallClient
     silenceTimeoutMs: Infinity,
     wantsWholeCookies: true,
     connectElement(_, handler) {
-      const near = new LocalEnd();
+      const near = new LocalEnd(server.host);
       near.handler = handler;
       near.peer.handler = new ServedSession(
         near.peer,
         { ...common, seal: plainCookies },
         (connection) => new CallServer(connection, server),
       );
-      setImmediate(() => handler.onUp());
+      server.host.setTimer(0, () => handler.onUp());
       return near;
     },
   });
@@ -59,16 +65,19 @@ class LocalEnd implements Association {
   readonly peer: LocalEnd;
   /** Undefined once it is down. */
   handler: AssociationHandler | undefined;
-  readonly #inbox: Message[] = [];
+  readonly #host: Host;
+  readonly #inbox: { readonly message: Message; readonly senderContext: AsyncContext }[] = [];
   #isPaused = false;
 
-  constructor(peer?: LocalEnd) {
-    this.peer = peer ?? new LocalEnd(this);
+  constructor(host: Host, peer?: LocalEnd) {
+    this.#host = host;
+    this.peer = peer ?? new LocalEnd(host, this);
   }
 
   send(message: Message): boolean {
     checkMessage(message, maxMessageBytes);
-    if (this.peer.#inbox.push(message) === 1) this.peer.#deliverSoon();
+    const queued = this.peer.#inbox.push({ message, senderContext: AsyncContext.capture() });
+    if (queued === 1) this.peer.#deliverSoon();
     return true;
   }
 
@@ -86,7 +95,7 @@ class LocalEnd implements Association {
   }
 
   close(): void {
-    setImmediate(() => {
+    this.#host.setTimer(0, () => {
       for (const end of [this, this.peer]) {
         end.handler?.onDown('closed', []);
         end.handler = undefined;
@@ -99,9 +108,12 @@ class LocalEnd implements Association {
   }
 
   #deliverSoon(): void {
-    setImmediate(() => {
-      for (let next; !this.#isPaused && (next = this.#inbox.shift()) !== undefined;)
-        this.handler?.onMessage(next);
+    this.#host.setTimer(0, () => {
+      while (!this.#isPaused) {
+        const next = this.#inbox.shift();
+        if (next === undefined) return;
+        next.senderContext.run(() => this.handler?.onMessage(next.message));
+      }
     });
   }
 }

@@ -20,6 +20,7 @@ import type {
   PendingCall,
   SavedSession,
 } from '@rserpool/core';
+import { AsyncContext } from '@rserpool/transport';
 import { sameWhole } from '../browser/protocol.ts';
 import type { Frame } from '../browser/protocol.ts';
 import { CallError } from '../calls/call-error.ts';
@@ -66,6 +67,8 @@ interface RunParts {
  * No step starts before the page has confirmed the journal, and it does that only when its reader has asked for what follows.
  */
 export class RelayedCall implements CallObserver, FrameSource {
+  /** The async context of the HTTP request that has started the run. */
+  readonly context = AsyncContext.capture();
   readonly writer: FrameWriter;
   /** Resolves when the writer has closed. */
   readonly ended: Promise<void>;
@@ -341,10 +344,9 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   #fail(failure: CallFailure, done: boolean | undefined): void {
     const call = { target: { pool: this.#pool }, method: this.#method };
-    const { code, message, data } = shownOf(
-      withoutAddresses(CallError.from(failure, done, call)),
-      this.#pool.host.log,
-      this.#pool.logger,
+    const error = withoutAddresses(CallError.from(failure, done, call));
+    const { code, message, data } = this.context.run(() =>
+      shownOf(error, this.#pool.host.log, this.#pool.logger),
     );
     this.#add({
       error: { code, message, data: data === undefined ? data : textOfValue(data, 'data'), done },

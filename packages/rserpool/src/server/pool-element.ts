@@ -11,7 +11,7 @@ import type {
   PoolElementState,
   ServedSessionOptions,
 } from '@rserpool/core';
-import { sleep } from '@rserpool/transport';
+import { AsyncContext, sleep } from '@rserpool/transport';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Policy, ServerStatus, ServiceState } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
@@ -98,6 +98,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #sessionOptions: ServedSessionOptions;
   readonly #recommendations: Recommendations | undefined;
   readonly #service: ElementService;
+  /** The async context in which the server was started. Its listeners and each session get a copy. */
+  readonly #context = AsyncContext.capture();
   readonly #over = new AbortController();
   readonly #registration: Registration;
   #endpoint: Endpoint | undefined;
@@ -302,7 +304,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const { host } = this.#network;
     const endMs = host.nowMs() + timeoutMs;
     this.#service.leave();
-    this.#over.abort();
+    this.#context.run(() => this.#over.abort());
     await drainSessions(host, this.#sessions, timeoutMs);
     await this.deregister(Math.max(0, endMs - host.nowMs()));
   }
@@ -342,17 +344,19 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   #take(event: PoolElementEvent): void {
     if (event.type === 'home-found') this.#server?.lookAgain();
     if (event.type === 'ordered') this.#service.ordered(event);
-    this.emit('event', event);
+    this.#context.run(() => this.emit('event', event));
     if (event.type !== 'registered' || this.#isHealthy || this.#service.sickness !== undefined) return;
     this.#isHealthy = true;
-    this.emit('health', true);
+    this.#context.run(() => this.emit('health', true));
   }
 
   #described(now: ElementDescription, before: ElementDescription): void {
     this.#registration.describe(now);
-    if (now.state !== undefined && now.state !== before.state) this.emit('service', now.state);
+    const { state } = now;
+    if (state !== undefined && state !== before.state) this.#context.run(() => this.emit('service', state));
     const [status, last] = [serverStatus(now), serverStatus(before)];
-    if (status.state !== last.state || status.reason !== last.reason) this.emit('status', status);
+    if (status.state !== last.state || status.reason !== last.reason)
+      this.#context.run(() => this.emit('status', status));
   }
 
   /** Resolves when the application works and a registrar knows it. Until it works, the element is listed as sick. */
@@ -417,7 +421,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     ]);
     if (!this.#isHealthy || this.#service.sickness === undefined || this.signal.aborted) return;
     this.#isHealthy = false;
-    this.emit('health', false);
+    this.#context.run(() => this.emit('health', false));
   }
 
   async #listen(registrars: readonly Place[], guard: ListenGuard): Promise<Whereabouts> {
@@ -447,7 +451,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   #accept(association: Association): AssociationHandler {
-    const session = new ServedSession(association, this.#sessionOptions);
+    const session = new ServedSession(association, this.#sessionOptions, this.#context);
     this.#sessions.add(session);
     const [address = ''] = association.remote.addresses;
     const refusal = this.#service.acceptsSessions
@@ -460,7 +464,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       places.giveBack(address);
       this.#sessions.delete(session);
     });
-    if (refusal === undefined) void this.#serve(session);
+    if (refusal === undefined) session.start(() => void this.#serve(session));
     else {
       const fields = { text: refusal, pool: this.#options.pool, user: session.peer };
       this.#network.host.log('info', 'session rejected', fields);
@@ -490,7 +494,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   #stop(timeoutMs: number): void {
     this.#registration.stop(timeoutMs);
     this.#service.leave();
-    this.#over.abort();
+    this.#context.run(() => this.#over.abort());
     void this.#recommendations?.close();
   }
 

@@ -11,6 +11,7 @@ import type {
   StateParts,
   StateRefusal,
 } from '@rserpool/core';
+import { AsyncContext } from '@rserpool/transport';
 import type { IncomingQueue } from '@rserpool/transport';
 import { WireEncodeError } from '@rserpool/wire';
 import type { PoolElementParameter } from '@rserpool/wire';
@@ -44,23 +45,26 @@ export class ServedSession
   readonly #incoming: IncomingQueue<ApplicationMessage>;
   readonly #sending: SendQueue;
   readonly #over = new AbortController();
+  /** The async context of this session's listeners. */
+  #context: AsyncContext;
   #state: Uint8Array | undefined;
   #stateParts: StateParts | undefined;
   #layer: ServedSessionHandler | undefined;
 
   /** Created by {@link PoolElement} for every connection. @internal */
-  constructor(association: Association, options: ServedSessionOptions) {
+  constructor(association: Association, options: ServedSessionOptions, context = AsyncContext.capture()) {
     super();
+    this.#context = context;
     this.#engine = new ServedSessionEngine(association, options, () => ({
       onState: (state, origin, change, parts) => {
         this.#state = state;
         this.#stateParts = parts;
         this.#layer?.onState(state, origin, change);
-        this.emit('state', state, origin);
+        this.#context.run(() => this.emit('state', state, origin));
       },
       onStateRefused: (reason) => {
         this.#layer?.onStateRefused(reason);
-        this.emit('state-refused', reason);
+        this.#context.run(() => this.emit('state-refused', reason));
       },
       onMessage: (message) => {
         if (this.#layer === undefined) this.#incoming.push(applicationMessage(message));
@@ -74,8 +78,9 @@ export class ServedSession
         this.#layer?.onDown(reason, undelivered);
         this.#incoming.end();
         this.#sending.end();
-        this.#over.abort(new RSerPoolError(ErrorCode.closed, `the session is over: ${reason}`));
-        this.emit('end', reason, undelivered);
+        const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${reason}`);
+        this.#context.run(() => this.#over.abort(error));
+        this.#context.run(() => this.emit('end', reason, undelivered));
       },
     }));
     this.#incoming = incomingMessages(this.#engine);
@@ -85,6 +90,19 @@ export class ServedSession
   /** Called by the transport. @internal */
   get handler(): AssociationHandler {
     return this.#engine;
+  }
+
+  /** Runs `serve` in the session's own async context. Listeners also see what it enters before its first `await`. @internal */
+  start(serve: () => void): void {
+    this.#context.run(() => {
+      serve();
+      this.#context = AsyncContext.capture();
+    });
+  }
+
+  /** Tells the application that the server is shutting down. @internal */
+  emitDrain(): void {
+    this.#context.run(() => this.emit('drain'));
   }
 
   /**

@@ -25,7 +25,7 @@ export async function drainSessions(
   const calledOff = deferred();
   signal?.addEventListener('abort', () => calledOff.resolve(), { once: true });
   const ended = Promise.all(sessions.map(sessionEnd));
-  void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emit('drain'));
+  void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emitDrain());
   await Promise.race([ended, calledOff.promise]);
   for (const timer of timers) timer.cancel();
 }

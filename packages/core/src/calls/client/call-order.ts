@@ -1,4 +1,5 @@
 // What an application and the client's engine tell each other of a call.
+import type { ExecutionContext } from '../../port/execution-context.ts';
 import type { SessionElement } from '../../session/element-connection.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import type { CallFailure } from '../call-failures.ts';
@@ -71,6 +72,8 @@ export interface CallAttempt {
 
 /** Callbacks of a call. They may be called inside the method that makes the call. */
 export interface CallObserver {
+  /** The caller's context. The call is sent in it, however long it was queued. That includes `onAttempt` and the client's `onFailover`. */
+  readonly context?: ExecutionContext;
   /** A server is about to get the call. What this changes in the call's `meta` is sent along. */
   onAttempt?(attempt: CallAttempt): void;
   /** The server that had the call is lost. Unless the call ends now, the next one gets it. */

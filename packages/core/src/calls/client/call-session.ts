@@ -1,4 +1,5 @@
 // Longer than most files, because it is one state machine: its invariants can only be checked in one place.
+import { runInContext } from '../../port/execution-context.ts';
 import { TransportError } from '../../port/transport-error.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
@@ -156,7 +157,7 @@ export class CallSession implements CallOwner {
   pump(): void {
     if (this.#isPumping || this.#phase === 'closed') return;
     this.#isPumping = true;
-    for (let call; (call = this.#calls.next) !== undefined && this.#advance(call););
+    while (this.#advanceNext());
     this.#isPumping = false;
     if (this.openCalls > 0) return;
     this.#endSearch();
@@ -237,6 +238,12 @@ export class CallSession implements CallOwner {
 
   #mayMeanOurSave(call: PendingCall): boolean {
     return call.method === 'save' && !call.isByName && this.#isSession && !this.#client.survey.hasOwnSave;
+  }
+
+  /** @returns false if there is no unsent call, or if it has to wait */
+  #advanceNext(): boolean {
+    const call = this.#calls.next;
+    return call !== undefined && runInContext(call.observer.context, () => this.#advance(call));
   }
 
   /** Takes the first unsent call one step further. @returns false if it has to wait */

@@ -1,4 +1,5 @@
 import type { Message } from '../../port/association.ts';
+import { runInContext } from '../../port/execution-context.ts';
 import type { Timer } from '../../port/host.ts';
 import type { ServedSession, ServedSessionHandler } from '../../session/served-session.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
@@ -152,11 +153,13 @@ export class CallServer implements ServedSessionHandler {
 
   /** @returns the session, or why its state is refused */
   #restore(link: ClientLink, open: Open, cookie: Uint8Array | undefined): HostedSession | string {
-    const { host, service } = this.#options;
-    if (service.newState === undefined)
-      return cookie === undefined ? this.#host(link, open.session) : 'no-state';
+    const { host, service, requestContext } = this.#options;
+    const { newState } = service;
+    if (newState === undefined) return cookie === undefined ? this.#host(link, open.session) : 'no-state';
     try {
-      const state = openState(this.#options, service.newState, open, cookie, link.dialect);
+      const state = runInContext(requestContext?.(), () =>
+        openState(this.#options, newState, open, cookie, link.dialect),
+      );
       if (typeof state !== 'string') {
         if (cookie !== undefined) this.#options.meter?.onResume();
         return this.#host(link, open.session, state);

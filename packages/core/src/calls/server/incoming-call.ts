@@ -1,4 +1,6 @@
 // Longer than most files, because it is one state machine: its invariants can only be checked in one place.
+import { runInContext } from '../../port/execution-context.ts';
+import type { ExecutionContext } from '../../port/execution-context.ts';
 import type { Host } from '../../port/host.ts';
 import { encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures, notData } from '../call-failures.ts';
@@ -41,6 +43,8 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   readonly #encoded: EncodedValue;
   readonly #readAtMs: number;
   readonly #tally: CallTally;
+  /** Taken on arrival, because a queued call is started by whichever call ends before it. */
+  readonly #context: ExecutionContext | undefined;
   #input: unknown;
   #phase: CallPhase = 'waiting';
   #readyAtMs: number;
@@ -66,6 +70,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#session = session;
     this.#work = new CallWork(this, encoded, link, session);
     this.#encoded = encoded;
+    this.#context = link.options.requestContext?.();
     this.#input = value;
     this.#departure = head.departure;
     this.#readAtMs = link.options.host.nowMs();
@@ -394,13 +399,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   #run(): void {
+    const runHandler = (): void => runInContext(this.#context, () => this.#runHandler());
     const failure = this.#work.findJournal();
     if (failure !== undefined) this.fail(failure);
-    else if (this.journal === undefined) this.#runHandler();
+    else if (this.journal === undefined) runHandler();
     else {
       if (this.head.firm !== true) this.#deadlineMs = Infinity;
       if (this.#departure !== undefined) this.onCredit(Infinity);
-      this.journal.load(this.#session.kept !== undefined, () => this.#runHandler());
+      this.journal.load(this.#session.kept !== undefined, runHandler);
     }
   }
 

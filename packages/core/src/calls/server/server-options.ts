@@ -1,3 +1,4 @@
+import type { ExecutionContext } from '../../port/execution-context.ts';
 import type { Host } from '../../port/host.ts';
 import type { CallEnding } from './call-ending.ts';
 import type { CallScheduler } from './call-scheduler.ts';
@@ -41,6 +42,8 @@ export interface CallServerOptions {
   readonly sealing?: StateSealing | undefined;
   /** Needed for steps. */
   readonly ciphers?: JournalCiphers | undefined;
+  /** Called when a call or a session arrives. Returns the context for its constructor, migration and handler. */
+  readonly requestContext?: (() => ExecutionContext) | undefined;
   readonly meter?: CallMeter | undefined;
   readonly hostName?: string | undefined;
   /** Clients may overrule the pool's policy by what they have seen of its servers. */
