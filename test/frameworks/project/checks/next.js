@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { serve } from 'rserpool';
 import { checkReloads, setVersion, shownCommands, start } from '../lib/checking.js';
 import { checkHandler, copyForProbe } from '../lib/handler-check.js';
+import { checkLogins } from '../lib/login-check.js';
 import { serverOptions } from '../lib/network.js';
 import { Order } from '../lib/order.js';
 
@@ -55,7 +56,7 @@ async function running(command, check) {
   const exited = once(child, 'exit');
   const site = await printed(/http:\/\/127\.0\.0\.1:\d+/);
   await printed(/Ready/);
-  await check(async () => JSON.parse(await ask(`${site}/version`)));
+  await check(async () => JSON.parse(await ask(`${site}/version`)), site);
   await orderApples(site);
   child.kill('SIGTERM');
   await exited;
@@ -65,12 +66,15 @@ const startAt = (command) => (port) => start(next, command, '--hostname', '127.0
 
 copyForProbe('app/api/carts/[method]/route.js', 'app/api/probes/[method]/route.js');
 setVersion(1);
-await running('dev', checkReloads);
+await running('dev', (load) => checkReloads(load));
 await checkHandler(startAt('dev'));
 
 const build = start(next, 'build');
 await build.printed(/\/order/);
 assert.equal(await build.ended, 0);
-await running('start', async (load) => assert.equal((await load()).ids.length, 2));
+await running('start', async (load, site) => {
+  assert.equal((await load()).ids.length, 2);
+  await checkLogins(site);
+});
 await checkHandler(startAt('start'));
 process.exit(0);
