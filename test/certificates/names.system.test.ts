@@ -8,7 +8,10 @@ import { OpensslSite } from './openssl-site.ts';
 const rules = `dns *.registrars.svc registrar
 uri spiffe://example.org/web use shop
 uri spiffe://example.org/admin operate
-uri spiffe://example.org/shop serve shop`;
+uri spiffe://example.org/shop serve shop
+spiffe://example.org/plain use shop
+match spiffe://example.org/matched/* use shop
+uri urn:client use shop`;
 const web = 'URI:spiffe://example.org/web';
 const handlers = { hello: () => 'hello' };
 
@@ -48,7 +51,7 @@ async function startSite() {
 describe.skipIf(lacks(missingProgram('openssl')))('certificates of openssl', () => {
   test('are admitted by any name of the field that a rule names, and by no other', async () => {
     const { as, call, logged, other } = await startSite();
-    expect(await call(as('spire', `DNS:web.svc,URI:urn:other,${web}`))).toBe('hello');
+    expect(await call(as('spire', `DNS:web.svc,DNS:other.svc,${web}`))).toBe('hello');
     expect(await call(as('nameless', `critical,${web}`, { subject: '/' }))).toBe('hello');
     for (const refused of [
       as('spelled', 'URI:spiffe://example.org/x', { subject: '/CN=spiffe:\\/\\/example.org\\/web' }),
@@ -112,5 +115,41 @@ describe.skipIf(lacks(missingProgram('openssl')))('certificates of openssl', () 
     ]);
     asRegistrar(rules.replace('serve', 'use'));
     await until(() => expect(registrar.servers).toEqual([]));
+  });
+});
+
+describe.skipIf(lacks(missingProgram('openssl')))('SPIFFE certificates', () => {
+  test('match spiffe: rules only if they are valid X509-SVIDs', async () => {
+    const { as, call } = await startSite();
+    const leaf =
+      'basicConstraints=critical,CA:false\nkeyUsage=critical,digitalSignature,keyEncipherment,keyAgreement';
+    const plain = 'URI:spiffe://example.org/plain';
+    const spelled = '/CN=spiffe:\\/\\/example.org\\/plain';
+    expect(await call(as('leaf', `${web}\n${leaf}`))).toBe('hello');
+    expect(await call(as('plain', plain, { subject: '/O=SPIRE' }))).toBe('hello');
+    expect(await call(as('by-another-rule', `${web},URI:urn:client`))).toBe('hello');
+
+    const invalid: [names: string, reason: string, subject?: string][] = [
+      [`${web},URI:urn:other`, 'it has 2 URI names'],
+      [`${web},URI:urn:${'x'.repeat(1_100)}`, 'it has 2 URI names'],
+      [`${web}\nbasicConstraints=CA:true`, 'it is a CA certificate'],
+      [`${web}\nbasicConstraints=CA:true\nkeyUsage=digitalSignature`, 'it is a CA certificate'],
+      [`${web}\nkeyUsage=digitalSignature,keyCertSign`, 'keyCertSign or cRLSign'],
+      [`${web}\nkeyUsage=digitalSignature,cRLSign`, 'keyCertSign or cRLSign'],
+      ['URI:spiffe://example.org', 'not a well-formed SPIFFE ID'],
+      ['URI:spiffe://example.org:1/web', 'not a well-formed SPIFFE ID'],
+      [`${web}/`, 'not a well-formed SPIFFE ID'],
+      [`${web}/..`, 'not a well-formed SPIFFE ID'],
+      [`${web}?a`, 'not a well-formed SPIFFE ID'],
+      [`${plain},URI:urn:other`, 'it has 2 URI names'],
+      ['URI:spiffe://example.org/matched/a\nbasicConstraints=CA:true', 'it is a CA certificate'],
+      ['DNS:web.svc', 'it has 0 URI names', spelled],
+      ['URI:spiffe://example.org/x', 'its common name differs from its SPIFFE ID', spelled],
+    ];
+    for (const [index, [names, reason, subject = '/O=SPIRE']] of invalid.entries()) {
+      const error = await call(as(`invalid-${index}`, names, { subject }));
+      expect(error, names).toMatchObject({ code: 'access-denied' });
+      expect(String(error), names).toContain(reason);
+    }
   });
 });

@@ -1,14 +1,15 @@
 import { poolHandle, poolHandleText, printable } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
-import type { Association } from '../port/association.ts';
 import { identityPattern } from './identity-pattern.ts';
+import { spiffeProblem, usableNames } from './spiffe.ts';
+import type { ProvedNames } from './spiffe.ts';
 
 const roles = ['registrar', 'serve', 'advertise', 'use', 'operate'] as const;
 
 export type Role = (typeof roles)[number];
 
 /** What a peer has proved by TLS, or only its identity. */
-export type Principal = Pick<Association, 'identity' | 'names'> | string | undefined;
+export type Principal = ProvedNames | string | undefined;
 
 /** The pools of one role of an identity. */
 interface Pools {
@@ -74,6 +75,9 @@ export class AccessRules {
     if (identity === undefined) return 'access denied: the peer has shown no certificate or key with a name';
     const shown = this.judgesNames ? ` (${names.join(', ').slice(0, 120) || 'no URI or DNS name'})` : '';
     const who = `access denied: '${printable(identity)}'${shown}`;
+    const problem = typeof peer === 'object' ? spiffeProblem(peer) : undefined;
+    if (problem !== undefined && this.#hasSpiffeRules())
+      return `${who} matches no spiffe: rule, because ${problem}`;
     if (!this.knows(peer)) {
       const hasStar = this.identities.some((name) => name.includes('*'));
       return `${who} is not in the access file${hasStar ? ", where a pattern needs 'match' before it" : ''}`;
@@ -87,16 +91,21 @@ export class AccessRules {
     return this.#grantsOf(identity).flatMap(({ serve }) => serve?.patterns ?? []);
   }
 
+  #hasSpiffeRules(): boolean {
+    return [...this.identities, ...this.identityPatterns].some((name) => /^spiffe:/i.test(name));
+  }
+
   /** Rules only allow, so an identity gets all that fit it, in any order. */
   #grantsOf(peer: Principal): readonly Grants[] {
-    const { identity, names } = typeof peer === 'object' ? peer : { identity: peer };
-    if (identity === undefined) return [];
-    const own = this.#grants.get(identity);
+    const proved = typeof peer === 'object' ? peer : { identity: peer };
+    if (proved.identity === undefined) return [];
+    const { identity, names } = usableNames(proved);
+    const own = identity === undefined ? undefined : this.#grants.get(identity);
     const found = own === undefined ? [] : [own];
     for (const { expression, grants } of this.#matched.values())
-      if (expression.test(identity)) found.push(grants);
+      if (identity !== undefined && expression.test(identity)) found.push(grants);
     for (const { expression, grants } of this.#named.values())
-      if (names?.some((name) => expression.test(name)) === true) found.push(grants);
+      if (names.some((name) => expression.test(name))) found.push(grants);
     return found;
   }
 

@@ -71,6 +71,10 @@ class CodecChannel<M> implements Channel<M>, AssociationHandler {
     return this.#bound.names;
   }
 
+  get svidProblem(): string | undefined {
+    return this.#bound.svidProblem;
+  }
+
   get tlsFailure(): string | undefined {
     return this.#bound.tlsFailure;
   }

@@ -65,6 +65,8 @@ export interface Association {
   readonly identity?: string | undefined;
   /** The alternative names in that certificate, as `URI:…` and `DNS:…`. */
   readonly names?: readonly string[] | undefined;
+  /** Why that certificate is not a valid X509-SVID. Undefined if it is one, or if there is no certificate. */
+  readonly svidProblem?: string | undefined;
   /** Whether the certificate that the peer has shown has expired since. Only TLS has it. */
   hasPeerExpired?(): boolean;
   /** Why TLS failed, which may be no more than a crash of the peer. Known once it is down. */

@@ -26,6 +26,8 @@ export interface Channel<Outgoing> {
   readonly identity?: string | undefined;
   /** See {@link Association.names}. */
   readonly names?: readonly string[] | undefined;
+  /** See {@link Association.svidProblem}. */
+  readonly svidProblem?: string | undefined;
   /** See {@link Association.tlsFailure}. */
   readonly tlsFailure?: string | undefined;
   /** See {@link Association.denial}. */

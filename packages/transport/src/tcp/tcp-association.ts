@@ -31,6 +31,7 @@ const maxControlFrameBytes = 16;
 export class TcpAssociation implements Association {
   identity: string | undefined;
   names: readonly string[] | undefined;
+  svidProblem: string | undefined;
   denial: string | undefined;
   tlsFailure: string | undefined;
   /** `onDown` waits while the cause of a failure is being found out. */

@@ -195,12 +195,14 @@ export class TlsLayer {
         connection.peer = shown;
         connection.verifiedWith = verifiedWith;
         association.names = shown.names;
+        association.svidProblem = shown.svidProblem;
         handshakes.stopWaiting();
       };
     });
     const connection: Connection = { ...secured, association, handshakes, verifiedWith: begunWith };
     association.identity = peer.identity;
     association.names = peer.names;
+    association.svidProblem = peer.svidProblem;
     association.hasPeerExpired = () => (connection.peer.expiresAtMs ?? Infinity) <= Date.now();
     association.handshakes = handshakes;
     this.#connections.add(connection);
@@ -229,9 +231,12 @@ export class TlsLayer {
   }
 
   /** Whether a new certificate proves all that the access rules may have admitted the peer for. */
-  #isSame({ identity, names = [] }: TlsPeer, shown: TlsPeer): boolean {
+  #isSame({ identity, names = [], svidProblem }: TlsPeer, shown: TlsPeer): boolean {
     if (shown.identity !== identity || shown.names === undefined) return false;
-    return this.#around.judgesNames?.() !== true || names.every((name) => shown.names?.includes(name));
+    const judgesNames = this.#around.judgesNames?.() === true;
+    const isNoLongerSvid = svidProblem === undefined && shown.svidProblem !== undefined;
+    if (isNoLongerSvid && (judgesNames || identity?.startsWith('spiffe:') === true)) return false;
+    return !judgesNames || names.every((name) => shown.names?.includes(name));
   }
 
   /** Whether all authorities of earlier options are still trusted. */

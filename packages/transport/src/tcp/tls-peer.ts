@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import type { ConnectionOptions, PeerCertificate, TLSSocket } from 'node:tls';
+import { svidProblemOf } from './svid.ts';
 
 /** Size of an identity, which travels with each element that it registers. A peer with a longer name has none. */
 const maxIdentityBytes = 255;
@@ -11,6 +12,8 @@ export interface TlsPeer {
   readonly key?: Uint8Array;
   /** The alternative names of its certificate, as `URI:…` and `DNS:…`. Undefined unless OpenSSL has verified one. */
   readonly names?: readonly string[];
+  /** Why its certificate is not a valid X509-SVID. Undefined if it is one, or if there is no certificate. */
+  readonly svidProblem?: string | undefined;
   /** The end of its certificate, in milliseconds since 1970. */
   readonly expiresAtMs?: number;
 }
@@ -32,6 +35,7 @@ export function peerWithCertificate(socket: TLSSocket): TlsPeer {
   return {
     identity: asIdentity(own.subject?.CN ?? alternative),
     names: names.filter((name) => /^(URI|DNS):[!#-~]{1,1024}$/.test(name) && isWhole(name)),
+    svidProblem: svidProblemOf(own.raw ?? Buffer.alloc(0)),
     expiresAtMs: Date.parse(own.valid_to),
   };
 }

@@ -4,6 +4,7 @@ import type { AccessRules } from '../../access/access-rules.ts';
 import { denialCause, denialIn, scopeConflict } from '../../access/denial.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import type { EnrpLink } from './enrp-links.ts';
+import { usableNames } from '../../access/spiffe.ts';
 
 /**
  * Lets only registrars of this operation scope become peers (RFC 5355 section 2.5). Operators use the same port. They are served here
@@ -87,7 +88,8 @@ export class EnrpGate {
 }
 
 /** The element judges the operator too, so it needs the alternative name if only that has the role. */
-function operatorOn({ channel: { identity, names } }: EnrpLink, access: AccessRules): string | undefined {
+function operatorOn({ channel }: EnrpLink, access: AccessRules): string | undefined {
+  const { identity, names } = usableNames(channel);
   if (access.allows(identity, 'operate')) return identity;
-  return names?.find((name) => access.allows({ identity, names: [name] }, 'operate'));
+  return names.find((name) => access.allows({ identity: name, names: [name] }, 'operate'));
 }
