@@ -60,3 +60,4 @@ export { SharedPlaces } from './structures/shared-places.ts';
 export { hashOf } from './structures/text-hash.ts';
 export * from './calls/index.ts';
 export * from './timer/back-off.ts';
+export { redactCredentials } from './redact-credentials.ts';

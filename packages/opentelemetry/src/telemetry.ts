@@ -2,6 +2,7 @@ import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } f
 import type { Attributes, Context, Span, SpanOptions } from '@opentelemetry/api';
 import type { Call, ClientCall } from 'rserpool';
 import { currentInstruments, measure, outcomeOf } from './instruments.ts';
+import { redactCredentials } from './redact-credentials.ts';
 
 /**
  * The option `around` for both `connect` and `serve`: writes traces and metrics of calls to the application's OpenTelemetry SDK. The names
@@ -138,7 +139,8 @@ function failureOf(thrown: unknown): Failure {
 
 function end(span: Span, failure: Failure | undefined): void {
   span.setAttributes(outcomeOf(failure?.type));
-  if (failure !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: failure.message });
+  if (failure !== undefined)
+    span.setStatus({ code: SpanStatusCode.ERROR, message: redactCredentials(failure.message) });
   span.end();
 }
 

@@ -9,9 +9,10 @@ export {
   variableName,
 } from './options/variables.ts';
 export { type HostAndPort, hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
-export { callPolicy, describeThrown, policyFailureLog, wrongResult } from '@rserpool/core';
+export { callPolicy, describeThrown, policyFailureLog, redactCredentials, wrongResult } from '@rserpool/core';
 export { AsyncContext } from '@rserpool/transport';
 export { consoleLog } from './log.ts';
+export { describeText, describeType, looksSecret } from './options/describe-value.ts';
 export { meantName } from './options/misspelling.ts';
 export { jsonText } from './http/json-text.ts';
 export { createHttpServer, listenHttp, sendAnswer, serveHttp, textAnswer } from './http/http-server.ts';

@@ -1,5 +1,6 @@
 import { printable } from '@rserpool/wire';
 import type { Host } from '../port/host.ts';
+import { redactCredentials } from '../redact-credentials.ts';
 
 /** Gets what a method of a custom policy has thrown, or a TypeError about what it has returned. */
 export type PolicyFailureHandler = (error: unknown, method: string) => void;
@@ -32,8 +33,11 @@ export function describeThrown(thrown: unknown): { message: string; stack: strin
   try {
     const { message = thrown, stack } = Object(thrown) as { message?: unknown; stack?: unknown };
     return {
-      message: printable(String(message)),
-      stack: typeof stack === 'string' ? stack.split('\n').map(printable).join('\n') : undefined,
+      message: printable(redactCredentials(String(message))),
+      stack:
+        typeof stack === 'string'
+          ? redactCredentials(stack).split('\n').map(printable).join('\n')
+          : undefined,
     };
   } catch {
     return { message: 'a value that has no text', stack: undefined };

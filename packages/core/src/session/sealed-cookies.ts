@@ -250,7 +250,8 @@ export class SealedCookies implements CookieSeal {
   /** Derives separate keys for signing and encrypting, so that neither form reveals anything about the other. */
   #poolKey(keyId: number, key: Uint8Array): PoolKey {
     if (!Number.isInteger(keyId) || keyId < 0 || keyId > 255) {
-      throw new RangeError(`cookie seal: a key id must be an integer from 0 to 255, got ${keyId}`);
+      const got = typeof keyId === 'number' ? keyId : typeof keyId; // id and key may have been swapped
+      throw new RangeError(`cookie seal: a key id must be an integer from 0 to 255, got ${got}`);
     }
     if (key.length < minKeyBytes) {
       throw new RangeError(

@@ -5,6 +5,7 @@ import type { ServerAddress } from 'rserpool/internal';
 import { addressOf } from '../engines/server.ts';
 import { invalid } from '../gateway-error.ts';
 import { checkTimeoutsMs } from './server-check.ts';
+import { redactCredentials } from 'rserpool/internal';
 
 /**
  * A check like Kubernetes' HTTP probe: a status from 200 to 399 passes, and certificates are not verified,
@@ -45,5 +46,7 @@ function checkedUrl(service: string, target: string): URL {
   const isPath = target.startsWith('/') && protocol === 'tcp';
   const text = isPath ? `http://${addressOf({ host: hosts[0] ?? '127.0.0.1', port })}${target}` : target;
   if (/^https?:\/\//i.test(text) && URL.canParse(text)) return new URL(text);
-  throw invalid(`HTTP check: expected a URL, or for a TCP server a path such as /healthz, got '${target}'`);
+  throw invalid(
+    `HTTP check: expected a URL, or for a TCP server a path such as /healthz, got '${redactCredentials(target)}'`,
+  );
 }

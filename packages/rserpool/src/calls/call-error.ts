@@ -135,5 +135,5 @@ function hide(target: object, name: PropertyKey, value: string): void {
 export function messageOf(thrown: unknown): string {
   if (thrown instanceof Error || types.isNativeError(thrown)) return thrown.message;
   if (typeof thrown === 'string') return thrown;
-  return inspect(thrown, { depth: -1 });
+  return inspect(thrown, { depth: -1, customInspect: !ArrayBuffer.isView(thrown) }); // a Buffer's own inspection would print its bytes
 }

@@ -1,7 +1,8 @@
 // Callbacks of the application run inside engines and timers, where an exception would end the process.
-import { inspect, types } from 'node:util';
+import { types } from 'node:util';
 import { consoleLog } from '../log.ts';
 import type { Log } from '../log.ts';
+import { formatThrown } from '../format-thrown.ts';
 
 /** Logs what a callback throws, or rejects with. @param name as the application knows it */
 export function guarded<Args extends unknown[], Result>(
@@ -10,7 +11,7 @@ export function guarded<Args extends unknown[], Result>(
   log: Log,
 ): (...args: Args) => Result | undefined {
   const report = (thrown: unknown): void =>
-    log('error', 'callback threw', { text: inspect(thrown), callback: name });
+    log('error', 'callback threw', { text: formatThrown(thrown), callback: name });
   return (...args) => {
     try {
       const result = callback(...args);

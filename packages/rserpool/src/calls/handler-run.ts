@@ -1,4 +1,4 @@
-import { inspect, types } from 'node:util';
+import { types } from 'node:util';
 import { TransportError, callFailures } from '@rserpool/core';
 import type { CallFailure, CallKind, ServedCall } from '@rserpool/core';
 import type { Log } from '../log.ts';
@@ -15,6 +15,7 @@ import { innerMessageOf } from './inner-errors.ts';
 import type { SecondArgument } from '../compatibility/second-parameter.ts';
 import type { Method } from './served-methods.ts';
 import type { CallSteps } from './steps/call-steps.ts';
+import { formatThrown } from '../format-thrown.ts';
 
 /** How a method is run. */
 export interface RunStyle {
@@ -237,7 +238,7 @@ export class HandlerRun {
     const isObeying =
       types.isNativeError(thrown) && thrown.name === 'AbortError' && this.#call.signal.aborted;
     if (!isObeying)
-      this.#handler.log('error', 'handler threw', { text: inspect(thrown), method: this.#call.method });
+      this.#handler.log('error', 'handler threw', { text: formatThrown(thrown), method: this.#call.method });
     const message = thrown instanceof CallError ? innerMessageOf(thrown) : messageOf(thrown);
     // These are V8's texts for `pay(call)`, which has got the input in place of its Call.
     const lacksCall =

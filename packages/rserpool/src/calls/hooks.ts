@@ -3,6 +3,7 @@ import type { CallAttempt, CallMeta, FailoverReason } from '@rserpool/core';
 import { callback, listOf, wrongArgument } from '../options/check-options.ts';
 import type { Check } from '../options/check-options.ts';
 import type { Call } from './call-types.ts';
+import { looksSecret } from '../options/describe-value.ts';
 
 /**
  * Runs around each handler: for authentication, metrics, traces or logs. `next` runs the handler, and what the hook returns is sent to the caller.
@@ -84,7 +85,8 @@ export class ClientCall extends EventEmitter<ClientCallEvents> {
 /** Servers refuse anything but texts. @throws RSerPoolError invalid-argument */
 export function checkMeta(meta: CallMeta): CallMeta {
   for (const [name, text] of Object.entries<unknown>(meta))
-    if (typeof text !== 'string') throw wrongArgument(`meta.${name}`, 'a text', text);
+    if (typeof text !== 'string')
+      throw wrongArgument(looksSecret(name) ? 'meta' : `meta.${name}`, 'a text', text);
   return meta;
 }
 

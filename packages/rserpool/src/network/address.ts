@@ -2,6 +2,7 @@ import { lookup } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import type { IpAddress } from '@rserpool/wire';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { describeText } from '../options/describe-value.ts';
 
 /** Registered ports, of SCTP and of TCP (RFC 5352 section 8.2, RFC 5353 section 5.3). */
 export const WellKnownPort = {
@@ -152,5 +153,8 @@ export function addressText(transport: {
 }
 
 export function wrongAddress(what: string, expected: string, got: string): RSerPoolError {
-  return new RSerPoolError(ErrorCode.invalidArgument, `${what}: expected ${expected}, got '${got}'`);
+  return new RSerPoolError(
+    ErrorCode.invalidArgument,
+    `${what}: expected ${expected}, got ${describeText(got)}`,
+  );
 }

@@ -1,8 +1,8 @@
-import { inspect } from 'node:util';
 import { parseAddress } from '../network/address.ts';
 import { ignoreSpare } from '../compatibility/deprecations.ts';
 import { meantName } from './misspelling.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { describeType, describeValue, looksSecret } from './describe-value.ts';
 
 /**
  * Checks one value that the application passed in.
@@ -21,9 +21,13 @@ export type OrUndefined<Options extends object> = { [Name in keyof Options]: Opt
 /** The options without `undefined` values. */
 export type Given<Options extends object> = { [Name in keyof Options]: Exclude<Options[Name], undefined> };
 
+/** The options whose value is a secret, contains one, or is easily confused with one. Errors show only the type and size of their values. */
+const secretOptions =
+  /^(key|from|credential|tls|tlsFiles(\.(key|pskFile))?|cookies(\.keys)?|meta(\..*)?|saveSession|session state.*)$/;
+
 /** @param expected completes the sentence "expected …" */
 export function wrongArgument(what: string, expected: string, value: unknown): RSerPoolError {
-  const text = value === undefined ? 'nothing' : inspect(value, { depth: 0, breakLength: Infinity });
+  const text = secretOptions.test(what) ? describeType(value) : describeValue(value);
   const got = text.length > 80 ? `${text.slice(0, 80)}…` : text;
   return new RSerPoolError(ErrorCode.invalidArgument, `${what}: expected ${expected}, got ${got}`);
 }
@@ -148,7 +152,7 @@ export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
 /** A misspelt option is an error, since its default would hold in its place. Any other name only warns. */
 function unknownOption(owner: string, name: string, known: readonly string[]): void {
   const meant = meantName(name, known);
-  if (meant === undefined) return ignoreSpare(owner, name);
+  if (meant === undefined) return ignoreSpare(owner, looksSecret(name) ? '…' : name);
   const text = `${owner}: there is no '${name}'; did you mean '${meant}'?`;
   throw new RSerPoolError(ErrorCode.invalidArgument, text);
 }

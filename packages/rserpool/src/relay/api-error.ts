@@ -1,3 +1,4 @@
+import { redactCredentials } from '@rserpool/core';
 import { CallError, isChosenFailure, messageOf, originOf } from '../calls/call-error.ts';
 import type { Log } from '../log.ts';
 
@@ -55,7 +56,12 @@ export function shownOf(
   )
     return error;
   const code = error?.code ?? 'internal';
-  log('error', 'call failed', { text: messageOf(thrown), code, pool: error?.pool, method: error?.method });
+  log('error', 'call failed', {
+    text: redactCredentials(messageOf(thrown)),
+    code,
+    pool: error?.pool,
+    method: error?.method,
+  });
   return {
     code,
     message: isUnfinished(error)

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ApiError } from './api-error.ts';
+import { describeText } from '../options/describe-value.ts';
 
 type WithHeaders = Pick<IncomingMessage, 'headersDistinct'>;
 
@@ -94,6 +95,6 @@ function checkName(option: string, name: string): string {
   if (/^[\w!#$%&'+.^`|~-]+$/.test(name)) return name;
   throw new RSerPoolError(
     ErrorCode.invalidArgument,
-    `${option}: expected a name such as Authorization, got '${name}'`,
+    `${option}: expected a name such as Authorization, got ${describeText(name)}`,
   );
 }

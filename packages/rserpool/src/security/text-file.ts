@@ -1,5 +1,6 @@
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
+import { describeText, looksSecret } from '../options/describe-value.ts';
 
 /** Reads the file that an option names. @throws RSerPoolError invalid-argument */
 export type ReadFile = (option: string, path: string) => string;
@@ -8,6 +9,9 @@ export function wrongFile(option: string, text: string, cause?: unknown): RSerPo
   const reason = cause instanceof Error ? `: ${cause.message}` : '';
   return new RSerPoolError(ErrorCode.invalidArgument, `${option}: ${text}${reason}`, { cause });
 }
+
+/** The length of the shortest token that a gateway accepts. */
+const minSecretLength = 16;
 
 /** A pipe can be read only once, but each component of a process reads its options. */
 const textsOfPipes = new Map<string, string>();
@@ -19,9 +23,23 @@ export const readTextFile: ReadFile = (option, path) => {
     if (!statSync(path).isFile()) textsOfPipes.set(path, text);
     return text;
   } catch (cause) {
-    throw wrongFile(option, `expected a readable file, got '${path}'`, cause);
+    if (looksLikePath(path)) throw wrongFile(option, `expected a readable file, got '${path}'`, cause);
+    // The cause is dropped, because it quotes the path.
+    const { code = 'unreadable' } = cause as NodeJS.ErrnoException;
+    throw wrongFile(
+      option,
+      `expected a readable file, got a value that may be a secret (${code}). Pass a path, not the content`,
+    );
   }
 };
+
+/** Users often pass a key or a token itself where the path of its file belongs. */
+function looksLikePath(text: string): boolean {
+  const [firstSegment = ''] = /^\/?[^/\\]+/.exec(text) ?? [];
+  if (existsSync(firstSegment)) return true;
+  const hasFolderOrExtension = /[/\\]|\.[a-z]{1,5}$/.test(text);
+  return (hasFolderOrExtension || text.length < minSecretLength) && !looksSecret(text);
+}
 
 export function decodeText(bytes: Uint8Array): string {
   const [first, second] = bytes;
@@ -52,7 +70,8 @@ export function readKeyFile(
     const [, written = '', hex = ''] = /^([^:]+):\s*((?:[\da-f]{2})+)\s*(?:#.*)?$/i.exec(line) ?? [];
     const name = written.trim();
     if (name === '') throw wrongFile(option, `${path} line ${index + 1}: expected name:hex, as in 1:00ff`);
-    if (keys.has(name)) throw wrongFile(option, `${path} line ${index + 1}: a second key named '${name}'`);
+    if (keys.has(name))
+      throw wrongFile(option, `${path} line ${index + 1}: a second key named ${describeText(name)}`);
     keys.set(name, Buffer.from(hex, 'hex'));
   }
   if (keys.size === 0)

@@ -4,6 +4,7 @@ import { certificatesIn, preSharedKeyTls } from '@rserpool/transport';
 import type { TlsTransportOptions } from '@rserpool/transport';
 import { readKeyFile, readTextFile, wrongFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';
+import { describeText, looksSecret } from '../options/describe-value.ts';
 
 /** TLS with certificates of your own authority, or with pre-shared keys. The files are read again when they change. */
 export interface TlsFiles {
@@ -88,7 +89,7 @@ function preSharedKeys(
   if (key === undefined)
     throw wrongFile(
       nameOf('pskIdentity'),
-      `expected one of ${names.join(', ')} (${path}), got '${identity}'`,
+      `expected one of ${names.filter((name) => !looksSecret(name)).join(', ')} (${path}), got ${describeText(identity)}`,
     );
   return preSharedKeyTls({ identity, key, keyOf: (name) => keys.get(name) });
 }

@@ -1,7 +1,8 @@
-import { inspect } from 'node:util';
+import { redactCredentials } from '@rserpool/core';
 import type { Host } from '@rserpool/core';
 import { sleep } from '@rserpool/transport';
 import { deferred } from '../waiting.ts';
+import { formatThrown } from '../format-thrown.ts';
 
 /** How a server's health is checked. */
 export interface HealthCheckOptions {
@@ -68,7 +69,10 @@ async function check(
   } catch (thrown) {
     const message = thrown instanceof Error ? thrown.message : thrown;
     const hasText = typeof message === 'string' && /[^\p{C}\s]/u.test(message);
-    return { problem: hasText ? message : inspect(thrown), thrown: inspect(thrown) };
+    return {
+      problem: hasText ? redactCredentials(message) : formatThrown(thrown),
+      thrown: formatThrown(thrown),
+    };
   } finally {
     timer.cancel();
   }

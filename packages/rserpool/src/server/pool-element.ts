@@ -1,6 +1,5 @@
 // Longer than most files, because it is one public class, and the order of its joining, draining and leaving has to be read in one place.
 import { EventEmitter } from 'node:events';
-import { inspect } from 'node:util';
 import { CookieHistory, isLoopback, SharedPlaces } from '@rserpool/core';
 import type {
   Association,
@@ -51,6 +50,7 @@ import { drainSessions, sessionEnd } from './session-drain.ts';
 import { udpPortOf } from '../network/transports.ts';
 import { deferred, waitFor } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
+import { formatThrown } from '../format-thrown.ts';
 
 /** What happens to a pool element. */
 export interface PoolElementEvents {
@@ -483,7 +483,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       if (session.signal.aborted && isEndOfSession(thrown)) return;
       session.abort();
       this.#network.host.log('error', 'serve threw', {
-        text: inspect(thrown),
+        text: formatThrown(thrown),
         pool: this.#options.pool,
         user: session.peer,
       });

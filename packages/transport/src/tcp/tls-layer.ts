@@ -10,6 +10,7 @@ import type { TcpAssociation } from './tcp-association.ts';
 import type { TlsTransportOptions } from './tls-options.ts';
 import { authoritiesIn, peerWithCertificate, peerWithKey, tlsFailureText, whyRefused } from './tls-peer.ts';
 import type { TlsPeer } from './tls-peer.ts';
+import { withRedactedErrors } from './tls-options.ts';
 
 /** A server that takes longer to hang up has not judged a certificate, but is busy. */
 const refusalMs = 2_000;
@@ -118,7 +119,7 @@ export class TlsLayer {
 
   #connect(nameCheck: ConnectionOptions, to: ConnectionOptions): TLSSocket {
     const { client = {} } = this.#options;
-    this.#context ??= client.secureContext ?? createSecureContext(client);
+    this.#context ??= client.secureContext ?? withRedactedErrors(() => createSecureContext(client));
     return connect({ ...nameCheck, ...client, ...to, secureContext: this.#context });
   }
 
@@ -148,17 +149,19 @@ export class TlsLayer {
     const { server: given } = options;
     if (given === undefined) throw new TransportError('unsupported', 'listen: TLS without server options');
     const offered = new WeakMap<TLSSocket, TlsPeer | undefined>();
-    const server = createServer({
-      handshakeTimeout: this.#around.handshakeTimeoutMs,
-      ...given,
-      ...(given.pskCallback && {
-        pskCallback: (socket: TLSSocket, name: string) => {
-          const key = given.pskCallback?.(socket, name) ?? null;
-          offered.set(socket, key === null ? undefined : peerWithKey(name, key));
-          return key;
-        },
+    const server = withRedactedErrors(() =>
+      createServer({
+        handshakeTimeout: this.#around.handshakeTimeoutMs,
+        ...given,
+        ...(given.pskCallback && {
+          pskCallback: (socket: TLSSocket, name: string) => {
+            const key = given.pskCallback?.(socket, name) ?? null;
+            offered.set(socket, key === null ? undefined : peerWithKey(name, key));
+            return key;
+          },
+        }),
       }),
-    });
+    );
     // A server with a certificate can finish the handshake without the key that the client has named.
     const needsKey = (given.cert ?? given.pfx ?? given.SNICallback) === undefined;
     server.on('secureConnection', (socket) => {

@@ -48,3 +48,14 @@ export function preSharedKeyTls(options: PreSharedKeyOptions): TlsTransportOptio
     },
   };
 }
+
+/** Runs a function of node:tls. Node quotes an option of the wrong type after "Received", even a key or a passphrase, so that part is cut off. */
+export function withRedactedErrors<Result>(create: () => Result): Result {
+  try {
+    return create();
+  } catch (thrown) {
+    const { code, message } = thrown as NodeJS.ErrnoException;
+    if (code !== 'ERR_INVALID_ARG_TYPE' && code !== 'ERR_INVALID_ARG_VALUE') throw thrown;
+    throw Object.assign(new TypeError(message.replace(/ Received .*/s, '')), { code });
+  }
+}

@@ -16,6 +16,7 @@ import { openState } from './opened-state.ts';
 import type { OpenedState } from './opened-state.ts';
 import type { CallServerOptions } from './server-options.ts';
 import { Version1Client, soleSession } from '../compatibility/version-1-client.ts';
+import { redactCredentials } from '../../redact-credentials.ts';
 
 /** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
 const lingerMs = 2_000;
@@ -168,7 +169,7 @@ export class CallServer implements ServedSessionHandler {
         host.log('warn', 'state cookie refused', { peer: this.#connection.remote, reason: state });
       return state;
     } catch (thrown) {
-      host.log('error', 'no state made', { text: String(thrown) });
+      host.log('error', 'no state made', { text: redactCredentials(String(thrown)) });
       return String(thrown);
     }
   }

@@ -1,4 +1,3 @@
-import { inspect } from 'node:util';
 import { callFailures } from '@rserpool/core';
 import type { Journal, ServedCall, Timer } from '@rserpool/core';
 import { nextTick } from '@rserpool/transport';
@@ -11,6 +10,7 @@ import type { CallFacts, Source } from './running-step.ts';
 import { StepLog, valueOf } from './step-log.ts';
 import type { Outcome } from './step-log.ts';
 import type { Step } from './step-types.ts';
+import { formatThrown } from '../../format-thrown.ts';
 
 /** How long a run that halts waits for its other steps, so that they need not run again. */
 const haltGraceMs = 2_000;
@@ -333,7 +333,7 @@ export class StepRun {
       );
     } catch (thrown) {
       const { host, method } = this.#parts.served;
-      host.log('error', 'step threw', { text: inspect(thrown), method, step: name });
+      host.log('error', 'step threw', { text: formatThrown(thrown), method, step: name });
       if (kind === 'end') await this.#read(); // a reader may leave before it comes here
       this.halt(`step '${name}': ${messageOf(thrown)}`, thrown);
     }
