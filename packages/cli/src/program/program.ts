@@ -2,6 +2,7 @@ import { createRequire } from 'node:module';
 import { Command } from 'commander';
 import { exitCodeMeanings } from '../exit-code.ts';
 import { commandGroups } from './command-groups.ts';
+import { looksSecret } from 'rserpool/internal';
 
 /** The whole command line interface. `finish` receives the exit code of the command. */
 export function buildProgram(finish: (code: number) => void): Command {
@@ -20,7 +21,18 @@ export function buildProgram(finish: (code: number) => void): Command {
     program.commandsGroup(`${heading}:`);
     for (const [make, line] of commands) program.addCommand(make(finish).summary(line));
   }
+  redactUsageErrors(program);
   return program.helpCommand('help [command]', 'show the options and examples of a command'); // joins the last group
+}
+
+/** Commander quotes the arguments that it rejects, such as all of `--tokn=SECRET`. */
+function redactUsageErrors(command: Command): void {
+  const redact = (text: string): string =>
+    text
+      .replace(/(unknown option '--[\w-]+)=.*'/s, "$1=…'")
+      .replaceAll(/'[^']*'|\S+/g, (argument) => (looksSecret(argument) ? '[redacted]' : argument));
+  command.configureOutput({ outputError: (text, write) => write(redact(text)) });
+  for (const subcommand of command.commands) redactUsageErrors(subcommand);
 }
 
 function versionText(): string {

@@ -112,7 +112,10 @@ export function commandLineOf(values: RunValues, words: readonly string[]): Comm
     (name) => !isExported(name, process.env) && (values.setup !== undefined || !/^[A-Za-z_]\w*$/.test(name)),
   );
   if (unknown !== undefined)
-    throw wrongOption('--env', `expected a folder, or an exported variable or function, got '${unknown}'`);
+    throw wrongOption(
+      '--env',
+      `expected a folder, or an exported variable or function, got '${unknown.replace(/=.+/s, '=…')}'`,
+    );
   const eachBlock = values.pipe
     ? {
         blockBytes: blockBytes(values.block),

@@ -2,6 +2,7 @@ import type { CookieKeys, Log } from 'rserpool';
 import { readTextFile, WatchedFiles } from 'rserpool';
 import { readKeyFile, wrongOption } from './option-file.ts';
 import { duration, flag, inGroup, integer, type SettingValues, text } from './setting.ts';
+import { describeText } from 'rserpool/internal';
 
 /** How an element protects the state cookies that it stores at its users (RFC 5352 section 3.8). */
 export const cookieSettings = inGroup('State cookies', {
@@ -39,7 +40,10 @@ export function cookieOptions(
   const keys = new Map<number, Uint8Array>();
   for (const [name, key] of readKeyFile('--cookie-keys', cookieKeys, read)) {
     if (!/^(0|[1-9]\d{0,2})$/.test(name) || Number(name) > 255)
-      throw wrongOption('--cookie-keys', `${cookieKeys}: expected keys named 0 to 255, got '${name}'`);
+      throw wrongOption(
+        '--cookie-keys',
+        `${cookieKeys}: expected keys named 0 to 255, got ${describeText(name)}`,
+      );
     if (key.length < 32)
       throw wrongOption(
         '--cookie-keys',

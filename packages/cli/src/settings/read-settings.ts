@@ -1,10 +1,22 @@
 import { type Command, Option } from 'commander';
-import { emptyGuardText, isEmptyGuard, readVariable, severalValues, variableName } from 'rserpool/internal';
+import {
+  emptyGuardText,
+  isEmptyGuard,
+  readVariable,
+  severalValues,
+  variableName,
+  describeType,
+  looksSecret,
+} from 'rserpool/internal';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { doubtAbout, unitNames } from './bare-times.ts';
 import { readOptionFile, wrongOption } from './option-file.ts';
 import { type Setting, type SettingTable, type SettingValues, unknownEntryText } from './setting.ts';
+import { parseConfig } from './parse-config.ts';
+
+/** The settings that hold a secret, or the path of one. */
+const secretSettings = /(token|tls-key|keys|credential|(token|key|psk)-file)$/;
 
 /** Adds `--config` and one option for each setting. */
 export function addSettings(command: Command, table: SettingTable): void {
@@ -141,7 +153,7 @@ function fromTexts(source: string, setting: Setting<unknown>, given: readonly st
   if (result.success) return result.data;
   const problems = result.error.issues.map((issue) => {
     const path = [source, ...issue.path.map(String)].join(' ');
-    return `${path}: ${problemText(issue, valueAt(value, issue.path))}`;
+    return `${path}: ${problemText(issue, valueText(valueAt(value, issue.path)))}`;
   });
   throw new CommandError(ExitCode.usage, problems.join('\n'));
 }
@@ -162,7 +174,7 @@ function configValues(
   if (!result.success) {
     const problems = result.error.issues.map((issue) => {
       const at = issue.path.length === 0 ? '' : `${issue.path.map(String).join('.')}: `;
-      return `${path}: ${at}${problemText(issue, valueAt(content, issue.path))}`;
+      return `${path}: ${at}${problemText(issue, entryText(content, issue.path))}`;
     });
     problems.push(`${path}: see the options of the same names in --help`);
     throw new CommandError(ExitCode.usage, problems.join('\n'));
@@ -184,17 +196,6 @@ function withoutEmptyEntries(path: string, content: unknown): unknown {
   return Object.fromEntries(entries.filter(([, value]) => value !== null && value !== ''));
 }
 
-/** One parser reads both, because JSON is a subset of YAML. It is imported only if there is a file, to keep the start fast. */
-async function parseConfig(path: string, content: string): Promise<unknown> {
-  const { default: yaml } = await import('yaml'); // bundled, it has nothing but a default export
-  try {
-    return yaml.parse(content, { prettyErrors: true });
-  } catch (cause) {
-    const reason = cause instanceof Error ? cause.message : String(cause);
-    throw new CommandError(ExitCode.usage, `${path}: expected YAML or JSON: ${reason}`, { cause });
-  }
-}
-
 function valueAt(root: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce<unknown>(
     (value, key) => (typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined),
@@ -202,8 +203,22 @@ function valueAt(root: unknown, path: readonly PropertyKey[]): unknown {
   );
 }
 
-function problemText(issue: z.core.$ZodIssue, got: unknown): string {
-  const gotText = got === undefined ? 'got nothing' : `got ${JSON.stringify(got)}`;
+/** Describes a rejected entry of a configuration file. A file that is a single scalar may be a key file, named by mistake. */
+function entryText(content: unknown, path: readonly PropertyKey[]): string {
+  const value = valueAt(content, path);
+  const [name] = path;
+  const mayBeSecret = name === undefined ? !Array.isArray(value) : secretSettings.test(String(name));
+  return mayBeSecret ? describeType(value) : valueText(value);
+}
+
+/** Mappings are never shown, because wrong indentation can put a secret entry into any of them. */
+function valueText(value: unknown): string {
+  const isFlat = [value].flat().every((item) => typeof item !== 'object' && item !== undefined);
+  return isFlat && !looksSecret(JSON.stringify(value)) ? JSON.stringify(value) : describeType(value);
+}
+
+function problemText(issue: z.core.$ZodIssue, got: string): string {
+  const gotText = `got ${got}`;
   switch (issue.code) {
     case 'invalid_type':
       return `expected ${issue.expected === 'int' ? 'a whole number' : `a value of type ${issue.expected}`}, ${gotText}`;

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { type BareTime, unitNames } from './bare-times.ts';
+import { looksSecret } from 'rserpool/internal';
 
 /**
  * A setting can be an option on the command line, an environment variable, or an entry of the configuration file. The key `maxSessions` in
@@ -244,7 +245,8 @@ export function withDefault<Value>(setting: Setting<Value, unknown>, initial: Va
 /** The error message for an entry that is not in `known`. For other problems it returns undefined, and zod uses its own message. */
 export function unknownEntryText(issue: z.core.$ZodRawIssue, known: readonly string[]): string | undefined {
   if (issue.code !== 'unrecognized_keys') return undefined;
-  return `unknown entry ${issue.keys.join(', ')}: expected one of ${known.join(', ')}`;
+  const names = issue.keys.map((name) => (looksSecret(name) ? '…' : name));
+  return `unknown entry ${names.join(', ')}: expected one of ${known.join(', ')}`;
 }
 
 const largest = 0xffffffff;
