@@ -1,37 +1,125 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
+import { formatThrown } from '../format-thrown.ts';
+import { consoleLog } from '../log.ts';
+import { describeType } from '../options/describe-value.ts';
 import { relayOfRoute } from './web-route.ts';
 import type { Exchange } from './web-route.ts';
 
-/** Makes a listener for `node:http` or Express of a `handler`. */
+type Handle = (request: Request) => Promise<Response>;
+type RequestParts = Pick<Exchange, 'method' | 'url' | 'body'> & { readonly headers: Record<string, string> };
+
+const disconnectCodes = new Set<unknown>([
+  'ECONNRESET',
+  'EPIPE',
+  'ERR_STREAM_PREMATURE_CLOSE',
+  'ERR_STREAM_DESTROYED',
+  'ERR_STREAM_UNABLE_TO_PIPE',
+]);
+
+/**
+ * Adapts a `handler`, or a function that wraps one, to `node:http` or Express.
+ *
+ * If the function throws or returns no `Response`, the listener logs `listener threw` to the console and answers with status 500. If a
+ * response body fails after the headers were sent, it logs that and closes the connection. A client that disconnects is not logged.
+ */
 export function nodeListener(
   handle: (request: Request) => Promise<Response>,
 ): (request: IncomingMessage, response: ServerResponse) => void {
   const relay = relayOfRoute.get(handle);
-  const serve = async (incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> => {
-    const { method = 'GET' } = incoming;
-    const url = `http://localhost${incoming.url ?? '/'}`;
-    const headers = incoming.headers as Record<string, string>; // only `set-cookie` is a list, and no request has it
-    const body =
-      method === 'POST' ? (incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>) : null;
+  return (incoming, outgoing) => {
     outgoing.on('finish', () => incoming.resume()); // drops the rest of a body that is refused
-    if (relay !== undefined) {
-      const signal = { aborted: outgoing.destroyed };
-      const respond: Exchange['respond'] = (status, own) => {
-        outgoing.writeHead(status, own).flushHeaders();
-        return outgoing;
-      };
-      outgoing.on('close', () => (signal.aborted = true));
-      return relay({ method, url, headers, body, signal, respond });
-    }
-    const left = new AbortController();
-    outgoing.on('close', () => outgoing.writableFinished || left.abort());
-    const response = await handle(
-      new Request(url, { method, headers, body, duplex: 'half', signal: left.signal }),
-    );
-    outgoing.setHeaders(response.headers).writeHead(response.status).flushHeaders();
-    await pipeline(response.body ?? [], outgoing);
+    const served = relay
+      ? relay(exchangeOf(incoming, outgoing))
+      : serveWebRequest(handle, incoming, outgoing);
+    served.catch((thrown: unknown) => {
+      consoleLog('error', 'listener threw', { text: formatThrown(thrown) });
+      sendError(outgoing, 500, 'internal', "the request has failed: the server's log says why");
+    });
   };
-  // What fails is a request that `Request` cannot express, or the connection.
-  return (incoming, outgoing) => void serve(incoming, outgoing).catch(() => outgoing.destroy());
+}
+
+function requestParts(incoming: IncomingMessage): RequestParts {
+  const { method = 'GET' } = incoming;
+  const url = `http://localhost${incoming.url ?? '/'}`;
+  const headers = incoming.headers as Record<string, string>; // only `set-cookie` is a list, and no request has it
+  const body =
+    method === 'POST' ? (incoming.iterator({ destroyOnReturn: false }) as AsyncIterable<Uint8Array>) : null;
+  return { method, url, headers, body };
+}
+
+function exchangeOf(incoming: IncomingMessage, outgoing: ServerResponse): Exchange {
+  const { method, url, headers, body } = requestParts(incoming);
+  const signal = { aborted: outgoing.destroyed };
+  outgoing.on('close', () => (signal.aborted = true));
+  const respond: Exchange['respond'] = (status, own) => {
+    outgoing.writeHead(status, own).flushHeaders();
+    return outgoing;
+  };
+  return { method, url, headers, body, signal, respond };
+}
+
+async function serveWebRequest(
+  handle: Handle,
+  incoming: IncomingMessage,
+  outgoing: ServerResponse,
+): Promise<void> {
+  const disconnect = new AbortController();
+  let hasClientLeft = outgoing.destroyed;
+  outgoing.on('close', () => {
+    if (outgoing.writableFinished) return;
+    hasClientLeft = !outgoing.errored; // otherwise a failing response body has closed the connection
+    disconnect.abort();
+  });
+  const { url, ...parts } = requestParts(incoming);
+  let request: Request;
+  try {
+    request = new Request(url, { ...parts, duplex: 'half', signal: disconnect.signal });
+  } catch {
+    sendError(outgoing, 400, 'bad-request', 'the method, URL or headers of this request are not supported');
+    return;
+  }
+  try {
+    await sendResponse(await handle(request), outgoing);
+  } catch (thrown) {
+    if (!hasClientLeft || !isDisconnectError(thrown)) throw thrown;
+  }
+}
+
+async function sendResponse(response: unknown, outgoing: ServerResponse): Promise<void> {
+  if (!isResponse(response))
+    throw new TypeError(
+      `The function given to nodeListener must return a Response, got ${describeType(response)}.`,
+    );
+  if (response.body?.locked === true)
+    throw new TypeError('The body of the Response has already been read. Read response.clone() instead.');
+  try {
+    outgoing.setHeaders(response.headers).writeHead(response.status).flushHeaders();
+  } catch (thrown) {
+    // Headers such as Content-Length would corrupt the error response.
+    if (!outgoing.headersSent) for (const name of response.headers.keys()) outgoing.removeHeader(name);
+    throw thrown;
+  }
+  await pipeline(response.body ?? [], outgoing);
+}
+
+/** Not `instanceof`, because frameworks have their own Response classes. */
+function isResponse(value: unknown): value is Response {
+  const { status, headers } = Object(value) as Partial<Response>;
+  return status !== undefined && typeof headers?.keys === 'function';
+}
+
+/** What the request's signal, its body and the response stream throw once the client has disconnected. */
+function isDisconnectError(thrown: unknown): boolean {
+  const { name, code } = Object(thrown) as { name?: unknown; code?: unknown };
+  return name === 'AbortError' || disconnectCodes.has(code);
+}
+
+function sendError(outgoing: ServerResponse, status: number, code: string, message: string): void {
+  if (outgoing.headersSent) {
+    outgoing.destroy(); // ending it normally would pass off a truncated body as complete
+    return;
+  }
+  outgoing.writeHead(status, { 'Content-Type': 'application/json', 'Cache-Control': 'no-store' });
+  outgoing.end(JSON.stringify({ error: { code, message } }));
 }
