@@ -127,6 +127,7 @@ describe.skipIf(lacks(missingProgram('openssl')))('SPIFFE certificates', () => {
     const spelled = '/CN=spiffe:\\/\\/example.org\\/plain';
     expect(await call(as('leaf', `${web}\n${leaf}`))).toBe('hello');
     expect(await call(as('plain', plain, { subject: '/O=SPIRE' }))).toBe('hello');
+    expect(await call(as('common-name', 'DNS:web.svc', { subject: spelled }))).toBe('hello');
     expect(await call(as('by-another-rule', `${web},URI:urn:client`))).toBe('hello');
 
     const invalid: [names: string, reason: string, subject?: string][] = [
@@ -143,8 +144,7 @@ describe.skipIf(lacks(missingProgram('openssl')))('SPIFFE certificates', () => {
       [`${web}?a`, 'not a well-formed SPIFFE ID'],
       [`${plain},URI:urn:other`, 'it has 2 URI names'],
       ['URI:spiffe://example.org/matched/a\nbasicConstraints=CA:true', 'it is a CA certificate'],
-      ['DNS:web.svc', 'it has 0 URI names', spelled],
-      ['URI:spiffe://example.org/x', 'its common name differs from its SPIFFE ID', spelled],
+      [`${plain},URI:urn:other`, 'it has 2 URI names', spelled],
     ];
     for (const [index, [names, reason, subject = '/O=SPIRE']] of invalid.entries()) {
       const error = await call(as(`invalid-${index}`, names, { subject }));

@@ -1,31 +1,26 @@
-// A SPIFFE ID grants access only if it comes from a valid X509-SVID. The transport validates the certificate.
+// A SPIFFE ID in a certificate's URI name grants access only if the certificate is a valid X509-SVID. The transport validates that.
 import type { Association } from '../port/association.ts';
 
 /** What a peer has proved by TLS. A peer with a pre-shared key has only an identity. */
 export type ProvedNames = Pick<Association, 'identity' | 'names' | 'svidProblem'>;
 
-/** The identity and the alternative names that access rules may match. */
+/** The identity and the alternative names that access rules may match. A common name is an ordinary identity, whatever it spells. */
 export function usableNames(peer: ProvedNames): { identity: string | undefined; names: readonly string[] } {
   const { identity, names = [], svidProblem } = peer;
+  if (svidProblem === undefined) return { identity, names };
+  const isUnprovedIdentity = names.some((name) => isSpiffeId(name) && name === `URI:${identity}`);
   return {
-    identity: hasUnprovedIdentity(peer) ? undefined : identity,
-    names: svidProblem === undefined ? names : names.filter((name) => !/^URI:spiffe:/i.test(name)),
+    identity: isUnprovedIdentity ? undefined : identity,
+    names: names.filter((name) => !isSpiffeId(name)),
   };
 }
 
 /** Explains why {@link usableNames} has dropped a name; undefined if it has dropped none. */
-export function spiffeProblem(peer: ProvedNames): string | undefined {
-  const { identity, names } = usableNames(peer);
-  if (identity === peer.identity && names.length === (peer.names?.length ?? 0)) return undefined;
-  return peer.svidProblem === undefined
-    ? 'its common name differs from its SPIFFE ID'
-    : `its certificate is not a valid X509-SVID: ${peer.svidProblem}`;
+export function spiffeProblem({ names = [], svidProblem }: ProvedNames): string | undefined {
+  if (svidProblem === undefined || !names.some(isSpiffeId)) return undefined;
+  return `its certificate is not a valid X509-SVID: ${svidProblem}`;
 }
 
-/** A common name can spell any SPIFFE ID, but only the URI name proves one (X509-SVID section 2). */
-function hasUnprovedIdentity({ identity = '', names = [], svidProblem }: ProvedNames): boolean {
-  if (!/^spiffe:/i.test(identity)) return false;
-  return (
-    svidProblem !== undefined || names.some((name) => name.startsWith('URI:') && name !== `URI:${identity}`)
-  );
+function isSpiffeId(name: string): boolean {
+  return /^URI:spiffe:/i.test(name);
 }
