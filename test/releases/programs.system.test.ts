@@ -30,8 +30,9 @@ for (const name of releases) {
     );
 
     const from = join(release.root, 'examples');
-    const sources = readdirSync(from, { recursive: true, encoding: 'utf8' }).filter((file) =>
-      file.endsWith('.ts'),
+    // The chat is a project with its own dependencies.
+    const sources = readdirSync(from, { recursive: true, encoding: 'utf8' }).filter(
+      (file) => file.endsWith('.ts') && !file.startsWith('chat'),
     );
 
     describe('its examples compile and run', () => {

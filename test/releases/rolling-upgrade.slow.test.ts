@@ -12,6 +12,7 @@ const first = await builtRelease('98d3a0a');
 const second = await builtRelease('6cb51ea1');
 const third = await builtRelease('1cb8fd47');
 const fourth = await builtRelease('2e7a7749');
+const fifth = await builtRelease('795df2c9');
 
 const patient = { timeout: 60_000 };
 
@@ -25,6 +26,7 @@ const origins = [
   },
   { from: '1cb8fd47 over TLS', old: third, size: 3, compatibility: '', secure: () => credentialsOf(third) },
   { from: '2e7a7749 over TLS', old: fourth, size: 2, compatibility: '', secure: () => credentialsOf(fourth) },
+  { from: '795df2c9 over TLS', old: fifth, size: 2, compatibility: '', secure: () => credentialsOf(fifth) },
 ];
 
 const onLinux = describe.skipIf(lacks(missingLinux('signals and jobs')));

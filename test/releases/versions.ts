@@ -13,4 +13,5 @@ export const versions: Readonly<Record<Release, Version>> = {
   '6cb51ea1': { version: '0.1.0', heading: 'From 0.1.0', compatibility: '0.1' },
   '1cb8fd47': { version: '0.2.0', heading: 'From 0.2.0', compatibility: '0.2' },
   '2e7a7749': { version: '0.3.0', heading: 'From 0.3.0' },
+  '795df2c9': { version: '0.4.0', heading: 'From 0.4.0' },
 };

@@ -10,8 +10,8 @@ const run = promisify(execFile);
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool', 'releases');
 
-/** The released commits, oldest first. The first two call themselves 0.1.0, the third is 0.2.0, and the fourth 0.3.0. */
-export const releases = ['98d3a0a', '6cb51ea1', '1cb8fd47', '2e7a7749'] as const;
+/** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0, 0.3.0 and 0.4.0. */
+export const releases = ['98d3a0a', '6cb51ea1', '1cb8fd47', '2e7a7749', '795df2c9'] as const;
 export type Release = (typeof releases)[number];
 
 export interface BuiltRelease {

@@ -3,6 +3,7 @@
 // Left out are:
 // - files that test only inner modules, and the packages other than those below;
 // - most files of 6cb51ea1 that 1cb8fd47 has unchanged, unless the switch for 0.1 concerns their subject;
+// - most files of 795df2c9 whose subject 2e7a7749 already tests. Its `rserpool/calls` fakes timers, which the packed code ignores;
 // - `rserpool/mistakes`, a single snapshot of the wording of all messages, which any better message would fail;
 // - 2e7a7749's `cli/compatibility`, `gateway/agent` and `operations/servers`, which hang or throw when their mocks miss the packed code;
 // - files that need other servers, GNU parallel, several machines or the build of an older release;
@@ -161,6 +162,24 @@ export const chosenFiles: readonly TestFile[] = [
     'run/system/run-command.slow': 7,
     'run/trust': 11,
     'run/whole-results.slow': 15,
+  }),
+  ...filesOf('795df2c9', {
+    'gateway/page-pauses.heavy': 3,
+    'gateway/server-cookie': 4,
+    'gateway/system/proxy-reload.system': 1,
+    'opentelemetry/telemetry.system': 5,
+    'rserpool/call-errors': 5,
+    'rserpool/call-hooks': 12,
+    'rserpool/calls-charges.heavy': 14,
+    'rserpool/calls-sessions': 11,
+    'rserpool/calls-streams': 11,
+    'rserpool/fresh-history': 2,
+    'rserpool/page-sessions': 28,
+    'rserpool/page-steps.heavy': 27,
+    'rserpool/steps': 32,
+    'rserpool/steps-limits.heavy': 3,
+    'rserpool/steps-neighbours': 3,
+    'rserpool/strict': 13,
   }),
 ];
 

@@ -9,7 +9,7 @@ export const repository = fileURLToPath(new URL('../../..', import.meta.url));
 /** The tests, the seed of their generated inputs, and the pages and policies that they read. */
 const testPaths = [
   ':(glob)packages/*/test/**',
-  'scripts/property-tests.ts',
+  ':(glob)*/property-tests.ts',
   'docs',
   'examples/03-own-policy',
 ];

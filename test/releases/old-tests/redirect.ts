@@ -10,6 +10,8 @@ const packed: Readonly<Record<string, string>> = {
   'packages/rserpool/src/index.ts': 'rserpool/dist/index.js',
   'packages/rserpool/src/rserpool-error.ts': 'rserpool/dist/index.js', // so that inner sources throw the same class
   'packages/rserpool/src/testing.ts': 'rserpool/dist/testing.js',
+  'rserpool/testing': 'rserpool/dist/testing.js',
+  'rserpool/handler': 'rserpool/dist/handler.js',
   'rserpool/browser': 'rserpool/dist/browser.js',
   'packages/operations/src/operations.ts': 'rserpool/dist/operations.js',
   'packages/gateway/src/agent.ts': 'rserpool/dist/agent.js',

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import type { Release } from '@rserpool/testkit/releases';
@@ -88,7 +89,9 @@ function configure(project: string, release: Release): TestProjectInlineConfigur
       name: release,
       root: join(project, release),
       env: compatibility ? { RSERPOOL_COMPATIBILITY: compatibility } : {}, // a test's processes inherit it
-      setupFiles: ['scripts/property-tests.ts'],
+      setupFiles: ['scripts', 'test']
+        .map((folder) => join(project, release, folder, 'property-tests.ts'))
+        .filter(existsSync),
       testTimeout: 120_000, // as in the releases: it only ends what hangs
       hookTimeout: 120_000,
       // Node loads these faster than Vitest does, and they do not import the library.

@@ -1,0 +1,29 @@
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { releases } from '@rserpool/testkit/releases';
+import { project } from '../project.ts';
+
+/** Each program of this folder, with each release that has its feature. */
+export const records = releases.slice(releases.indexOf('795df2c9')).flatMap((release) =>
+  ['journals', 'sticky-cookies'].map((program) => ({
+    release,
+    program,
+    path: join(import.meta.dirname, '..', release, 'files', `${program}.json`),
+  })),
+);
+
+/** Runs a program in its own network and process namespaces, and parses its output. */
+export async function runProgram(
+  installed: { readonly root: string },
+  program: string,
+  ...args: readonly string[]
+): Promise<unknown> {
+  const isolated = ['--net', '--pid', '--kill-child', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
+  const { stdout } = await promisify(execFile)(
+    'unshare',
+    [...isolated, process.execPath, `${program}.mjs`, ...args],
+    { cwd: project(installed, 'stored'), timeout: 110_000, killSignal: 'SIGKILL' },
+  );
+  return JSON.parse(stdout);
+}
