@@ -1,0 +1,35 @@
+// The project's own lint rules, as an oxlint plugin. .oxlintrc.json says where each applies.
+
+/** A rule that reports every node that matches one of the ESLint selectors. */
+function forbid(selectors, message) {
+  return {
+    create: (context) =>
+      Object.fromEntries(
+        selectors.map((selector) => [selector, (node) => context.report({ node, message })]),
+      ),
+  };
+}
+
+export default {
+  meta: { name: 'rserpool' },
+  rules: {
+    'no-function-source': forbid(
+      [
+        'MemberExpression[property.name="toString"][object.object.name="Function"]',
+        'ImportDeclaration[source.value=/source-text/] > ImportSpecifier[imported.name="sourceOf"]',
+        'ImportDeclaration[source.value=/source-tokens/]',
+      ],
+      'Only compatibility/ reads the source of functions. Add an option.',
+    ),
+    'no-polling-loop': forbid(
+      [':matches(WhileStatement, DoWhileStatement) CallExpression[callee.name=/^(setTimeout|sleep)$/]'],
+      'Wait with `until` of @rserpool/testkit/until.',
+    ),
+    'no-real-duration': forbid(
+      [
+        'BinaryExpression[operator="-"] > CallExpression.left[callee.property.name="now"][callee.object.name=/^(Date|performance)$/]',
+      ],
+      'Measure virtual time, or move the test out of the gate (test/README.md).',
+    ),
+  },
+};
