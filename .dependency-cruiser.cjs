@@ -30,11 +30,11 @@ module.exports = {
       from: {},
       to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
     },
-    ...rows.map((row, index) => ({
+    ...rows.slice(0, -1).map((row, index) => ({
       name: `${row}-imports-only-rows-above`,
       severity: 'error',
       from: { path: `^packages/${row}/src/` },
-      to: { path: `^packages/(${rows.slice(index + 1).join('|') || '-'})/` },
+      to: { path: `^packages/(${rows.slice(index + 1).join('|')})/` },
     })),
     {
       name: 'sctp-stands-alone',
@@ -48,10 +48,7 @@ module.exports = {
       severity: 'error',
       comment: 'wire, core, sctp, world, transport and the client library depend on nothing from npm',
       from: { path: '^packages/(wire|core|sctp|world|transport|capture|rserpool)/src/' },
-      to: {
-        dependencyTypes: ['npm', 'npm-dev', 'npm-optional', 'npm-peer'],
-        pathNot: '^packages/|^node_modules/@rserpool/',
-      },
+      to: { path: 'node_modules/' },
     },
     {
       name: 'engines-without-io',
@@ -77,8 +74,9 @@ module.exports = {
     { name: 'not-to-unresolvable', severity: 'error', from: {}, to: { couldNotResolve: true } },
   ],
   options: {
-    doNotFollow: { path: 'node_modules|dist' },
-    exclude: { path: '/dist/|node_modules|examples/05-run|examples/chat' },
+    // Rules see an import of a file that is not followed, but not of one that is excluded.
+    doNotFollow: { path: '(^|/)(node_modules|dist)/' },
+    exclude: { path: '^examples/(05-run|chat)/' },
     tsPreCompilationDeps: true,
     tsConfig: { fileName: 'tsconfig.json' },
     enhancedResolveOptions: {

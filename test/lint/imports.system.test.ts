@@ -1,0 +1,90 @@
+// Plants a violation of each rule of .dependency-cruiser.cjs, since a rule that matches nothing passes silently.
+import { readdirSync, readFileSync } from 'node:fs';
+import type { ICruiseResult } from 'dependency-cruiser';
+import { expect, test } from 'vitest';
+import { lintPlanted } from './planted-tree.ts';
+
+type Plant = readonly [rule: string, file: string, imported: string];
+
+const architecture = readFileSync(new URL('../../ARCHITECTURE.md', import.meta.url), 'utf8');
+const rows: readonly string[] = architecture.match(/(?<=^\| `)\w+(?=` )/gm) ?? [];
+const engineFolders = [
+  'wire/src',
+  'core/src',
+  'capture/src',
+  'world/src',
+  'run/src/jobs',
+  'gateway/src/engines',
+  'sara/src/sessions',
+  'sctp/src/association',
+];
+
+const plants: readonly Plant[] = [
+  ['no-circular', 'core/src/hen.ts', './egg.ts'],
+  ['no-circular', 'core/src/distribution/hen.ts', './egg.ts'], // its path contains "dist"
+  ...rows
+    .slice(0, -1)
+    .map((row, index): Plant => [
+      `${row}-imports-only-rows-above`,
+      `${row}/src/below.ts`,
+      `../../${rows[index + 1] ?? ''}/src/index.ts`,
+    ]),
+  ['wire-imports-only-rows-above', 'wire/src/built.ts', '../../core/dist/index.js'],
+  ['sctp-stands-alone', 'sctp/src/above.ts', '../../wire/src/index.ts'],
+  ...['wire', 'core', 'sctp', 'world', 'transport', 'capture', 'rserpool'].map((name): Plant => [
+    'dependency-free',
+    `${name}/src/declared.ts`,
+    'declared',
+  ]),
+  ['dependency-free', 'core/src/hoisted.ts', 'hoisted'],
+  ...engineFolders.map((folder): Plant => ['engines-without-io', `${folder}/io.ts`, 'node:fs']),
+  ['sctp-association-below-endpoint', 'sctp/src/association/up.ts', '../endpoint/index.ts'],
+  ['not-to-unresolvable', 'cli/src/missing.ts', './nowhere.ts'],
+];
+
+const files = {
+  'package.json': '{ "dependencies": { "declared": "1" } }',
+  'node_modules/declared/package.json': '{ "main": "dist/index.js" }',
+  'node_modules/declared/dist/index.js': '',
+  'node_modules/hoisted/index.js': '',
+  'test/index.ts': '', // tsconfig.json must include some file
+  'packages/core/dist/index.js': '',
+  'packages/core/src/egg.ts': "import './hen.ts';",
+  'packages/core/src/distribution/egg.ts': "import './hen.ts';",
+  'packages/sctp/src/endpoint/index.ts': '',
+  'packages/cli/src/allowed.ts': "import 'declared'; import 'node:fs'; import '../../wire/src/index.ts';",
+  ...Object.fromEntries(rows.map((row) => [`packages/${row}/src/index.ts`, ''])),
+  ...Object.fromEntries(plants.map(([, file, imported]) => [`packages/${file}`, `import '${imported}';`])),
+};
+const { modules, summary } = lintPlanted(files, 'depcruise', [
+  '--output-type',
+  'json',
+  'packages',
+]) as ICruiseResult;
+
+function rulesBrokenBy(file: string): unknown[] | undefined {
+  return modules
+    .find(({ source }) => source === `packages/${file}`)
+    ?.dependencies.flatMap(({ rules = [] }) => rules);
+}
+
+test.each(plants)('%s rejects that %s imports %s', (name, file) => {
+  expect(rulesBrokenBy(file)).toContainEqual({ name, severity: 'error' });
+});
+
+test('the command may import from npm, Node and other packages', () => {
+  expect(rulesBrokenBy('cli/src/allowed.ts')).toEqual([]);
+});
+
+test('each rule has a planted violation', () => {
+  expect(new Set(summary.ruleSetUsed?.forbidden?.map(({ name }) => name))).toEqual(
+    new Set(plants.map(([rule]) => rule)),
+  );
+});
+
+test('each package has a row in ARCHITECTURE.md', () => {
+  const entries = readdirSync(new URL('../../packages', import.meta.url), { withFileTypes: true });
+  expect(new Set(rows)).toEqual(
+    new Set(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name)),
+  );
+});
