@@ -22,10 +22,10 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The long checks run each night, on request, and for a release's tag.
-        script: ${{ fromJSON((github.event_name == 'schedule' || github.event_name == 'workflow_dispatch' || github.ref_type == 'tag') && '["run", "long"]' || '["run"]') }}
+        # The long checks run each night, on request, and for a release's tag. The random search runs only at night.
+        script: ${{ fromJSON(github.event_name == 'schedule' && '["run", "long", "search"]' || (github.event_name == 'workflow_dispatch' || github.ref_type == 'tag') && '["run", "long"]' || '["run"]') }}
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ matrix.script == 'long' && 240 || 40 }}
+    timeout-minutes: ${{ matrix.script == 'search' && 300 || matrix.script == 'long' && 120 || 40 }}
     # .ci/packages names packages of Debian 12. The tests need root, and privileges for network namespaces and mounts.
     # --init reaps the processes that they kill, which would otherwise still seem to run.
     container:
@@ -36,13 +36,34 @@ jobs:
       - name: Install git and the usual tools
         run: |
           apt-get -qq update
-          apt-get -qq install --no-install-recommends ca-certificates git perl procps xz-utils
+          apt-get -qq install --no-install-recommends ca-certificates git perl procps xz-utils zstd
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # earlier releases are built from their commits
           persist-credentials: false
       - name: Trust the checkout, which belongs to the runner's user
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Keep downloaded Debian packages, which the image would delete
+        run: rm -f /etc/apt/apt.conf.d/docker-clean
+      - name: Cache Debian's packages
+        uses: actions/cache@v4
+        with:
+          path: /var/cache/apt/archives/*.deb
+          key: debian-12-${{ hashFiles('.ci/packages/*.txt') }}
+      - name: Cache npm's packages, the built releases and the tools' results
+        uses: actions/cache@v4
+        with:
+          path: |
+            ~/.npm
+            ~/.cache/rserpool
+          key: tools-${{ matrix.script }}-${{ hashFiles('package-lock.json', 'packages/testkit/src/releases.ts') }}
+          restore-keys: tools-${{ matrix.script }}-
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Keep this Node for the system tests
+        run: echo "NODE_DEPLOYED=$(command -v node)" >>"$GITHUB_ENV"
       - uses: actions/setup-node@v5
         with:
           node-version: 26
