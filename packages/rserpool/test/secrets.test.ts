@@ -128,7 +128,7 @@ describe('an error never shows', () => {
     expectNoLeak([{ key: password }, [password]], 'invalid-argument', use),
   );
 
-  test('session tokens or metadata', async () => {
+  test('session tokens, metadata or headers', async () => {
     const { pool } = await servedPool(Cart, { key: hexKey });
     const values = [...shapes, password];
     await expectNoLeak(values, 'from: expected', (from) => pool.session({ from }).add());
@@ -136,6 +136,10 @@ describe('an error never shows', () => {
     await expectNoLeak(values, 'meta: expected', (meta) => pool.session().add(undefined, { meta }));
     await expectNoLeak(values, 'meta.login: expected', (login) =>
       pool.session().add(undefined, { meta: { login } }),
+    );
+    const fetch = (): Promise<Response> => Promise.resolve(new Response(null, { status: 401 }));
+    await expectNoLeak([{ authorization: `${password}\nx` }, password], 'invalid headers', (headers) =>
+      connectBrowser<{ hello(): string }>('http://localhost/api', { headers, fetch }).hello(),
     );
   });
 });

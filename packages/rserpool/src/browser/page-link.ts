@@ -100,7 +100,7 @@ export class PageLink {
   /** @throws Lost, and whatever is wrong with the headers, which must not look like a network that is down */
   async #post({ url, signal }: Run, body: string): Promise<Response> {
     const { fetch: send = fetch, headers: given } = this.options;
-    const headers = new Headers((typeof given === 'function' ? await given() : given) ?? {});
+    const headers = headersOf((typeof given === 'function' ? await given() : given) ?? {});
     headers.set('content-type', requestType);
     signal.throwIfAborted();
     return send(url, { method: 'POST', headers, body, signal }).catch(async (thrown: unknown) => {
@@ -157,6 +157,15 @@ async function lastOf(frames: AsyncIterable<Frame>): Promise<Frame | undefined> 
     // Another relay may be down.
   }
   return last;
+}
+
+/** The platform's own error quotes the invalid value, which is usually a credential. */
+function headersOf(given: ConstructorParameters<typeof Headers>[0]): Headers {
+  try {
+    return new Headers(given);
+  } catch {
+    throw new TypeError('invalid headers');
+  }
 }
 
 function lose(cause: unknown): never {
