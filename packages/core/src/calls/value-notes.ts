@@ -73,6 +73,7 @@ export function applyNotes(root: object, notes: readonly Note[], sizeBytes: numb
 
 function revive(type: NoteType, { holder, key, json }: Slot, keys: Path): void {
   if (holder[key] !== json) throw new Error('two notes for one value');
+  if (!fits(type, json) || !Array.isArray(keys)) throw new Error('a note for another kind of value');
   if (type === 'hole') Reflect.deleteProperty(holder, key);
   else if (type === 'keys') for (const name of keys) moveToEnd(json as Holder, String(name));
   else if (type === 'bare') Object.setPrototypeOf(json, null);
@@ -81,6 +82,12 @@ function revive(type: NoteType, { holder, key, json }: Slot, keys: Path): void {
   else if (type === 'same') return;
   else if (Object.hasOwn(leaves, type)) holder[key] = leaves[type](String(json));
   else throw new Error('unknown note');
+}
+
+/** Otherwise nested arrays could each become a copy of one long string, or a string a collection of its characters. */
+function fits(type: NoteType, json: unknown): boolean {
+  if (type === 'map' || type === 'set') return Array.isArray(json);
+  return typeof json !== 'object' || json === null || !Object.hasOwn(leaves, type);
 }
 
 function fill({ holder, key, json }: Slot): void {
@@ -94,7 +101,29 @@ function moveToEnd(record: Holder, key: string): void {
   if (Array.isArray(record)) throw new Error('an array has no keys');
   const value = Object.hasOwn(record, key) ? record[key] : undefined;
   Reflect.deleteProperty(record, key);
-  define(record, key, value);
+  addMember(record, key, value);
+}
+
+/** V8 stores the integer keys of an object in a hash table once it has had a key this large. */
+const sparseIndex = 2 ** 30;
+
+/** Adds a property whose name comes from a peer. After a plain assignment, V8 takes 12 kB for `{ 1000: 0 }`. */
+export function addMember(record: Record<string, unknown>, key: string, value: unknown): void {
+  if (/^\d/.test(key) && !(sparseIndex in record)) {
+    record[sparseIndex] = undefined;
+    Reflect.deleteProperty(record, sparseIndex);
+  }
+  if (key in record) define(record, key, value);
+  else record[key] = value;
+}
+
+/** A shallow copy that takes about as much memory as the original. */
+export function copyRecord(record: object): Record<string, unknown> {
+  const keys = Object.keys(record); // integer keys come first
+  if (!/^\d/.test(keys[0] ?? '')) return { ...record };
+  const copy = {};
+  for (const key of keys) addMember(copy, key, Reflect.get(record, key));
+  return copy;
 }
 
 /** Unlike an assignment, it runs no setter, such as that of `__proto__`. */

@@ -1,11 +1,11 @@
 // A value travels as JSON. Notes beside it say what JSON has lost, so plain data has no notes and peers that know none can read it.
 import { TransportError } from '../port/transport-error.ts';
 import { lazyTextOf } from './lazy-fields.ts';
-import { isBuffer, jsonCopy, tagOf, toBase64 } from './value-notes.ts';
+import { copyRecord, isBuffer, jsonCopy, tagOf, toBase64 } from './value-notes.ts';
 import type { Note, NoteType, Path } from './value-notes.ts';
 
 /** Deeper values could overflow the stack of whoever reads them. */
-const maxDepth = 1_000;
+export const maxDepth = 1_000;
 
 /** Where an object was met first. */
 interface Place {
@@ -24,6 +24,8 @@ export class ValueWriter {
   #top: { readonly value: object; readonly place: Place } | undefined;
   #places: Map<object, Place> | undefined;
   #notes: Note[] = [];
+  /** A lower bound for the characters in the paths of all notes. */
+  #pathsLength = 0;
 
   /**
    * @param name of the whole, for errors
@@ -40,6 +42,7 @@ export class ValueWriter {
    */
   write(field: string, value: unknown): { readonly json: string; readonly notes: readonly Note[] } {
     this.#notes = [];
+    this.#pathsLength = 0;
     return { json: JSON.stringify(this.#visit(value, undefined, field)), notes: this.#notes };
   }
 
@@ -142,15 +145,18 @@ export class ValueWriter {
       if (isPlainLeaf(member)) continue;
       hasUndefined ||= member === undefined;
       const json = member === undefined ? undefined : this.#visit(member, place, key);
-      if (json !== member) (copy ??= { ...record })[key] = json;
+      if (json !== member) (copy ??= copyRecord(record))[key] = json;
     }
     return hasUndefined ? this.#note('keys', place, copy ?? record, Object.keys(record)) : (copy ?? record);
   }
 
   #note(type: NoteType, step: Step, json: unknown, more?: Path): unknown {
+    const path = pathOf(step);
+    this.#pathsLength += lengthOf(path) + (type === 'same' ? lengthOf(more) : 0);
     // An array that was indexed by a large identifier has billions of holes.
-    if (this.#notes.length === maxNotes) throw this.#refusal(step, 'beyond what fits into a message');
-    this.#notes.push(more === undefined ? [type, pathOf(step)] : [type, pathOf(step), more]);
+    if (this.#notes.length === maxNotes || this.#pathsLength > maxPathsLength)
+      throw this.#refusal(step, 'beyond what fits into a message');
+    this.#notes.push(more === undefined ? [type, path] : [type, path, more]);
     return json;
   }
 
@@ -163,6 +169,14 @@ export class ValueWriter {
 
 type Step = Pick<Place, 'parent' | 'key'>;
 const maxNotes = 100_000;
+/** Each note repeats its whole path, so a small value with a long key or deep nesting can have gigabytes of notes. */
+const maxPathsLength = 4 * 1_048_576;
+
+function lengthOf(path: Path = []): number {
+  let length = 0;
+  for (const key of path) length += typeof key === 'string' ? key.length + '"",'.length : '0,'.length;
+  return length;
+}
 
 export const hiddenProperty = 'a getter, a symbol key or a property that is not enumerable';
 

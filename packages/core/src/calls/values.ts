@@ -1,7 +1,7 @@
 // Inputs, results, items and fields of a state as they travel: JSON, and behind a tab the notes, if there are any.
 import { textBytes } from '@rserpool/wire';
 import { TransportError } from '../port/transport-error.ts';
-import { applyNotes, define, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
+import { addMember, applyNotes, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
 import type { Note } from './value-notes.ts';
 import { ValueWriter } from './value-writer.ts';
 
@@ -107,11 +107,7 @@ function sorted(value: unknown): unknown {
     return new Map(Array.from(value, ([key, member]) => [sorted(key), sorted(member)]));
   if (tagOf(value) !== 'Object') return value;
   const copy: Record<string, unknown> = {};
-  for (const name of Object.keys(value).sort()) {
-    const member = sorted(Reflect.get(value, name));
-    if (name in copy) define(copy, name, member);
-    else copy[name] = member;
-  }
+  for (const name of Object.keys(value).sort()) addMember(copy, name, sorted(Reflect.get(value, name)));
   return copy;
 }
 
