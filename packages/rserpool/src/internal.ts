@@ -43,6 +43,7 @@ export { ApiError, isUnfinished, withoutAddresses } from './relay/api-error.ts';
 export { Callers, headerOf } from './relay/callers.ts';
 export type { Caller, CallerOptions } from './relay/callers.ts';
 export { allowingHeaders, readOrigin, refusingHeaders } from './relay/origins.ts';
+export { exceededInputLimit } from './relay/input-limits.ts';
 export { PageRelay } from './relay/page-relay.ts';
 export { rulesOf } from './compatibility/switch.ts';
 export type { RuleTable, SwitchOptions } from './compatibility/switch.ts';

@@ -5,7 +5,8 @@ import { concatenate } from '../session/sealed-cookie-format.ts';
 import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
 import { callVersion, versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
-import { readShortReply, readShortRequest } from './short-heads.ts';
+import { measureJson } from './json-measure.ts';
+import { isShortCall, readShortReply, readShortRequest } from './short-heads.ts';
 import { isBuffer, toBuffer } from './value-notes.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
@@ -231,6 +232,8 @@ type Test = (value: unknown) => boolean;
 
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
 const isText: Test = (value) => typeof value === 'string';
+/** A server keeps the name for as long as the connection lasts. */
+const isClientName: Test = (value) => typeof value === 'string' && value.length <= 1_024;
 const isFlag: Test = (value) => typeof value === 'boolean';
 const isMeta: Test = (value) => isRecord(value) && Object.values(value).every(isText);
 const isList = (value: unknown, each: Test): boolean => Array.isArray(value) && value.every(each);
@@ -244,7 +247,7 @@ function isRequest(head: Fields): head is Fields & CallRequest {
       return isCall(head);
     case 'hello': {
       const { hasState, state, workingMs, version = 1 } = head;
-      return isText(session) && isFlag(hasState) && [state, workingMs, version].every(isCount);
+      return isClientName(session) && isFlag(hasState) && [state, workingMs, version].every(isCount);
     }
     case 'open':
       return (
@@ -338,6 +341,15 @@ export function readReply(message: Message): Received<CallReply> | undefined {
 }
 
 const lineFeed = 0x0a; // JSON without indentation has none
+/** A head up to this size is not worth measuring. */
+const usualHeadBytes = 256;
+
+/** Estimates the heap of a call's head. In JSON it can have any members; a short head has only its key. */
+export function headHeapBytesOf({ data }: Message, { key = '' }: CallHead): number {
+  if (isShortCall(data)) return 2 * key.length;
+  const sizeBytes = data.indexOf(lineFeed) + 1 || data.length;
+  return sizeBytes > usualHeadBytes ? measureJson(decodeUtf8(data, 0, sizeBytes)).heapBytes : 0;
+}
 
 function read<Head>(
   { data }: Message,

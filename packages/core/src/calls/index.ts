@@ -9,6 +9,10 @@ export type { CallClientOptions } from './client/client-options.ts';
 export type { SavedSession } from './client/held-state.ts';
 export type { PendingCall } from './client/pending-call.ts';
 export { historyNameOf, keyMarkOf, stepKeyMark, tokenNameOf } from './history-name.ts';
+export { measureJson, textHeapBytes } from './json-measure.ts';
+export type { JsonMeasure } from './json-measure.ts';
+export { MemoryBudget } from './memory-budget.ts';
+export type { InputBudgets } from './memory-budget.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
 export type { CallLimits, HeldSession } from './server/call-scheduler.ts';
 export { CallServer } from './server/call-server.ts';
@@ -24,6 +28,7 @@ export type { StateKey, StateSealing } from './server/state-cookies.ts';
 export { isPlainJson } from './state-fields.ts';
 export * from './value-codec.ts';
 export { jsonCopy } from './value-notes.ts';
+export { maxDepth as maxValueDepth } from './value-writer.ts';
 export {
   canonicalForm,
   decodeText,

@@ -194,9 +194,13 @@ class Reader {
   }
 }
 
+export function isShortCall(data: Uint8Array): boolean {
+  return data[0] === shortType.call;
+}
+
 /** @returns undefined if its head is not short @throws Error if it is malformed */
 export function readShortRequest(data: Uint8Array): Received<CallRequest> | undefined {
-  if (data[0] === shortType.call) return readCall(new Reader(data));
+  if (isShortCall(data)) return readCall(new Reader(data));
   if (data[0] === shortType.held) return readHeld(new Reader(data));
   return data[0] === shortType.open ? readOpen(new Reader(data)) : undefined;
 }

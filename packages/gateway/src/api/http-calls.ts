@@ -3,7 +3,7 @@ import type { ConnectOptions } from 'rserpool';
 import { type Caller, type CallingPool, clientOf, headerOf, PageRelay, requestType } from 'rserpool/internal';
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { answerJson, type JsonCall, readEnvelope, sessionHeader, streamType } from './json-call.ts';
-import { readJson } from './json.ts';
+import { measureBody, readJson } from './json.ts';
 
 /** An input alone fits into the message of a call. An envelope also has room for the largest token, and for bytes in base64. */
 const maxBodyBytes = { input: 1_000_000, envelope: 1_500_000 };
@@ -52,7 +52,7 @@ export class HttpCalls {
     }
     await this.#pages.room.read(
       chunks,
-      hasEnvelope ? maxBodyBytes.envelope : maxBodyBytes.input,
+      { maxBytes: hasEnvelope ? maxBodyBytes.envelope : maxBodyBytes.input, measure: measureBody },
       async (text) => {
         const body = readJson(text);
         if (left.signal.aborted) return;

@@ -1,7 +1,19 @@
-import { ApiError } from 'rserpool/internal';
+import { measureJson, textHeapBytes } from '@rserpool/core';
+import { ApiError, exceededInputLimit } from 'rserpool/internal';
 import { messageOf } from '../gateway-error.ts';
 
 const stringOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+/** Above the limit of calls, because compatibility '0.1' allows whatever depth `JSON.stringify` can write. */
+const maxDepth = 10_000;
+
+/** Estimates the heap for a body, its parsed value and the encoded input. @throws ApiError if it cannot fit into a call */
+export function measureBody(text: string): number {
+  const measure = measureJson(text);
+  const exceeded = exceededInputLimit(measure, maxDepth);
+  if (exceeded !== undefined) throw new ApiError(400, 'invalid-argument', exceeded, { mayBeDone: false });
+  return measure.heapBytes + 2 * textHeapBytes(text);
+}
 
 /** A body as JSON, whatever its Content-Type; undefined if it is empty. @throws ApiError */
 export function readJson(text: string): unknown {

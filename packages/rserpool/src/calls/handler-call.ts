@@ -269,9 +269,9 @@ export class HandlerCall implements RunningCall, ParentCall {
     this.#onCredit?.();
   }
 
-  onPart({ done, value }: IteratorResult<unknown, unknown>): void {
-    if (done === true) this.#parts?.end();
-    else this.#parts?.push({ value });
+  onPart(part: IteratorResult<unknown, unknown>): void {
+    if (part.done === true) this.#parts?.end();
+    else this.#parts?.push(part); // a large part is decoded when its value is read
   }
 
   /** @throws TypeError if the next run would lack what this one does for the items that it would leave out */

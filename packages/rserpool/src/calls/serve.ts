@@ -22,6 +22,7 @@ import type { Origin } from '../compatibility/call-origin.ts';
 import { strictRules } from './call-rules.ts';
 import { guarded, guardedLog } from './guarded.ts';
 import { Handlers } from './handlers.ts';
+import { heapBudgets } from './heap-budgets.ts';
 import { replacingReloaded } from '../compatibility/hot-reload.ts';
 import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
@@ -173,6 +174,7 @@ export function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, 
   return new CallScheduler(host, {
     maxConcurrentCalls,
     maxQueuedCalls,
+    budgets: heapBudgets(),
     ...pick(options, ['maxStreams', 'maxSessions']),
   });
 }

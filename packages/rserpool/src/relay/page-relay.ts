@@ -4,7 +4,7 @@ import { ApiError } from './api-error.ts';
 import type { Caller } from './callers.ts';
 import { respondWith } from './frame-writer.ts';
 import type { FrameWriter, Respond } from './frame-writer.ts';
-import { maxPageRequestBytes, readPageRequest } from './page-request.ts';
+import { pageRequestLimits, readPageRequest } from './page-request.ts';
 import { RelayedCall } from './relayed-call.ts';
 import type { RelayedPool } from './relayed-call.ts';
 import { RelayFull, RequestRoom } from './request-room.ts';
@@ -34,7 +34,7 @@ export class PageRelay {
   /** Resolves at the end of the run that the request begins, which may outlast the response. @throws ApiError */
   async serve(posted: PostedByPage, body: AsyncIterable<Uint8Array>): Promise<void> {
     try {
-      await this.room.read(body, maxPageRequestBytes, (text) => this.#answer(posted, text));
+      await this.room.read(body, pageRequestLimits, (text) => this.#answer(posted, text));
     } catch (thrown) {
       if (!(thrown instanceof RelayFull)) throw thrown;
       // The body, which tells the page's version, is unread.

@@ -1,8 +1,17 @@
 // Reads what `rserpool/browser` sends. Anybody can send it, so nothing in it is taken on trust.
-import { type CallPosition, decodeText } from '@rserpool/core';
+import {
+  type CallPosition,
+  decodeText,
+  maxValueDepth,
+  measureJson,
+  textHeapBytes,
+  TransportError,
+} from '@rserpool/core';
 import type { Lookup, PageRequest } from '../browser/protocol.ts';
 import { maxTokenLength, readSegments } from '../calls/session-token.ts';
 import { ApiError } from './api-error.ts';
+import { exceededInputLimit } from './input-limits.ts';
+import type { BodyLimits } from './request-room.ts';
 
 /** What a page keeps of a call for the next gateway. By changing it, a page can mislead only its own call. */
 export interface PagePosition extends CallPosition {
@@ -16,19 +25,45 @@ export interface PagePosition extends CallPosition {
 
 export interface ReadRequest extends Omit<PageRequest, 'input' | 'position' | 'journal'> {
   readonly journal: readonly Uint8Array[] | undefined;
-  readonly input: unknown;
+  /** Returns the input once, so that an open call does not retain it. @throws TransportError if it exceeds a limit */
+  readonly takeInput: () => unknown;
   readonly position: PagePosition | undefined;
 }
 
-/** Room for the largest token with its journal, and for an input with bytes in base64. */
-export const maxPageRequestBytes = maxTokenLength + 1_500_000;
+/** A request and its position are flat objects with a dozen members. These limits leave room for those of later versions. */
+const maxEnvelopeSyntaxBytes = 65_536;
+const maxPositionLength = 65_536;
+/** An open call holds its body, the body's members, and their encoded form. */
+const copiesOfBody = 3;
+/** A segment of a journal becomes a Uint8Array. In the body, it follows a dot and has at least 39 characters. */
+const segment = { heapBytes: 200, minLength: 39 };
+
+export const pageRequestLimits: BodyLimits = {
+  // Room for the largest token with its journal, and for an input with bytes in base64.
+  maxBytes: maxTokenLength + 1_500_000,
+  measure(text) {
+    if (measureJson(text).syntaxBytes > maxEnvelopeSyntaxBytes)
+      throw new ApiError(
+        400,
+        'bad-request',
+        "expected a request of 'rserpool/browser', got JSON with too many elements or levels",
+      );
+    return copiesOfBody * textHeapBytes(text) + segment.heapBytes * mostSegmentsIn(text);
+  },
+};
+
+function mostSegmentsIn(text: string): number {
+  let count = 0;
+  for (let at = text.indexOf('.'); at >= 0; at = text.indexOf('.', at + segment.minLength)) count++;
+  return count;
+}
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Its name is as secret as the token. Other keys are never taken from a page, or it could name those of other callers. */
 const historyKey = /^[\dA-Za-z+/=]{16,24}\/\d{1,9}$/;
 
-/** @throws ApiError */
+/** @param text has passed {@link pageRequestLimits} @throws ApiError */
 export function readPageRequest(text: string): ReadRequest | Lookup {
   try {
     const body: unknown = JSON.parse(text);
@@ -40,12 +75,37 @@ export function readPageRequest(text: string): ReadRequest | Lookup {
         (position === undefined || isPosition(position)) &&
         (journal !== undefined || body.journal === undefined)
       )
-        return { ...body, input: decodeText(body.input), position, journal };
+        return knownMembers(body, position, journal);
     }
   } catch {
     // The readers report mistakes by throwing.
   }
   throw new ApiError(400, 'bad-request', "expected a request of 'rserpool/browser'");
+}
+
+/** Other members are dropped, since the budget for requests does not count their parsed form. */
+function knownMembers(
+  body: PageRequest,
+  position: ReadRequest['position'],
+  journal: ReadRequest['journal'],
+): ReadRequest {
+  const { id, tries, token, key, leftMs, firm, run } = body;
+  const leaves = body.leaves === true;
+  const roams = body.roams === true;
+  const takeInput = readInput(body.input);
+  return { id, tries, token, key, leftMs, firm, run, leaves, roams, position, journal, takeInput };
+}
+
+/** An input beyond a limit fails its call, whereas a malformed one fails the request. */
+function readInput(text: string): ReadRequest['takeInput'] {
+  const exceeded = exceededInputLimit(measureJson(text), maxValueDepth);
+  let input = exceeded === undefined ? decodeText(text) : undefined;
+  return () => {
+    if (exceeded !== undefined) throw new TransportError('message-size', exceeded);
+    const taken = input;
+    input = undefined;
+    return taken;
+  };
 }
 
 const isCount = (value: unknown): boolean =>
@@ -65,7 +125,8 @@ function isRequest(body: unknown): body is PageRequest {
     isText(id, 64) &&
     isText(run, 64) &&
     isCount(tries) &&
-    [input, token, key, position, journal].every((text) => isText(text)) &&
+    isText(position, maxPositionLength) &&
+    [input, token, key, journal].every((text) => isText(text)) &&
     typeof (leftMs ?? 0) === 'number' &&
     typeof firm === 'boolean'
   );

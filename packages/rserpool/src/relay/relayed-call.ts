@@ -271,7 +271,7 @@ export class RelayedCall implements CallObserver, FrameSource {
   }
 
   #orderOf(caller: Caller): CallOrder {
-    const { id, input, key = '', leftMs, firm, journal, leaves, roams } = this.#request;
+    const { id, takeInput, key = '', leftMs, firm, journal, leaves, roams } = this.#request;
     const { name, host, rules } = this.#pool;
     const from = this.#from;
     const mark = from && keyMarkOf(from.cookie);
@@ -282,7 +282,7 @@ export class RelayedCall implements CallObserver, FrameSource {
     return {
       method: this.#method,
       isByName: true,
-      input: rules.codec.encode(input, 'input'),
+      input: rules.codec.encode(takeInput(), 'input'),
       meta: caller.meta,
       key: wireKey,
       deadlineMs: host.nowMs() + (leftMs ?? Infinity),

@@ -1,17 +1,25 @@
 import { callFailures } from '@rserpool/core';
 import { CallError, messageOf } from '../calls/call-error.ts';
+import { heapBudgets } from '../calls/heap-budgets.ts';
 import { ApiError } from './api-error.ts';
 
-/** For all calls and streams under way. Each counts with its request's body, and with what a quiet one costs. */
-const maxBytes = 1_024 * 1_048_576;
-const callBytes = 32_768;
+/** The heap that an open call or a quiet stream takes beside its body. */
+const callBytes = 16_384;
+const utf8 = new TextDecoder('utf-8', { fatal: true });
 
 /** The relay has no room for a request, and has not made its call. */
 export class RelayFull extends CallError {}
 
-/** Limits the memory that the requests of one relay take. */
+/** The limits of one kind of request body. */
+export interface BodyLimits {
+  readonly maxBytes: number;
+  /** Estimates, without parsing the body, the heap that it takes during its call. Throws if it must not be parsed. */
+  readonly measure: (text: string) => number;
+}
+
+/** Limits the memory that HTTP requests take. All instances share one budget. */
 export class RequestRoom {
-  #usedBytes = 0;
+  readonly #budget = heapBudgets().requests;
 
   /**
    * Reads a body, which takes room until `use` has ended.
@@ -20,35 +28,45 @@ export class RequestRoom {
    */
   async read(
     chunks: AsyncIterable<Uint8Array>,
-    maxBodyBytes: number,
+    { maxBytes, measure }: BodyLimits,
     use: (text: string) => Promise<void>,
   ): Promise<void> {
-    let ownBytes = 0;
-    const take = (bytes: number): void => {
-      if (ownBytes + bytes > callBytes + maxBodyBytes)
-        throw new ApiError(413, 'too-large', `an input can have ${maxBodyBytes} bytes`);
-      if (this.#usedBytes + bytes > maxBytes)
-        throw new RelayFull(callFailures.overloaded, 'there are too many calls under way');
-      ownBytes += bytes;
-      this.#usedBytes += bytes;
+    const reservation = { sizeBytes: 0 };
+    const reserve = (bodyBytes: number): void => {
+      if (this.#budget.reserve(reservation, callBytes + bodyBytes)) return;
+      this.#budget.release(reservation); // at once, or bodies that arrive together could all be rejected
+      throw new RelayFull(callFailures.overloaded, 'there are too many calls under way');
     };
     try {
-      take(callBytes);
-      await use(await textOf(chunks, take));
+      reserve(0);
+      const text = await textOf(chunks, maxBytes, reserve);
+      reserve(measure(text));
+      await use(text);
     } finally {
-      this.#usedBytes -= ownBytes;
+      this.#budget.release(reservation);
     }
   }
 }
 
-async function textOf(chunks: AsyncIterable<Uint8Array>, take: (bytes: number) => void): Promise<string> {
-  const parts = [];
+/** Collects the chunks in one buffer. In a list, each would take a hundred bytes of heap, even if it has only one byte. */
+async function textOf(
+  chunks: AsyncIterable<Uint8Array>,
+  maxBytes: number,
+  reserve: (bodyBytes: number) => void,
+): Promise<string> {
+  let body: Uint8Array | undefined;
+  let sizeBytes = 0;
   try {
     for await (const chunk of chunks) {
-      take(chunk.length);
-      parts.push(chunk);
+      const offset = sizeBytes;
+      sizeBytes += chunk.length;
+      if (sizeBytes > maxBytes) throw new ApiError(413, 'too-large', `an input can have ${maxBytes} bytes`);
+      reserve(sizeBytes);
+      if (body === undefined) body = chunk;
+      else if (sizeBytes <= body.length) body.set(chunk, offset);
+      else body = Buffer.concat([body.subarray(0, offset), chunk], Math.min(2 * sizeBytes, maxBytes));
     }
-    return new TextDecoder('utf-8', { fatal: true }).decode(Buffer.concat(parts));
+    return utf8.decode(body?.subarray(0, sizeBytes));
   } catch (thrown) {
     if (thrown instanceof ApiError || thrown instanceof RelayFull) throw thrown;
     throw new ApiError(400, 'bad-request', `expected JSON in UTF-8: ${messageOf(thrown)}`);

@@ -1,6 +1,7 @@
 import type { Host, Timer } from '../../port/host.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import type { BusyValues } from '../../structures/busy-map.ts';
+import type { InputBudgets } from '../memory-budget.ts';
 import { MethodLoad } from './method-load.ts';
 import { StallWatch } from './stall-watch.ts';
 
@@ -13,6 +14,8 @@ export interface CallLimits {
   readonly maxStreams: number;
   /** Sessions that the server holds. Idle ones make room. */
   readonly maxSessions: number;
+  /** Heap for inputs, which several servers can share. Default: no limit. */
+  readonly budgets?: InputBudgets;
 }
 
 export const callLimitDefaults: CallLimits = {

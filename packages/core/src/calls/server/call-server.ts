@@ -5,9 +5,10 @@ import type { ServedSession, ServedSessionHandler } from '../../session/served-s
 import { BusyMap } from '../../structures/busy-map.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { readRequest, sealMethod } from '../call-messages.ts';
+import { headHeapBytesOf, readRequest, sealMethod } from '../call-messages.ts';
 import { callVersion } from '../call-versions.ts';
 import type { CallHead, CallRequest, Hello, Open, Received } from '../call-messages.ts';
+import { CallInput } from './call-input.ts';
 import { ClientLink } from './client-link.ts';
 import { dialectOf } from './dialect.ts';
 import { HostedSession } from './hosted-session.ts';
@@ -55,7 +56,7 @@ export class CallServer implements ServedSessionHandler {
         bytes: message.data.length,
       });
       this.#connection.reject();
-    } else if (this.#link !== undefined) this.#take(this.#link, this.#link.dialect.read(request));
+    } else if (this.#link !== undefined) this.#take(this.#link, this.#link.dialect.read(request), message);
     else if (request.head.type === 'hello') this.#welcome(request.head); // all else was meant for the last server
   }
 
@@ -109,10 +110,11 @@ export class CallServer implements ServedSessionHandler {
     });
   }
 
-  #take(link: ClientLink, request: Received<CallRequest> | undefined): void {
+  #take(link: ClientLink, request: Received<CallRequest> | undefined, message: Message): void {
     if (request === undefined) return;
     const { head, cookie } = request;
-    if (head.type === 'call') this.#accept(link, request as Received<CallHead>);
+    if (head.type === 'call')
+      this.#accept(link, request as Received<CallHead>, headHeapBytesOf(message, head));
     else if (head.type === 'open') this.#open(link, head, cookie);
     else if (head.type === 'release') for (const id of head.sessions) this.#sessions.get(id)?.drop();
     else if (head.type === 'take') link.callOf(head.id)?.onTake(head.taken);
@@ -188,7 +190,7 @@ export class CallServer implements ServedSessionHandler {
     return session;
   }
 
-  #accept(link: ClientLink, request: Received<CallHead>): void {
+  #accept(link: ClientLink, request: Received<CallHead>, headHeapBytes: number): void {
     const { head } = request;
     const { id } = head;
     if (link.callOf(id) !== undefined) return;
@@ -201,8 +203,13 @@ export class CallServer implements ServedSessionHandler {
     const refusal = this.#refusalOf(head, session);
     const meter = link.meterOf(head.method);
     meter?.onCall(head.method, head.attempt);
-    if (refusal === undefined) session.add(new IncomingCall(request, link, session));
-    else {
+    if (refusal === undefined) {
+      const { host, scheduler } = this.#options;
+      const input = new CallInput(request, headHeapBytes, host, scheduler.limits.budgets);
+      const call = new IncomingCall(head, input, link, session);
+      session.add(call);
+      if (call.phase === 'waiting' && !input.reserveToWait()) call.shed();
+    } else {
       meter?.onError(head.method, refusal.code);
       meter?.onOutcome(head.method, 'declined', undefined);
       session.answer('error', id, JSON.stringify(refusal));

@@ -46,7 +46,8 @@ export interface LinkedCall extends ScheduledCall {
 export class ClientLink {
   readonly connection: ServedSession;
   readonly options: CallServerOptions;
-  readonly hello: Hello;
+  /** Only these members are kept, since a peer can add others of any size. */
+  readonly hello: Pick<Hello, 'session' | 'hasState' | 'workingMs' | 'joins'>;
   readonly dialect: ClientDialect;
   /** Set by the first call. */
   #clock: CallerClock | undefined;
@@ -67,7 +68,8 @@ export class ClientLink {
   constructor(connection: ServedSession, options: CallServerOptions, hello: Hello, dialect: ClientDialect) {
     this.connection = connection;
     this.options = options;
-    this.hello = hello;
+    const { session, hasState, workingMs, joins } = hello;
+    this.hello = { session, hasState, workingMs, joins: joins === true };
     this.dialect = dialect;
     connection.keepBacklog(); // calls that run cannot be stopped from answering
     connection.setIdleCheck(() => this.#calls.size === 0);

@@ -5,19 +5,20 @@ import type { Host } from '../../port/host.ts';
 import { encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { renewalOf, sealMethod, uploadWindow } from '../call-messages.ts';
+import { sealMethod, uploadWindow } from '../call-messages.ts';
 import type { CallHead, CallMeta, Departure, Received } from '../call-messages.ts';
 import { losslessCodec } from '../value-codec.ts';
-import { decodeText } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Room } from './call-scheduler.ts';
 import { CallTally, endingOf } from './call-ending.ts';
+import type { CallInput } from './call-input.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
 import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
 import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
+import { prepareSave } from './prepare-save.ts';
 import type { CallKind, CheckpointEnd, RunningCall, ServedCall } from './served-call.ts';
 
 /** What a waiting call costs beside its input. */
@@ -40,12 +41,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   readonly #link: ClientLink;
   readonly #session: HostedSession;
   readonly #work: CallWork;
-  readonly #encoded: EncodedValue;
+  readonly #input: CallInput;
   readonly #readAtMs: number;
   readonly #tally: CallTally;
   /** Taken on arrival, because a queued call is started by whichever call ends before it. */
   readonly #context: ExecutionContext | undefined;
-  #input: unknown;
   #phase: CallPhase = 'waiting';
   #readyAtMs: number;
   #deadlineMs: number;
@@ -62,16 +62,15 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #parts = 0;
   #partsAllowed = 0;
 
-  constructor({ head, value, encoded }: Received<CallHead>, link: ClientLink, session: HostedSession) {
+  constructor(head: CallHead, input: CallInput, link: ClientLink, session: HostedSession) {
     this.#awaitsOwner = link.options.service.hasOwners === true;
     this.head = this.#awaitsOwner ? { ...head, key: head.ownerKey ?? head.key } : head;
     this.kind = link.options.service.kindOf(head.method);
     this.#link = link;
     this.#session = session;
-    this.#work = new CallWork(this, encoded, link, session);
-    this.#encoded = encoded;
+    this.#work = new CallWork(this, input.encoded, link, session);
+    this.#input = input;
     this.#context = link.options.requestContext?.();
-    this.#input = value;
     this.#departure = head.departure;
     this.#readAtMs = link.options.host.nowMs();
     this.#readyAtMs = link.sentAtMs(head.at, this.#readAtMs);
@@ -89,7 +88,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   get input(): unknown {
-    return this.#input;
+    return this.#input.value;
   }
 
   get attempt(): number {
@@ -169,7 +168,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   get #sizeBytes(): number {
-    return (this.#encoded?.length ?? 0) + waitingCallBytes;
+    return (this.#input.encoded?.length ?? 0) + waitingCallBytes;
   }
 
   /** Older clients do not say whether a reader has left. */
@@ -192,7 +191,13 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   defer(nowMs: number): boolean {
     this.#isParked = this.head.firm !== true && this.#link.dialect.keepsJournals && nowMs >= this.#deadlineMs;
-    return this.#isParked || this.#link.defer(this);
+    if (this.#isParked || this.#link.defer(this)) return true;
+    if (this.#input.reserveToRun()) return false;
+    this.#input.waitToRun(
+      () => this.#link.options.scheduler.add(this),
+      () => this.shed(),
+    );
+    return true;
   }
 
   shed(): void {
@@ -252,13 +257,19 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.onCredit(0);
   }
 
-  onPart({ value, encoded }: Received<unknown>, done: boolean): void {
+  onPart(received: Received<unknown>, done: boolean): void {
     if (++this.#parts > this.#partsAllowed) {
       this.abandon({ code: callFailures.failed, message: 'a part of an upload was not asked for' });
       return;
     }
-    this.#work.identity.onPart(encoded);
-    this.#handler?.onPart?.({ done, value });
+    const part = this.#input.admitPart(received, done);
+    if (part === undefined) {
+      const message = `${this.method}: the server has no memory left for this upload; retry later, or send smaller parts`;
+      this.abandon({ code: callFailures.overloaded, message, done: 'perhaps' });
+      return;
+    }
+    this.#work.identity.onPart(received.encoded);
+    this.#handler?.onPart?.(part);
   }
 
   cancel(departure?: Departure): void {
@@ -321,8 +332,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   restart(runsAgain: boolean): object {
-    if (typeof this.#encoded === 'string') this.#input = decodeText(this.#encoded);
-    else if (this.#encoded !== undefined) (this.#input as Uint8Array).set(this.#encoded);
+    this.#input.reset();
     return this.#work.restart(runsAgain);
   }
 
@@ -411,19 +421,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   }
 
   #seal(): void {
-    const { kept, history } = this.#session;
-    const renewal = renewalOf(this.#encoded);
-    if (renewal === 'abandon' && this.#session.runsSteps) {
-      this.fail({
-        code: callFailures.unfinished,
-        message: 'save: leave the open stream before you abandon it',
-      });
-      return;
-    }
-    if (this.head.page !== undefined) this.#session.keepAge();
-    if (renewal === 'abandon') kept?.setOpenCalls({ unfinished: undefined });
-    if (renewal !== undefined) history?.renew(this.host);
-    this.done(undefined);
+    const failure = prepareSave(this.#session, this.head, this.#input.encoded, this.host);
+    if (failure === undefined) this.done(undefined);
+    else this.fail(failure);
   }
 
   #runHandler(): void {
@@ -462,6 +462,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     }
     if (last === 'streaming') scheduler.removeStream();
     if (last === 'running' || last === 'starting') this.#freeRoom(nowMs);
+    else if (phase === 'over' && last !== 'over') this.#input.releaseAfter(this.#handler);
     if (last !== 'waiting') return;
     scheduler.remove(this);
     link.onWaited(this.#sizeBytes, nowMs - this.#readAtMs);
@@ -476,7 +477,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       this.#deadlineMs < Infinity
         ? this.#deadlineMs - this.#readyAtMs
         : Math.max(this.#cancelledAtMs - this.#readyAtMs, this.head.left ?? Infinity);
-    if (this.#isOver && this.#handler?.outlives?.(() => scheduler.onOrphanEnd(room, allowedMs)) === true)
+    if (this.#isOver && this.#input.releaseAfter(this.#handler, () => scheduler.onOrphanEnd(room, allowedMs)))
       scheduler.addOrphan(room, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
     else scheduler.finish(room, allowedMs, nowMs);
   }

@@ -1,0 +1,23 @@
+import type { Host } from '../../port/host.ts';
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { renewalOf } from '../call-messages.ts';
+import type { CallHead } from '../call-messages.ts';
+import type { EncodedValue } from '../values.ts';
+import type { HostedSession } from './hosted-session.ts';
+
+/** Applies the options of a `save` call to its session. @returns the failure, if the session cannot be saved with them */
+export function prepareSave(
+  session: HostedSession,
+  head: CallHead,
+  input: EncodedValue,
+  host: Host,
+): CallFailure | undefined {
+  const renewal = renewalOf(input);
+  if (renewal === 'abandon' && session.runsSteps)
+    return { code: callFailures.unfinished, message: 'save: leave the open stream before you abandon it' };
+  if (head.page !== undefined) session.keepAge();
+  if (renewal === 'abandon') session.kept?.setOpenCalls({ unfinished: undefined });
+  if (renewal !== undefined) session.history?.renew(host);
+  return undefined;
+}

@@ -1,0 +1,144 @@
+// No request, and no number of them, may end a process that has a heap of 256 MB.
+import { randomUUID } from 'node:crypto';
+import { fileURLToPath } from 'node:url';
+import { Subprocess } from '@rserpool/transport/subprocess';
+import { connect } from 'rserpool';
+import { requestType } from 'rserpool/internal';
+import { expect, onTestFinished, test } from 'vitest';
+import { host, startRegistrar } from './pools.ts';
+
+interface Lengths {
+  count(input: unknown[]): number;
+  upload(parts: AsyncIterable<unknown[]>): number;
+}
+
+const times = <T>(length: number, make: (index: number) => T): T[] =>
+  Array.from({ length }, (_, index) => make(index));
+const list = (element: string, count: number): string => `[${`${element},`.repeat(count - 1)}${element}]`;
+const nested = (depth: number, inner = ''): string => '['.repeat(depth) + inner + ']'.repeat(depth);
+const segments = (count: number): string => `.${'A'.repeat(39)}`.repeat(count);
+const twoByteText = (length: number): string => `€${'x'.repeat(length)}`;
+
+async function startApp() {
+  const { asapAddress } = await startRegistrar();
+  const program = fileURLToPath(new URL('processes/small-heap-app.mjs', import.meta.url));
+  const child = new Subprocess([process.execPath, '--max-old-space-size=256', program, asapAddress], {
+    name: 'app',
+  });
+  onTestFinished(() => child.kill('SIGKILL'));
+  const { handlerPort, gatewayPort } = JSON.parse(await child.stdout.take()) as {
+    handlerPort: number;
+    gatewayPort: number;
+  };
+  const postTo = (port: number, path: string, type: string) => async (body: string) => {
+    const headers = { 'content-type': type };
+    return (await fetch(`http://${host}:${port}${path}/count`, { method: 'POST', headers, body })).text();
+  };
+  const post = {
+    handler: postTo(handlerPort, '', requestType),
+    gateway: postTo(gatewayPort, '/v1/calls/counters', requestType),
+    json: postTo(gatewayPort, '/v1/pools/counters', 'application/json'),
+  };
+  const opened = await post.handler(JSON.stringify({ id: 'first', tries: 0, input: '0', token: '' }));
+  const token = /"first":"(.*?)"/.exec(opened)?.[1];
+  const request = (members: object): string =>
+    JSON.stringify({ id: randomUUID(), run: randomUUID(), tries: 0, input: '[0]', token, ...members });
+  const newClient = () => {
+    const client = connect<Lengths>('lengths', {
+      registrars: [asapAddress],
+      transport: 'tcp',
+      timeoutMs: 300_000,
+      silenceTimeoutMs: 300_000,
+    });
+    onTestFinished(() => client.close());
+    return client;
+  };
+  return { post, request, newClient };
+}
+
+/** A whole body, or members of a request, and a part of the response. */
+const pageRequests: [name: string, make: () => string | object, expected: string][] = [
+  ['deep body', () => nested(12e6), 'too many elements or levels'],
+  ['wide body', () => list('{}', 8e6), 'too many elements or levels'],
+  ['many keys', () => `{${times(2e6, (index) => `"k${index}":0`).join()}}`, 'too many elements or levels'],
+  ['huge unknown key', () => ({ [twoByteText(28e6)]: 0 }), '"result":"1"'],
+  ['huge idempotency key', () => ({ key: twoByteText(28e6) }), '"result":"1"'],
+  ['deep input', () => ({ input: nested(12e6) }), 'nested more than 1000 deep'],
+  ['wide input', () => ({ input: list('{}', 8e6) }), 'got too many elements'],
+  ['two-byte input', () => ({ input: `"${twoByteText(28e6)}"` }), 'got too much text'],
+  ['padded input', () => ({ input: `[0${' '.repeat(28e6)}]` }), '"result":"1"'],
+  ['wide position', () => ({ position: list('{}', 8e6) }), 'bad-request'],
+  ['token of dots', () => ({ token: `s2.AAAA${'.'.repeat(28e6)}` }), 'state-refused'],
+  ['token of segments', () => ({ token: `s2.AAAA${segments(660_000)}`, key: '€' }), 'state-refused'],
+  ['journal of segments', () => ({ journal: segments(700_000), key: '€' }), '"result":"1"'],
+  ['many notes', () => ({ input: `0\t${list('[]', 8e6)}` }), 'got too many elements'],
+  ['notes with long paths', () => ({ input: nested(990, list('-0', 99_000)) }), 'beyond what fits'],
+  [
+    'notes with a long key',
+    () => ({ input: `{"${'k'.repeat(5e5)}":${list('-0', 900)}}` }),
+    'beyond what fits',
+  ],
+  [
+    'notes that add integer keys',
+    () => ({
+      input: `${list('{}', 30_000)}\t${JSON.stringify(times(30_000, (index) => ['keys', ['', index], ['1000']]))}`,
+    }),
+    '"result":"30000"',
+  ],
+  ['integer keys with notes', () => ({ input: list('{"1000":-0}', 28_000) }), '"result":"28000"'],
+  ['integer keys to sort', () => ({ input: list('{"1000":0,"a":0}', 60_000) }), '"result":"60000"'],
+  ['deepest legal input', () => ({ input: nested(1_000) }), '"result":"1"'],
+  ['widest legal input', () => ({ input: list('{}', 348_159) }), '"result":"348159"'],
+  ['densest legal input', () => ({ input: `[${list(nested(100), 5_190)},""]` }), '"result":"2"'],
+  [
+    'everything at once',
+    () => ({ input: `[${list(nested(100), 5_190)},"€"]`, journal: segments(670_000) }),
+    '"result":"2"',
+  ],
+];
+
+test.each(['handler', 'gateway'] as const)(
+  'a %s answers extreme requests',
+  { timeout: 300_000 },
+  async (relay) => {
+    const { post, request } = await startApp();
+    for (const [name, make, expected] of pageRequests) {
+      const made = make();
+      const response = await post[relay](typeof made === 'string' ? made : request(made)).catch(String);
+      expect(response, name).toContain(expected);
+    }
+  },
+);
+
+test.each([
+  ['handler', 'long', { key: twoByteText(12e6) }],
+  ['handler', 'wide', { input: `[${list('{}', 340_000)}]` }],
+  ['json', 'wide', `[${list('{}', 330_000)}]`],
+] as const)(
+  'concurrent requests succeed or get overloaded: %s, %s',
+  { timeout: 300_000 },
+  async (relay, _, made) => {
+    const { post, request } = await startApp();
+    const send = (): Promise<string> => post[relay](typeof made === 'string' ? made : request(made));
+    const success = /^1\n|"result":"1"/;
+    const failures = (await Promise.all(times(30, send))).filter((response) => !success.test(response));
+    expect(failures.length).toBeLessThan(30);
+    for (const response of failures) expect(response).toContain('overloaded');
+    expect(await send()).toMatch(success);
+  },
+);
+
+test('a server survives wide inputs and uploads of many clients', { timeout: 300_000 }, async () => {
+  const { newClient } = await startApp();
+  const wide = JSON.parse(list('{"34":0}', 50_000)) as unknown[]; // 18 MB of heap
+  async function* parts(): AsyncGenerator<unknown[]> {
+    for (let part = 0; part < 10; part++) yield await Promise.resolve(wide);
+  }
+  const calls = times(3, newClient).flatMap((client) => times(6, () => client.count(wide)));
+  const uploads = times(3, async () => (await newClient().upload(parts())) / 10);
+  for (const outcome of await Promise.allSettled([...calls, ...uploads]))
+    expect(outcome).toMatchObject(
+      'value' in outcome ? { value: 50_000 } : { reason: { code: 'overloaded' } },
+    );
+  expect(await newClient().upload(parts())).toBe(500_000);
+});
