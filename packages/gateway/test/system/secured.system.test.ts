@@ -13,7 +13,7 @@ test.skipIf(lacks(whyNoNetworks(), missingProgram('curl')))(
     await shell.run('rserpool keys');
     await shell.start('rserpool registrar --enrp 127.0.0.1:8001 --credential keys/registrar');
     await shell.start(
-      `node -p "http.createServer((_, out) => out.end('hello')).listen(8081, '127.0.0.1') && 1"`,
+      `node -e "http.createServer((_, out) => out.end('hello')).listen(8081, '127.0.0.1', () => console.log('ready'))"`,
     );
     await shell.start('rserpool register Web tcp:8081 --label zone=a --load memory --credential keys/server');
     await shell.start('rserpool proxy Web --listen 8000 --mode http --credential keys/client');

@@ -21,6 +21,8 @@ const deadLineMs = 1_000;
 /** A telephone that talks all the time, and measures what it hears. The other side sends back what it says. */
 export class Phone {
   readonly calls: PhoneCall[] = [];
+  /** After this silence, a call dials again. */
+  redialAfterMs = deadLineMs;
   readonly #socket: Socket;
   readonly #connections: SipConnections;
   readonly #proxy: SipAddress;
@@ -144,7 +146,7 @@ export class PhoneCall {
     packet.writeUInt32BE(this.#sent, 4);
     this.#unheard.add(this.#sent++);
     this.#audio.send(packet, this.#to.port, this.#to.host, () => undefined);
-    if (performance.now() - this.#heardAtMs > deadLineMs) this.#dialAgain();
+    if (performance.now() - this.#heardAtMs > this.#phone.redialAfterMs) this.#dialAgain();
   }
 
   onSip(message: SipMessage): void {

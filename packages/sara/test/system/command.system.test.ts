@@ -33,6 +33,7 @@ test('a SIP server joins the pool, tells its load, and leaves when its calls are
   await node.event('registered');
 
   const phone = new Phone(host, { host, port: sip });
+  phone.redialAfterMs = Infinity; // a stalled machine would otherwise cause a second call
   onTestFinished(() => phone.close());
   const status = async (): Promise<unknown> =>
     JSON.parse((await runHere(['sara', 'status', http, '--json'])).stdout);

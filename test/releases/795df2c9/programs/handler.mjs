@@ -66,3 +66,5 @@ await show('unlisted method', reloaded.unlisted());
 entries.delete('cart');
 for (const origin of ['https://shop.example', 'https://other.example'])
   await show(origin, loadPage({ authorization: 'bob', origin }).add('rice'));
+
+process.exit(); // a timer would keep the process alive for another minute
