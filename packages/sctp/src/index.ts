@@ -1,7 +1,5 @@
 export * from './engine.ts';
 export type { CompatibilityOptions } from './compatibility/sctp-rules.ts';
-/** @internal */
-export { AsyncContext } from './link/async-context.ts';
 export { addressesFor, localAddressesOf } from './link/local-addresses.ts';
 export type { LocalAddress } from './link/local-addresses.ts';
 export { MemoryHub } from './link/memory-link.ts';

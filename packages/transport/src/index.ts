@@ -1,5 +1,6 @@
 export * from './compatibility.ts';
-export { AsyncContext, IncomingQueue, NodeHost, addressesFor } from '@rserpool/sctp';
+export { AsyncContext } from '@rserpool/sctp/internal';
+export { IncomingQueue, NodeHost, addressesFor } from '@rserpool/sctp';
 export * from './limits.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';
 export { AddressAnnouncer } from './linux/address-announcer.ts';

@@ -29,7 +29,8 @@ test('listeners of an association run in the context of connect or bind', async 
     const peer = { addresses: ['127.0.0.1'], port: server.port, udpPort: server.udpPort } as const;
     const opened = await login.run(user, () => shared.connect(peer));
     const accepted = await server[Symbol.asyncIterator]().next();
-    logins.push(loginAtEnd(opened), loginAtEnd(accepted.value!));
+    if (accepted.done === true) expect.unreachable();
+    logins.push(loginAtEnd(opened), loginAtEnd(accepted.value));
   }
   await login.run('admin', () => shared.close());
   expect(await Promise.all(logins)).toEqual(['anna', 'startup', 'ben', 'startup']);
