@@ -9,6 +9,7 @@ import { host, startRegistrar } from './pools.ts';
 
 interface Lengths {
   count(input: unknown[]): number;
+  gather(input: { callers: number; rows: unknown[] }): number;
   upload(parts: AsyncIterable<unknown[]>): number;
 }
 
@@ -127,6 +128,13 @@ test.each([
     expect(await send()).toMatch(success);
   },
 );
+
+test('ordinary inputs run together beyond the estimated budget while the heap has room', async () => {
+  const client = (await startApp()).newClient();
+  const rows = times(8_000, (id) => ({ id, a: 1, b: 2, c: 3, d: 4 })); // estimated at 3.5 MB, of a budget of 56
+  const lengths = await Promise.all(times(30, () => client.gather({ callers: 30, rows })));
+  expect(lengths).toEqual(times(30, () => 8_000));
+});
 
 test('a server survives wide inputs and uploads of many clients', { timeout: 300_000 }, async () => {
   const { newClient } = await startApp();

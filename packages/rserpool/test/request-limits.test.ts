@@ -33,3 +33,10 @@ test('a body may arrive byte by byte', async () => {
   const chunks = Array.from(Buffer.from(bodyWith({ input: '"€€€"' })), (byte) => Uint8Array.of(byte));
   expect(await (await post(Readable.from(chunks))).text()).toContain('"result":"3"');
 });
+
+test('a body that the application has already read gets a clear error', async () => {
+  const headers = { 'content-type': requestType };
+  const request = new Request('http://localhost/count', { method: 'POST', headers, body: bodyWith({}) });
+  await request.text();
+  expect(await (await route(request)).text()).toContain('read request.clone() instead');
+});

@@ -1,8 +1,11 @@
-/** Reservations up to this size may exceed the limit by a quarter, so that large requests cannot lock out ordinary ones. */
-const smallBytes = 65_536;
-const smallShare = 1.25;
+import type { Host } from '../port/host.ts';
+
+/** Reservations up to this size always get a share of the limit, so that large requests cannot lock out ordinary ones. */
+const maxSmallBytes = 65_536;
+const smallShare = 0.25;
 /** No reservation counts for more than this share of the limit, so a request of any size fits into an almost unused budget. */
 const largestShare = 0.875;
+const warningIntervalMs = 10_000;
 
 /** One holder's part of a {@link MemoryBudget}. It starts at 0, and only the budget changes it. */
 export interface Reservation {
@@ -15,26 +18,48 @@ export interface InputBudgets {
   readonly running: MemoryBudget;
 }
 
-/** Limits the estimated memory of concurrent requests. */
+/**
+ * Limits the estimated memory of concurrent requests.
+ *
+ * Estimates assume the worst case, and are several times too high for ordinary data. So the limit applies only once the measured heap
+ * is filling up too. The measurement alone would not do: it includes garbage, and misses memory that a holder allocates later.
+ */
 export class MemoryBudget {
+  /** Whether the measured heap has plenty of room for this many more bytes. */
+  readonly hasSpareHeap: (moreBytes: number) => boolean;
   readonly #limitBytes: number;
   readonly #waiting = new Map<Reservation, { readonly sizeBytes: number; readonly onReserved: () => void }>();
   readonly #expiresAtMs = new Map<Reservation, number>();
   #usedBytes = 0;
+  /** The part of `#usedBytes` that small reservations hold. */
+  #smallBytes = 0;
+  #warnedAtMs = -Infinity;
 
-  constructor(limitBytes: number) {
+  constructor(limitBytes: number, hasSpareHeap: (moreBytes: number) => boolean = () => false) {
     this.#limitBytes = limitBytes;
+    this.hasSpareHeap = hasSpareHeap;
   }
 
-  /** Grows a reservation to at least this size. @returns false, and changes nothing, if that does not fit */
+  /**
+   * Grows a reservation to at least this size, for memory that its holder allocates at once.
+   * @returns false, and changes nothing, if neither the limit nor the heap has room
+   */
   reserve(reservation: Reservation, sizeBytes: number): boolean {
-    const moreBytes =
-      Math.min(sizeBytes, Math.floor(largestShare * this.#limitBytes)) - reservation.sizeBytes;
+    if (this.reserveAhead(reservation, sizeBytes)) return true;
+    if (!this.hasSpareHeap(sizeBytes)) return false;
+    this.#resize(reservation, this.#countedBytes(sizeBytes));
+    return true;
+  }
+
+  /** Like {@link reserve}, for memory that is allocated later. The heap does not show it yet, so only the limit decides. */
+  reserveAhead(reservation: Reservation, sizeBytes: number): boolean {
+    const countedBytes = this.#countedBytes(sizeBytes);
+    const moreBytes = countedBytes - reservation.sizeBytes;
     if (moreBytes <= 0) return true;
-    const limitBytes = sizeBytes <= smallBytes ? smallShare * this.#limitBytes : this.#limitBytes;
-    if (this.#usedBytes + moreBytes > limitBytes) return false;
-    this.#usedBytes += moreBytes;
-    reservation.sizeBytes += moreBytes;
+    const fitsAsSmall =
+      sizeBytes <= maxSmallBytes && this.#smallBytes + moreBytes <= smallShare * this.#limitBytes;
+    if (!fitsAsSmall && this.#usedBytes + moreBytes > this.#limitBytes) return false;
+    this.#resize(reservation, countedBytes);
     return true;
   }
 
@@ -45,13 +70,12 @@ export class MemoryBudget {
 
   /** Frees a reservation, or takes it out of the queue. Repeating it has no effect. */
   release(reservation: Reservation): void {
-    this.#usedBytes -= reservation.sizeBytes;
-    reservation.sizeBytes = 0;
+    if (reservation.sizeBytes > 0) this.#resize(reservation, 0);
     if (this.#expiresAtMs.size > 0) this.#expiresAtMs.delete(reservation);
     if (this.#waiting.size === 0) return;
     this.#waiting.delete(reservation);
     for (const [next, { sizeBytes, onReserved }] of this.#waiting) {
-      if (!this.reserve(next, sizeBytes)) return;
+      if (!this.reserveAhead(next, sizeBytes)) return;
       this.#waiting.delete(next);
       onReserved();
     }
@@ -64,5 +88,27 @@ export class MemoryBudget {
 
   releaseExpired(nowMs: number): void {
     for (const [reservation, atMs] of this.#expiresAtMs) if (atMs <= nowMs) this.release(reservation);
+  }
+
+  /** Tells the operator that a request was rejected for lack of memory. Repetitions within ten seconds are dropped. */
+  logRejection(host: Host): void {
+    const nowMs = host.nowMs();
+    if (nowMs - this.#warnedAtMs < warningIntervalMs) return;
+    this.#warnedAtMs = nowMs;
+    host.log('warn', 'memory budget full', {
+      text: 'large requests are being rejected. Raise --max-old-space-size, add servers, or send smaller inputs',
+      limitBytes: Math.round(this.#limitBytes),
+    });
+  }
+
+  #countedBytes(sizeBytes: number): number {
+    return Math.min(sizeBytes, Math.floor(largestShare * this.#limitBytes));
+  }
+
+  #resize(reservation: Reservation, sizeBytes: number): void {
+    if (reservation.sizeBytes <= maxSmallBytes) this.#smallBytes -= reservation.sizeBytes;
+    if (sizeBytes <= maxSmallBytes) this.#smallBytes += sizeBytes;
+    this.#usedBytes += sizeBytes - reservation.sizeBytes;
+    reservation.sizeBytes = sizeBytes;
   }
 }

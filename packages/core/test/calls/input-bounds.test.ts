@@ -48,6 +48,16 @@ test('a budget admits one oversized reservation, and small ones beside it', () =
   expect(fits).toEqual([true, true, false, true, false, true]);
 });
 
+test('a full budget admits more while the measured heap has room', () => {
+  let spareBytes = 1e9;
+  const budget = new MemoryBudget(1e6, (moreBytes) => moreBytes < spareBytes);
+  const reserve = (sizeBytes: number) => budget.reserve({ sizeBytes: 0 }, sizeBytes);
+  expect([8e5, 8e5, 8e5].map(reserve)).toEqual([true, true, true]);
+  expect(budget.reserveAhead({ sizeBytes: 0 }, 8e5)).toBe(false);
+  spareBytes = 0;
+  expect([8e5, 6e4, 6e4, 6e4, 6e4, 6e4].map(reserve)).toEqual([false, true, true, true, true, false]);
+});
+
 const head = { type: 'call', id: 1, method: 'count', attempt: 1, received: 0, taken: 0 } as const;
 const wide = Array.from({ length: 10_000 }, () => ({}));
 const wideRequest = { head, value: wide, encoded: JSON.stringify(wide), cookie: undefined };
@@ -62,7 +72,7 @@ function busyServer() {
     new CallInput(request, headHeapBytes, host, budgets);
   const running = inputOf();
   expect(running.reserveToRun()).toBe(true);
-  return { clock, inputOf, running };
+  return { clock, inputOf, running, log: vi.spyOn(host, 'log') };
 }
 
 test('an input waits undecoded until memory is free', () => {
@@ -94,6 +104,15 @@ test('a wait for memory times out, and a hung handler stops counting', () => {
   expect(inputOf().reserveToRun()).toBe(false);
   clock.runFor(25_000);
   expect(inputOf().reserveToRun()).toBe(true);
+});
+
+test('rejections are logged once in ten seconds', () => {
+  const { clock, inputOf, log } = busyServer();
+  for (const pauseMs of [0, 9_000, 2_000]) {
+    clock.runFor(pauseMs);
+    inputOf(emptyRequest).admitPart(wideRequest, false);
+  }
+  expect(log.mock.calls.map(([, event]) => event)).toEqual(['memory budget full', 'memory budget full']);
 });
 
 test('heads and parts of uploads count too', () => {

@@ -51,6 +51,7 @@ export class HttpCalls {
       return this.#pages.serve({ pool: client, method, caller, respond, signal: left.signal }, chunks);
     }
     await this.#pages.room.read(
+      client.host,
       chunks,
       { maxBytes: hasEnvelope ? maxBodyBytes.envelope : maxBodyBytes.input, measure: measureBody },
       async (text) => {

@@ -6,6 +6,8 @@ import { FollowedPool, GatewayMetrics, startHttpApi } from '@rserpool/gateway';
 import { serve } from 'rserpool';
 import { handler, nodeListener } from 'rserpool/handler';
 
+const gathering = [];
+
 class Counter {
   calls = 0;
   /** Changes the state, so that the input also goes into the session's history. */
@@ -13,6 +15,13 @@ class Counter {
     this.calls++;
     await setTimeout(50);
     return input.length;
+  }
+  /** Returns only when that many callers are running at once. */
+  async gather({ callers, rows }) {
+    await new Promise((resolve) => {
+      if (gathering.push(resolve) === callers) for (const release of gathering.splice(0)) release();
+    });
+    return rows.length;
   }
   async upload(parts) {
     let length = 0;
@@ -23,7 +32,7 @@ class Counter {
 
 const host = '127.0.0.1';
 const log = () => undefined;
-const service = { methods: ['count', 'upload'], key: '7'.repeat(64), log };
+const service = { methods: ['count', 'gather', 'upload'], key: '7'.repeat(64), log };
 const client = { registrars: [process.argv[2]], transport: 'tcp', log };
 
 const routes = Array.from({ length: 4 }, () =>

@@ -23,11 +23,19 @@ export function heapBudgets(): HeapBudgets {
 
 function newBudgets(heapBytes: number): HeapBudgets {
   const limitBytes = Math.max(minBudgetBytes, Math.min(heapBytes / 3, (heapBytes - headroomBytes) / 2));
+  const spareBelowBytes = Math.min(heapBytes / 2, heapBytes - headroomBytes);
+  const hasSpareHeap = (moreBytes: number): boolean => usedBytes() + moreBytes < spareBelowBytes;
   return {
-    requests: new MemoryBudget(limitBytes),
-    waiting: new MemoryBudget(limitBytes),
-    running: new MemoryBudget(limitBytes),
+    requests: new MemoryBudget(limitBytes, hasSpareHeap),
+    waiting: new MemoryBudget(limitBytes, hasSpareHeap),
+    running: new MemoryBudget(limitBytes, hasSpareHeap),
   };
+}
+
+/** Includes buffers, because the bodies of requests arrive in them. */
+function usedBytes(): number {
+  const statistics = getHeapStatistics();
+  return statistics.used_heap_size + statistics.external_memory;
 }
 
 function heapLimitBytes(): number {

@@ -13,8 +13,8 @@ const envelopeBytes = 64;
 export function exceededInputLimit(measure: JsonMeasure, maxDepth: number): string | undefined {
   if (measure.depth > maxDepth)
     return `input is nested more than ${maxDepth} deep, which cannot be serialised`;
-  if (measure.syntaxBytes > maxValueBytes + envelopeBytes) return tooLarge('too many elements');
-  return measure.stringLength > maxStringLength ? tooLarge('too much text') : undefined;
+  if (measure.syntaxBytes > maxValueBytes + envelopeBytes) return tooLarge('too many elements for that size');
+  return measure.stringLength > maxStringLength ? tooLarge('too much text for that size') : undefined;
 }
 
 function tooLarge(what: string): string {

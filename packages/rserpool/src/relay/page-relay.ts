@@ -34,7 +34,7 @@ export class PageRelay {
   /** Resolves at the end of the run that the request begins, which may outlast the response. @throws ApiError */
   async serve(posted: PostedByPage, body: AsyncIterable<Uint8Array>): Promise<void> {
     try {
-      await this.room.read(body, pageRequestLimits, (text) => this.#answer(posted, text));
+      await this.room.read(posted.pool.host, body, pageRequestLimits, (text) => this.#answer(posted, text));
     } catch (thrown) {
       if (!(thrown instanceof RelayFull)) throw thrown;
       // The body, which tells the page's version, is unread.

@@ -1,4 +1,5 @@
 import { callFailures } from '@rserpool/core';
+import type { Host } from '@rserpool/core';
 import { CallError, messageOf } from '../calls/call-error.ts';
 import { heapBudgets } from '../calls/heap-budgets.ts';
 import { ApiError } from './api-error.ts';
@@ -27,6 +28,7 @@ export class RequestRoom {
    * @throws ApiError, RelayFull
    */
   async read(
+    host: Host,
     chunks: AsyncIterable<Uint8Array>,
     { maxBytes, measure }: BodyLimits,
     use: (text: string) => Promise<void>,
@@ -35,6 +37,7 @@ export class RequestRoom {
     const reserve = (bodyBytes: number): void => {
       if (this.#budget.reserve(reservation, callBytes + bodyBytes)) return;
       this.#budget.release(reservation); // at once, or bodies that arrive together could all be rejected
+      this.#budget.logRejection(host);
       throw new RelayFull(callFailures.overloaded, 'there are too many calls under way');
     };
     try {
@@ -69,6 +72,12 @@ async function textOf(
     return utf8.decode(body?.subarray(0, sizeBytes));
   } catch (thrown) {
     if (thrown instanceof ApiError || thrown instanceof RelayFull) throw thrown;
+    if ((thrown as { code?: unknown } | undefined)?.code === 'ERR_INVALID_STATE')
+      throw new ApiError(
+        400,
+        'bad-request',
+        'the request body was read before it reached the handler; read request.clone() instead',
+      );
     throw new ApiError(400, 'bad-request', `expected JSON in UTF-8: ${messageOf(thrown)}`);
   }
 }

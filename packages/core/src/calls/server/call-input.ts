@@ -47,8 +47,7 @@ export class CallInput {
   }
 
   get value(): unknown {
-    if (this.#undecoded !== undefined) this.#value = decodeText(this.#undecoded);
-    this.#undecoded = undefined;
+    this.#decode();
     return this.#value;
   }
 
@@ -65,20 +64,28 @@ export class CallInput {
       this.#undecoded = this.encoded;
       this.#value = undefined;
     }
-    return this.#budgets.waiting.reserve(this.#waiting, this.#waitingBytes);
+    if (this.#budgets.waiting.reserve(this.#waiting, this.#waitingBytes)) return true;
+    this.#budgets.waiting.logRejection(this.#host);
+    return false;
   }
 
   /** @returns false if the decoded input does not fit now */
   reserveToRun(): boolean {
-    if (this.#runningBytes < minCountedBytes) return true;
-    if (!this.#reserveRunning(this.#runningBytes)) return false;
-    this.#budgets?.waiting.release(this.#waiting);
+    if (this.#budgets === undefined || this.#runningBytes < minCountedBytes) return true;
+    const { waiting, running } = this.#budgets;
+    if (!this.#reserveAhead(this.#runningBytes) && !running.reserve(this.#running, this.#runningBytes))
+      return false;
+    waiting.release(this.#waiting);
+    this.#decode(); // at once, so that the next measurement of the heap includes it
     return true;
   }
 
   /** After {@link reserveToRun} has failed, calls one of the two functions later, unless the input is released first. */
   waitToRun(onReserved: () => void, onTimeout: () => void): void {
-    this.#setTimer(maxWaitMs, onTimeout);
+    this.#setTimer(maxWaitMs, () => {
+      this.#budgets?.running.logRejection(this.#host);
+      onTimeout();
+    });
     this.#budgets?.running.wait(this.#running, this.#runningBytes, () => this.#setTimer(0, onReserved));
   }
 
@@ -90,9 +97,11 @@ export class CallInput {
     if (typeof encoded !== 'string' || done) return { done, value };
     const { heapBytes } = measureJson(encoded);
     const isLarge = heapBytes > maxQueuedPartBytes;
-    if (!this.#reserveRunning(this.#runningBytes + (isLarge ? 1 : uploadWindow) * heapBytes))
-      return undefined;
-    return isLarge ? lazyPart(encodeUtf8(encoded), value === encoded) : { done, value };
+    if (this.#reserveAhead(this.#runningBytes + (isLarge ? 1 : uploadWindow) * heapBytes))
+      return isLarge ? lazyPart(encodeUtf8(encoded), value === encoded) : { done, value };
+    if (this.#budgets?.running.hasSpareHeap(heapBytes) === true) return { done, value };
+    this.#budgets?.running.logRejection(this.#host);
+    return undefined;
   }
 
   /**
@@ -116,11 +125,16 @@ export class CallInput {
     this.#timer?.cancel();
   }
 
-  #reserveRunning(sizeBytes: number): boolean {
+  #decode(): void {
+    if (this.#undecoded !== undefined) this.#value = decodeText(this.#undecoded);
+    this.#undecoded = undefined;
+  }
+
+  #reserveAhead(sizeBytes: number): boolean {
     const budget = this.#budgets?.running;
-    if (budget === undefined || budget.reserve(this.#running, sizeBytes)) return true;
+    if (budget === undefined || budget.reserveAhead(this.#running, sizeBytes)) return true;
     budget.releaseExpired(this.#host.nowMs());
-    return budget.reserve(this.#running, sizeBytes);
+    return budget.reserveAhead(this.#running, sizeBytes);
   }
 
   #setTimer(delayMs: number, onTime: () => void): void {
