@@ -1,12 +1,12 @@
 // Formats thrown values for logs. `util.inspect` is unsafe for that: HTTP and database clients attach their requests, configuration and
 // rows to their errors, credentials included.
-import { inspect } from 'node:util';
+import { inspect, types } from 'node:util';
 import { redactCredentials } from '@rserpool/core';
 import { describeValue } from './options/describe-value.ts';
 
 /** The only properties that are logged. Other strings can be secret too, such as `input` of an invalid URL or `detail` of PostgreSQL. */
 const diagnosticProperties = [
-  ...['code', 'type', 'errno', 'syscall', 'address', 'hostname', 'port', 'exitCode', 'signal'],
+  ...['code', 'type', 'reason', 'errno', 'syscall', 'address', 'hostname', 'port', 'exitCode', 'signal'],
   ...['status', 'statusCode', 'requestId'],
   ...['severity', 'sqlState', 'schema', 'table', 'column', 'constraint'],
 ];
@@ -41,9 +41,18 @@ function headOf(error: { name?: unknown; message?: unknown; stack?: unknown }): 
   return stack.includes(message) ? stack : `${title}\n${stack}`;
 }
 
+/** A getter that throws must not hide the rest of the error. */
+function propertyOf(error: object, name: string): unknown {
+  try {
+    return Reflect.get(error, name);
+  } catch {
+    return undefined;
+  }
+}
+
 function propertyLines(error: object): string[] {
   return diagnosticProperties.flatMap((name) => {
-    const value: unknown = Reflect.get(error, name);
+    const value = propertyOf(error, name);
     return typeof value === 'string' || typeof value === 'number' ? `${name}: ${inspect(value)}` : [];
   });
 }
@@ -51,10 +60,12 @@ function propertyLines(error: object): string[] {
 function nestedErrorLines(error: object, seen: Set<object>): string[] {
   // `error` and `suppressed` are those of a SuppressedError.
   const lines = ['cause', 'error', 'suppressed'].flatMap((name) => {
-    const nested: unknown = Reflect.get(error, name);
+    const nested = propertyOf(error, name);
     return nested === undefined ? [] : `${name}: ${format(nested, seen)}`;
   });
-  const errors: unknown = Reflect.get(error, 'errors');
+  const errors: unknown = Array.isArray(error)
+    ? error.filter(types.isNativeError)
+    : propertyOf(error, 'errors');
   if (!Array.isArray(errors)) return lines;
   for (const [index, nested] of errors.slice(0, maxErrors).entries())
     lines.push(`error ${index + 1} of ${errors.length}: ${format(nested, seen)}`);

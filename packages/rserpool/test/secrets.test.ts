@@ -184,6 +184,11 @@ describe('a logged exception', () => {
     expect(dump([logged, results])).not.toMatch(leak);
   });
 
+  test('keep their message inside an array, and beside a getter that throws', () => {
+    const error = Object.defineProperty(new Error('card declined'), 'code', { get: failLikeAClient });
+    expect(formatThrown([error])).toContain('error 1 of 1: Error: card declined');
+  });
+
   test('may be any value', () => {
     for (const value of [...containers, pem, `Bearer ${password}`])
       expect(formatThrown(value)).not.toMatch(leak);
@@ -195,4 +200,11 @@ describe('a logged exception', () => {
     );
     expect([undefined, null, 'text', 7].map(formatThrown)).toEqual(['undefined', 'null', "'text'", '7']);
   });
+});
+
+test("the browser client's errors omit the credentials of its URL", async () => {
+  const client = connectBrowser<{ hello(): string }>(`http://me:${password}@localhost/api?key=${marker}`, {
+    fetch: () => Promise.resolve(new Response('', { status: 404 })),
+  });
+  await expect(client.hello()).rejects.toThrow('status 404 from http://[redacted]@localhost/api?[redacted]');
 });

@@ -77,7 +77,7 @@ export class PageLink {
     const type = response.headers.get('content-type') ?? '';
     const isOld = type.startsWith(frameType);
     // Proxies report a lost relay with 502 or more, and a gateway of 0.3 takes a lookup for a bad request.
-    if (status > 501) throw new Lost(`status ${status} from ${run.url}`);
+    if (status > 501) throw new Lost(`status ${status} from ${redactUrls(run.url)}`);
     if (isLookup && (isOld || status === 400)) yield { miss: 'elsewhere' };
     else if (isOld && (sent.journal !== undefined || sent.token?.startsWith('s3')))
       throw new Lost('the gateway is full, or older than the rserpool 0.4 that this session needs');
@@ -92,7 +92,8 @@ export class PageLink {
       }
     } else {
       const refusal = (await wait(response.json().catch(() => null))) as Frame | null;
-      const { code = `http-${status}`, message = `status ${status} from ${run.url}` } = refusal?.error ?? {};
+      const { code = `http-${status}`, message = `status ${status} from ${redactUrls(run.url)}` } =
+        refusal?.error ?? {};
       yield { error: { code, message, done: sent.tries !== 0 || status > 499 ? undefined : false } };
     }
   }
@@ -136,7 +137,7 @@ export class PageLink {
         }
         if (allow(answerMs + run.patience.ms)) run.patience.ms = 4 * (run.patience.ms + silenceTimeoutMs);
       };
-      giveUp = () => reject(new Silent(`${run.url} is silent`));
+      giveUp = () => reject(new Silent(`${redactUrls(run.url)} is silent`));
       timer = timerOf(() => void askForPause().catch(reject), silenceTimeoutMs * asking.share + moreMs);
       run.signal.addEventListener('abort', giveUp);
       waiting.then(resolve, reject);
@@ -169,7 +170,13 @@ function headersOf(given: ConstructorParameters<typeof Headers>[0]): Headers {
 }
 
 function lose(cause: unknown): never {
-  throw new Lost(String(cause), { cause });
+  const message = redactUrls(String(cause));
+  throw new Lost(message, message === String(cause) ? { cause } : {});
+}
+
+/** Removes the user, password and query of the URLs in a text. */
+function redactUrls(text: string): string {
+  return text.replace(/\/\/[^\s/]*@/g, '//[redacted]@').replace(/\?\S+/g, '?[redacted]');
 }
 
 /** `setTimeout` fires at once beyond 24 days. */

@@ -19,7 +19,7 @@ function looksRandom(word: string): boolean {
 /** The type and size of a value, without any of its content. */
 export function describeType(value: unknown): string {
   if (value === undefined) return 'nothing';
-  if (value === null || typeof value === 'boolean' || Number.isNaN(value)) return String(value);
+  if (value === null || typeof value === 'boolean' || Number.isNaN(value)) return inspect(value);
   if (typeof value === 'string')
     return value.trim() === '' ? inspect(value) : `a string of length ${value.length}`;
   if (typeof value !== 'object') return `a ${typeof value}`;
