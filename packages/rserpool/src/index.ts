@@ -8,7 +8,7 @@ export type { Log } from './log.ts';
 
 // Servers and clients that exchange messages, as RFC 5352 describes them.
 export { PoolElement } from './server/pool-element.ts';
-export type { PoolElementEvents } from './server/pool-element.ts';
+export type { PoolElementEvents } from './server/pool-element-events.ts';
 export type { AdvertisedAddresses, CookieKeys, PoolElementOptions } from './server/pool-element-options.ts';
 export { ServedSession } from './server/served-session.ts';
 export type { ServedSessionEvents } from './server/served-session.ts';

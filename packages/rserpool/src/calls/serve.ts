@@ -105,9 +105,7 @@ export async function startServer(
   const hostName = serverLabels(withClientEnvironment(options, elementVariables).labels)['host'];
   const onProbes: OnProbes = (registry, waiting) => {
     meter.addTo(registry, scheduler);
-    // It now waits without limit, and the first process of a container ignores signals that it does not handle.
-    const drain = (): Promise<void> => Promise.resolve(void waiting.abort());
-    for (const signal of drainSignals) drainOn(signal, { signal: started.signal, drain }, 0);
+    abortStartupOn(drainSignals, waiting, started.signal);
   };
   const invitesComparison = options.policy === undefined && options.load === undefined;
   const elementOptions: PoolElementOptions = {
@@ -122,26 +120,46 @@ export async function startServer(
   const guard = (isOnlyHere: boolean): void => {
     isReachable = !isOnlyHere;
     if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
-    if (options.methods !== undefined) return;
-    const text = `${service.methods.join(', ')}; choose them with the option 'methods'`;
-    log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
+    if (options.methods === undefined) logExposedMethods(pool, service.methods, isOnlyHere, log);
   };
   const register = (): Promise<PoolElement> =>
     PoolElement.registerGuarded(elementOptions, guard, undefined, onProbes);
   const starting = origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
   const element = await starting.finally(() => started.abort());
+  reportActivity(element, { service, scheduler, meter }, hasState && rules.holdsIdleSessions);
+  const renewKeys = (text: string): void => keys?.renew(text);
+  element.on('state-key', guarded('state.key', renewKeys, log));
+  balance(element, elementOptions, options, { scheduler, hasState, log });
+  for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
+  return element;
+}
+
+/** With probes, a server waits for its registrar without limit, and the first process of a container ignores unhandled signals. */
+function abortStartupOn(
+  signals: readonly NodeJS.Signals[],
+  startup: { abort(): void },
+  started: AbortSignal,
+): void {
+  const drain = (): Promise<void> => Promise.resolve(void startup.abort());
+  for (const signal of signals) drainOn(signal, { signal: started, drain }, 0);
+}
+
+function logExposedMethods(pool: string, methods: readonly string[], isOnlyHere: boolean, log: Log): void {
+  const text = `${methods.join(', ')}; choose them with the option 'methods'`;
+  log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
+}
+
+/** Gives the element the figures of its calls and sessions, which operators and drains need. */
+function reportActivity(
+  element: PoolElement,
+  { service, scheduler, meter }: { service: Handlers; scheduler: CallScheduler; meter: CallMetrics },
+  holdsIdleSessions: boolean,
+): void {
   meter.recent.report((figures) => element.tellCalls(figures), element.signal);
   element.isBusy = () => service.busy.runs > 0;
   // Where idle sessions are forgotten, a connection stands for at least one.
   element.countSessions = (connections) =>
-    Math.max(scheduler.sessions.size, hasState && rules.holdsIdleSessions ? 0 : connections);
-  element.on(
-    'state-key',
-    guarded('state.key', (text) => keys?.renew(text), log),
-  );
-  balance(element, elementOptions, options, { scheduler, hasState, log });
-  for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
-  return element;
+    Math.max(scheduler.sessions.size, holdsIdleSessions ? 0 : connections);
 }
 
 function balance(

@@ -12,7 +12,7 @@ import type {
 } from '@rserpool/core';
 import { AsyncContext, sleep } from '@rserpool/transport';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
-import type { ElementDescription, Policy, ServerStatus, ServiceState } from '@rserpool/wire';
+import type { ElementDescription, Policy, ServerStatus } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
 import {
   checkOptions,
@@ -39,6 +39,7 @@ import type { OnProbes } from '../http/element-probes.ts';
 import type { HttpServer } from '../http/http-server.ts';
 import { openProbes } from '../http/probe-endpoint.ts';
 import { fromWirePolicy, isSamePolicy, policy as policyCheck } from '../options/policy.ts';
+import type { PoolElementEvents } from './pool-element-events.ts';
 import { checkServing, defaultMaxSessions, poolElementChecks } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { Recommendations } from './recommendations.ts';
@@ -51,27 +52,6 @@ import { udpPortOf } from '../network/transports.ts';
 import { deferred, waitFor } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
 import { formatThrown } from '../format-thrown.ts';
-
-/** What happens to a pool element. */
-export interface PoolElementEvents {
-  /** The registration has changed. `event.type` says how: 'registered', 'rejected' or 'home-lost', for example. */
-  event: [event: PoolElementEvent];
-  /** A client has connected. For `serve`, that connection carries all sessions of the client. */
-  session: [session: ServedSession];
-  /** The option `serve` of `PoolElement.register` has thrown. The error was logged, and the session was aborted. */
-  'serve-error': [error: unknown, session: ServedSession];
-  /** The server has left its pool because its health check fails (false), or is back in it (true). */
-  health: [isHealthy: boolean];
-  /**
-   * `rserpool drain` has taken the server out of service ('draining'), its last session has left ('drained'), or it was put back
-   * ('serving').
-   */
-  service: [state: ServiceState];
-  /** The server's `status` has changed. */
-  status: [status: ServerStatus];
-  /** The files of the credential have changed; this is the text of its keys for the state of sessions. @internal */
-  'state-key': [text: string];
-}
 
 type ListenGuard = (isOnlyHere: boolean) => void;
 

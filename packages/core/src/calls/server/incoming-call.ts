@@ -7,7 +7,6 @@ import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, uploadWindow } from '../call-messages.ts';
 import type { CallHead, CallMeta, Departure, Received } from '../call-messages.ts';
-import { losslessCodec } from '../value-codec.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Room } from './call-scheduler.ts';
 import { CallTally, endingOf } from './call-ending.ts';
@@ -15,6 +14,7 @@ import type { CallInput } from './call-input.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
+import { encodeFailure, encodeReply } from './encode-reply.ts';
 import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
 import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
@@ -354,7 +354,9 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   item(value: unknown, flushesLater = false): boolean {
     if (!flushesLater) this.journal?.flush();
-    const failure = this.beginStream(false) ? this.#work.item(this.#encode(value, 'item')) : undefined;
+    const failure = this.beginStream(false)
+      ? this.#work.item(encodeReply(this.#link, value, 'item'))
+      : undefined;
     if (failure !== undefined) this.abandon(failure);
     return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
   }
@@ -378,7 +380,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const isText = typeof result === 'string' && this.#link.dialect.takesAsText(result);
     let value: EncodedValue;
     try {
-      value = isText ? result : this.#encode(result, 'result');
+      value = isText ? result : encodeReply(this.#link, result, 'result');
     } catch (thrown) {
       this.fail({ ...notData(thrown), done: 'yes' });
       return;
@@ -392,18 +394,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     // The state is as before. A handler that has asked for its key has probably done more than change the state.
     const isUndone = failure.done === 'yes' && this.#session.kept !== undefined;
     const beyondState = this.#work.isKeyUsed ? 'perhaps' : undefined;
-    const { code, message, data, chosen } = failure;
     const done =
       (isUndone ? beyondState : failure.done) ??
       (this.#work.hasCheckpoint || this.journal !== undefined ? 'perhaps' : undefined);
-    let value: EncodedValue;
-    try {
-      value = this.#encode({ code, message, data, done, ...(chosen && { chosen }) }, 'error');
-    } catch (thrown) {
-      const text = `${message.slice(0, 1_000)} (${notData(thrown).message})`;
-      value = JSON.stringify({ code, message: text, done });
-    }
-    if (!this.#isShed) this.#link.meterOf(this.method)?.onError(this.method, code);
+    const value = encodeFailure(this.#link, { ...failure, done });
+    if (!this.#isShed) this.#link.meterOf(this.method)?.onError(this.method, failure.code);
     this.#tally.count(endingOf(failure));
     this.#end('error', value);
   }
@@ -480,10 +475,5 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     if (this.#isOver && this.#input.releaseAfter(this.#handler, () => scheduler.onOrphanEnd(room, allowedMs)))
       scheduler.addOrphan(room, Math.min(nowMs, this.#cancelledAtMs) + graceMs.alone);
     else scheduler.finish(room, allowedMs, nowMs);
-  }
-
-  #encode(value: unknown, name: string): EncodedValue {
-    const { codec = losslessCodec } = this.#link.options.service;
-    return this.#link.dialect.adapt(codec.encode(value, name));
   }
 }

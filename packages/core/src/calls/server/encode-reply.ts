@@ -1,0 +1,22 @@
+import { notData } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { losslessCodec } from '../value-codec.ts';
+import type { EncodedValue } from '../values.ts';
+import type { ClientLink } from './client-link.ts';
+
+/** Encodes a value in the form that this client understands. @param name names the value in errors */
+export function encodeReply(link: ClientLink, value: unknown, name: string): EncodedValue {
+  const { codec = losslessCodec } = link.options.service;
+  return link.dialect.adapt(codec.encode(value, name));
+}
+
+/** Never throws. If the failure's data cannot be encoded, it is omitted, and the message says why. */
+export function encodeFailure(link: ClientLink, failure: CallFailure): EncodedValue {
+  const { code, message, data, done, chosen } = failure;
+  try {
+    return encodeReply(link, { code, message, data, done, ...(chosen && { chosen }) }, 'error');
+  } catch (thrown) {
+    const text = `${message.slice(0, 1_000)} (${notData(thrown).message})`;
+    return JSON.stringify({ code, message: text, done });
+  }
+}
