@@ -2,7 +2,7 @@
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `sessions` and `overload`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
-// NATS and Redis need Debian's nats-server and redis-server. Except with --short, release 2e7a7749 is built from git and measured too,
+// NATS and Redis need Debian's nats-server and redis-server. Except with --short, releases 0.3 and 0.4 are built from git and measured too,
 // and `web` and `steps` install their peers with npm and micromamba. Those need Node 22.
 import { parseArgs } from 'node:util';
 import { Registrar } from 'rserpool';
@@ -44,6 +44,11 @@ const comparisons: Record<string, Comparison> = {
       ...loadsOf('text 500 kB', 1),
       ...loadsOf('cart of 50', 20, 1),
     ],
+  },
+  release: {
+    systems: ['default', 'release 0.4', 'tcp', 'release 0.4 on tcp'],
+    baselines: ['release 0.4', 'release 0.4 on tcp'],
+    loads: [...loadsOf('tiny', 20, 1), ...loadsOf('list 2 kB', 20), ...loadsOf('list 100 kB', 4)],
   },
   state: {
     systems: ['strict', 'beside 500 kB'],

@@ -147,13 +147,15 @@ const byHand: System = {
   },
 };
 
-const released = (commit: '2e7a7749') => async (): Promise<Library> =>
+const released = (commit: '2e7a7749' | '795df2c9') => async (): Promise<Library> =>
   (await import(pathToFileURL((await builtRelease(commit)).library).href)) as Library;
 
 const all = {
   default: rserpool({}),
   tcp: rserpool({ transport: 'tcp' }),
   tls: rserpool({ tls: current.preSharedKeyTls({ identity: 'bench', key: psk, keyOf: () => psk }) }),
+  'release 0.4': rserpool({}, inSession, released('795df2c9')),
+  'release 0.4 on tcp': rserpool({ transport: 'tcp' }, inSession, released('795df2c9')),
   'release 0.3 on tcp': rserpool({ transport: 'tcp' }, inSession, released('2e7a7749')),
   strict: strictly(states, inSession),
   'beside 500 kB': strictly(largeStates, inSession),

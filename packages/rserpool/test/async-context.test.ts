@@ -113,9 +113,11 @@ function auditedService(audit: ContextAudit, outerLogin: (user: string) => strin
       check('mapItems', userOf(call));
       return item;
     },
-    log(_level: string, _event: string, fields?: Record<string, unknown>) {
+    log(_level: string, event: string, fields?: Record<string, unknown>) {
       const user = /user\d+/.exec(String(fields?.['text']))?.[0];
-      if (user !== undefined) audit.check('log of an exception', user, outerLogin(user));
+      if (user === undefined) return;
+      if (event === 'handler threw') audit.check('log of an exception', user, `verified ${user}`);
+      else audit.check('log of a failed request', user, outerLogin(user));
     },
   } as const;
   return { Account, options, failover };
@@ -339,7 +341,10 @@ test('each session of the message API has its own context at both ends', async (
   const sessions = await audit.asEachUser(async (user) => {
     const session = await poolUser.openSession('TestPool', {
       timeoutMs: Infinity,
-      deriveState: (reply) => void audit.check('deriveState', reply.text()),
+      deriveState: (reply) => {
+        audit.check('deriveState', reply.text());
+        return undefined;
+      },
     });
     for (const event of ['cookie', 'disconnect', 'failover', 'close'] as const)
       session.on(event, () => audit.check(event, user));
@@ -348,7 +353,7 @@ test('each session of the message API has its own context at both ends', async (
   });
   await start();
   await audit.login.run('admin', () => first.drain(60_000));
-  expect(await audit.asEachUser((user) => ask(sessions[0]!, user))).toEqual(users);
+  expect(await audit.asEachUser((user) => ask(sessions[0] ?? expect.unreachable(), user))).toEqual(users);
   await until(() => audit.ownersAt('state') === users.length);
   await audit.login.run('admin', () => poolUser.close());
   audit.expectClean(['serve', 'message', 'state', 'drain', 'end', 'abort listener']);

@@ -10,6 +10,10 @@ export class Cancellation {
   /** Abort listeners run in the async context of their handler or step, whoever causes the cancellation. */
   #context = AsyncContext.capture();
 
+  get context(): AsyncContext {
+    return this.#context;
+  }
+
   get hasFired(): boolean {
     return this.#phase !== 'none';
   }

@@ -51,9 +51,19 @@ export class HandlerCall implements RunningCall, ParentCall {
     this.context = context;
   }
 
-  /** This and `rest` are static, since applications own all other names on a Call. */
+  /** This and the next three are static, since applications own all other names on a Call. */
   static stepsOf(call: HandlerCall): CallSteps {
     return call.#steps;
+  }
+
+  /** Adds what hooks have entered to the async context of the handler. */
+  static captureContext(call: HandlerCall): void {
+    call.#cancellation.captureContext();
+  }
+
+  /** Runs an action in the async context of the handler, which includes what hooks have entered. */
+  static runInContext(call: HandlerCall, action: () => void): void {
+    call.#cancellation.context.run(action);
   }
 
   /** Nothing of the call takes room at the server any more. */
@@ -209,7 +219,6 @@ export class HandlerCall implements RunningCall, ParentCall {
   /** The handler is about to run. @returns its input, with the upload if there is one */
   beginRun(input: unknown): unknown {
     const { upload } = this.#served;
-    this.#cancellation.captureContext();
     this.#inner = this.#innerAt = undefined;
     this.#hasReadReceived = this.#hasReadKey = false;
     if (upload === undefined) return input;

@@ -157,7 +157,8 @@ export class HandlerRun {
   }
 
   #callMethod(): unknown {
-    const { method, target, schema, secondArgument } = this.#handler;
+    const { method, target, schema, secondArgument, outerHook, innerHook } = this.#handler;
+    if ((outerHook ?? innerHook) !== undefined) HandlerCall.captureContext(this.#call);
     if (this.#last !== 'none') this.#state = this.#served.restart(true);
     this.#last = 'running';
     const self = target ?? this.#state;
@@ -238,7 +239,12 @@ export class HandlerRun {
     const isObeying =
       types.isNativeError(thrown) && thrown.name === 'AbortError' && this.#call.signal.aborted;
     if (!isObeying)
-      this.#handler.log('error', 'handler threw', { text: formatThrown(thrown), method: this.#call.method });
+      HandlerCall.runInContext(this.#call, () =>
+        this.#handler.log('error', 'handler threw', {
+          text: formatThrown(thrown),
+          method: this.#call.method,
+        }),
+      );
     const message = thrown instanceof CallError ? innerMessageOf(thrown) : messageOf(thrown);
     // These are V8's texts for `pay(call)`, which has got the input in place of its Call.
     const lacksCall =

@@ -234,7 +234,8 @@ export class RelayedCall implements CallObserver, FrameSource {
       else this.#fail(diverged(this.#method, this.#position.items + 1), undefined);
     } else if (this.#from !== undefined && this.#pending !== undefined && this.#isOurSave(outcome.failure)) {
       if (renewalOf(this.#pending.order.input) !== undefined) {
-        this.#pending = this.#session?.call({ ...this.#pending.order, isSave: true, key: undefined }, this);
+        const order = { ...this.#pending.order, isSave: true, key: undefined };
+        this.#pending = this.context.run(() => this.#session?.call(order, this));
         return;
       }
       // As it is: only a call that passes the hooks makes a token younger.

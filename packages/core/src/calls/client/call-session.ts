@@ -6,7 +6,6 @@ import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
-import { historyNameOf } from '../history-name.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
@@ -98,12 +97,7 @@ export class CallSession implements CallOwner {
 
   /** What another client needs to go on from its present state, apart from a journal. */
   get saved(): SavedSession | undefined {
-    const { whole: cookie, change, keepsWhole } = this.#state;
-    const history = this.#history;
-    if (cookie === undefined || keepsWhole === undefined || history === undefined)
-      return cookie && { cookie };
-    const isWhole = change === undefined && (historyNameOf(cookie) ?? history) === history;
-    return isWhole ? { cookie } : { cookie, since: { change, history } };
+    return this.#state.toSaved(this.#history);
   }
 
   get home(): ServerLink | undefined {
@@ -118,6 +112,7 @@ export class CallSession implements CallOwner {
 
   /**
    * Calls take effect one after the other. The method 'save' saves the session, unless a server has one of that name.
+   * Call it in the observer's context.
    * @param repeats an earlier try of the same call
    */
   call(order: CallOrder, observer: CallObserver, repeats?: PendingCall): PendingCall {
@@ -127,7 +122,7 @@ export class CallSession implements CallOwner {
     this.#calls.add(call);
     this.#wasIdle = false;
     if (this.#phase === 'closed' || this.#client.isClosed) call.fail(callFailures.closed);
-    else this.pump();
+    else this.pump(call);
     return call;
   }
 
@@ -153,11 +148,14 @@ export class CallSession implements CallOwner {
     for (const call of [...this.#calls.all]) call.fail(callFailures.closed); // observers have made them meanwhile
   }
 
-  /** Sends what may be sent, and looks for a server if there is none. */
-  pump(): void {
+  /**
+   * Sends what may be sent, and looks for a server if there is none.
+   * @param current the call whose context is already active. Not entering it again saves time for most calls.
+   */
+  pump(current?: PendingCall): void {
     if (this.#isPumping || this.#phase === 'closed') return;
     this.#isPumping = true;
-    while (this.#advanceNext());
+    while (this.#advanceNext(current));
     this.#isPumping = false;
     if (this.openCalls > 0) return;
     this.#endSearch();
@@ -241,9 +239,12 @@ export class CallSession implements CallOwner {
   }
 
   /** @returns false if there is no unsent call, or if it has to wait */
-  #advanceNext(): boolean {
+  #advanceNext(current: PendingCall | undefined): boolean {
     const call = this.#calls.next;
-    return call !== undefined && runInContext(call.observer.context, () => this.#advance(call));
+    if (call === undefined) return false;
+    return call === current
+      ? this.#advance(call)
+      : runInContext(call.observer.context, () => this.#advance(call));
   }
 
   /** Takes the first unsent call one step further. @returns false if it has to wait */

@@ -1,5 +1,6 @@
 import { isChangeOf, join } from '../../session/sealed-cookie-format.ts';
 import type { Answer, Received } from '../call-messages.ts';
+import { historyNameOf } from '../history-name.ts';
 import { HeldJournal } from './held-journal.ts';
 
 /** A session as it was saved. */
@@ -94,5 +95,14 @@ export class HeldState {
     // Copies, so that the messages around them can be freed.
     this.#whole = this.#whole?.slice();
     this.#change = this.#change?.slice();
+  }
+
+  /** What another client needs to continue from this state. @param history the name of this state's history */
+  toSaved(history: string | undefined): SavedSession | undefined {
+    const { whole: cookie, change, keepsWhole } = this;
+    if (cookie === undefined || keepsWhole === undefined || history === undefined)
+      return cookie && { cookie };
+    const isWhole = change === undefined && (historyNameOf(cookie) ?? history) === history;
+    return isWhole ? { cookie } : { cookie, since: { change, history } };
   }
 }
