@@ -4,16 +4,21 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import type { TestProjectInlineConfiguration as Project } from 'vitest/config';
+import { BaseSequencer } from 'vitest/node';
+import type { TestSpecification } from 'vitest/node';
+import { ownNetworkPool } from './test/own-network-pool.ts';
 
 /** A file's name gives its kind, as in `calls.heavy.test.ts`; a name without one is quick. test/README.md says which to choose. */
-const namedKinds = ['heavy', 'system', 'slow'] as const;
+const namedKinds = ['heavy', 'system', 'slow', 'online', 'timed'] as const;
 type Kind = 'quick' | (typeof namedKinds)[number];
 
 const workers: Record<Kind, number> = {
   quick: availableParallelism() + 1, // some wait for sockets
   heavy: availableParallelism() + 1,
   system: availableParallelism(), // each starts processes of its own
-  slow: 1, // they watch frames and takeovers within a third of a second
+  slow: 2 * availableParallelism() + 1, // they mostly wait
+  online: 1, // they share the machine's network, to reach npm's registry
+  timed: 1, // they watch frames and takeovers within a third of a second
 };
 
 interface Selection {
@@ -64,9 +69,18 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
       sequence: { groupOrder: Object.keys(workers).indexOf(kind) }, // kinds never run side by side
       testTimeout: 120_000, // only ends what hangs
       hookTimeout: 120_000, // removing a few node_modules can take over the default 10 s
+      ...(kind === 'slow' && slowSettings()),
       experimental: { fsModuleCache: true }, // compiled sources stay between runs
     },
   };
+}
+
+/** Slow files may use fixed ports, so they run side by side only where each can have its own network namespace. */
+function slowSettings(): Project['test'] {
+  const pool = ownNetworkPool();
+  // The files compete for the CPU, so these limits too only end what hangs.
+  const limits = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 30_000 } } };
+  return pool === undefined ? { ...limits, maxWorkers: 1 } : { ...limits, pool, isolate: true };
 }
 
 function newKeyFile(): string {
@@ -78,14 +92,26 @@ function newKeyFile(): string {
 }
 
 function projectsOf(mode: string): Project[] {
-  if (mode === 'system') return [project('system', everything)];
-  if (mode === 'slow') return [project('slow', { ...everything, exclude: ['test/trial/**'] })];
-  if (mode === 'trial') return [project('slow', { folders: ['test/trial'] })];
+  if (mode === 'system' || mode === 'slow' || mode === 'online') return [project(mode, everything)];
+  if (mode === 'timed') return [project('timed', { ...everything, exclude: ['test/trial/**'] })];
+  if (mode === 'trial') return [project('timed', { folders: ['test/trial'] })];
   if (mode !== 'tcp' && mode !== 'tls') return [project('quick', everything), project('heavy', everything)];
   const env = mode === 'tcp' ? { RSERPOOL_TRANSPORT: 'tcp' } : { RSERPOOL_TLS_PSK_FILE: newKeyFile() };
   return (['quick', ...namedKinds] as const).map((kind) => project(kind, { ...socketTests, env }));
 }
 
+/** Without earlier timings, Vitest starts large files first. The tests of releases are small files that take longest. */
+class ReleasesFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification): number => (moduleId.includes('/test/releases/') ? 0 : 1);
+    return (await super.sort(files)).sort((one, other) => rank(one) - rank(other));
+  }
+}
+
 export default defineConfig(({ mode }) => ({
-  test: { projects: projectsOf(mode), coverage: { include: ['packages/*/src/**/*.ts'] } },
+  test: {
+    projects: projectsOf(mode),
+    sequence: { sequencer: ReleasesFirst },
+    coverage: { include: ['packages/*/src/**/*.ts'] },
+  },
 }));

@@ -139,7 +139,7 @@ function row(...cells: readonly string[]): string {
 }
 
 const hasNats = spawnSync('nats-server', ['--version']).error === undefined;
-if (!hasNats) console.log('NATS is left out: nats-server is not installed');
+if (!hasNats) console.log('skipped: nats-server is not installed');
 const systems = (Object.keys(startMiddle) as SystemName[]).filter((name) => hasNats || name !== 'nats');
 
 console.log(row('what happens', 'system', 'calls', 'lost', 'repeated', 'slowest call', 'CPU/call'));

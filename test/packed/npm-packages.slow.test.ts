@@ -54,8 +54,6 @@ function run(
 }
 
 beforeAll(() => {
-  const made = run(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts'], root);
-  expect(made.code, made.output).toBe(0);
   writeFileSync(join(project, 'package.json'), '{}');
   const packed = run('npm', ['pack', join(root, 'dist/npm/rserpool')]);
   expect(packed.code, packed.output).toBe(0);

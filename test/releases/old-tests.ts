@@ -25,8 +25,7 @@ const maxRepeats = 2;
 const maxRepeatedFiles = 10;
 
 /** Old tests use default ports, multicast, and an address beside loopback. */
-const networkSetup = `ip link set lo up && ip link add eth0 type veth peer name eth1 &&
-  ip address add 10.9.0.1/24 dev eth0 && ip link set eth0 up && ip link set eth1 up`;
+const ownNetwork = join(import.meta.dirname, '../own-network');
 
 const options = readOptions(help, {
   only: { type: 'string', multiple: true, default: [''] },
@@ -43,7 +42,7 @@ function restartInNamespace(): number {
   const env = Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !name.startsWith('RSERPOOL_')),
   );
-  const args = ['--net', ...asRoot, 'sh', '-c', `${networkSetup} && exec "$@"`, 'sh', ...script];
+  const args = [...asRoot, ownNetwork, ...script];
   const { status, error } = spawnSync('unshare', args, { env, stdio: 'inherit' });
   if (error !== undefined) refuse(`cannot make a network namespace: ${error.message}`);
   return status ?? 1;

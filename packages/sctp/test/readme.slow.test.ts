@@ -36,7 +36,6 @@ describe.skipIf(lacks(reason))("the README's programs, with the packed package i
   const installed = join(directory, 'node_modules/@rserpool/sctp'); // as `npm install` would, in a tenth of the time
 
   beforeAll(async () => {
-    await run(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts'], { cwd: root });
     const pack = ['pack', './dist/npm/sctp', '--pack-destination', directory, '--json'];
     const { stdout } = await run('npm', pack, { cwd: root });
     const [{ filename }] = JSON.parse(stdout) as [{ filename: string }];

@@ -8,7 +8,9 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
-const cache = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool', 'releases');
+/** Holds what the tests keep between runs, outside the repository. */
+export const cacheFolder = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'rserpool');
+const cache = join(cacheFolder, 'releases');
 
 /** The released commits, oldest first. The first two call themselves 0.1.0; the others are 0.2.0, 0.3.0 and 0.4.0. */
 export const releases = ['98d3a0a', '6cb51ea1', '1cb8fd47', '2e7a7749', '795df2c9'] as const;

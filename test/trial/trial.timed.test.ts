@@ -1,9 +1,7 @@
 // One round of the trial, on each transport: README.md.
-import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { beforeAll, describe, test } from 'vitest';
 import type { TestContext } from 'vitest';
@@ -17,8 +15,6 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
   let project = '';
 
   beforeAll(async () => {
-    const cwd = fileURLToPath(new URL('../..', import.meta.url));
-    execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts'], { cwd });
     project = mkdtempSync(join(tmpdir(), 'rserpool-project-'));
     await install(project);
     return () => rmSync(project, { recursive: true });

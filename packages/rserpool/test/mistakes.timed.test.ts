@@ -126,7 +126,7 @@ const introduction = `# Common mistakes and their messages
 \`registrars\` stands for the address of a registrar at 127.0.0.1:3863, and \`handle\` for a function. The pools \`greeter\` and \`orders\` have servers, with an object and a class.
 Lines that begin with "rserpool:" appear on the console unless you pass a \`log\`. Whatever finds no registrar says so within two seconds. Calls give up after ten seconds,
 everything else after five. \`timeoutMs\` sets another limit, and \`Infinity\` removes it.
-\`packages/rserpool/test/mistakes.slow.test.ts\` runs this code and writes this page.
+\`packages/rserpool/test/mistakes.timed.test.ts\` runs this code and writes this page.
 `;
 
 test('the snapshot shows what ordinary mistakes lead to', { timeout: 60_000 }, async () => {

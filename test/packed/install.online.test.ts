@@ -1,4 +1,4 @@
-// Both ways of installing that the README names, each into an empty project. It needs npm's registry, and installs the last commit.
+// Both ways of installing that the README names, each into an empty project. It needs npm's registry, and installs the last commit and the tarball of `npm run pack`.
 import { execFile } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -91,7 +91,7 @@ async function totalsOfOrder(cwd: string, node: string): Promise<string[]> {
 
 beforeAll(async () => {
   writeFileSync(join(folder, 'package.json'), '{}');
-  await Promise.all([install(folder, 'jest@30.5.2'), run(root, 'npm', 'run', 'pack')]);
+  await install(folder, 'jest@30.5.2');
 }, 300_000);
 
 describe.each([
