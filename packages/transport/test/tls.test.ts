@@ -112,7 +112,7 @@ it('one alternative name with commas, which Deno does not escape, does not pass 
   const shown = {
     valid_to: '2100',
     subjectaltname: `URI:${uri}, DNS:web`,
-    raw: Buffer.from(`\0${uri}\0web`),
+    raw: new TextEncoder().encode(`\0${uri}\0web`), // Deno returns no Buffer
   };
   const socket = { authorized: true, getPeerCertificate: () => shown } as unknown as TLSSocket;
   expect(peerWithCertificate(socket).names).toEqual(['DNS:web']);

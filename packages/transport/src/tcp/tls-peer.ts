@@ -29,13 +29,14 @@ export function peerWithCertificate(socket: TLSSocket): TlsPeer {
   if (own.valid_to === undefined) return { identity: undefined };
   const alternative = /(?:^|, )(?:URI|DNS):([^,"]+)/.exec(own.subjectaltname ?? '')?.[1];
   const names = (own.subjectaltname ?? '').split(', ');
+  const der = Buffer.from(own.raw ?? []); // Deno returns a plain Uint8Array
   // Node escapes a comma within a name. Deno does not, so there one name could pass for several.
   const isWhole = (name: string): boolean =>
-    [`, ${name}`, `${name.slice(4)}, `].every((text) => own.raw?.includes(text) === false);
+    [`, ${name}`, `${name.slice(4)}, `].every((text) => der.length > 0 && !der.includes(text));
   return {
     identity: asIdentity(own.subject?.CN ?? alternative),
     names: names.filter((name) => /^(URI|DNS):[!#-~]{1,1024}$/.test(name) && isWhole(name)),
-    svidProblem: svidProblemOf(own.raw ?? Buffer.alloc(0)),
+    svidProblem: svidProblemOf(der),
     expiresAtMs: Date.parse(own.valid_to),
   };
 }
