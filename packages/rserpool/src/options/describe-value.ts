@@ -26,7 +26,7 @@ export function describeType(value: unknown): string {
   if (Array.isArray(value)) return `an array of length ${value.length}`;
   if (ArrayBuffer.isView(value) || types.isAnyArrayBuffer(value))
     return `${value.byteLength} bytes (${classNameOf(value)})`;
-  return classNameOf(value) === 'Object' ? 'an object' : `an instance of ${classNameOf(value)}`;
+  return classNameOf(value) === 'Object' ? 'an object' : `${classNameOf(value)} { … }`;
 }
 
 /** A text in quotes, or only its length if it resembles a secret. */
