@@ -140,7 +140,10 @@ function abortStartupOn(
   startup: { abort(): void },
   started: AbortSignal,
 ): void {
-  const drain = (): Promise<void> => Promise.resolve(void startup.abort());
+  const drain = (): Promise<void> => {
+    startup.abort();
+    return Promise.resolve();
+  };
   for (const signal of signals) drainOn(signal, { signal: started, drain }, 0);
 }
 

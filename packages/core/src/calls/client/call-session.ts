@@ -242,9 +242,8 @@ export class CallSession implements CallOwner {
   #advanceNext(current: PendingCall | undefined): boolean {
     const call = this.#calls.next;
     if (call === undefined) return false;
-    return call === current
-      ? this.#advance(call)
-      : runInContext(call.observer.context, () => this.#advance(call));
+    if (call === current) return this.#advance(call);
+    return runInContext(call.observer.context, () => this.#advance(call));
   }
 
   /** Takes the first unsent call one step further. @returns false if it has to wait */
