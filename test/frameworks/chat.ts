@@ -3,8 +3,8 @@
 // No clock decides: the check writes the model's replies, and holds a booking's reply back until the event has happened.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { until } from '@rserpool/testkit/until';
 import { bookings } from '../../examples/chat/demo/restaurants.ts';
 import { startSite } from '../../examples/chat/demo/site.ts';
 import { limitMs, startChromium } from './chromium.ts';
@@ -25,10 +25,6 @@ let shown: string[] = [];
 let bookingRequests = 0;
 let isHolding = false;
 setTimeout(() => assert.fail(`still waiting: ${JSON.stringify({ shown, transcript })}`), limitMs);
-
-async function until(holds: () => boolean | Promise<boolean>): Promise<void> {
-  while (!(await holds())) await sleep(20);
-}
 
 async function holdBooking(tool: string): Promise<void> {
   if (tool !== 'bookTable') return;

@@ -1,8 +1,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { freePorts } from '@rserpool/testkit';
-import { PoolElement, Registrar, silent } from 'rserpool';
+import { PoolElement, type Registrar, silent } from 'rserpool';
 import { onTestFinished, vi } from 'vitest';
+import { startRegistrar as startTestRegistrar } from '../../rserpool/test/world.ts';
 import { FollowedPool, GatewayMetrics } from '../src/index.ts';
 import type { FollowOptions, Listener } from '../src/index.ts';
 
@@ -28,9 +29,7 @@ export async function closedPort(): Promise<number> {
 export async function startRegistrar(asap?: string): Promise<Registrar> {
   asap ??= `${host}:${String(await freePorts(1))}`;
   const timers = { subscriptionIntervalMs: 5 };
-  const registrar = await Registrar.start({ asap, enrp: `${host}:0`, transport: 'tcp', timers, log: silent });
-  onTestFinished(() => registrar.stop());
-  return registrar;
+  return startTestRegistrar({ asap, transport: 'tcp', timers, log: silent });
 }
 
 export interface TestPool {

@@ -1,5 +1,7 @@
-import { PoolElement, type PoolElementOptions, PoolUser, Registrar } from 'rserpool';
+import { PoolElement, type PoolElementOptions, PoolUser, type Registrar } from 'rserpool';
 import { afterEach } from 'vitest';
+
+export { startRegistrar } from '../../rserpool/test/world.ts';
 
 const endings: (() => Promise<unknown>)[] = [];
 
@@ -10,13 +12,6 @@ afterEach(async () => {
 /** Calls `end` after the test. */
 function cleanUp(end: () => Promise<unknown>): void {
   endings.push(end);
-}
-
-/** A registrar on free ports of the loopback interface. */
-export async function startRegistrar(): Promise<Registrar> {
-  const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
-  cleanUp(() => registrar.stop());
-  return registrar;
 }
 
 /** Options with which elements and users find the registrar quickly. */

@@ -5,8 +5,9 @@ import { fileURLToPath } from 'node:url';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { missingSshd } from '@rserpool/testkit/sshd';
+import { until } from '@rserpool/testkit/until';
 import { afterEach, describe, expect, test } from 'vitest';
-import { host, path, read, run, runWith, until, useLab } from './ssh-lab.ts';
+import { host, path, read, run, runWith, useLab } from './ssh-lab.ts';
 
 useLab();
 const isLacking = lacks(missingSshd(), missingProgram('tmux'));
@@ -48,7 +49,7 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     const server = await host('a', { node: 'miniforge3/envs/web/bin/node' });
     script(`${server.home}/conda/bin/node`, 'echo v18.19.0');
     expect(await run('-S', 'a', 'echo', ':::', '1').end()).toMatchObject({ code: 0, stdout: '1' });
-    await until(() => server.scratchFiles).toEqual([]);
+    await until(() => expect(server.scratchFiles).toEqual([]));
   });
 
   test('without Node gets ours, once for a shared home, and again if it is damaged', async () => {
@@ -161,21 +162,21 @@ describe.skipIf(isLacking)('in a terminal', { timeout: 120_000 }, () => {
     writeFileSync(/UserKnownHostsFile (.*)/.exec(readFileSync(a.configFile, 'utf8'))?.[1] ?? '', '');
     start('a,b,c');
     for (const count of [1, 2, 3]) {
-      await until(() => screen().match(/Enter passphrase|yes\/no/g)?.length).toBe(count);
+      await until(() => expect(screen().match(/Enter passphrase|yes\/no/g)?.length).toBe(count));
       await new Promise((done) => setTimeout(done, 1_200)); // the progress line would come twice
       expect(screen()).toMatch(/(\nEnter passphrase for key '[^']*':|\]\)\?)$/);
       tmux('send-keys', screen().endsWith('?') ? 'yes' : 'sesame', 'Enter');
     }
-    await until(screen).toMatch(/job 1\n(.*\n)*job 2\n(.*\n)*ended 0$/);
+    await until(() => expect(screen()).toMatch(/job 1\n(.*\n)*job 2\n(.*\n)*ended 0$/));
     expect(screen()).not.toContain('sesame');
   });
 
   test('Ctrl+C at the question of a jump host gives the terminal back', async () => {
     start((await behindGate(2, { passphrase: 'sesame' })).join());
-    await until(screen).toContain('Enter passphrase');
+    await until(() => expect(screen()).toContain('Enter passphrase'));
     tmux('send-keys', 'C-c');
-    await until(screen).toContain('ended 130');
+    await until(() => expect(screen()).toContain('ended 130'));
     tmux('send-keys', 'typed', 'Enter');
-    await until(screen).toMatch(/\ntyped\ngot typed$/);
+    await until(() => expect(screen()).toMatch(/\ntyped\ngot typed$/));
   });
 });

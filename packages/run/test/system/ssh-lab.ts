@@ -4,14 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { Sshd, type SshdOptions } from '@rserpool/testkit/sshd';
-import { afterEach, beforeEach, expect } from 'vitest';
+import { afterEach, beforeEach } from 'vitest';
 
 let folder = '';
 let servers: Sshd[] = [];
 export const path = (name: string): string => join(folder, name);
 export const read = (name: string): string => readFileSync(path(name), 'utf8');
-export const until = <T>(look: () => T): ReturnType<typeof expect.poll<T>> =>
-  expect.poll(look, { timeout: 60_000 });
 
 export function useLab(): void {
   beforeEach(() => {

@@ -4,9 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { lacks, missingLinux, missingProgram } from '@rserpool/testkit/needs';
 import { missingSshd, type Sshd } from '@rserpool/testkit/sshd';
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
 import { ExitCode } from '../../../cli/src/exit-code.ts';
-import { host, path, read, run, until, useLab } from './ssh-lab.ts';
+import { host, path, read, run, useLab } from './ssh-lab.ts';
 
 useLab();
 
@@ -28,14 +29,14 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
       const values = ['1', '2', '3', '4', '5', '6', '7'];
       const options = ['-S', '1/a', '--slf', 'hosts', '-j3', '-k', '--joblog', 'log'];
       const client = run(...options, waitingJob(), ':::', ...values);
-      await until(hostsBegun).toBe('aaabbb');
+      await until(() => expect(hostsBegun()).toBe('aaabbb'));
       const listening = execFileSync('ss', ['-Hlptuxw'], { encoding: 'utf8' });
       for (const pid of [client.pid, ...hosts.flatMap(({ processes }) => processes)])
         expect(listening).not.toContain(`pid=${pid},`);
       go();
       expect(await client.end()).toMatchObject({ code: 0, stdout: values.join('\n') });
       expect(new Set(read('log').match(/(?<=^\d\t)\w+/gm))).toEqual(new Set(['a', 'b']));
-      await until(() => hosts.flatMap(remains)).toEqual([]);
+      await until(() => expect(hosts.flatMap(remains)).toEqual([]));
     });
 
     test('files arrive whole through tcsh, a banner, and a configuration that asks for a terminal', async () => {
@@ -73,7 +74,7 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
     test('a host that dies is waited for, and works again when it is back', async () => {
       const server = await host('a');
       const client = run('-S', '1/a', waitingJob(), ':::', '1');
-      await until(begun).toEqual(['a-1']);
+      await until(() => expect(begun()).toEqual(['a-1']));
       await server.crash();
       await client.line('a cannot be reached', 'stderr');
       go();
@@ -86,23 +87,23 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
     test('the job of a host that hangs runs on another one, and the run ends without it', async () => {
       const [hanging] = [await host('a'), await host('b')];
       const client = run('-S', '1/a,1/b', '-k', '--keep', '1s', waitingJob(), ':::', '1', '2');
-      await until(hostsBegun).toBe('ab');
+      await until(() => expect(hostsBegun()).toBe('ab'));
       const stopped = hanging.signalLogins('SIGSTOP');
       go();
       expect(await client.end()).toMatchObject({ code: 0, stdout: '1\n2' });
       expect(stopped).toBeGreaterThan(1);
       hanging.signalLogins('SIGCONT');
-      await until(() => remains(hanging)).toEqual([]);
+      await until(() => expect(remains(hanging)).toEqual([]));
     });
 
     test.each(['SIGKILL', 'Ctrl+C'])('after %s, no job and no file remains', async (end) => {
       const server = await host('a');
       const client = run('-S', 'a', `setsid sleep 600 & ${waitingJob()}`, ':::', '1');
-      await until(begun).toEqual(['a-1']);
+      await until(() => expect(begun()).toEqual(['a-1']));
       if (end === 'SIGKILL') client.kill(end);
       else process.kill(-client.pid, 'SIGINT'); // a terminal sends it to ssh too
       expect((await client.end()).stderr).not.toContain('lost');
-      await until(() => remains(server)).toEqual([]);
+      await until(() => expect(remains(server)).toEqual([]));
     });
 
     test.each([
@@ -119,12 +120,12 @@ describe.skipIf(lacks(missingSshd(), missingLinux('/proc'), missingProgram('tcsh
         `trap '${tidy}' TERM; touch ${path('begun/1')}; while :; do sleep 0.1; done`,
       );
       const client = run('-S', 'a', `bash ${path('job')}; :`, ':::', '1');
-      await until(begun).toEqual(['1']);
+      await until(() => expect(begun()).toEqual(['1']));
       if (end === 'the death of the worker') {
         client.kill('SIGSTOP'); // it would repeat the job
         process.kill(Number(execFileSync('pgrep', ['-f', `^${server.node}`])), 'SIGKILL');
       } else client.kill(end === 'Ctrl+C' ? 'SIGINT' : 'SIGKILL');
-      await until(() => remains(server)).toEqual([]);
+      await until(() => expect(remains(server)).toEqual([]));
       client.kill('SIGKILL');
       expect(read('log')).toBe('tidy\n');
     });
