@@ -42,7 +42,7 @@ export const callMutations: readonly Mutation[] = [
     broken: 'a server runs calls that were sent before hello, for the server before it',
     file: 'calls/server/call-server.ts',
     from: 'this.#welcome(request.head);',
-    to: "this.#welcome(request.head);\n    else {\n      this.#welcome({ session: 'unknown', hasState: false, state: 0, workingMs: 500 });\n      this.#take(this.#link, this.#link.dialect.read(request));\n    }",
+    to: "this.#welcome(request.head);\n    else {\n      this.#welcome({ session: 'unknown', hasState: false, state: 0, workingMs: 500 });\n      this.#take(this.#link, this.#link.dialect.read(request), message);\n    }",
   },
   {
     name: 'state-not-compared',
