@@ -3,7 +3,7 @@ import fc from 'fast-check';
 /*
  * Property tests draw the same inputs in every run, so that a change lands or fails for what it changes. To look for more:
  * `PROPERTY_SEED=random npx vitest run packages/core`; a failure prints its seed, to be kept as an example in the test.
- * .ci/long sets PROPERTY_RUNS to draw eight times as many inputs as the gate.
+ * .ci/search sets PROPERTY_RUNS to draw eight times as many inputs as the gate.
  */
 const seed = process.env['PROPERTY_SEED'] ?? '20261121';
 const numRuns = Number(process.env['PROPERTY_RUNS'] ?? 25);

@@ -6,7 +6,7 @@ import { audio, phone, request, response, servers, TestDispatcher } from './sign
 import { play, TestRtsp } from './test-rtsp.ts';
 
 const messagesPerRound = 1_000;
-/** With PROPERTY_RUNS=200, as in .ci/long, there are this many; the gate draws a few. */
+/** With PROPERTY_RUNS=200, as in .ci/search, there are this many; the gate draws a few. */
 const { numRuns = 0 } = fc.readConfigureGlobal();
 const rounds = numRuns < 200 ? 5 : numRuns;
 const strangers = [

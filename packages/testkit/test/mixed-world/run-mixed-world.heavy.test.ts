@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { runMixedWorld, worldTrace } from '../../src/index.ts';
 import type { MixedPlan } from '../../src/mixed-world/mixed-plan.ts';
 
-/** Quick ones, in which together everything happens; .ci/long runs others. */
+/** Quick ones, in which together everything happens; .ci/search runs others. */
 const seeds = [5, 8, 9, 10];
-/** 1 in the gate, 8 in .ci/long. */
+/** 1 in the gate, 8 in .ci/search. */
 const others = Math.ceil((fc.readConfigureGlobal().numRuns ?? 100) / 25);
 const slow = { quality: { delay: { minMs: 1, maxMs: 600 } } };
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { noCounts, runSctpWorld, sctpCountNames, sctpWorldTrace } from '../../src/index.ts';
 
-/** Quick ones, in which together everything happens; .ci/long runs a thousand others. */
+/** Quick ones, in which together everything happens; .ci/search runs a thousand others. */
 const seeds = [3, 4, 6, 7, 9, 10, 12, 499, 822, 1_266, 851_420_526, 851_421_058];
 
 describe('seeded worlds of SCTP (more of them: npm run sctp-worlds)', () => {
