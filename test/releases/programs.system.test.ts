@@ -1,17 +1,12 @@
-import { execFile } from 'node:child_process';
-import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
-import { basename, join } from 'node:path';
-import { promisify } from 'node:util';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { parseConversation } from '@rserpool/world';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { cleanUp, current, project } from './project.ts';
+import { compileExamples, examplesOf, slowExample } from './examples.ts';
+import { cleanUp, current, project, runNode } from './project.ts';
 
 afterAll(cleanUp);
-
-async function node(cwd: string, ...args: readonly string[]): Promise<string> {
-  return (await promisify(execFile)(process.execPath, args, { cwd, timeout: 100_000 })).stdout;
-}
 
 for (const name of releases) {
   const release = await builtRelease(name);
@@ -22,37 +17,23 @@ for (const name of releases) {
       '%s prints what it printed',
       async (program) => {
         // One after the other, since a program may take a well-known port.
-        const then = await node(project(release, programs), program);
-        const now = await node(project(current, programs), program);
+        const then = await runNode(project(release, programs), program);
+        const now = await runNode(project(current, programs), program);
         expect(then).not.toBe('');
         expect(now).toBe(then);
       },
     );
 
-    const from = join(release.root, 'examples');
-    // The chat is a project with its own dependencies.
-    const sources = readdirSync(from, { recursive: true, encoding: 'utf8' }).filter(
-      (file) => file.endsWith('.ts') && !file.startsWith('chat'),
-    );
-
     describe('its examples compile and run', () => {
+      const quickExamples = examplesOf(release).filter((example) => example !== slowExample);
       let folder: string;
 
       beforeAll(async () => {
-        folder = project(current, programs);
-        cpSync(from, folder, { recursive: true });
-        const tsc =
-          'node_modules/typescript-native/bin/tsc --rewriteRelativeImportExtensions --strict --skipLibCheck --module nodenext --target es2023 --lib es2023 --types node';
-        await node(folder, ...tsc.split(' '), ...sources);
-        // Examples start each other by the names of their sources. Links spare each process the time of tsx.
-        for (const path of sources.map((source) => join(folder, source))) {
-          rmSync(path);
-          symlinkSync(path.replace(/ts$/, 'js'), path);
-        }
+        folder = await compileExamples(name);
       });
 
-      test.each(sources.filter((file) => basename(file) === 'main.ts'))('%s', async (example) => {
-        expect(await node(folder, example)).not.toBe('');
+      test.each(quickExamples)('%s', async (example) => {
+        expect(await runNode(folder, example)).not.toBe('');
       });
     });
 

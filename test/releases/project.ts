@@ -1,7 +1,9 @@
+import { execFile } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { endAll } from '@rserpool/testkit/cli-process';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -27,6 +29,11 @@ export function project(installed: { readonly root: string }, contents: string):
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   symlinkSync(join(installed.root, 'node_modules'), join(folder, 'node_modules'), 'junction');
   return folder;
+}
+
+/** Runs Node in a project. @returns its standard output */
+export async function runNode(cwd: string, ...args: readonly string[]): Promise<string> {
+  return (await promisify(execFile)(process.execPath, args, { cwd, timeout: 250_000 })).stdout;
 }
 
 /** Ends all processes, and removes all projects. */
