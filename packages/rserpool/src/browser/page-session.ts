@@ -80,7 +80,7 @@ export class PageSession {
         if (this.#from !== undefined) this.#beginFrom(this.#from);
         await new Promise<void>((end) => onTurn(end));
         if (held) replaced.delete(entry.stamp);
-        for (const stamp of replaced) void held?.request(stamp, { mode: 'shared' }, () => sleep(outdatedMs));
+        for (const stamp of replaced) markOutdated(held, stamp);
       };
       // A sandboxed page is refused all locks.
       const locked = (): Promise<unknown> =>
@@ -136,11 +136,20 @@ function sharedOf(storage: SessionStore, name: string): Shared {
     page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
       const isRecent = performance.now() < (shared.raceEndMs ?? 0);
       if (storageArea !== storage || (key ?? name) !== name || newValue || !isRecent) return;
-      const { id } = new StoredEntry(storage, name);
-      if (id === '' || (id && id === shared.writtenId)) storage.removeItem?.(name);
+      const entry = new StoredEntry(storage, name);
+      const { id } = entry;
+      if (id === undefined || (id !== '' && id !== shared.writtenId)) return;
+      entry.read();
+      storage.removeItem?.(name);
+      markOutdated(page.navigator?.locks, entry.stamp);
     });
   sharedByStorage.set(storage, byName.set(name, shared));
   return shared;
+}
+
+/** Makes other tabs wait while their copy of the storage still has this version of the entry. */
+function markOutdated(locks: Locks | undefined, stamp: string): void {
+  locks?.request(stamp, { mode: 'shared' }, () => sleep(outdatedMs)).catch(() => undefined); // a sandbox rejects locks
 }
 
 function isOfTab(storage: SessionStore): boolean {
