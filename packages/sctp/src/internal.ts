@@ -1,2 +1,7 @@
 // For the other packages of the workspace. This entry is not packed.
 export { AsyncContext } from './link/async-context.ts';
+export { copyMessageData } from './association/copy-message.ts';
+export { EventDispatcher } from './socket/event-dispatcher.ts';
+export { Inbox } from './socket/inbox.ts';
+export { LateSends } from './socket/late-sends.ts';
+export { onAbort } from './socket/on-abort.ts';

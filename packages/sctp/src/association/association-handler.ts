@@ -15,6 +15,19 @@ export type DownReason =
   /** The peer has lost its state and set up a new association (RFC 9260 section 5.2.4.1), which the endpoint accepts as any other. */
   | 'restarted';
 
+/** A call of a function that the application has given to an extension. */
+export interface ExtensionCallback {
+  readonly name: string;
+  readonly call: () => unknown;
+  /** Only for a callback that belongs between the peer's messages. */
+  readonly order?: {
+    /** Earlier messages that `onMessage` has not got yet, because the association is paused. */
+    readonly heldMessages: number;
+    /** Whether the application has set the function by now. */
+    readonly hasListener: () => boolean;
+  };
+}
+
 /** Notifications of an association to its owner (RFC 9260 section 11.2). They never come during a call of the association's methods. */
 export interface AssociationHandler {
   /** The association is up. Not called for accepted ones, which are up from the start. */
@@ -34,6 +47,8 @@ export interface AssociationHandler {
   onPeerError?(causes: readonly ErrorCause[]): void;
   /** The peer shuts down and accepts no new messages. Everything that it sent has been delivered. */
   onPeerShutdown?(): void;
+  /** Lets the owner decide when and how the callbacks of extensions run. Without it, they run at once. */
+  onExtensionCallback?(callback: ExtensionCallback): void;
   /**
    * Always the last call.
    * @param undelivered messages that were sent but not fully acknowledged, oldest first

@@ -91,6 +91,10 @@ export class Receiver {
     return this.#unread.size > 0;
   }
 
+  get unreadCount(): number {
+    return this.#unread.size;
+  }
+
   /** The application has aborted, and wants no more messages. */
   discardUnread(): void {
     while (this.#unread.shift() !== undefined);

@@ -147,7 +147,9 @@ export class DynamicAddresses implements AttachedExtension {
     const { state } = this.#extended.block;
     if (state === 'closed' || state === 'shutdown-ack-sent')
       throw new SctpError('closed', `${what}: expected an association that is up, got one that is ${state}`);
-    this.#ownChanges.ask(change);
+    const onDone: OnDone = (...result) =>
+      this.#extended.association.runCallback({ name: what, call: () => change.onDone(...result) });
+    this.#ownChanges.ask({ ...change, onDone });
   }
 }
 

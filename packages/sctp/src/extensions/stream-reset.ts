@@ -47,7 +47,7 @@ export class StreamReset implements AttachedExtension {
   #lastResponse: ReConfigParameter | undefined;
   /** A request of the peer that waits for data in flight. */
   #awaited: OutgoingReset | undefined;
-  /** Called with the peer's streams that were reset; an empty list means all. */
+  /** Called with the peer's streams that were reset; an empty list means all. On a socket, it comes after the earlier messages were read. */
   onPeerReset: ((streamIds: readonly number[]) => void) | undefined;
 
   constructor(extended: ExtendedAssociation) {
@@ -67,7 +67,11 @@ export class StreamReset implements AttachedExtension {
     for (const streamId of streamIds)
       checkStream('reset', streamId, this.#extended.association.outboundStreams);
     this.#extended.transfer.transmitter.queue.hold(); // nothing new until the peer has reset them
-    this.#pending.push({ streamIds, onDone });
+    this.#pending.push({
+      streamIds: [...streamIds],
+      onDone: (outcome) =>
+        this.#extended.association.runCallback({ name: 'reset', call: () => onDone(outcome) }),
+    });
     if (this.#extended.block.state === 'closed') this.end();
     else this.onProgress();
   }
@@ -176,7 +180,14 @@ export class StreamReset implements AttachedExtension {
     this.#awaited = undefined;
     this.#extended.transfer.receiver.streams.reset(streamIds);
     this.#conclude(requestSequence, Result.performed, path);
-    this.onPeerReset?.(streamIds);
+    this.#extended.association.runCallback({
+      name: 'onPeerReset',
+      call: () => this.onPeerReset?.(streamIds),
+      order: {
+        heldMessages: this.#extended.transfer.receiver.unreadCount,
+        hasListener: () => this.onPeerReset !== undefined,
+      },
+    });
   }
 
   #conclude(requestSequence: number, result: number, path: Path): void {

@@ -1,10 +1,21 @@
+import { performance } from '../link/real-time.ts';
+
 /** Pauses and resumes the source of an {@link IncomingQueue}. */
 export interface Flow {
   pause(): void;
   resume(): void;
 }
 
+/** The iterator of one loop. `return` cancels its pending reads, so they take no item from the next loop. */
+export interface QueueReader<T> extends AsyncIterableIterator<T, undefined> {
+  return(): Promise<IteratorResult<T, undefined>>;
+}
+
+/** After this time, any room resumes the source. A peer that is closing could not otherwise tell a slow reader from a stuck one. */
+const longPauseMs = 250;
+
 interface Waiting<T> {
+  readonly reader: object;
   resolve(result: IteratorResult<T, undefined>): void;
   reject(error: Error): void;
 }
@@ -18,11 +29,12 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
   /** Items before this one have been taken. */
   #first = 0;
   #cost = 0;
-  readonly #waiting: Waiting<T>[] = [];
+  #waiting: Waiting<T>[] = [];
   readonly #costOf: (item: T) => number;
   readonly #highWater: number;
   readonly #flow: Flow;
-  #paused = false;
+  /** Undefined unless the source is paused. */
+  #pausedAtMs: number | undefined;
   #ended = false;
   #error: Error | undefined;
 
@@ -30,6 +42,16 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     this.#costOf = options.costOf;
     this.#highWater = options.highWater;
     this.#flow = options.flow;
+  }
+
+  /** The number of unread items. @internal */
+  get size(): number {
+    return this.#items.length - this.#first;
+  }
+
+  /** Whether a loop waits for an item. @internal */
+  get hasPendingRead(): boolean {
+    return this.#waiting.length > 0;
   }
 
   push(item: T): void {
@@ -41,8 +63,8 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     }
     this.#items.push(item);
     this.#cost += this.#costOf(item);
-    if (this.#paused || this.#cost < this.#highWater) return;
-    this.#paused = true;
+    if (this.#pausedAtMs !== undefined || this.#cost < this.#highWater) return;
+    this.#pausedAtMs = performance.now();
     this.#flow.pause();
   }
 
@@ -57,7 +79,35 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     }
   }
 
+  /** Drops the unread items. @internal */
+  clear(): void {
+    for (const item of this.#items.slice(this.#first)) this.#taken(item);
+  }
+
   next(): Promise<IteratorResult<T, undefined>> {
+    return this.#read(this);
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this;
+  }
+
+  /** @internal */
+  reader(): QueueReader<T> {
+    const reader: QueueReader<T> = {
+      next: () => this.#read(reader),
+      return: () => {
+        const done = { done: true, value: undefined } as const;
+        for (const waiting of this.#waiting) if (waiting.reader === reader) waiting.resolve(done);
+        this.#waiting = this.#waiting.filter((waiting) => waiting.reader !== reader);
+        return Promise.resolve(done);
+      },
+      [Symbol.asyncIterator]: () => reader,
+    };
+    return reader;
+  }
+
+  #read(reader: object): Promise<IteratorResult<T, undefined>> {
     const item = this.#items[this.#first];
     if (item !== undefined) {
       this.#taken(item);
@@ -65,11 +115,7 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
     }
     if (this.#error !== undefined) return Promise.reject(this.#error);
     if (this.#ended) return Promise.resolve({ done: true, value: undefined });
-    return new Promise((resolve, reject) => this.#waiting.push({ resolve, reject }));
-  }
-
-  [Symbol.asyncIterator](): this {
-    return this;
+    return new Promise((resolve, reject) => this.#waiting.push({ reader, resolve, reject }));
   }
 
   #taken(item: T): void {
@@ -80,8 +126,9 @@ export class IncomingQueue<T> implements AsyncIterableIterator<T> {
       this.#items = this.#items.slice(this.#first);
       this.#first = 0;
     }
-    if (!this.#paused || this.#cost > this.#highWater / 2) return;
-    this.#paused = false;
+    if (this.#pausedAtMs === undefined || this.#cost >= this.#highWater) return;
+    if (this.#cost > this.#highWater / 2 && performance.now() - this.#pausedAtMs < longPauseMs) return;
+    this.#pausedAtMs = undefined;
     this.#flow.resume();
   }
 }

@@ -1,4 +1,3 @@
-import { setMaxListeners } from 'node:events';
 import type { AssociationHandler } from '../association/association-handler.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
 import { AsyncContext } from '../link/async-context.ts';
@@ -13,10 +12,13 @@ import type { SharedLink } from '../link/shared-link.ts';
 import type { UdpLink } from '../link/udp-link.ts';
 import { SctpError } from '../sctp-error.ts';
 import { IncomingQueue } from './incoming-queue.ts';
+import { onAbort } from './on-abort.ts';
 import { peerAddressOf } from './peer.ts';
 import type { Peer } from './peer.ts';
 import { SocketAssociation } from './socket-association.ts';
+import type { AssociationOwner } from './socket-association.ts';
 
+const defaultCloseTimeoutMs = 30_000;
 /** How long a client's socket still answers a peer whose last packets were lost. */
 const lingerMs = 10_000;
 
@@ -24,6 +26,8 @@ export interface SocketOptions
   extends OpenUdpLinkOptions, Pick<EndpointOptions, 'parameters' | 'limits' | 'streams' | 'extensions'> {
   /** An existing link, which other sockets may share. It determines `addresses`, `udpPort`, `peerUdpPorts` and `mtuBytes`. */
   readonly link?: SharedLink;
+  /** `close` aborts an association whose peer makes no progress for this long. Default: 30,000; Infinity waits without a limit. */
+  readonly closeTimeoutMs?: number;
   /** Default: nothing is logged. */
   readonly log?: SctpHost['log'];
 }
@@ -48,7 +52,8 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   readonly #accepted: IncomingQueue<SocketAssociation>;
   readonly #context = AsyncContext.capture();
   #isRefusing = false;
-  #isClosed = false;
+  readonly #owner: AssociationOwner;
+  #phase: 'open' | 'closing' | 'closed' = 'open';
 
   /**
    * A socket that accepts associations.
@@ -69,7 +74,7 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
     const socket = new SctpSocket({ udpPort: 0, ...options }, undefined);
     try {
       const association = await socket.connect(peer, options);
-      association.once('end', () => socket.#linger());
+      void association.down.then(() => socket.#linger());
       return association;
     } catch (error) {
       socket.abort();
@@ -78,7 +83,17 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   }
 
   private constructor(options: SocketOptions, backlog: number | undefined) {
-    const { link } = options;
+    const { link, log, closeTimeoutMs = defaultCloseTimeoutMs } = options;
+    if (typeof closeTimeoutMs !== 'number' || !(closeTimeoutMs > 0))
+      throw new SctpError(
+        'invalid-argument',
+        `closeTimeoutMs: expected a positive number, got ${closeTimeoutMs}`,
+      );
+    this.#owner = {
+      closeTimeoutMs,
+      log,
+      onDown: (association) => void this.#associations.delete(association),
+    };
     const opened =
       link === undefined ? openUdpLink(options) : { link, port: options.port ?? link.allocatePort() };
     this.#link = opened.link;
@@ -110,7 +125,7 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
 
   /** The addresses that peers learn. */
   get localAddresses(): readonly string[] {
-    return this.#endpoint.localAddresses;
+    return [...this.#endpoint.localAddresses];
   }
 
   /** 0 if the link is not UDP, or is shared. */
@@ -130,13 +145,15 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   async connect(peer: Peer, options: SocketConnectOptions = {}): Promise<SocketAssociation> {
     const { signal } = options;
     const address = await peerAddressOf(peer);
-    if (this.#isClosed) throw new SctpError('closed', 'the socket is closed');
+    if (this.#phase !== 'open') throw new SctpError('closed', 'the socket is closed');
     throwIfAborted(signal);
-    const association = new SocketAssociation((handler) =>
-      this.#context.run(() => this.#endpoint.connect(address, handler, options)),
+    const association = new SocketAssociation(
+      (handler) => this.#context.run(() => this.#endpoint.connect(address, handler, options)),
+      this.#owner,
     );
-    this.#adopt(association);
-    if (signal !== undefined) abortWith(signal, association);
+    this.#associations.add(association);
+    const unsubscribe = onAbort(signal, () => association.abort());
+    void association.down.then(unsubscribe);
     try {
       await association.up;
     } catch (error) {
@@ -148,19 +165,20 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
 
   /** Associations that peers open. Ends when the socket is closed. */
   [Symbol.asyncIterator](): AsyncIterator<SocketAssociation, undefined> {
-    return this.#accepted;
+    return this.#accepted.reader();
   }
 
   /** Accepts no more associations, closes all of them gracefully, releases the port, and then resolves. */
   async close(): Promise<void> {
-    this.#isClosed = true;
+    if (this.#phase === 'open') this.#phase = 'closing';
     await Promise.allSettled([...this.#associations].map((association) => association.close()));
     this.abort();
   }
 
   /** Aborts every association and releases the port at once. */
   abort(): void {
-    this.#isClosed = true;
+    if (this.#phase === 'closed') return; // another socket may have the port by now
+    this.#phase = 'closed';
     this.#endpoint.close();
     this.#link.detach(this.port);
     this.#ownLink?.close();
@@ -172,19 +190,14 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   }
 
   #accept(association: SctpAssociation): AssociationHandler {
-    if (this.#isRefusing || this.#isClosed) {
+    if (this.#isRefusing || this.#phase !== 'open') {
       association.abort('too many associations wait to be taken');
       return { onMessage: () => undefined, onDown: () => undefined };
     }
-    const accepted = this.#context.run(() => new SocketAssociation(() => association));
-    this.#adopt(accepted);
+    const accepted = this.#context.run(() => new SocketAssociation(() => association, this.#owner));
+    this.#associations.add(accepted);
     this.#accepted.push(accepted);
     return accepted.handler;
-  }
-
-  #adopt(association: SocketAssociation): void {
-    this.#associations.add(association);
-    association.once('end', () => this.#associations.delete(association));
   }
 
   /** Keeps the link open for a while, because the peer may not have received the last packet. This does not keep the process alive. */
@@ -192,13 +205,6 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
     this.#ownLink?.unref();
     setTimeout(() => this.abort(), lingerMs).unref();
   }
-}
-
-function abortWith(signal: AbortSignal, association: SocketAssociation): void {
-  const abort = (): void => association.abort();
-  setMaxListeners(0, signal); // one signal may serve a thousand associations
-  signal.addEventListener('abort', abort, { once: true });
-  association.once('end', () => signal.removeEventListener('abort', abort));
 }
 
 function throwIfAborted(signal: AbortSignal | undefined): void {

@@ -1,17 +1,26 @@
 import { EventEmitter } from 'node:events';
-import type { AssociationHandler, DownReason } from '../association/association-handler.ts';
+import { inspect } from 'node:util';
+import type {
+  AssociationHandler,
+  DownReason,
+  ExtensionCallback,
+} from '../association/association-handler.ts';
 import type { AssociationStatus, PathChange, PathStatus } from '../association/association-status.ts';
+import { copyMessage } from '../association/copy-message.ts';
 import type { AttachedExtension, UsableExtension } from '../association/extension.ts';
 import type { OutgoingMessage } from '../association/message.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
 import type { ErrorCause } from '../causes/error-cause.ts';
-import { AsyncContext } from '../link/async-context.ts';
+import { clearTimeout, setTimeout } from '../link/real-time.ts';
 import type { ProtocolParameters } from '../port/protocol-parameters.ts';
+import type { SctpHost } from '../port/sctp-host.ts';
 import { SctpError } from '../sctp-error.ts';
 import { deferred } from './deferred.ts';
 import type { Deferred } from './deferred.ts';
-import { IncomingQueue } from './incoming-queue.ts';
-import { SocketMessage, outgoingMessage } from './socket-message.ts';
+import { EventDispatcher } from './event-dispatcher.ts';
+import { Inbox } from './inbox.ts';
+import { LateSends } from './late-sends.ts';
+import { SocketMessage } from './socket-message.ts';
 import type { SendOptions } from './socket-message.ts';
 
 /** How an association ended. */
@@ -29,16 +38,30 @@ export interface SocketAssociationEvents {
   path: [path: PathStatus, change: PathChange];
   /** The peer reports errors. */
   'peer-error': [causes: readonly ErrorCause[]];
-  /** The peer shuts down, so nothing more can be sent. */
+  /** The peer shuts down, so nothing more can be sent. Comes after its messages were read. */
   'peer-shutdown': [];
-  /** The association has ended. */
+  /** The association has ended. Comes after its messages were read, and also reaches a listener that is attached later. */
   end: [end: AssociationEnd];
+}
+
+/** What an association needs from its socket. */
+export interface AssociationOwner {
+  readonly closeTimeoutMs: number;
+  readonly log: SctpHost['log'] | undefined;
+  /** The association has ended, although the application may still be reading its messages. */
+  onDown(association: SocketAssociation): void;
 }
 
 /** Added to the size of each received message, so that many small ones are bounded too. */
 const messageCostBytes = 64;
 /** Received messages that may wait for the application. With more, the receive window closes. */
 const incomingHighWaterBytes = 256 * 1024;
+
+const maxTimerMs = 2 ** 31 - 1;
+
+interface Failure extends ErrorOptions {
+  readonly text: string;
+}
 
 const room = Promise.resolve();
 
@@ -50,40 +73,53 @@ export class SocketAssociation
   /** Called by the endpoint. */
   readonly handler: AssociationHandler;
   readonly #association: SctpAssociation;
-  readonly #incoming: IncomingQueue<SocketMessage>;
-  /** The async context of its listeners: that of `connect`, or of `bind` for an accepted association. */
-  readonly #context = AsyncContext.capture();
+  readonly #owner: AssociationOwner;
+  readonly #inbox: Inbox<SocketMessage>;
+  /** Listeners run in the async context of `connect`, or of `bind` for an accepted association. */
+  readonly #events = new EventDispatcher<SocketAssociationEvents>(this, (thrown, name) =>
+    this.#listenerFailed(thrown, name),
+  );
   readonly #up = deferred();
-  readonly #down = deferred();
+  readonly #down = deferred<AssociationEnd>();
   /** Set while the send buffer is full. */
   #room: Deferred | undefined;
-  /** Why nothing can be sent any more. */
-  #unsendable: string | undefined;
+  /** The association as the application knows it, which lags behind the protocol while messages are unread. */
+  #phase: 'open' | 'closing' | 'peer-shutdown' | 'ended' = 'open';
+  /** What was sent between the peer's shutdown and the end. */
+  readonly #unsent: OutgoingMessage[] = [];
+  #lateSends: LateSends<OutgoingMessage> | undefined;
+  #closeTimer: NodeJS.Timeout | undefined;
+  /** Why this side has aborted the association without the application asking for it. */
+  #failure: Failure | undefined;
   #end: AssociationEnd | undefined;
 
   /** Only {@link SctpSocket} creates associations. @param open opens the association for a handler */
-  constructor(open: (handler: AssociationHandler) => SctpAssociation) {
+  constructor(open: (handler: AssociationHandler) => SctpAssociation, owner: AssociationOwner) {
     super();
+    this.#owner = owner;
     this.handler = {
       onUp: () => this.#up.resolve(),
-      onMessage: (message) => this.#incoming.push(new SocketMessage(message)),
+      onMessage: (message) => {
+        this.#closeTimer?.refresh();
+        this.#inbox.push(new SocketMessage(message));
+      },
       onWritable: () => {
         this.#room?.resolve();
         this.#room = undefined;
       },
-      onPathChange: (path, change) => void this.#context.run(() => this.emit('path', path, change)),
-      onPeerError: (causes) => void this.#context.run(() => this.emit('peer-error', causes)),
-      onPeerShutdown: () => {
-        this.#unsendable ??= 'the peer has shut the association down';
-        this.#context.run(() => this.emit('peer-shutdown'));
-      },
-      onDown: (reason, undelivered, causes) => this.#onDown({ reason, undelivered, causes }),
+      onProgress: () => void this.#closeTimer?.refresh(),
+      onPathChange: (path, change) => this.#events.emit('path', path, change),
+      onPeerError: (causes) => this.#events.emit('peer-error', causes),
+      onExtensionCallback: (callback) => this.#onExtensionCallback(callback),
+      onPeerShutdown: () => this.#inbox.pushEvent({ emit: () => this.#emitPeerShutdown() }),
+      onOver: () => this.#inbox.liftBackpressure(),
+      onDown: (reason, undelivered, causes) => this.#onDown(reason, undelivered, causes),
     };
     this.#association = open(this.handler);
-    this.#incoming = new IncomingQueue({
+    this.#inbox = new Inbox({
       costOf: ({ data }: SocketMessage) => data.length + messageCostBytes,
       highWater: incomingHighWaterBytes,
-      flow: this.#association,
+      source: this.#association,
     });
     this.#up.promise.catch(() => undefined); // an application that does not wait for it gets 'end'
   }
@@ -91,6 +127,11 @@ export class SocketAssociation
   /** Resolves when the association is up. Never settles for an accepted one. @throws SctpError unreachable, aborted */
   get up(): Promise<void> {
     return this.#up.promise;
+  }
+
+  /** Resolves at the end, without waiting for unread messages. @internal */
+  get down(): Promise<AssociationEnd> {
+    return this.#down.promise;
   }
 
   /** How the association ended; undefined before that. */
@@ -112,11 +153,11 @@ export class SocketAssociation
   }
 
   get localAddresses(): readonly string[] {
-    return this.#association.localAddresses;
+    return [...this.#association.localAddresses];
   }
 
   get remoteAddresses(): readonly string[] {
-    return this.#association.remoteAddresses;
+    return [...this.#association.remoteAddresses];
   }
 
   /** Number of outgoing streams. Their identifiers start at 0. */
@@ -129,44 +170,50 @@ export class SocketAssociation
   }
 
   /**
-   * Sends a message, and resolves when there is room for more. Do not change the bytes before they are delivered. SCTP does not report the
-   * delivery, but if the association fails, `end.undelivered` has the messages that the peer has not acknowledged.
-   * @throws SctpError message-empty, message-too-large, stream-out-of-range; closed or aborted when the association is over
+   * Sends a copy of a message, and resolves when there is room for more. SCTP does not report the delivery, but `end.undelivered` has the
+   * messages that the peer has not acknowledged.
+   * @throws SctpError invalid-argument, message-empty, message-too-large, stream-out-of-range; closed or aborted when the association is over
    */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
-    if (this.#end !== undefined) return Promise.reject(errorOf(this.#end));
-    if (this.#unsendable !== undefined) return Promise.reject(new SctpError('closed', this.#unsendable));
+    const isEstablished = this.#association.state === 'established';
+    if (this.#phase !== 'open' || (this.#end !== undefined && !this.#acceptsLateSends(this.#end)))
+      return Promise.reject(this.#sendError());
     try {
-      if (this.#association.send(outgoingMessage(data, options))) return room;
+      const message = copyMessage(data, options);
+      const hasRoom = this.#association.send(message); // unless it is established, this only validates
+      if (!isEstablished) return this.#sendLate(message);
+      return hasRoom ? room : (this.#room ??= deferred()).promise;
     } catch (error) {
       if (error instanceof SctpError) return Promise.reject(error);
       throw error;
     }
-    this.#room ??= deferred();
-    return this.#room.promise;
   }
 
   /** Received messages. Ends when the association is closed, and throws an SctpError if it fails. */
   [Symbol.asyncIterator](): AsyncIterator<SocketMessage, undefined> {
-    return this.#incoming;
+    return this.#inbox.reader();
   }
 
   /**
-   * Delivers what was sent, ends the association, and then resolves. Until then, messages from the peer still arrive.
-   * @throws SctpError aborted when it failed before all was delivered
+   * Delivers what was sent, ends the association, and resolves with its end. Until then, messages from the peer still arrive. If the peer
+   * makes no progress for `closeTimeoutMs`, the association is aborted. The result is also typed `void`, so it fits a `Promise<void>`.
+   * @throws SctpError aborted if the association fails while it closes; `end.undelivered` then has the messages
    */
-  async close(): Promise<void> {
-    if (this.#end !== undefined) return;
-    this.#unsendable ??= 'the association was closed';
-    this.#association.close();
-    await this.#down.promise;
-    const end = this.end;
-    if (end !== undefined && end.reason !== 'closed') throw errorOf(end);
+  // oxlint-disable-next-line typescript/no-invalid-void-type -- released programs use the result as `void`
+  async close(): Promise<AssociationEnd & void> {
+    const wasUp = this.#end === undefined;
+    if (this.#phase === 'open') this.#phase = 'closing';
+    if (wasUp) this.#shutDown();
+    const end = await this.#down.promise;
+    this.#inbox.closedByApplication();
+    if (wasUp && end.reason !== 'closed') throw errorOf(end, this.#failure);
+    return end as Awaited<ReturnType<this['close']>>;
   }
 
   /** Ends at once. @param reason sent to the peer */
   abort(reason?: string): void {
     this.#association.abort(reason);
+    void this.#down.promise.then(() => this.#inbox.flushEvents());
   }
 
   status(): AssociationStatus {
@@ -192,19 +239,89 @@ export class SocketAssociation
     this.#association.requestHeartbeat(address);
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
   }
 
-  #onDown(end: AssociationEnd): void {
+  #shutDown(): void {
+    const { closeTimeoutMs } = this.#owner;
+    this.#association.close();
+    this.#inbox.liftBackpressure();
+    const text = `the peer made no progress for ${closeTimeoutMs} ms (closeTimeoutMs) while the association closed`;
+    if (closeTimeoutMs <= maxTimerMs)
+      this.#closeTimer ??= setTimeout(() => this.#fail({ text }), closeTimeoutMs);
+  }
+
+  /** Only a loop that can finish its work, or a listener that has yet to stop the sender, is a reason not to reject. */
+  #acceptsLateSends({ reason }: AssociationEnd): boolean {
+    const hasListener = this.listenerCount('end') + this.listenerCount('peer-shutdown') > 0;
+    return hasListener || (reason === 'closed' && this.#inbox.isReading);
+  }
+
+  async #sendLate(message: OutgoingMessage): Promise<void> {
+    if (this.#lateSends === undefined) this.#unsent.push(message);
+    else this.#lateSends.add(message);
+    await this.#down.promise;
+  }
+
+  #sendError(): SctpError {
+    if (this.#end !== undefined) return errorOf(this.#end, this.#failure);
+    const isOwn = this.#phase === 'closing';
+    return new SctpError(
+      'closed',
+      isOwn ? 'the association was closed' : 'the peer has shut the association down',
+    );
+  }
+
+  #onExtensionCallback({ name, call, order }: ExtensionCallback): void {
+    const emit = (): void => this.#events.run(name, call);
+    if (order === undefined) emit();
+    else this.#inbox.pushEvent({ ...order, emit, awaitsCurrentMessage: true });
+  }
+
+  #emitPeerShutdown(): void {
+    if (this.#phase === 'open') this.#phase = 'peer-shutdown';
+    this.#events.emitAndRetain('peer-shutdown', []);
+  }
+
+  #listenerFailed(cause: unknown, name: string): void {
+    const text = `a listener for '${name}' threw, so the association was aborted`;
+    const detail = cause instanceof Error ? (cause.stack ?? cause.message) : inspect(cause);
+    if (this.#owner.log === undefined) process.emitWarning(text, { type: 'SctpWarning', detail });
+    else this.#owner.log('error', 'listener threw', { text: detail, listener: name });
+    this.#fail({ text, cause });
+  }
+
+  #fail(failure: Failure): void {
+    if (this.#end === undefined) this.#failure ??= failure;
+    this.abort();
+  }
+
+  #onDown(
+    reason: DownReason,
+    unacknowledged: readonly OutgoingMessage[],
+    causes: readonly ErrorCause[],
+  ): void {
+    const undelivered = [...unacknowledged, ...this.#unsent.splice(0)];
+    const end = { reason, undelivered, causes };
+    const error = errorOf(end, this.#failure);
+    const isGraceful = reason === 'closed' && this.#failure === undefined;
     this.#end = end;
-    const error = errorOf(end);
+    this.#lateSends = new LateSends(this.#inbox, undelivered, isGraceful ? 'graceful' : 'failed');
+    clearTimeout(this.#closeTimer);
+    this.#closeTimer = undefined;
+    this.#owner.onDown(this);
     this.#up.reject(error);
-    if (end.reason === 'closed') this.#room?.resolve();
+    if (reason === 'closed') this.#room?.resolve();
     else this.#room?.reject(error);
-    this.#incoming.end(end.reason === 'closed' ? undefined : error);
-    this.#down.resolve();
-    this.#context.run(() => this.emit('end', end));
+    this.#inbox.pushEvent({
+      emit: () => {
+        this.#phase = 'ended';
+        this.#events.emitAndRetain('end', [end]);
+      },
+    });
+    this.#inbox.end(isGraceful ? undefined : error);
+    this.#down.resolve(end);
   }
 }
 
@@ -216,9 +333,10 @@ const texts: Readonly<Record<DownReason, string>> = {
   restarted: 'the peer has restarted and knows nothing of this association',
 };
 
-function errorOf({ reason, undelivered, causes }: AssociationEnd): SctpError {
+function errorOf({ reason, undelivered, causes }: AssociationEnd, failure: Failure | undefined): SctpError {
   const code = reason === 'closed' || reason === 'unreachable' ? reason : 'aborted';
   const said = causes.length > 0 ? `; the peer says: ${causes.map((cause) => cause.code).join(', ')}` : '';
   const left = undelivered.length > 0 ? `; ${undelivered.length} messages undelivered` : '';
+  if (failure !== undefined) return new SctpError('aborted', `${failure.text}${left}`, failure);
   return new SctpError(code, `${texts[reason]}${said}${left}`);
 }

@@ -1,7 +1,6 @@
 import type { OutgoingMessage, ReceivedMessage } from '../association/message.ts';
 
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
-const toUtf8 = new TextEncoder();
 
 export type SendOptions = Omit<OutgoingMessage, 'data'>;
 
@@ -25,9 +24,4 @@ export class SocketMessage implements ReceivedMessage {
   text(): string {
     return utf8.decode(this.data);
   }
-}
-
-/** A message for the engine. A string is sent as UTF-8. */
-export function outgoingMessage(data: Uint8Array | string, options: SendOptions): OutgoingMessage {
-  return { ...options, data: typeof data === 'string' ? toUtf8.encode(data) : data };
 }

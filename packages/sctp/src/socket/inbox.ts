@@ -1,0 +1,181 @@
+import { IncomingQueue } from './incoming-queue.ts';
+import type { Flow, QueueReader } from './incoming-queue.ts';
+import { setReaderTimeout } from './reader-timeout.ts';
+
+/** How long an event waits for a loop to start, or to finish the message that it already had. */
+const idleTimeoutMs = 1_000;
+/** How long an event waits for a loop to take its next message. */
+const readTimeoutMs = 5_000;
+/** With more waiting events, all are emitted, so that a peer cannot fill the memory with them. */
+const maxPendingEvents = 4_096;
+/** What a full inbox still accepts while its connection ends. That exceeds the buffers of a peer with the default limits. */
+const maxExcessBytes = 64 * 1024 * 1024;
+/** The memory that a queued message needs beside its data. */
+export const messageOverheadBytes = 320;
+
+/** An event that is ordered with the messages of an {@link Inbox}. @internal */
+export interface OrderedEvent {
+  emit(): void;
+  /** Earlier messages that the source has not passed to the inbox yet. Default: 0. */
+  readonly heldMessages?: number;
+  /** Whether the event waits for the loop's current message even if no other is unread. Default: false. */
+  readonly awaitsCurrentMessage?: boolean;
+  /** While this returns false, the event keeps its position after a timeout, for a listener that is attached later. */
+  hasListener?(): boolean;
+}
+
+type ReaderState =
+  /** No loop runs, but one may start soon. */
+  | 'idle'
+  /** A loop has asked for a message, and has not been left. */
+  | 'reading'
+  /** Events do not wait, until the application reads again. */
+  | 'absent';
+
+/**
+ * The received messages of a session or association, and the events between them. An event is emitted when the loop asks for the message
+ * after it, so the loop's body has finished with all earlier ones.
+ *
+ * An application may never read, or wait for the event inside its loop. Neither can be told from slow reading, so an event waits only for as
+ * long as the application keeps taking messages.
+ * @internal
+ */
+export class Inbox<Message extends { readonly data: Uint8Array }> {
+  readonly #queue: IncomingQueue<Message>;
+  readonly #source: Flow;
+  /** Oldest first. `position` is the number of messages before the event. */
+  #events: { readonly position: number; readonly event: OrderedEvent }[] = [];
+  #cancelTimeout: (() => void) | undefined;
+  #readerState: ReaderState = 'idle';
+  #receivedCount = 0;
+  /** What has arrived since the queue became full; undefined while it has room. */
+  #excessBytes: number | undefined;
+  #allowedExcessBytes = 0;
+
+  constructor(options: { costOf: (message: Message) => number; highWater: number; source: Flow }) {
+    this.#source = options.source;
+    const setExcess = (excessBytes: number | undefined): void => {
+      this.#excessBytes = excessBytes;
+      this.#updateSource();
+    };
+    const flow = { pause: () => setExcess(0), resume: () => setExcess(undefined) };
+    this.#queue = new IncomingQueue({ costOf: options.costOf, highWater: options.highWater, flow });
+  }
+
+  get unreadCount(): number {
+    return this.#queue.size;
+  }
+
+  get readCount(): number {
+    return this.#receivedCount - this.#queue.size;
+  }
+
+  get isReading(): boolean {
+    return this.#readerState === 'reading';
+  }
+
+  push(message: Message): void {
+    this.#receivedCount++;
+    if (this.#excessBytes !== undefined && this.#allowedExcessBytes > 0) {
+      this.#excessBytes += message.data.length + messageOverheadBytes;
+      if (this.#excessBytes >= this.#allowedExcessBytes) this.#source.pause();
+    }
+    this.#queue.push(message);
+  }
+
+  /** Emits an event after the messages that have arrived so far. */
+  pushEvent(event: OrderedEvent): void {
+    const position = this.#receivedCount + (event.heldMessages ?? 0);
+    this.#events.push({ position, event });
+    if (this.#events.length > maxPendingEvents) this.#emitEventsUpTo(Infinity);
+    if (this.#queue.hasPendingRead || !this.isReading) this.#emitEventsUpTo(this.readCount);
+    if (this.#readerState === 'absent') this.flushEvents();
+    else if (this.#cancelTimeout !== undefined) return;
+    else if (position > this.readCount) this.#restartTimeout(this.isReading ? readTimeoutMs : idleTimeoutMs);
+    // Even without waiting, the loop must first get the message whose promise has just been resolved.
+    else this.#restartTimeout(event.awaitsCurrentMessage === true ? idleTimeoutMs : 0);
+  }
+
+  /** Ends all loops after the unread messages. With an error, they throw it. */
+  end(error?: Error): void {
+    this.#queue.end(error);
+  }
+
+  /** Drops the unread messages. */
+  clear(): void {
+    this.#queue.clear();
+  }
+
+  /** Emits the waiting events now, and later ones at once, until the application reads again. */
+  flushEvents(): void {
+    this.#readerState = 'absent';
+    this.#stopTimeout();
+    for (const pending of this.#events.splice(0)) {
+      if (pending.event.hasListener?.() === false) this.#events.push(pending);
+      else pending.event.emit();
+    }
+  }
+
+  /** The application has closed the connection itself, so events wait only for a running loop that has messages left. */
+  closedByApplication(): void {
+    if (!this.isReading || this.unreadCount === 0) this.flushEvents();
+  }
+
+  /** Accepts the rest of a connection that is ending, because its end would wait behind messages that nobody may ever read. */
+  liftBackpressure(): void {
+    this.#allowedExcessBytes = maxExcessBytes;
+    this.#updateSource();
+  }
+
+  restoreBackpressure(): void {
+    this.#allowedExcessBytes = 0;
+    this.#updateSource();
+  }
+
+  /** An iterator for one loop. @param beforeRead is called before each message is taken */
+  reader(beforeRead?: () => void): QueueReader<Message> {
+    const messages = this.#queue.reader();
+    const reader: QueueReader<Message> = {
+      next: () => {
+        beforeRead?.();
+        this.#readerMoved('reading', readTimeoutMs);
+        return messages.next();
+      },
+      return: () => {
+        this.#readerMoved('idle', idleTimeoutMs);
+        return messages.return();
+      },
+      [Symbol.asyncIterator]: () => reader,
+    };
+    return reader;
+  }
+
+  #readerMoved(state: ReaderState, timeoutMs: number): void {
+    this.#readerState = state;
+    if (this.#events.length === 0) return;
+    this.#emitEventsUpTo(this.readCount);
+    this.#restartTimeout(timeoutMs);
+  }
+
+  #emitEventsUpTo(position: number): void {
+    while (this.#events[0] !== undefined && this.#events[0].position <= position)
+      this.#events.shift()?.event.emit();
+    if (this.#events.length === 0) this.#stopTimeout();
+  }
+
+  #restartTimeout(timeoutMs: number): void {
+    this.#stopTimeout();
+    if (this.#events.length > 0) this.#cancelTimeout = setReaderTimeout(timeoutMs, () => this.flushEvents());
+  }
+
+  #stopTimeout(): void {
+    this.#cancelTimeout?.();
+    this.#cancelTimeout = undefined;
+  }
+
+  #updateSource(): void {
+    if (this.#excessBytes !== undefined && this.#excessBytes >= this.#allowedExcessBytes)
+      this.#source.pause();
+    else this.#source.resume();
+  }
+}
