@@ -1,5 +1,12 @@
 export * from './compatibility.ts';
-export { AsyncContext } from '@rserpool/sctp/internal';
+export {
+  AsyncContext,
+  copyMessageData,
+  EventDispatcher,
+  Inbox,
+  LateSends,
+  onAbort,
+} from '@rserpool/sctp/internal';
 export { IncomingQueue, NodeHost, addressesFor } from '@rserpool/sctp';
 export * from './limits.ts';
 export { eventLoopMeter, processorMeter } from './load-meters.ts';

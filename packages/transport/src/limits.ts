@@ -59,7 +59,10 @@ export interface TransportTiming {
   readonly heartbeatTimeoutMs: number;
   /** The longest time that a received message waits for its acknowledgement. */
   readonly acknowledgeDelayMs: number;
-  /** The time for a graceful close. After it, the connection counts as lost. */
+  /**
+   * A graceful close is given up if the peer accepts no further data for this long. The connection then counts as lost. Raise it if the peer
+   * may need longer for one message.
+   */
   readonly closeTimeoutMs: number;
 }
 

@@ -137,6 +137,8 @@ export interface AssociationHandler {
    * @param direction 'in': a part of a message has arrived; 'out': the peer has got more of what was sent
    */
   onProgress?(direction: ProgressDirection): void;
+  /** The association has ended, but `onDown` waits behind messages until the application resumes. Only our own SCTP reports this. */
+  onEndPending?(): void;
   /**
    * The last callback.
    * @param undelivered messages that the peer's transport has not acknowledged, oldest first

@@ -52,6 +52,10 @@ export class ElementConnection implements AssociationHandler {
     this.#handler?.onProgress?.(direction);
   }
 
+  onEndPending(): void {
+    this.#handler?.onEndPending?.();
+  }
+
   onDown(reason: DownReason, undelivered: readonly Message[]): void {
     this.#handler?.onDown(reason, undelivered);
   }

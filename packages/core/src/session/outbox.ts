@@ -29,9 +29,14 @@ export class Outbox {
   push(message: Message): boolean {
     const sizeBytes = this.#sizeBytes + message.data.length;
     if (this.length > 0 && (this.length >= this.#maxMessages || sizeBytes > this.#maxBytes)) return false;
-    this.#messages.push(message);
-    this.#sizeBytes = sizeBytes;
+    this.append(message);
     return true;
+  }
+
+  /** Adds a message regardless of the limits. */
+  append(message: Message): void {
+    this.#messages.push(message);
+    this.#sizeBytes += message.data.length;
   }
 
   /** Inserts messages before all others. They were accepted before, so no limit applies. */

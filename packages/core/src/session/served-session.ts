@@ -4,7 +4,8 @@ import { elementWithoutLoopback, isFromThisMachine } from '../access/loopback.ts
 import { PayloadProtocol } from '../port/association.ts';
 import type { Association, AssociationHandler, Message, ProgressDirection } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
-import type { Host, Timer } from '../port/host.ts';
+import type { Host } from '../port/host.ts';
+import { CloseWatchdog } from './close-watchdog.ts';
 import { ControlChannel, checkIsNotControl } from './control-channel.ts';
 import type { CookieHistory } from './cookie-history.ts';
 import { maxCookieBytes } from './cookie-seal.ts';
@@ -41,7 +42,7 @@ export interface ServedSessionOptions {
   readonly maxCookieBytes?: number;
   /** Control messages of a user in a second; a user that sends more is aborted. One cookie echo per session is normal. */
   readonly maxControlMessagesPerSecond?: number;
-  /** A graceful close that takes longer becomes an abort. */
+  /** A graceful close becomes an abort if the peer makes no progress for this long. */
   readonly closeTimeoutMs?: number;
   /**
    * A user that has sent neither a message nor a cookie for this time after it connected is closed gracefully. Off by default, because
@@ -87,6 +88,10 @@ export interface ServedSessionHandler {
   onMessage(message: Message): void;
   /** There is room again after `send` returned false. */
   onWritable(): void;
+  /** An application message has arrived after `close` or `reject`, and was dropped. */
+  onMessageDropped?(): void;
+  /** The connection has ended, but `onDown` waits behind messages until the application resumes. */
+  onEndPending?(): void;
   /** The last callback. */
   onDown(reason: DownReason, undelivered: readonly Message[]): void;
 }
@@ -116,8 +121,8 @@ export class ServedSession implements AssociationHandler {
   readonly #watchdog: SilenceWatchdog;
   #echoSeen = false;
   #messageSeen = false;
-  #ended = false;
-  #closeTimer: Timer | undefined;
+  #phase: 'open' | 'ended-here' | 'disconnected' = 'open';
+  #closeWatchdog: CloseWatchdog | undefined;
   readonly #cookies: IssuedCookies;
   #userJoins = false;
   #backlog: SendBacklog | undefined;
@@ -148,6 +153,15 @@ export class ServedSession implements AssociationHandler {
     this.#watchdog = new SilenceWatchdog(host, idleTimeoutMs, () => this.#userIdle());
     this.#watchdog.start();
     this.#handler = handlerOf(this);
+  }
+
+  /** Whether this side has closed, rejected or aborted the session. `send` then drops messages. */
+  get wasEndedHere(): boolean {
+    return this.#phase === 'ended-here';
+  }
+
+  get #ended(): boolean {
+    return this.#phase !== 'open';
   }
 
   /** The user's address as this side sees it. */
@@ -259,17 +273,19 @@ export class ServedSession implements AssociationHandler {
    */
   close(): void {
     if (this.#ended) return;
-    this.#ended = true;
+    this.#phase = 'ended-here';
     this.#watchdog.stop();
     this.#association.resume(); // otherwise the user's part of the closing would never be read
     (this.#backlog ?? this.#association).close();
     const { host, closeTimeoutMs } = this.#options;
-    this.#closeTimer = host.setTimer(closeTimeoutMs, () => this.#association.abort());
+    this.#closeWatchdog = new CloseWatchdog(host, closeTimeoutMs, this.#association, () =>
+      this.#association.abort(),
+    );
   }
 
   /** Ends the session at once. To the user this is a failure. */
   abort(): void {
-    this.#ended = true;
+    if (!this.#ended) this.#phase = 'ended-here';
     this.#watchdog.stop();
     this.#association.abort();
   }
@@ -279,9 +295,12 @@ export class ServedSession implements AssociationHandler {
   }
 
   onMessage(message: Message): void {
-    if (this.#ended) return;
     if (message.payloadProtocolId === PayloadProtocol.asap) {
-      this.#control.receive(message);
+      if (!this.#ended) this.#control.receive(message);
+      return;
+    }
+    if (this.#ended) {
+      this.#handler.onMessageDropped?.();
       return;
     }
     if (!this.#messageSeen) this.#watchdog.stop();
@@ -295,12 +314,17 @@ export class ServedSession implements AssociationHandler {
 
   onProgress(direction: ProgressDirection): void {
     if (direction === 'in' && !this.#messageSeen) this.#watchdog.heard();
+    if (direction === 'out') this.#closeWatchdog?.progressed();
+  }
+
+  onEndPending(): void {
+    this.#handler.onEndPending?.();
   }
 
   onDown(reason: DownReason, undelivered: readonly Message[]): void {
-    this.#ended = true;
+    if (!this.#ended) this.#phase = 'disconnected';
     this.#watchdog.stop();
-    this.#closeTimer?.cancel();
+    this.#closeWatchdog?.stop();
     const messages = [...undelivered, ...(this.#backlog?.takeAll() ?? [])].filter(
       ({ payloadProtocolId }) => payloadProtocolId !== PayloadProtocol.asap,
     );

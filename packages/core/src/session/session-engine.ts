@@ -4,7 +4,7 @@ import { asapMessages, CauseCode } from '@rserpool/wire';
 import { PayloadProtocol, checkMessage } from '../port/association.ts';
 import type { Association, Message, NetworkPath } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
-import type { Timer } from '../port/host.ts';
+import { CloseWatchdog } from './close-watchdog.ts';
 import { ControlChannel, checkIsNotControl } from './control-channel.ts';
 import type { ControlChannelHandler } from './control-channel.ts';
 import { CookieStore } from './cookie-store.ts';
@@ -59,7 +59,7 @@ export class SessionEngine {
   /** The current failover. */
   #failover: { readonly event: FailoverStarted; readonly noticedAtMs: number } | undefined;
   #end: SessionEnd = 'closed';
-  #closeTimer: Timer | undefined;
+  #closeWatchdog: CloseWatchdog | undefined;
   #awaitingReply = false;
   #paused = false;
   #wantsWritable = false;
@@ -121,6 +121,12 @@ export class SessionEngine {
     return this.#outbox.push(message) ? 'wait' : 'refused';
   }
 
+  /** Queues a message that `send` has refused for lack of room, so that a following `close` delivers it. @throws TransportError as `send` */
+  queueBeforeClose(message: Message): void {
+    this.#check(message);
+    this.#outbox.append(message);
+  }
+
   /**
    * Sends a message when all earlier requests have been answered. The next message that arrives is its reply. If the
    * element fails first, the next element gets the request, whatever `resend` says.
@@ -154,6 +160,7 @@ export class SessionEngine {
 
   /** Stops reading, so that a slow application slows down the element. */
   pause(): void {
+    if (this.#phase === 'closing') return;
     this.#paused = true;
     this.#link?.connection.association.pause();
     this.#watch();
@@ -181,7 +188,9 @@ export class SessionEngine {
     this.#watchdog.stop();
     const { association } = link.connection;
     association.resume(); // otherwise the element's part of the closing would never be read
-    this.#closeTimer = host.setTimer(closeTimeoutMs, () => this.#abortLink(link, 'requested', false));
+    this.#closeWatchdog = new CloseWatchdog(host, closeTimeoutMs, association, () =>
+      this.#abortLink(link, 'requested', false),
+    );
     this.#flush(link);
   }
 
@@ -215,7 +224,9 @@ export class SessionEngine {
       onProgress: (direction) => {
         if (direction === 'in') this.#watchdog.heard();
         else this.#watchdog.taken(link.congested || association.unreadBytes > bulkBytes);
+        if (direction === 'out') this.#closeWatchdog?.progressed();
       },
+      onEndPending: () => this.#handler.onEndPending?.(),
       onDown: (reason, handedBack) => this.#down(link, reason, handedBack),
     });
     this.#link = link;
@@ -246,10 +257,14 @@ export class SessionEngine {
   }
 
   #received(link: ElementLink, message: Message): void {
-    if (this.#phase !== 'open') return; // arrived after the decision to leave
+    if (this.#departure !== undefined) return; // arrived after the decision to leave
     this.#watchdog.heard();
     if (message.payloadProtocolId === PayloadProtocol.asap) {
       link.control.receive(message);
+      return;
+    }
+    if (this.#phase === 'closing') {
+      link.answered();
       return;
     }
     this.#counts.messagesReceived++;
@@ -268,6 +283,7 @@ export class SessionEngine {
     if (this.#departure !== undefined) return; // the session is leaving this element
     link.writable();
     this.#flush(link);
+    this.#closeWatchdog?.progressed();
     this.#notifyWritable();
   }
 
@@ -287,6 +303,7 @@ export class SessionEngine {
   }
 
   #onControlMessage(message: AsapMessage): void {
+    if (this.#phase === 'closing' && message.type !== 'error') return;
     if (message.type === 'cookie') this.#storeCookie(message.cookie);
     else if (message.type === 'business-card') this.#onBusinessCard(message);
     else if (message.type === 'error') this.#onError(message.causes);
@@ -321,9 +338,10 @@ export class SessionEngine {
     const codes = causes.map(({ code }) => code);
     this.#options.host.log('info', 'element reports an error', { codes });
     // "Reject and try another": the element is alive, so nothing is reported to the registrar.
-    if (codes.includes(CauseCode.lackOfResources) || codes.includes(CauseCode.securityRejection)) {
-      this.#leave('rejected', false);
-    }
+    if (!codes.includes(CauseCode.lackOfResources) && !codes.includes(CauseCode.securityRejection)) return;
+    // A rejecting element drops messages that it has acknowledged, so a closing session must report those as undelivered too.
+    if (this.#phase === 'closing' && this.#link !== undefined) this.#abortLink(this.#link, 'rejected', false);
+    else this.#leave('rejected', false);
   }
 
   #echoCookie({ connection, control }: ElementLink): boolean {
@@ -422,7 +440,7 @@ export class SessionEngine {
 
   #finish(code: SessionEnd, undelivered: readonly Message[]): void {
     this.#phase = 'closed';
-    this.#closeTimer?.cancel();
+    this.#closeWatchdog?.stop();
     this.#handler.onClosed({ code, undelivered: [...undelivered, ...this.#outbox.takeAll()] });
   }
 

@@ -82,6 +82,8 @@ export interface SessionHandler {
   onCookieRejected(reason: 'too-large' | 'malformed', sizeBytes: number): void;
   /** There is room again after `send` returned 'wait' or 'refused'. */
   onWritable(): void;
+  /** The connection has ended, but the failover waits behind messages until the application resumes. */
+  onEndPending?(): void;
   /** The last callback. */
   onClosed(event: SessionClosed): void;
 }

@@ -30,7 +30,7 @@ export interface SessionEngineOptions {
    * leave servers that hang. A reply is due during `request`, and after `awaitReply(true)`. Default: Infinity.
    */
   readonly silenceTimeoutMs?: number;
-  /** A graceful close that takes longer becomes an abort. */
+  /** A graceful close becomes an abort if the peer makes no progress for this long. */
   readonly closeTimeoutMs?: number;
   /**
    * How many messages may wait while no server is connected or the connection is congested. When the queue is full, `send` waits. Default:

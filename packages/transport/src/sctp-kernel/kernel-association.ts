@@ -376,7 +376,12 @@ export class KernelAssociation implements Association {
   #limitTime(limitMs: number, reason: DownReason): void {
     clearTimeout(this.#timer);
     const text = reason === 'unreachable' ? 'not established' : 'close was not finished';
-    this.#timer = setTimeout(() => this.fail(reason, `${text} within ${limitMs} ms`), limitMs);
+    const { unreadBytes } = this;
+    this.#timer = setTimeout(() => {
+      const hasPeerProgressed = this.unreadBytes < unreadBytes;
+      if (hasPeerProgressed) this.#limitTime(limitMs, reason);
+      else this.fail(reason, `${text} within ${limitMs} ms`);
+    }, limitMs);
   }
 
   #logPeer(level: 'info' | 'warn', event: string, fields: Readonly<Record<string, unknown>>): void {

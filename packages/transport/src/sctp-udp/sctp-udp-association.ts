@@ -75,9 +75,16 @@ export class SctpUdpAssociation implements Association {
         this.#waitsForRoom = false;
         this.#handler?.onWritable();
       },
-      onProgress: (direction) => this.#handler?.onProgress?.(direction),
+      onProgress: (direction) => {
+        if (direction === 'out' && this.#association.state !== 'established')
+          this.#limitTime(options.timing.closeTimeoutMs);
+        this.#handler?.onProgress?.(direction);
+      },
       isIdle: () => this.#isIdle?.() === true,
-      onOver: () => this.#readOnIfNoRoomComes(),
+      onOver: () => {
+        this.#readOnIfNoRoomComes();
+        this.#handler?.onEndPending?.();
+      },
       onPathChange: () => this.#markBackups(),
       onPeerShutdown: () => this.#limitTime(options.timing.closeTimeoutMs),
       onDown: (reason, undelivered) => this.#onDown(reason, undelivered),

@@ -4,10 +4,11 @@ import { checkMessage } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
 import { encodeControlFrame, FrameDecoder, printable } from '@rserpool/wire';
 import type { DataFrame, DecodedFrame, HelloFrame, MalformedFrame, MessageTransport } from '@rserpool/wire';
-import { clearTimeout, queueMicrotask, setTimeout } from '../real-time.ts';
+import { queueMicrotask } from '../real-time.ts';
 import { helloOf, type TcpAssociationOptions } from './association-options.ts';
 import { Heartbeat } from './heartbeat.ts';
 import { Inbox } from './inbox.ts';
+import { PhaseTimeout } from './phase-timeout.ts';
 import { Receipt } from './receipt.ts';
 import type { RepeatedHandshake } from './repeated-handshake.ts';
 import { Sender } from './sender.ts';
@@ -68,7 +69,7 @@ export class TcpAssociation implements Association {
   #waitsForTurn = false;
   /** `send` has returned false, so `onWritable` must follow. */
   #owesWritable = false;
-  #timer: NodeJS.Timeout | undefined;
+  readonly #timeout = new PhaseTimeout((text) => this.fail('lost', text));
 
   constructor(options: TcpAssociationOptions) {
     const { socket, limits, timing, role } = options;
@@ -89,13 +90,13 @@ export class TcpAssociation implements Association {
       receipt: this.#receipt,
       onFlushed: () => this.#endWhenDone(),
       onAcknowledged: () => {
-        this.#notify((handler) => handler.onProgress?.('out'));
+        this.#peerProgressed('message');
         this.#notifyWritable();
         this.#endWhenDone();
       },
       onUnsendable: (text) => this.fail('aborted', text),
     });
-    this.#limitTime(
+    this.#timeout.start(
       'handler' in role ? timing.connectTimeoutMs : timing.handshakeTimeoutMs,
       'no hello from the peer',
     );
@@ -276,7 +277,7 @@ export class TcpAssociation implements Association {
         this.#onData(frame);
         break;
       case 'ack':
-        if (this.#sender.repeats(frame.count)) this.#notify((handler) => handler.onProgress?.('out'));
+        if (this.#sender.repeats(frame.count)) this.#peerProgressed('part');
         this.#acknowledged(frame.count);
         break;
       case 'heartbeat':
@@ -311,7 +312,7 @@ export class TcpAssociation implements Association {
   /** @param hello undefined if the peer uses ASAP without framing */
   #opened(hello: HelloFrame | undefined): void {
     const { limits, role } = this.#options;
-    clearTimeout(this.#timer);
+    this.#timeout.stop();
     this.#phase = 'up';
     this.#bare = hello === undefined;
     this.#peerReadsWhilePaused = hello?.readsWhilePaused === true;
@@ -376,6 +377,11 @@ export class TcpAssociation implements Association {
     else this.fail('aborted', `acknowledgement of ${count}, which was not sent`);
   }
 
+  #peerProgressed(received: 'message' | 'part'): void {
+    this.#timeout.peerReceived(received, this.unreadBytes);
+    this.#notify((handler) => handler.onProgress?.('out'));
+  }
+
   #notifyWritable(): void {
     if (!this.#owesWritable || this.#sender.outbox.bytes > this.#options.limits.lowWaterBytes) return;
     this.#owesWritable = false;
@@ -383,8 +389,7 @@ export class TcpAssociation implements Association {
   }
 
   #startClosing(): void {
-    const { closeTimeoutMs } = this.#options.timing;
-    this.#limitTime(closeTimeoutMs, 'close was not finished');
+    this.#timeout.start(this.#options.timing.closeTimeoutMs, 'close was not finished');
     this.#sender.close();
   }
 
@@ -426,7 +431,7 @@ export class TcpAssociation implements Association {
     if (this.#phase === 'down') return;
     const wasUp = this.#phase === 'up';
     this.#phase = 'down';
-    clearTimeout(this.#timer);
+    this.#timeout.stop();
     this.#heartbeat.stop();
     this.#receipt.stop();
     this.#sender.stop();
@@ -465,11 +470,6 @@ export class TcpAssociation implements Association {
   /** A method, because the compiler does not know that a handler can change the phase. */
   #isUp(): boolean {
     return this.#phase === 'up';
-  }
-
-  #limitTime(limitMs: number, text: string): void {
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.fail('lost', `${text} within ${limitMs} ms`), limitMs);
   }
 
   #logPeer(level: 'debug' | 'info' | 'warn', event: string, fields: Readonly<Record<string, unknown>>): void {
