@@ -11,11 +11,16 @@ export { PoolElement } from './server/pool-element.ts';
 export type { PoolElementEvents } from './server/pool-element-events.ts';
 export type { AdvertisedAddresses, CookieKeys, PoolElementOptions } from './server/pool-element-options.ts';
 export { ServedSession } from './server/served-session.ts';
-export type { ServedSessionEvents } from './server/served-session.ts';
+export type {
+  ServedSessionClosed,
+  ServedSessionEndReason,
+  ServedSessionEvents,
+} from './server/served-session.ts';
 export { PoolUser } from './client/pool-user.ts';
 export type { PoolUserEvents, PoolUserOptions, ResolveOptions } from './client/pool-user.ts';
 export { Session } from './client/session.ts';
-export type { RequestOptions, SessionEvents, SessionOptions } from './client/session.ts';
+export type { SessionEvents } from './client/session.ts';
+export type { RequestOptions, SessionOptions } from './client/session-options.ts';
 export type { ApplicationMessage, SendOptions } from './messages/application-message.ts';
 export type { DeriveState } from './messages/state-parts.ts';
 

@@ -10,7 +10,7 @@ export {
 } from './options/variables.ts';
 export { type HostAndPort, hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
 export { callPolicy, describeThrown, policyFailureLog, redactCredentials, wrongResult } from '@rserpool/core';
-export { AsyncContext } from '@rserpool/transport';
+export { AsyncContext, onAbort } from '@rserpool/transport';
 export { consoleLog } from './log.ts';
 export { describeText, describeType, looksSecret } from './options/describe-value.ts';
 export { meantName } from './options/misspelling.ts';

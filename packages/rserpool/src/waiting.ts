@@ -1,5 +1,5 @@
 import type { Host } from '@rserpool/core';
-import { setImmediate, sleep } from '@rserpool/transport';
+import { onAbort, setImmediate, sleep } from '@rserpool/transport';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 /** A promise with the functions that settle it; Node 20 has no Promise.withResolvers. */
 export interface Deferred<T> {
@@ -57,6 +57,10 @@ export function obstacleError(what: string, { code, event, text }: Obstacle): RS
   return new RSerPoolError(code, `${what}: ${event}: ${text}`);
 }
 
+export function abortedError(what: string, signal: AbortSignal | undefined): RSerPoolError {
+  return new RSerPoolError(ErrorCode.aborted, `${what}: aborted`, { cause: signal?.reason });
+}
+
 export interface Wait {
   /** What is being waited for, as messages name it: `pool 'X'` */
   readonly what: string;
@@ -75,8 +79,6 @@ export interface Wait {
 export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): Promise<T> {
   const { what, timeoutMs, signal, obstacle, explainAfterMs = defaultExplainAfterMs } = wait;
   const givenUp = deferred<never>();
-  const abort = (): void =>
-    givenUp.reject(new RSerPoolError(ErrorCode.aborted, `${what}: aborted`, { cause: signal?.reason }));
   const explain = (): void => {
     const { event, text } = obstacle();
     host.log('warn', event, { text: `${text}; still trying`, for: what });
@@ -90,13 +92,12 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
     // While the event loop was blocked an answer may have arrived: it is read first.
     host.setTimer(timeoutMs, () => setImmediate(giveUp)),
   ];
-  signal?.addEventListener('abort', abort, { once: true });
-  if (signal?.aborted === true) abort();
+  const unsubscribe = onAbort(signal, () => givenUp.reject(abortedError(what, signal)));
   try {
     return await Promise.race([promise, givenUp.promise]);
   } finally {
     for (const timer of timers) timer.cancel();
-    signal?.removeEventListener('abort', abort);
+    unsubscribe();
   }
 }
 

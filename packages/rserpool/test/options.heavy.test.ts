@@ -5,7 +5,7 @@ import type { Policy, PoolElementOptions } from '../src/index.ts';
 import { poolElementChecks } from '../src/server/pool-element-options.ts';
 import { poolUserChecks } from '../src/client/pool-user.ts';
 import { registrarChecks } from '../src/registrar/registrar.ts';
-import { sessionChecks } from '../src/client/session.ts';
+import { sessionChecks } from '../src/client/session-options.ts';
 import { echo, newUser, startElement, startRegistrar } from './world.ts';
 
 const serve = (): void => undefined;

@@ -66,7 +66,7 @@ async function rsplibElement(
       const conversation = new Conversation(session, userMessage);
       await conversation.sendRsplib({ type: 'ready', info: 'lab' });
       await serve(conversation, session).catch(() => undefined); // the user is gone
-      session.close();
+      void session.close();
     },
   });
   onTestFinished(() => element.abort());

@@ -4,7 +4,7 @@ import type { PoolMember } from '@rserpool/core';
 import type { Labels } from '@rserpool/wire';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
 import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
-import { AsyncContext } from 'rserpool/internal';
+import { AsyncContext, onAbort } from 'rserpool/internal';
 import { gatewayRulesOf } from '../compatibility.ts';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
@@ -72,6 +72,7 @@ export class FollowedPool {
   #isKnown = false;
   #hasRegistrar = false;
   #isClosed = false;
+  readonly #unsubscribe: (() => void) | undefined;
   #next: NodeJS.Timeout | undefined;
 
   /** @throws RSerPoolError invalid-argument */
@@ -90,7 +91,7 @@ export class FollowedPool {
     const policies = new PolicyRegistry([...policyDefinitions, ...(options.policies ?? [])]);
     this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs ?? rules.drainMs, balance);
     this.user.on('event', (event) => this.#onEvent(event));
-    options.signal?.addEventListener('abort', () => void this.close(), { once: true });
+    this.#unsubscribe = onAbort(options.signal, () => void this.close());
     this.ready = this.#refresh();
   }
 
@@ -202,6 +203,7 @@ export class FollowedPool {
   async close(): Promise<void> {
     this.#isClosed = true;
     clearTimeout(this.#next);
+    this.#unsubscribe?.();
     this.balancer.close();
     await this.user.close();
   }

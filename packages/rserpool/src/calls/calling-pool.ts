@@ -1,6 +1,6 @@
 import { CallClient } from '@rserpool/core';
 import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
-import { clearTimeout, queueMicrotask, setImmediate, setTimeout } from '@rserpool/transport';
+import { clearTimeout, onAbort, queueMicrotask, setImmediate, setTimeout } from '@rserpool/transport';
 import type { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
@@ -55,6 +55,7 @@ export class CallingPool implements ElementSelector {
   #hasExplained = false;
   #hasWarnedOfKey = false;
   #closed: Promise<void> | undefined;
+  readonly #unsubscribe: (() => void) | undefined;
 
   constructor(
     name: string,
@@ -66,7 +67,6 @@ export class CallingPool implements ElementSelector {
     this.rules = rules;
     this.#background = background;
     this.host = background.run(() => new NodeHost(log));
-    user.signal?.addEventListener('abort', () => void this.close(), { once: true });
     this.#newUser = () => background.run(() => new PoolUser({ defaultStaleCacheMs, ...user, log }));
     this.#user = sharedUser ?? this.#newUser();
     this.#ownsUser = sharedUser === undefined;
@@ -87,6 +87,7 @@ export class CallingPool implements ElementSelector {
       onFailover: onFailover && guarded('onFailover', onFailover, log),
       ...pick(user, ['profile']),
     });
+    this.#unsubscribe = onAbort(user.signal, () => void this.close());
   }
 
   get ignoresRecommendations(): boolean {
@@ -159,6 +160,7 @@ export class CallingPool implements ElementSelector {
   }
 
   close(): Promise<void> {
+    this.#unsubscribe?.();
     removeClient(this);
     this.#explanation?.cancel();
     this.#closed ??= new Promise<void>((resolve) => this.client.close(resolve)).then(() =>

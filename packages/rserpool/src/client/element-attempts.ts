@@ -115,6 +115,7 @@ export class ElementAttempts {
         onMessage: (message) => handler.onMessage(message),
         onWritable: () => handler.onWritable(),
         onProgress: (direction) => handler.onProgress?.(direction),
+        onEndPending: () => handler.onEndPending?.(),
         onDown: (reason, undelivered) => {
           attempt.endedAtMs = performance.now();
           handler.onDown(reason, undelivered);

@@ -18,7 +18,7 @@ import type {
   Resolution,
   SelectedElement,
 } from '@rserpool/core';
-import { AsyncContext } from '@rserpool/transport';
+import { AsyncContext, onAbort } from '@rserpool/transport';
 import type { AnnounceGroup } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { Labels, LabelSelector, PoolElementParameter, ServerState } from '@rserpool/wire';
@@ -41,7 +41,15 @@ import type { ClientOptions } from '../options/client-options.ts';
 import { poolRulesOf, timeoutMsBeside, waitsForPool } from '../compatibility/pool-rules.ts';
 import { userVariables, withClientEnvironment } from '../options/environment.ts';
 import { checkLabels, noLabelsText, selectorOf } from '../options/labels.ts';
-import { deferred, denied, noRegistrar, obstacleError, unknownPoolBecause, waitFor } from '../waiting.ts';
+import {
+  abortedError,
+  deferred,
+  denied,
+  noRegistrar,
+  obstacleError,
+  unknownPoolBecause,
+  waitFor,
+} from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
 import { ElementAttempts } from './element-attempts.ts';
 import { Network } from '../network/network.ts';
@@ -49,8 +57,9 @@ import { fromWirePolicy, withPolicy } from '../options/policy.ts';
 import { watchPool } from './pool-watch.ts';
 import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import { Session, sessionChecks } from './session.ts';
-import type { SessionOptions } from './session.ts';
+import { Session } from './session.ts';
+import { sessionChecks } from './session-options.ts';
+import type { SessionOptions } from './session-options.ts';
 import { chooseTransport } from '../network/transport-choice.ts';
 
 /** Options of a pool user; all are optional. */
@@ -139,7 +148,7 @@ export interface PoolUserEvents {
  *
  * The file is long because it has the whole public interface with its options, and the start and end of the engine behind it.
  */
-export class PoolUser extends EventEmitter<PoolUserEvents> {
+export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDisposable {
   readonly #options: Given<PoolUserOptions>;
   readonly #selector: LabelSelector | undefined;
   readonly #sessions = new Set<Session>();
@@ -157,7 +166,8 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     this.#options = withClientEnvironment(checkOptions('PoolUser', options, poolUserChecks), userVariables);
     this.#selector = selectorOf(this.#options.requireLabels, this.#options.preferLabels);
     chooseTransport(this.#options);
-    this.#options.signal?.addEventListener('abort', () => void this.close(), { once: true });
+    const unsubscribe = onAbort(this.#options.signal, () => void this.close());
+    onAbort(this.#closing.signal, unsubscribe);
   }
 
   /**
@@ -166,7 +176,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
    */
   async resolve(pool: string, options: ResolveOptions = {}): Promise<readonly PoolElementParameter[]> {
     const [resolution, { attempts }] = await this.#ask('resolve', pool, options);
-    if (resolution.ok) return resolution.elements.map((element) => withPolicy(element, fromWirePolicy));
+    if (resolution.ok) return resolution.elements.map(copyForApplication);
     throw resolutionError(pool, resolution, attempts.text, this.#selector);
   }
 
@@ -180,7 +190,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
       throw resolutionError(pool, resolution, attempts.text, this.#selector);
     return engine
       .members(poolHandle(pool))
-      .map(({ element, standing }) => ({ element: withPolicy(element, fromWirePolicy), standing }));
+      .map(({ element, standing }) => ({ element: copyForApplication(element), standing }));
   }
 
   /** The states of a pool's servers that are not serving, as of the newest answer. Needs the option `subscribe`. @internal */
@@ -200,9 +210,9 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   ): AsyncGenerator<readonly PoolElementParameter[], undefined> {
     poolName(pool, 'pool');
     const { signal } = checkOptions('watch', options, { signal: abortSignal });
-    const user = new PoolUser({ ...this.#options, subscribe: true, items: Infinity });
-    const signals = [this.#closing.signal, ...(signal === undefined ? [] : [signal])];
-    return watchPool(user, pool, AbortSignal.any(signals));
+    const newUser = (ended: AbortSignal): PoolUser =>
+      new PoolUser({ ...this.#options, subscribe: true, items: Infinity, signal: ended });
+    return watchPool(newUser, pool, [this.#closing.signal, signal]);
   }
 
   /**
@@ -249,11 +259,13 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
   ): Promise<Session> {
     const { network } = await this.#start();
     const elements = await this.elementAttempts(pool, search);
+    this.#throwIfClosed();
     const session = new Session(
       {
         host: network.host,
         poolHandle: poolHandle(pool),
         ...pick(this.#options, ['profile']),
+        ...pick(this.#options.timing ?? {}, ['closeTimeoutMs']),
         ...behaviour,
       },
       elements,
@@ -319,7 +331,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     return (await this.#started)?.engine.state;
   }
 
-  /** Closes all sessions gracefully, and then the connection to the registrar. Sessions that take longer than 5 seconds are aborted. */
+  /** Closes all sessions as {@link Session.close} does, and then the connection to the registrar. Undelivered messages are logged. */
   async close(): Promise<void> {
     this.#closing.abort();
     await Promise.all([...this.#sessions].map((session) => session.close()));
@@ -327,6 +339,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     started?.engine.stop();
     started?.network.security.close();
     this.#group?.close();
+  }
+
+  /** `await using` closes it. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 
   async #ask(
@@ -341,6 +358,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
       resolveChecks,
     );
     const started = await this.#start();
+    if (signal?.aborted === true) throw abortedError(`pool '${pool}'`, signal);
     const answer = deferred<Resolution>();
     const pending = started.engine[method](poolHandle(pool), (resolution) => answer.resolve(resolution));
     const resolution = await waitFor(started.network.host, answer.promise, {
@@ -352,9 +370,13 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     return [resolution, started];
   }
 
-  #start(): Promise<Started> {
+  #throwIfClosed(): void {
     if (this.#closing.signal.aborted)
       throw new RSerPoolError(ErrorCode.closed, 'pool user: used after it was closed');
+  }
+
+  #start(): Promise<Started> {
+    this.#throwIfClosed();
     this.#started ??= this.#context.run(() => this.#startNow());
     return this.#started;
   }
@@ -402,6 +424,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> {
     engine.start();
     return { network, engine, attempts };
   }
+}
+
+/** The original belongs to the cache. */
+function copyForApplication(element: PoolElementParameter): PoolElementParameter {
+  return structuredClone(withPolicy(element, fromWirePolicy));
 }
 
 function resolutionError(

@@ -1,4 +1,4 @@
-import { sleep } from '@rserpool/transport';
+import { onAbort, sleep } from '@rserpool/transport';
 import type { PoolElementParameter } from '@rserpool/wire';
 import type { PoolUser } from './pool-user.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
@@ -6,15 +6,45 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 /** Our registrars report changes of a pool that they know. RSPLIB's do not, so they are asked this often. */
 const askIntervalMs = { known: 5_000, unknown: 1_000 };
 
+type Watch = AsyncGenerator<readonly PoolElementParameter[], undefined>;
+
 /**
  * Yields the members of a pool, and again when they change.
- * @param user subscribes to pools; closed at the end
+ * @param newUser creates a client that subscribes to pools, and that its signal closes
+ * @param signals each of them ends the watch
  */
-export async function* watchPool(
-  user: PoolUser,
+export function watchPool(
+  newUser: (signal: AbortSignal) => PoolUser,
   pool: string,
-  signal: AbortSignal,
-): AsyncGenerator<readonly PoolElementParameter[], undefined> {
+  signals: readonly (AbortSignal | undefined)[],
+): Watch {
+  const ended = new AbortController();
+  async function* run(): Watch {
+    for (const signal of signals) {
+      const unsubscribe = onAbort(signal, () => ended.abort());
+      onAbort(ended.signal, unsubscribe);
+    }
+    try {
+      return yield* changesOf(newUser(ended.signal), pool, ended.signal);
+    } finally {
+      ended.abort();
+    }
+  }
+  const watch = run();
+  // A generator queues these two calls behind a pending `next`, which would wait for the pool's next change.
+  const [finish, fail] = [watch.return.bind(watch), watch.throw.bind(watch)];
+  watch.return = (value) => {
+    ended.abort();
+    return finish(value);
+  };
+  watch.throw = (error) => {
+    ended.abort();
+    return fail(error);
+  };
+  return watch;
+}
+
+async function* changesOf(user: PoolUser, pool: string, signal: AbortSignal): Watch {
   let pause = new AbortController();
   user.on('event', ({ type }) => {
     if (type === 'pool-changed' || type === 'home-found') pause.abort();
@@ -44,5 +74,5 @@ export async function* watchPool(
 /** The log says when no registrar answers. */
 function unlessSilent(thrown: unknown): undefined {
   const { code } = RSerPoolError.from(thrown);
-  if (code !== ErrorCode.noRegistrar && code !== ErrorCode.aborted) throw thrown;
+  if (code !== ErrorCode.noRegistrar && code !== ErrorCode.aborted && code !== ErrorCode.closed) throw thrown;
 }

@@ -1,9 +1,9 @@
-// Longer than most files, because it is one public class with its options and events, whose comments are the API reference.
 import { EventEmitter } from 'node:events';
 import { SessionEngine } from '@rserpool/core';
 import type {
   NetworkPath,
   FailoverCompleted,
+  FailoverReason,
   FailoverStarted,
   Host,
   Message,
@@ -14,101 +14,24 @@ import type {
   SessionHandler,
   SessionState,
 } from '@rserpool/core';
-import { AsyncContext } from '@rserpool/transport';
-import type { IncomingQueue } from '@rserpool/transport';
+import { AsyncContext, EventDispatcher, LateSends, onAbort } from '@rserpool/transport';
+import type { Inbox } from '@rserpool/transport';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
-import {
-  abortSignal,
-  callback,
-  checkOptions,
-  flag,
-  integer,
-  milliseconds,
-  number,
-  optionSet,
-  uint32,
-} from '../options/check-options.ts';
-import type { Checks, OrUndefined } from '../options/check-options.ts';
-import { deferred, obstacleError, waitFor } from '../waiting.ts';
+import { formatThrown } from '../format-thrown.ts';
+import { checkOptions } from '../options/check-options.ts';
+import { requestChecks } from './session-options.ts';
+import type { RequestOptions, SessionOptions } from './session-options.ts';
+import { abortedError, deferred, obstacleError, waitFor } from '../waiting.ts';
 import type { Deferred, Obstacle } from '../waiting.ts';
 import type { ElementAttempts } from './element-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { SendQueue } from '../messages/send-queue.ts';
 import { copyOfParts, fillInDerived } from '../messages/state-parts.ts';
-import type { DeriveState } from '../messages/state-parts.ts';
 
-/** How a session behaves; every time in milliseconds. */
-export interface SessionOptions extends OrUndefined<
-  Pick<
-    SessionEngineOptions,
-    | 'connectTimeoutMs'
-    | 'deadlineMs'
-    | 'silenceTimeoutMs'
-    | 'retryDelayMs'
-    | 'avoidFailedElementMs'
-    | 'maxQueuedMessages'
-    | 'maxQueuedBytes'
-    | 'resend'
-    | 'maxDeliveryAttempts'
-  >
-> {
-  /**
-   * Opening the session fails if no server is connected after this time. Default: `deadlineMs` if that is set, no limit if `signal` is set,
-   * and else 5,000.
-   */
-  readonly timeoutMs?: number | undefined;
-  /**
-   * If the pool is unknown, waits up to `timeoutMs` for its first server. Set it for clients that may start before their servers. Default:
-   * true if `deadlineMs` or `signal` is set; otherwise an unknown pool is an error at once.
-   */
-  readonly waitForPool?: boolean | undefined;
-  /**
-   * For a state that the server saves in parts: gets each received message, and returns the new public part, or `undefined` to keep it. If
-   * the function throws, the session ends with that error. Default: none.
-   */
-  readonly deriveState?: DeriveState | undefined;
-  /** Gives up opening the session, or aborts the session once it is open. Default: none. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-export const sessionChecks: Checks<SessionOptions> = {
-  connectTimeoutMs: milliseconds,
-  deadlineMs: milliseconds,
-  silenceTimeoutMs: milliseconds,
-  retryDelayMs: optionSet({ min: milliseconds, max: milliseconds }, ['min', 'max']),
-  avoidFailedElementMs: milliseconds,
-  maxQueuedMessages: number(1),
-  maxQueuedBytes: number(1),
-  resend: flag,
-  maxDeliveryAttempts: number(1),
-  timeoutMs: milliseconds,
-  waitForPool: flag,
-  deriveState: callback,
-  signal: abortSignal,
-};
-
-/** Options of {@link Session.request}. */
-export interface RequestOptions extends OrUndefined<SendOptions> {
-  /**
-   * The request fails if no reply has arrived after this time, which includes waiting for earlier requests. Default: 30,000, which leaves
-   * time to notice a dead host and to ask the next server.
-   */
-  readonly timeoutMs?: number | undefined;
-  /** Gives up the request. As after a timeout, the session then moves to another server. Default: none. */
-  readonly signal?: AbortSignal | undefined;
-}
-
-const requestChecks: Checks<RequestOptions> = {
-  timeoutMs: milliseconds,
-  signal: abortSignal,
-  payloadProtocolId: uint32,
-  streamId: integer(0, 0xffff),
-};
-
-/** What happens to a session, for the pool user. */
+/** What happens to a session, for the pool user. If a listener throws or rejects, the error is logged, and the session is aborted. */
 export interface SessionEvents {
-  /** The first element is connected. */
+  /** The first element is connected. A later listener gets it too, until the session leaves that element. */
   open: [element: SessionElement];
   /** The session has left its element and is looking for another one. The event lists undelivered messages. */
   disconnect: [event: FailoverStarted];
@@ -116,7 +39,7 @@ export interface SessionEvents {
   failover: [event: FailoverCompleted];
   /** The element has saved its state with us; the argument is its size in bytes. */
   cookie: [sizeBytes: number];
-  /** The session is over: it was closed or aborted, or no element was found before the deadline. */
+  /** The session is over: it was closed or aborted, or no element was found before the deadline. Comes after the messages. */
   close: [event: SessionClosed];
 }
 
@@ -130,14 +53,22 @@ const defaultRequestTimeoutMs = 30_000;
  * message with one message, else {@link send} and `for await`. In terms of RFC 5352 a session sends to a pool handle (section
  * 6.5.1), receives (section 6.6), and reports undelivered messages by the event 'disconnect' (section 6.7).
  */
-export class Session extends EventEmitter<SessionEvents> implements AsyncIterable<ApplicationMessage> {
+export class Session
+  extends EventEmitter<SessionEvents>
+  implements AsyncIterable<ApplicationMessage>, AsyncDisposable
+{
   readonly #engine: SessionEngine;
-  readonly #incoming: IncomingQueue<ApplicationMessage>;
+  readonly #inbox: Inbox<ApplicationMessage>;
   readonly #sending: SendQueue;
-  readonly #opened: Promise<void>;
-  readonly #closed: Promise<void>;
-  /** The async context in which the session was opened, for its listeners. */
-  readonly #context = AsyncContext.capture();
+  readonly #opened = deferred();
+  readonly #closed = deferred<SessionClosed>();
+  /** Listeners run in the async context in which the session was opened. */
+  readonly #events = new EventDispatcher<SessionEvents>(this, (thrown, name) =>
+    this.#listenerFailed(thrown, name),
+  );
+  readonly #options: Pick<SessionOptions, 'deriveState' | 'orderFailoverEvents' | 'resend'>;
+  readonly #signal: AbortSignal | undefined;
+  readonly #unsubscribe: () => void;
   readonly #host: Host;
   readonly #attempts: Attempts;
   /** Messages other than requests were sent. Only the application knows which of them still lack an answer. */
@@ -148,43 +79,38 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   #iterating = false;
   /** Why no further request can be answered. */
   #end: RSerPoolError | undefined;
-  readonly #deriveState: DeriveState | undefined;
+  /** Set from a failure of the session until the event 'close'. */
+  #lateSends: LateSends<Message> | undefined;
+  /** Why the session has left its last server. */
+  #lastDeparture: FailoverReason | undefined;
   /** Why the session has aborted itself. */
   #failure: RSerPoolError | undefined;
   #layer: SessionHandler | undefined;
 
   /** Use {@link PoolUser.openSession}. @internal */
   constructor(
-    options: Omit<SessionEngineOptions, 'selector' | 'connectElement'> & Pick<SessionOptions, 'deriveState'>,
+    options: Omit<SessionEngineOptions, 'selector' | 'connectElement'> &
+      Pick<SessionOptions, 'deriveState' | 'orderFailoverEvents'>,
     attempts: Attempts,
     signal: AbortSignal | undefined,
   ) {
     super();
-    const opened = deferred();
-    const closed = deferred();
     this.#host = options.host;
     this.#attempts = attempts;
-    this.#deriveState = options.deriveState;
-    this.#opened = opened.promise;
-    this.#closed = closed.promise;
-    this.#opened.catch(() => undefined); // callers that wait for it get the error; everybody else gets 'close'
+    this.#options = options;
+    this.#signal = signal;
+    this.#opened.promise.catch(() => undefined); // callers that wait for it get the error; everybody else gets 'close'
     const { selector, connect: connectElement } = attempts;
-    this.#engine = new SessionEngine(
-      { ...options, selector, connectElement },
-      this.#handler(opened, closed, signal),
-    );
-    this.#incoming = incomingMessages(this.#engine);
+    this.#engine = new SessionEngine({ ...options, selector, connectElement }, this.#handler());
+    this.#inbox = incomingMessages(this.#engine);
     this.#sending = new SendQueue((message) => this.#engine.send(message));
-    const abort = (): void => this.#engine.abort();
-    signal?.addEventListener('abort', abort, { once: true });
-    void this.#closed.then(() => signal?.removeEventListener('abort', abort));
     this.#engine.open();
-    if (signal?.aborted === true) abort();
+    this.#unsubscribe = onAbort(signal, () => this.abort());
   }
 
   /** Resolves when the first element is connected. */
   get opened(): Promise<void> {
-    return this.#opened;
+    return this.#opened.promise;
   }
 
   /**
@@ -207,7 +133,12 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
 
   /** A snapshot, with the connected element and counters. */
   get state(): SessionState {
-    return this.#engine.state;
+    const { state } = this.#engine;
+    return {
+      ...state,
+      element: state.element && copyElement(state.element),
+      recommended: [...state.recommended],
+    };
   }
 
   /** Copies of the parts of the state that a user can read; undefined unless the element has saved it in parts. */
@@ -216,12 +147,16 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   }
 
   /**
-   * Sends a message; resolves when there is room for more. Only a reply proves that the element has acted on it.
-   * @throws RSerPoolError closed, or the reason why the session ended before it accepted the message
+   * Sends a copy of a message; resolves when there is room for more. Only a reply proves that the element has acted on it.
+   * @throws RSerPoolError invalid-argument, closed, or the reason why the session ended before it accepted the message
    */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     this.#hasSent = true;
-    return this.#sending.send(outgoingMessage(data, options));
+    const message = outgoingMessage(data, options);
+    if (this.#lateSends === undefined || this.listenerCount('close') === 0)
+      return this.#sending.send(message);
+    this.#lateSends.add(message);
+    return Promise.resolve();
   }
 
   /**
@@ -245,6 +180,7 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
     } = checkOptions('request', options, requestChecks);
     if (this.#end !== undefined) throw this.#end;
     if (this.#iterating) throw inUse(what, 'a `for await` loop reads this session and would take the reply');
+    if (signal?.aborted === true) throw abortedError(what, signal);
     const callerContext = AsyncContext.capture();
     const reply = deferred<Message>();
     const onReply = (message: Message | undefined): void => {
@@ -276,73 +212,88 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
     this.#engine.failover();
   }
 
-  /** Delivers what was sent, then ends. Requests without a reply are rejected. */
-  close(): Promise<void> {
+  /**
+   * Stops receiving, delivers what was sent, and ends the session. Requests without a reply are rejected. It waits for as long as the server
+   * keeps taking messages, and gives up after `timing.closeTimeoutMs` without progress.
+   * @returns the event 'close', which lists the undelivered messages; it never rejects. It is also typed `void`, so it fits a `Promise<void>`.
+   */
+  // oxlint-disable-next-line typescript/no-invalid-void-type -- released programs use the result as `void`
+  async close(): Promise<SessionClosed & void> {
+    if (this.#end === undefined) this.#sending.handOver((message) => this.#engine.queueBeforeClose(message));
     this.#engine.close();
     this.#endRequests();
-    return this.#closed;
+    const event = await this.#closed.promise;
+    this.#inbox.closedByApplication();
+    return event as Awaited<ReturnType<this['close']>>;
   }
 
   /** Ends the session at once. */
   abort(): void {
     this.#engine.abort();
+    void this.#closed.promise.then(() => this.#inbox.flushEvents());
   }
 
   /** Messages in order. The loop ends when the session is closed, and throws an RSerPoolError when it fails. */
   [Symbol.asyncIterator](): AsyncIterator<ApplicationMessage, undefined> {
+    const reader = this.#inbox.reader();
     return {
       next: () => {
         if (this.#requests.size > 0)
           return Promise.reject(inUse(this.#attempts.what, 'a request waits for the next message'));
         this.#iterating = true;
-        return this.#incoming.next();
+        return reader.next();
       },
       return: () => {
         this.#iterating = false;
-        return Promise.resolve({ done: true, value: undefined });
+        return reader.return();
       },
     };
   }
 
+  /** `await using` closes it. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
   /** What the engine tells, for the application and for the layer on this session. */
-  #handler(opened: Deferred<void>, closed: Deferred<void>, signal: AbortSignal | undefined): SessionHandler {
+  #handler(): SessionHandler {
     let resumed = deferred();
     return {
       onOpen: (element) => {
         this.#attempts.found();
-        opened.resolve();
+        this.#opened.resolve();
         this.#layer?.onOpen(element);
-        this.#context.run(() => this.emit('open', element));
+        const isCurrent = (): boolean => this.#lastDeparture === undefined && this.#end === undefined;
+        this.#events.emitAndRetain('open', [copyElement(element)], isCurrent);
       },
       onMessage: (message) => {
-        if (!this.#derive(message, this.#context)) return;
-        if (this.#layer === undefined) this.#incoming.push(applicationMessage(message));
+        if (!this.#derive(message, this.#events.context)) return;
+        if (this.#layer === undefined) this.#inbox.push(applicationMessage(message));
         else this.#layer.onMessage(message);
       },
+      onEndPending: () => {
+        if (this.#layer === undefined) this.#inbox.liftBackpressure();
+      },
       onFailover: (event) => {
-        if (event.reason === 'aborted' && this.#hasSent)
-          this.#host.log('warn', 'an element aborted a session', {
-            text: 'messages that it has not answered must be sent again',
-            for: this.#attempts.what,
-          });
         resumed = deferred();
         void waitFor(this.#host, resumed.promise, {
           what: this.#attempts.what,
           timeoutMs: Infinity,
           obstacle: () => this.#attempts.obstacle,
         });
-        this.#layer?.onFailover(event);
-        this.#context.run(() => this.emit('disconnect', event));
+        this.#onFailover(event);
       },
       onResumed: (event) => {
         this.#attempts.found();
         resumed.resolve();
         this.#layer?.onResumed(event);
-        this.#context.run(() => this.emit('failover', event));
+        this.#emitFailoverEvent(() =>
+          this.#events.emit('failover', { ...copyFailover(event), to: copyElement(event.to) }),
+        );
       },
       onCookie: (sizeBytes) => {
         this.#layer?.onCookie(sizeBytes);
-        this.#context.run(() => this.emit('cookie', sizeBytes));
+        this.#events.emit('cookie', sizeBytes);
       },
       // The engine logs it, and the stored cookie stays.
       onCookieRejected: (reason, sizeBytes) => this.#layer?.onCookieRejected(reason, sizeBytes),
@@ -352,23 +303,73 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
       },
       onClosed: (event) => {
         resumed.resolve();
-        const error = this.#failure ?? closedError(event, this.#attempts, signal);
-        opened.reject(
-          error ?? new RSerPoolError(ErrorCode.closed, 'the session was closed before it was open'),
-        );
-        this.#incoming.end(error);
-        this.#sending.end(error);
-        this.#endRequests(error);
-        closed.resolve();
-        this.#layer?.onClosed(event);
-        this.#context.run(() => this.emit('close', event));
+        this.#onClosed(event);
       },
     };
   }
 
+  #onFailover(event: FailoverStarted): void {
+    const { reason, undelivered } = event;
+    this.#lastDeparture = reason;
+    const isLossHandled = this.#options.resend === true || this.listenerCount('disconnect') > 0;
+    if (reason === 'aborted' && this.#hasSent)
+      this.#warn('an element aborted a session', 'messages that it has not answered must be sent again');
+    else if (undelivered.length > 0 && this.#hasSent && !isLossHandled) {
+      const text = `the session left its server (${reason}), which had not accepted ${undelivered.length} of its messages`;
+      this.#warn('messages not delivered', `${text}; set 'resend', or listen for 'disconnect'`);
+    }
+    if (this.#layer === undefined) this.#inbox.restoreBackpressure();
+    else this.#layer.onFailover(event);
+    this.#emitFailoverEvent(() => this.#events.emit('disconnect', copyFailover(event)));
+  }
+
+  #emitFailoverEvent(emit: () => void): void {
+    if (this.#options.orderFailoverEvents === true)
+      this.#inbox.pushEvent({ emit, awaitsCurrentMessage: true });
+    else emit();
+  }
+
+  #onClosed({ code, undelivered: [...undelivered] }: SessionClosed): void {
+    const event = { code, undelivered };
+    const error = this.#failure ?? closedError(event, this.#attempts, this.#signal);
+    if (code !== 'aborted' && undelivered.length > 0 && this.#hasSent)
+      this.#warn(
+        'messages not delivered',
+        `the session ended (${code}) before a server had accepted ${undelivered.length} of its messages`,
+      );
+    this.#unsubscribe();
+    this.#opened.reject(
+      error ?? new RSerPoolError(ErrorCode.closed, 'the session was closed before it was open'),
+    );
+    this.#sending.end(error, undelivered);
+    this.#endRequests(error);
+    if (error !== undefined) this.#lateSends = new LateSends(this.#inbox, undelivered, 'failed');
+    this.#closed.resolve(event);
+    this.#layer?.onClosed(event);
+    this.#inbox.pushEvent({
+      emit: () => {
+        this.#lateSends = undefined;
+        this.#events.emitAndRetain('close', [event]);
+      },
+    });
+    this.#inbox.end(error);
+  }
+
+  #listenerFailed(cause: unknown, name: string): void {
+    const { what } = this.#attempts;
+    this.#host.log('error', 'listener threw', { text: formatThrown(cause), listener: name, for: what });
+    const text = `${what}: the session was aborted, because a listener for '${name}' threw`;
+    this.#failure ??= new RSerPoolError(ErrorCode.aborted, text, { cause });
+    this.abort();
+  }
+
+  #warn(event: string, text: string): void {
+    this.#host.log('warn', event, { text, for: this.#attempts.what });
+  }
+
   /** @returns false if that has ended the session, since the next element would continue at the wrong place */
   #derive(message: Message, context: AsyncContext): boolean {
-    const deriveState = this.#deriveState;
+    const { deriveState } = this.#options;
     if (deriveState === undefined) return true;
     this.#failure = context.run(() => fillInDerived(this.#engine.cookie, deriveState, message));
     if (this.#failure !== undefined) this.#engine.abort();
@@ -384,12 +385,28 @@ export class Session extends EventEmitter<SessionEvents> implements AsyncIterabl
   #noReply(): Obstacle {
     const { element } = this.#engine.state;
     const { event, text } = this.#attempts.obstacle;
+    const cause =
+      element === undefined ? `${event}: ${text}` : `element ${element.elementId} has not answered`;
+    const rejection = 'servers have rejected the session, because they are full or do not accept its state';
     return {
       code: ErrorCode.timeout,
       event: 'no reply',
-      text: element === undefined ? `${event}: ${text}` : `element ${element.elementId} has not answered`,
+      text: element === undefined && this.#lastDeparture === 'rejected' ? `${cause}; ${rejection}` : cause,
     };
   }
+}
+
+function copyElement(element: SessionElement): SessionElement {
+  return { ...element, transport: { ...element.transport, addresses: [...element.transport.addresses] } };
+}
+
+/** The engine keeps using the originals: it sends the messages again, and the addresses belong to the cache. */
+function copyFailover<Event extends FailoverStarted>(event: Event): Event {
+  const copies = new Map(
+    event.undelivered.map((message) => [message, outgoingMessage(message.data, message)]),
+  );
+  const notResent = event.notResent.map((message) => copies.get(message) ?? message);
+  return { ...event, from: copyElement(event.from), undelivered: [...copies.values()], notResent };
 }
 
 function inUse(what: string, why: string): RSerPoolError {

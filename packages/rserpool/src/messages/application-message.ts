@@ -1,7 +1,7 @@
 import type { Association, Message } from '@rserpool/core';
-import { IncomingQueue } from '@rserpool/transport';
-import { textBytes, textFromBytes } from '@rserpool/wire';
-import { check } from '../options/check-options.ts';
+import { copyMessageData, Inbox } from '@rserpool/transport';
+import { textFromBytes } from '@rserpool/wire';
+import { wrongArgument } from '../options/check-options.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /** A message that was received. Messages keep their boundaries. */
@@ -29,14 +29,12 @@ const incomingHighWater = 256;
 /** The same for their bytes; a single message may be larger. */
 const incomingHighWaterBytes = 1_048_576;
 
-/** Received messages that the application has not read yet. `flow` is paused while there are too many of them. */
-export function incomingMessages(
-  flow: Pick<Association, 'pause' | 'resume'>,
-): IncomingQueue<ApplicationMessage> {
-  return new IncomingQueue({
+/** Received messages that the application has not read yet. `source` is paused while there are too many of them. */
+export function incomingMessages(source: Pick<Association, 'pause' | 'resume'>): Inbox<ApplicationMessage> {
+  return new Inbox({
     costOf: ({ data }) => Math.max(1 / incomingHighWater, data.length / incomingHighWaterBytes),
     highWater: 1,
-    flow,
+    source,
   });
 }
 
@@ -57,20 +55,17 @@ export function applicationMessage({ data, payloadProtocolId, streamId }: Messag
   };
 }
 
-const sendable = check(
-  'a text or Uint8Array that is not empty',
-  (value) => (typeof value === 'string' || value instanceof Uint8Array) && value.length > 0,
-);
-
 /**
- * Converts a message for an engine. A text is sent as UTF-8.
+ * Copies a message for an engine. A text is sent as UTF-8.
  * @throws RSerPoolError invalid-argument
  */
 export function outgoingMessage(data: Uint8Array | string, options: SendOptions): Message {
-  sendable(data, 'send');
+  const bytes = copyMessageData(data);
+  if (bytes === undefined || bytes.length === 0)
+    throw wrongArgument('send', 'a text or Uint8Array that is not empty', data);
   return {
     payloadProtocolId: options.payloadProtocolId ?? 0,
     streamId: options.streamId ?? 0,
-    data: typeof data === 'string' ? textBytes(data) : data,
+    data: bytes,
   };
 }

@@ -12,17 +12,24 @@ interface Waiting {
 export class SendQueue {
   readonly #trySend: (message: Message) => SendResult;
   #waiting: Waiting[] = [];
+  /** Sends that `handOver` has passed to a closing engine. They settle at the end. */
+  readonly #handedOver: Waiting[] = [];
   #end: RSerPoolError | undefined;
 
   constructor(trySend: (message: Message) => SendResult) {
     this.#trySend = trySend;
   }
 
+  /** The number of sends that have not settled. */
+  get waitingCount(): number {
+    return this.#waiting.length;
+  }
+
   send(message: Message): Promise<void> {
     if (this.#end !== undefined) return Promise.reject(this.#end);
     const waitFor = (left: Message | undefined): Promise<void> =>
       new Promise((resolve, reject) => this.#waiting.push({ message: left, resolve, reject }));
-    if (this.#waiting.some((waiting) => waiting.message !== undefined)) return waitFor(message);
+    if (this.#waiting.at(-1)?.message !== undefined) return waitFor(message);
     const result = this.#offer(message);
     if (result instanceof RSerPoolError) return Promise.reject(result);
     switch (result) {
@@ -41,7 +48,7 @@ export class SendQueue {
     for (const [index, next] of waiting.entries()) {
       const result = next.message === undefined ? 'sent' : this.#offer(next.message);
       if (result === 'refused') {
-        this.#waiting = waiting.slice(index);
+        this.#waiting = this.#waiting.concat(waiting.slice(index));
         return;
       }
       if (result === 'sent') next.resolve();
@@ -59,12 +66,28 @@ export class SendQueue {
     }
   }
 
-  /** Nothing more can be sent; messages that were not accepted fail. */
-  end(error: RSerPoolError = new RSerPoolError(ErrorCode.closed, 'the session is over')): void {
-    this.#end = error;
+  /** Passes the refused messages to an engine that is about to close, so that it delivers them too. */
+  handOver(queue: (message: Message) => void): void {
     for (const waiting of this.#waiting.splice(0)) {
-      if (waiting.message === undefined) waiting.resolve();
-      else waiting.reject(error);
+      try {
+        if (waiting.message !== undefined) queue(waiting.message);
+        this.#handedOver.push(waiting);
+      } catch (thrown) {
+        waiting.reject(RSerPoolError.from(thrown));
+      }
+    }
+  }
+
+  /** Nothing more can be sent. Sends that the engine had refused fail, unless they were handed over and delivered. */
+  end(
+    error: RSerPoolError = new RSerPoolError(ErrorCode.closed, 'the session is over'),
+    undelivered: readonly Message[] = [],
+  ): void {
+    this.#end = error;
+    const failed = new Set([...undelivered, ...this.#waiting.map(({ message }) => message)]);
+    for (const waiting of [...this.#handedOver.splice(0), ...this.#waiting.splice(0)]) {
+      if (waiting.message !== undefined && failed.has(waiting.message)) waiting.reject(error);
+      else waiting.resolve();
     }
   }
 }

@@ -310,6 +310,11 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     await this.#probes?.close();
   }
 
+  /** `await using` stops it. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
   /** Enforces the access file, or says what its absence means. */
   #secure({ security, host }: Network): void {
     const enforce = (): void => security.rules && this.engine.enforce(security.rules);

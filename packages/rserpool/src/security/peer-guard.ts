@@ -71,6 +71,7 @@ export class PeerGuard {
       onMessage: (message) => handler.onMessage(message),
       onWritable: () => handler.onWritable(),
       onProgress: (direction) => handler.onProgress?.(direction),
+      onEndPending: () => handler.onEndPending?.(),
       onDown: (reason, undelivered) => {
         this.#admitted.delete(association());
         handler.onDown(reason, undelivered);

@@ -8,7 +8,7 @@ export interface PoolElementEvents {
   event: [event: PoolElementEvent];
   /** A client has connected. For `serve`, that connection carries all sessions of the client. */
   session: [session: ServedSession];
-  /** The option `serve` of `PoolElement.register` has thrown. The error was logged, and the session was aborted. */
+  /** The option `serve` of `PoolElement.register` or a listener of a session has thrown. The error was logged, and the session was aborted. */
   'serve-error': [error: unknown, session: ServedSession];
   /** The server has left its pool because its health check fails (false), or is back in it (true). */
   health: [isHealthy: boolean];

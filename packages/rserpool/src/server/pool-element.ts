@@ -10,7 +10,7 @@ import type {
   PoolElementState,
   ServedSessionOptions,
 } from '@rserpool/core';
-import { AsyncContext, sleep } from '@rserpool/transport';
+import { AsyncContext, EventDispatcher, sleep } from '@rserpool/transport';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Policy, ServerStatus } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
@@ -47,7 +47,7 @@ import { Registration } from './registration.ts';
 import type { Whereabouts } from './registration.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ServedSession } from './served-session.ts';
-import { drainSessions, sessionEnd } from './session-drain.ts';
+import { drainSessions } from './session-drain.ts';
 import { udpPortOf } from '../network/transports.ts';
 import { deferred, waitFor } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -113,6 +113,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       seal: elementSeal(options.cookies, network.security),
       history: new CookieHistory(),
       ...pick(options, ['profile', 'idleTimeoutMs']),
+      ...pick(options.timing ?? {}, ['closeTimeoutMs']),
     };
     this.#service = new ElementService(options, {
       network,
@@ -192,7 +193,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /** The server's identifier in its pool. */
   get id(): number {
-    return this.state.elementId;
+    return (this.#registration.state ?? this.state).elementId;
   }
 
   /** The registered address at which clients reach the server, for example `sctp://10.0.0.7:40123`. */
@@ -228,7 +229,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     return {
       ...state,
       phase: (hasLeftSick ? this.#rules.sickPhase : undefined) ?? state.phase,
-      policy: fromWirePolicy(policy),
+      policy: { ...fromWirePolicy(policy) },
+      userTransport: structuredClone(state.userTransport),
       sessions: this.countSessions(this.#sessions.size),
       denied: this.#network.guard.deniedCount,
     };
@@ -298,11 +300,11 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     if (isListenerArgument(timeoutMs)) return this.deregister();
     milliseconds(timeoutMs, 'timeoutMs');
     this.#stop(timeoutMs);
-    for (const session of this.#sessions) session.close();
+    for (const session of this.#sessions) void session.close();
     const timer = this.#network.host.setTimer(timeoutMs, () => {
       for (const session of this.#sessions) session.abort();
     });
-    await Promise.all([...this.#sessions].map(sessionEnd));
+    await Promise.all([...this.#sessions].map((session) => session.ended));
     await this.#registration.stopped.promise;
     timer.cancel();
     this.#network.security.close();
@@ -440,11 +442,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const places = refusal === undefined ? this.#served : this.#rejected;
     const isTooMany = places.refusalOf(address) !== undefined;
     places.take(address);
-    session.once('end', () => {
-      places.giveBack(address);
-      this.#sessions.delete(session);
-    });
-    if (refusal === undefined) session.start(() => void this.#serve(session));
+    void session.down.then(() => places.giveBack(address));
+    session.once('end', () => this.#sessions.delete(session));
+    if (refusal === undefined)
+      session.start(
+        () => this.#serve(session),
+        (thrown) => this.#emitServeError(thrown, session),
+      );
     else {
       const fields = { text: refusal, pool: this.#options.pool, user: session.peer };
       this.#network.host.log('info', 'session rejected', fields);
@@ -455,20 +459,17 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   async #serve(session: ServedSession): Promise<void> {
-    this.emit('session', session);
+    // Unlike `emit`, this shows the promises of async listeners, whose rejections must end only this session.
+    const listeners = this.rawListeners('session') as ((session: ServedSession) => unknown)[];
+    const results = listeners.map((listener) => listener.call(this, session));
     if (this.#registration.state !== undefined) void this.#recommendations?.tell(session, this.id);
-    try {
-      await this.#options.serve?.(session);
-    } catch (thrown) {
-      if (session.signal.aborted && isEndOfSession(thrown)) return;
-      session.abort();
-      this.#network.host.log('error', 'serve threw', {
-        text: formatThrown(thrown),
-        pool: this.#options.pool,
-        user: session.peer,
-      });
-      this.emit('serve-error', thrown, session);
-    }
+    await Promise.all([...results, this.#options.serve?.(session)]);
+  }
+
+  #emitServeError(error: unknown, session: ServedSession): void {
+    const log = (thrown: unknown, listener: string): void =>
+      this.#network.host.log('error', 'listener threw', { text: formatThrown(thrown), listener });
+    new EventDispatcher<PoolElementEvents>(this, log).emit('serve-error', error, session);
   }
 
   #stop(timeoutMs: number): void {
@@ -482,15 +483,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#network.security.close();
     this.#stop(leaveTimeoutMs);
     this.#endpoint?.close();
+    for (const session of this.#sessions) session.abort();
     void this.#probes?.close();
   }
-}
-
-/**
- * Whether the error only says that the session has ended: a send failed, or the session's signal stopped some work.
- * That is nobody's mistake.
- */
-function isEndOfSession(thrown: unknown): boolean {
-  if (thrown instanceof RSerPoolError) return thrown.code === ErrorCode.closed;
-  return thrown instanceof Error && thrown.name === 'AbortError';
 }

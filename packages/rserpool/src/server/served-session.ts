@@ -5,15 +5,16 @@ import type {
   AssociationHandler,
   CookieOrigin,
   DownReason,
+  LogLevel,
   Message,
   ServedSessionHandler,
   ServedSessionOptions,
   StateParts,
   StateRefusal,
 } from '@rserpool/core';
-import { AsyncContext } from '@rserpool/transport';
-import type { IncomingQueue } from '@rserpool/transport';
-import { WireEncodeError } from '@rserpool/wire';
+import { AsyncContext, EventDispatcher, LateSends } from '@rserpool/transport';
+import type { Inbox } from '@rserpool/transport';
+import { poolHandleText, WireEncodeError } from '@rserpool/wire';
 import type { PoolElementParameter } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
 import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
@@ -23,8 +24,32 @@ import { toWirePolicy, withPolicy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { SendQueue } from '../messages/send-queue.ts';
 import { checkedParts, isBytes, stateTooLarge } from '../messages/state-parts.ts';
+import { formatThrown } from '../format-thrown.ts';
+import { deferred } from '../waiting.ts';
 
-/** What happens to a session, for the element that serves it. */
+/** How a session has ended at its server. */
+export type ServedSessionEndReason =
+  /** The client has closed the session gracefully, so all of its messages have arrived. */
+  | 'closed'
+  /** The server has closed or rejected the session, as in a drain. The client may continue at another server. */
+  | 'closed-by-server'
+  /** One side has aborted the session. */
+  | 'aborted'
+  /** The connection has failed. */
+  | 'lost';
+
+/** The result of {@link ServedSession.close}. */
+export interface ServedSessionClosed {
+  /** How the session has ended. */
+  readonly reason: ServedSessionEndReason;
+  /** Messages that the client has not acknowledged, oldest first. */
+  readonly undelivered: readonly Message[];
+}
+
+/**
+ * What happens to a session, for the element that serves it. A listener that is attached after its event still gets it. If a listener throws
+ * or rejects, the session is aborted, and the element emits 'serve-error'.
+ */
 export interface ServedSessionEvents {
   /** The session comes from another element, which saved this state. Emitted before any message; see also `state` and `stateParts`. */
   state: [state: Uint8Array, origin: CookieOrigin | undefined];
@@ -32,59 +57,84 @@ export interface ServedSessionEvents {
   'state-refused': [reason: StateRefusal];
   /** The element is shutting down: save the state and close, or finish soon. */
   drain: [];
-  /** The session is over at this element. The messages are those that the user did not receive. */
+  /** The session is over at this element, and the loop has read its messages. The argument lists those that the user did not receive. */
   end: [reason: DownReason, undelivered: readonly Message[]];
 }
 
 /** A pool user's session with this pool element. Receive messages with `for await`; the loop ends when the session does. */
 export class ServedSession
   extends EventEmitter<ServedSessionEvents>
-  implements AsyncIterable<ApplicationMessage>
+  implements AsyncIterable<ApplicationMessage>, AsyncDisposable
 {
   readonly #engine: ServedSessionEngine;
-  readonly #incoming: IncomingQueue<ApplicationMessage>;
+  readonly #options: ServedSessionOptions;
+  readonly #inbox: Inbox<ApplicationMessage>;
   readonly #sending: SendQueue;
+  readonly #events: EventDispatcher<ServedSessionEvents>;
   readonly #over = new AbortController();
-  /** The async context of this session's listeners. */
-  #context: AsyncContext;
+  readonly #down = deferred<ServedSessionClosed>();
+  readonly #ended = deferred();
   #state: Uint8Array | undefined;
   #stateParts: StateParts | undefined;
+  /** The application has read the restored state from a getter, or has saved a newer one. */
+  #wasStateUsed = false;
   #layer: ServedSessionHandler | undefined;
+  #onError: ((thrown: unknown) => void) | undefined;
+  #endReason: ServedSessionEndReason | undefined;
+  /** The client sends the messages of a rejected session again, so they are not lost. */
+  #wasRejected = false;
+  /** Received messages that the application will never get. */
+  #droppedCount = 0;
+  /** What the application has sent after its own `close` or `abort`. */
+  readonly #unsent: Message[] = [];
+  /** Set from the end of the connection until the event 'end'. */
+  #lateSends: LateSends<Message> | undefined;
 
   /** Created by {@link PoolElement} for every connection. @internal */
   constructor(association: Association, options: ServedSessionOptions, context = AsyncContext.capture()) {
     super();
-    this.#context = context;
+    this.#options = options;
+    this.#events = new EventDispatcher<ServedSessionEvents>(
+      this,
+      (thrown, name) => this.#listenerFailed(thrown, name),
+      context,
+    );
+    // Once messages have been processed with the restored state, repeating it would roll them back.
+    const isStateCurrent = (wasHeard: boolean): boolean =>
+      this.#inbox.readCount === 0 || !(wasHeard || this.#wasStateUsed);
     this.#engine = new ServedSessionEngine(association, options, () => ({
       onState: (state, origin, change, parts) => {
         this.#state = state;
         this.#stateParts = parts;
         this.#layer?.onState(state, origin, change);
-        this.#context.run(() => this.emit('state', state, origin));
+        this.#events.emitAndRetain('state', [state, origin], isStateCurrent);
       },
       onStateRefused: (reason) => {
         this.#layer?.onStateRefused(reason);
-        this.#context.run(() => this.emit('state-refused', reason));
+        this.#events.emitAndRetain('state-refused', [reason], isStateCurrent);
       },
       onMessage: (message) => {
-        if (this.#layer === undefined) this.#incoming.push(applicationMessage(message));
+        if (this.#layer === undefined) this.#inbox.push(applicationMessage(message));
         else this.#layer.onMessage(message);
+      },
+      onMessageDropped: () => {
+        this.#droppedCount++;
       },
       onWritable: () => {
         this.#layer?.onWritable();
         this.#sending.onWritable();
       },
-      onDown: (reason, undelivered) => {
-        this.#layer?.onDown(reason, undelivered);
-        this.#incoming.end();
-        this.#sending.end();
-        const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${reason}`);
-        this.#context.run(() => this.#over.abort(error));
-        this.#context.run(() => this.emit('end', reason, undelivered));
+      onEndPending: () => {
+        if (this.#layer === undefined) this.#inbox.liftBackpressure();
       },
+      onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
     }));
-    this.#incoming = incomingMessages(this.#engine);
-    this.#sending = new SendQueue((message) => (this.#engine.send(message) ? 'sent' : 'wait'));
+    this.#inbox = incomingMessages(this.#engine);
+    this.#sending = new SendQueue((message) => {
+      if (!this.#engine.wasEndedHere) return this.#engine.send(message) ? 'sent' : 'wait';
+      this.#unsent.push(message);
+      return 'wait';
+    });
   }
 
   /** Called by the transport. @internal */
@@ -92,17 +142,32 @@ export class ServedSession
     return this.#engine;
   }
 
-  /** Runs `serve` in the session's own async context. Listeners also see what it enters before its first `await`. @internal */
-  start(serve: () => void): void {
-    this.#context.run(() => {
-      serve();
-      this.#context = AsyncContext.capture();
+  /** Resolves when the connection has ended. The application may still be reading its messages. @internal */
+  get down(): Promise<ServedSessionClosed> {
+    return this.#down.promise;
+  }
+
+  /** Resolves after the event 'end'. @internal */
+  get ended(): Promise<void> {
+    return this.#ended.promise;
+  }
+
+  /**
+   * Runs `serve` in the session's own async context. Listeners also see what it enters before its first `await`.
+   * @param onError gets what `serve` or a listener has thrown
+   * @internal
+   */
+  start(serve: () => unknown, onError: (thrown: unknown) => void): void {
+    this.#onError = onError;
+    this.#events.context.run(() => {
+      void this.#serve(serve);
+      this.#events.context = AsyncContext.capture();
     });
   }
 
-  /** Tells the application that the server is shutting down. @internal */
-  emitDrain(): void {
-    this.#context.run(() => this.emit('drain'));
+  /** Tells the application that the server is shutting down. @param cancelled says that the drain was called off @internal */
+  emitDrain(cancelled?: AbortSignal): void {
+    this.#events.emitAndRetain('drain', [], () => cancelled?.aborted !== true);
   }
 
   /**
@@ -118,6 +183,7 @@ export class ServedSession
    * arrives.
    */
   get state(): Uint8Array | undefined {
+    this.#wasStateUsed ||= this.#state !== undefined;
     return this.#state;
   }
 
@@ -126,6 +192,7 @@ export class ServedSession
    * that one like any input. `state` is then the private part.
    */
   get stateParts(): StateParts | undefined {
+    this.#wasStateUsed ||= this.#stateParts !== undefined;
     return this.#stateParts;
   }
 
@@ -139,14 +206,29 @@ export class ServedSession
     return this.#engine.identity;
   }
 
-  /** Aborted when the session is over, so that work for it can stop. */
+  /**
+   * How the session has ended; undefined while its connection is open. The loop ends normally in every case, so check for 'closed' before you
+   * treat an upload as complete.
+   */
+  get endReason(): ServedSessionEndReason | undefined {
+    return this.#endReason;
+  }
+
+  /** Aborted when the session is over, so that work for it can stop. After the client's `close`, that is when the loop has read all messages. */
   get signal(): AbortSignal {
     return this.#over.signal;
   }
 
-  /** Sends a message; resolves when there is room for more. @throws RSerPoolError closed when the session is over */
+  /**
+   * Sends a copy of a message; resolves when there is room for more. The event 'end' lists the messages that were not delivered.
+   * @throws RSerPoolError invalid-argument; closed when the session is over
+   */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
-    return this.#sending.send(outgoingMessage(data, options));
+    const message = outgoingMessage(data, options);
+    const acceptsLateSends = this.#endReason === 'closed' || this.listenerCount('end') > 0;
+    if (this.#lateSends === undefined || !acceptsLateSends) return this.#sending.send(message);
+    this.#lateSends.add(message);
+    return Promise.resolve();
   }
 
   /**
@@ -158,6 +240,7 @@ export class ServedSession
    * @throws RSerPoolError invalid-argument when the state does not fit into a cookie (64 KiB)
    */
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
+    this.#wasStateUsed = true;
     if (isBytes(state)) {
       if (this.#engine.sendCookie(state) === 'too-large') throw stateTooLarge(state.length);
       return;
@@ -188,21 +271,119 @@ export class ServedSession
 
   /** Sends the user to another element, with everything that it has sent so far. This element is not reported as failed. */
   reject(): void {
+    this.#wasRejected ||= this.#endReason === undefined;
     this.#engine.reject();
+    if (this.#inbox.readCount === 0) this.#dropUnread();
   }
 
-  /** Delivers what was sent, then ends the session here. A user that has not finished continues at another element. */
-  close(): void {
+  /**
+   * Delivers what was sent, then ends the session here. A user that has not finished continues at another element. The promise resolves with
+   * the undelivered messages, and never rejects.
+   * @typeParam Result is inferred, so that a function that returns `void` can return this call
+   */
+  // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- released programs use the result as `void`
+  close<Result extends Promise<ServedSessionClosed> | void = Promise<ServedSessionClosed>>(): Result {
     this.#engine.close();
+    return this.#down.promise as Result;
   }
 
   /** Ends the session at once. To the user this is a failure of the element. */
   abort(): void {
     this.#engine.abort();
+    void this.#down.promise.then(() => this.#inbox.flushEvents());
   }
 
-  /** Messages in order. */
+  /** Messages in order. After leaving a loop, you can start another one. */
   [Symbol.asyncIterator](): AsyncIterator<ApplicationMessage, undefined> {
-    return this.#incoming;
+    return this.#inbox.reader(() => this.#events.replay());
   }
+
+  /** `await using` closes it. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
+  async #serve(serve: () => unknown): Promise<void> {
+    let wasInterrupted = false;
+    try {
+      await serve();
+    } catch (thrown) {
+      wasInterrupted = true;
+      if (!this.#isEndOfSession(thrown)) this.#fail(thrown, 'serve threw');
+    }
+    await this.#ended.promise;
+    if (this.#layer !== undefined || this.#wasRejected) return;
+    // A service that has returned without ever reading ignores its input on purpose, and a loop may outlive `serve`.
+    const hasStoppedReading = wasInterrupted || (this.#inbox.readCount > 0 && !this.#inbox.isReading);
+    const count = this.#droppedCount + (hasStoppedReading ? this.#inbox.unreadCount : 0);
+    if (count > 0)
+      this.#log(
+        'warn',
+        'messages not read',
+        `the session ended (${this.#endReason}) before the server had read ${count} of its messages`,
+      );
+  }
+
+  /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
+  #isEndOfSession(thrown: unknown): boolean {
+    if (!this.signal.aborted) return false;
+    if (thrown instanceof RSerPoolError) return thrown.code === ErrorCode.closed;
+    return thrown instanceof Error && thrown.name === 'AbortError';
+  }
+
+  #listenerFailed(thrown: unknown, name: string): void {
+    if (this.#isEndOfSession(thrown)) return;
+    this.#dropUnread(); // the loop would process them without its state
+    this.#fail(thrown, 'listener threw', { listener: name });
+  }
+
+  #fail(thrown: unknown, event: string, fields = {}): void {
+    this.abort();
+    this.#log('error', event, formatThrown(thrown), fields);
+    this.#onError?.(thrown);
+  }
+
+  #dropUnread(): void {
+    this.#droppedCount += this.#inbox.unreadCount;
+    if (this.#endReason === 'closed') this.#endReason = 'closed-by-server'; // the loop does not get all messages after all
+    this.#inbox.clear();
+  }
+
+  #onDown(reason: DownReason, unacknowledged: readonly Message[]): void {
+    this.#layer?.onDown(reason, unacknowledged);
+    const undelivered = [...unacknowledged, ...this.#unsent.splice(0)];
+    const endReason = endReasonOf(reason, this.#engine.wasEndedHere);
+    const isGraceful = endReason === 'closed';
+    const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${reason}`);
+    const abortSignal = (): void => this.#events.context.run(() => this.#over.abort(error));
+    // Clients leave all the time. It deserves a warning if the server has closed, or has sent more than the transport holds.
+    const isSurprising = this.#engine.wasEndedHere || this.#sending.waitingCount > 1;
+    this.#endReason = endReason;
+    this.#sending.end();
+    this.#lateSends = new LateSends(this.#inbox, undelivered, isGraceful ? 'graceful' : 'failed');
+    this.#down.resolve({ reason: endReason, undelivered });
+    if (!isGraceful) abortSignal();
+    const emit = (): void => {
+      this.#lateSends = undefined;
+      if (undelivered.length > 0 && this.#layer === undefined && !this.#wasRejected) {
+        const text = `the session ended (${endReason}) before the client had acknowledged ${undelivered.length} of its messages`;
+        this.#log(isSurprising ? 'warn' : 'info', 'messages not delivered', text);
+      }
+      abortSignal();
+      this.#events.emitAndRetain('end', [reason, undelivered]);
+      this.#ended.resolve();
+    };
+    this.#inbox.pushEvent({ emit, awaitsCurrentMessage: isGraceful });
+    this.#inbox.end();
+  }
+
+  #log(level: LogLevel, event: string, text: string, fields = {}): void {
+    const { host, poolHandle } = this.#options;
+    host.log(level, event, { text, pool: poolHandleText(poolHandle), user: this.peer, ...fields });
+  }
+}
+
+function endReasonOf(reason: DownReason, wasEndedHere: boolean): ServedSessionEndReason {
+  if (reason === 'closed' && wasEndedHere) return 'closed-by-server';
+  return reason === 'unreachable' ? 'lost' : reason;
 }

@@ -16,7 +16,7 @@ export async function drainSessions(
   const sessions = [...open];
   const timers = [
     host.setTimer(0.8 * timeoutMs, () => {
-      for (const session of sessions) session.close();
+      for (const session of sessions) void session.close();
     }),
     host.setTimer(timeoutMs, () => {
       for (const session of sessions) session.abort();
@@ -24,18 +24,8 @@ export async function drainSessions(
   ];
   const calledOff = deferred();
   signal?.addEventListener('abort', () => calledOff.resolve(), { once: true });
-  const ended = Promise.all(sessions.map(sessionEnd));
-  void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emitDrain());
+  const ended = Promise.all(sessions.map((session) => session.ended));
+  void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emitDrain(signal));
   await Promise.race([ended, calledOff.promise]);
   for (const timer of timers) timer.cancel();
-}
-
-/** A session can outlast many drains that are called off, and must not get a listener from each. */
-const ends = new WeakMap<ServedSession, Promise<void>>();
-
-export function sessionEnd(session: ServedSession): Promise<void> {
-  if (session.signal.aborted) return Promise.resolve();
-  const end = ends.get(session) ?? new Promise<void>((resolve) => session.once('end', () => resolve()));
-  ends.set(session, end);
-  return end;
 }

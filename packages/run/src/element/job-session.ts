@@ -97,7 +97,7 @@ export class JobSession {
       this.#workshop.slots.release(this.#claim);
       this.#workshop.reportLoad();
     }
-    this.#session.close();
+    void this.#session.close();
   }
 
   async #open(): Promise<boolean> {

@@ -60,7 +60,7 @@ function serveJob(session: ServedSession, element: JobElement, host: Host): void
     session.on('drain', () => {
       job.save();
       job.stop();
-      session.close();
+      void session.close();
     });
     return {
       onState: (cookie) => job.onState(cookie),
@@ -70,7 +70,7 @@ function serveJob(session: ServedSession, element: JobElement, host: Host): void
         if (message !== undefined) job.onMessage(message.type, message);
         else {
           host.log('warn', 'not a CalcApp message', { peer: session.peer });
-          session.close();
+          void session.close();
         }
       },
       onWritable: () => engine.resume(),

@@ -12,7 +12,7 @@ export const daytimePool = 'DaytimePool';
 export function serveDaytime(options: ServiceOptions = {}): Promise<PoolElement> {
   return serveSessions({ ...options, pool: options.pool ?? daytimePool }, async (session) => {
     await session.send(daytimeLine(new Date()), { payloadProtocolId: 0 });
-    session.close();
+    void session.close();
   });
 }
 

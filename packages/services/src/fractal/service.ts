@@ -76,7 +76,7 @@ async function compute(
     await sent;
     if (isLast) return;
     if (message !== undefined && ++messages >= failAfterMessages) {
-      session.close();
+      void session.close();
       return;
     }
     await (pauseMs === undefined ? setImmediate() : setTimeout(pauseMs)); // other sessions and the registrar get their turn

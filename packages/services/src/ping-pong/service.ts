@@ -86,7 +86,7 @@ async function servePings(
     session.saveState(state); // without waiting for the reply, so that nothing can come between them
     await sent;
     if (++replies >= failAfterReplies) {
-      session.close(); // now, and not at the next ping, because RSPLIB's client never repeats a ping
+      void session.close(); // now, and not at the next ping, because RSPLIB's client never repeats a ping
       return;
     }
   }

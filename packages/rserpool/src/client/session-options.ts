@@ -1,0 +1,88 @@
+import type { SessionEngineOptions } from '@rserpool/core';
+import type { SendOptions } from '../messages/application-message.ts';
+import type { DeriveState } from '../messages/state-parts.ts';
+import {
+  abortSignal,
+  callback,
+  flag,
+  integer,
+  milliseconds,
+  number,
+  optionSet,
+  uint32,
+} from '../options/check-options.ts';
+import type { Checks, OrUndefined } from '../options/check-options.ts';
+
+/** How a session behaves; every time in milliseconds. */
+export interface SessionOptions extends OrUndefined<
+  Pick<
+    SessionEngineOptions,
+    | 'connectTimeoutMs'
+    | 'deadlineMs'
+    | 'silenceTimeoutMs'
+    | 'retryDelayMs'
+    | 'avoidFailedElementMs'
+    | 'maxQueuedMessages'
+    | 'maxQueuedBytes'
+    | 'resend'
+    | 'maxDeliveryAttempts'
+  >
+> {
+  /**
+   * Opening the session fails if no server is connected after this time. Default: `deadlineMs` if that is set, no limit if `signal` is set,
+   * and else 5,000.
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * If the pool is unknown, waits up to `timeoutMs` for its first server. Set it for clients that may start before their servers. Default:
+   * true if `deadlineMs` or `signal` is set; otherwise an unknown pool is an error at once.
+   */
+  readonly waitForPool?: boolean | undefined;
+  /**
+   * For a state that the server saves in parts: gets each received message, and returns the new public part, or `undefined` to keep it. If
+   * the function throws, the session ends with that error. Default: none.
+   */
+  readonly deriveState?: DeriveState | undefined;
+  /**
+   * Emits 'disconnect' and 'failover' only after the loop has read the messages of the previous server. The failover itself does not wait.
+   * Default: false, so that a listener can send or close before the next server gets anything.
+   */
+  readonly orderFailoverEvents?: boolean | undefined;
+  /** Gives up opening the session, or aborts the session once it is open. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const sessionChecks: Checks<SessionOptions> = {
+  connectTimeoutMs: milliseconds,
+  deadlineMs: milliseconds,
+  silenceTimeoutMs: milliseconds,
+  retryDelayMs: optionSet({ min: milliseconds, max: milliseconds }, ['min', 'max']),
+  avoidFailedElementMs: milliseconds,
+  maxQueuedMessages: number(1),
+  maxQueuedBytes: number(1),
+  resend: flag,
+  maxDeliveryAttempts: number(1),
+  timeoutMs: milliseconds,
+  waitForPool: flag,
+  deriveState: callback,
+  orderFailoverEvents: flag,
+  signal: abortSignal,
+};
+
+/** Options of {@link Session.request}. */
+export interface RequestOptions extends OrUndefined<SendOptions> {
+  /**
+   * The request fails if no reply has arrived after this time, which includes waiting for earlier requests. Default: 30,000, which leaves
+   * time to notice a dead host and to ask the next server.
+   */
+  readonly timeoutMs?: number | undefined;
+  /** Gives up the request. As after a timeout, the session then moves to another server. Default: none. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+export const requestChecks: Checks<RequestOptions> = {
+  timeoutMs: milliseconds,
+  signal: abortSignal,
+  payloadProtocolId: uint32,
+  streamId: integer(0, 0xffff),
+};

@@ -1,0 +1,24 @@
+// Corrects 0.4.0: a listener that was attached after an `await` missed the state.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { PoolElement, PoolUser, Registrar } from 'rserpool';
+
+let sessions = 0;
+async function serve(session) {
+  const isResumed = sessions++ > 0;
+  while (isResumed && session.state === undefined) await sleep(10);
+  let total = 0;
+  session.on('state', (saved) => (total = saved[0]));
+  for await (const message of session) {
+    total += Number(message.text());
+    session.saveState(Uint8Array.of(total));
+    await session.send(`${total} apples`);
+  }
+}
+
+await Registrar.start();
+await PoolElement.register({ pool: 'shop', serve, timeoutMs: 60_000 });
+const session = await new PoolUser().openSession('shop', { timeoutMs: 60_000 });
+await session.request('2');
+session.failover();
+console.log((await session.request('3')).text());
+process.exit();
