@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { parseConversation } from '@rserpool/world';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { verifyCachedOutput } from './cached-output.ts';
 import { compileExamples, examplesOf, slowExample } from './examples.ts';
 import { cleanUp, current, project, runNode } from './project.ts';
 
@@ -17,10 +18,13 @@ for (const name of releases) {
       '%s prints what it printed',
       async (program) => {
         // One after the other, since a program may take a well-known port.
-        const then = await runNode(project(release, programs), program);
         const now = await runNode(project(current, programs), program);
-        expect(then).not.toBe('');
-        expect(now).toBe(then);
+        expect(now).not.toBe('');
+        await verifyCachedOutput(
+          [name, readFileSync(new URL(`${programs}/${program}`, import.meta.url), 'utf8')],
+          () => runNode(project(release, programs), program),
+          (then) => expect(now).toBe(then),
+        );
       },
     );
 
