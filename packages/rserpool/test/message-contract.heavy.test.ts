@@ -4,7 +4,13 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test } from 'vitest';
 import { connect } from '../src/index.ts';
-import type { ApplicationMessage, PoolUserOptions, RSerPoolError, ServedSession } from '../src/index.ts';
+import type {
+  ApplicationMessage,
+  PoolUserOptions,
+  RSerPoolError,
+  ServedSession,
+  Session,
+} from '../src/index.ts';
 import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
 
 async function startPool(
@@ -52,6 +58,33 @@ describe('delivery', () => {
     await until(() => warnings.includes('messages not read'));
   });
 
+  test('with processingTimeoutMs a slow last message finishes, and a drain waits for its commit', async () => {
+    const registrar = await startRegistrar();
+    const done: string[] = [];
+    const element = await startElement([registrar], {
+      processingTimeoutMs: 100_000,
+      async serve(served) {
+        for await (const message of served) {
+          done.push(await sleep(1_300, message.text(), { signal: served.signal }));
+          await served.send('stored');
+        }
+        done.push(await sleep(100, 'commit'));
+      },
+    });
+    const session = await newUser([registrar]).openSession('TestPool');
+    await session.send('row');
+    await session.close();
+    await element.drain(100_000);
+    expect(done).toEqual(['row', 'commit']);
+  });
+
+  test('close still has the types of a method without a result', async () => {
+    const { session, served } = await startPool((own) => own.close());
+    const double: Pick<Session, 'close'> & Pick<ServedSession, 'close'> = { close: () => Promise.resolve() };
+    const closes: Promise<void>[] = [served.close(), session.close(), double.close()];
+    expect(await Promise.all(closes)).toMatchObject([{ undelivered: [] }, { undelivered: [] }, undefined]);
+  });
+
   test('a server that streams inside its loop stops when the client has closed', async () => {
     let code: unknown;
     const { session } = await startPool(async (served) => {
@@ -70,13 +103,13 @@ describe('delivery', () => {
 
 describe('events', () => {
   test('work that only the signal can stop is stopped', async () => {
-    const { session, served } = await startPool(async (own) => {
+    const { session, served, warnings } = await startPool(async (own) => {
       for await (const message of own) await sleep(3_600_000, message, { signal: own.signal });
     });
     await session.send('work');
     await session.close();
     expect(await once(served, 'end')).toEqual(['closed', []]);
-    expect(served.signal.aborted).toBe(true);
+    await until(() => warnings.includes('work cancelled'));
   });
 
   test("late listeners get 'open', 'drain', 'end' and 'close'", async () => {

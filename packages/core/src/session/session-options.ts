@@ -33,8 +33,8 @@ export interface SessionEngineOptions {
   /** A graceful close becomes an abort if the peer makes no progress for this long. */
   readonly closeTimeoutMs?: number;
   /**
-   * How many messages may wait while no server is connected or the connection is congested. When the queue is full, `send` waits. Default:
-   * 1,024.
+   * How many messages may wait while no server is connected or the connection is congested. `send` resolves only when the connection has
+   * room again. Default: 1,024.
    */
   readonly maxQueuedMessages?: number;
   /** How many bytes may wait in that queue; a single message may be larger. Default: 1,048,576. */

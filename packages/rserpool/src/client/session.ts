@@ -218,13 +218,17 @@ export class Session
    * @returns the event 'close', which lists the undelivered messages; it never rejects. It is also typed `void`, so it fits a `Promise<void>`.
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type -- released programs use the result as `void`
-  async close(): Promise<SessionClosed & void> {
+  close<Result = SessionClosed & void>(): Promise<Result>;
+  /** @hidden The released signature. Both are generic, so that a test double without a result still matches. */
+  // oxlint-disable-next-line typescript/no-invalid-void-type -- as above
+  close<Result extends void>(): Promise<Result>;
+  async close(): Promise<SessionClosed> {
     if (this.#end === undefined) this.#sending.handOver((message) => this.#engine.queueBeforeClose(message));
     this.#engine.close();
     this.#endRequests();
     const event = await this.#closed.promise;
     this.#inbox.closedByApplication();
-    return event as Awaited<ReturnType<this['close']>>;
+    return event;
   }
 
   /** Ends the session at once. */

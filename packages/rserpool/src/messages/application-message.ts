@@ -30,11 +30,15 @@ const incomingHighWater = 256;
 const incomingHighWaterBytes = 1_048_576;
 
 /** Received messages that the application has not read yet. `source` is paused while there are too many of them. */
-export function incomingMessages(source: Pick<Association, 'pause' | 'resume'>): Inbox<ApplicationMessage> {
+export function incomingMessages(
+  source: Pick<Association, 'pause' | 'resume'>,
+  processingTimeoutMs?: number,
+): Inbox<ApplicationMessage> {
   return new Inbox({
     costOf: ({ data }) => Math.max(1 / incomingHighWater, data.length / incomingHighWaterBytes),
     highWater: 1,
     source,
+    processingTimeoutMs,
   });
 }
 

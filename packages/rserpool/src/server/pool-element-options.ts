@@ -154,6 +154,12 @@ export interface PoolElementOptions
    */
   readonly idleTimeoutMs?: number | undefined;
   /**
+   * After a client has closed its session, the time that the function `serve` gets for each remaining message. Then the session's signal is
+   * aborted, and `send` fails. Set it above your slowest message. It has no effect on calls. Default: 5,000, or 1,000 if no message is
+   * queued.
+   */
+  readonly processingTimeoutMs?: number | undefined;
+  /**
    * How many other servers to recommend to each new client, in case this server fails (RFC 5352 section 3.9). They are those that the
    * policy would select next. This costs one more connection to a registrar. Default: 0.
    */
@@ -201,6 +207,7 @@ export const poolElementChecks: Checks<PoolElementOptions> = {
   maxSessions: integer(1),
   reserveSessions: flag,
   idleTimeoutMs: milliseconds,
+  processingTimeoutMs: milliseconds,
   recommend: integer(0),
   asapIn: oneOf(['main', 'worker']),
   maxBlockedMs: milliseconds,
@@ -218,6 +225,7 @@ const sessionOptions = [
   'cookies',
   'maxSessions',
   'idleTimeoutMs',
+  'processingTimeoutMs',
   'recommend',
 ] as const satisfies readonly (keyof PoolElementOptions)[];
 

@@ -8,7 +8,6 @@ import type {
   Place,
   PoolElementEvent,
   PoolElementState,
-  ServedSessionOptions,
 } from '@rserpool/core';
 import { AsyncContext, EventDispatcher, sleep } from '@rserpool/transport';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
@@ -47,6 +46,8 @@ import { Registration } from './registration.ts';
 import type { Whereabouts } from './registration.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ServedSession } from './served-session.ts';
+import type { SessionSettings } from './served-session.ts';
+import { FinishingSessions } from './finishing-sessions.ts';
 import { drainSessions } from './session-drain.ts';
 import { udpPortOf } from '../network/transports.ts';
 import { deferred, waitFor } from '../waiting.ts';
@@ -75,7 +76,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #sessions = new Set<ServedSession>();
   readonly #served: SharedPlaces;
   readonly #rejected = new SharedPlaces(roomForRejections, 'rejections');
-  readonly #sessionOptions: ServedSessionOptions;
+  readonly #sessionOptions: SessionSettings;
+  readonly #finishing: FinishingSessions;
   readonly #recommendations: Recommendations | undefined;
   readonly #service: ElementService;
   /** The async context in which the server was started. Its listeners and each session get a copy. */
@@ -107,12 +109,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const { reserveSessions = maxSessions >= defaultMaxSessions || this.#rules.alwaysReservesSessions } =
       options;
     this.#served = new SharedPlaces(maxSessions, 'sessions', reserveSessions ? 0 : maxSessions);
+    this.#finishing = new FinishingSessions(options.processingTimeoutMs);
     this.#sessionOptions = {
       host: network.host,
       poolHandle: poolHandle(options.pool),
       seal: elementSeal(options.cookies, network.security),
       history: new CookieHistory(),
-      ...pick(options, ['profile', 'idleTimeoutMs']),
+      ...pick(options, ['profile', 'idleTimeoutMs', 'processingTimeoutMs']),
       ...pick(options.timing ?? {}, ['closeTimeoutMs']),
     };
     this.#service = new ElementService(options, {
@@ -282,12 +285,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   async drain(timeoutMs = this.#drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
-    if (this.#sessions.size === 0) return this.deregister(timeoutMs);
+    if (this.#sessions.size === 0 && this.#finishing.isEmpty) return this.deregister(timeoutMs);
     const { host } = this.#network;
     const endMs = host.nowMs() + timeoutMs;
     this.#service.leave();
     this.#context.run(() => this.#over.abort());
     await drainSessions(host, this.#sessions, timeoutMs);
+    await this.#finishing.finished(Math.max(0, endMs - host.nowMs()));
     await this.deregister(Math.max(0, endMs - host.nowMs()));
   }
 
@@ -444,12 +448,11 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     places.take(address);
     void session.down.then(() => places.giveBack(address));
     session.once('end', () => this.#sessions.delete(session));
-    if (refusal === undefined)
-      session.start(
-        () => this.#serve(session),
-        (thrown) => this.#emitServeError(thrown, session),
-      );
-    else {
+    if (refusal === undefined) {
+      const onError = (thrown: unknown): void => this.#emitServeError(thrown, session);
+      const served = session.start(() => this.#serve(session), onError);
+      void this.#finishing.follow(session, served);
+    } else {
       const fields = { text: refusal, pool: this.#options.pool, user: session.peer };
       this.#network.host.log('info', 'session rejected', fields);
       if (isTooMany) session.abort();

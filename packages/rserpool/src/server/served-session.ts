@@ -27,6 +27,11 @@ import { checkedParts, isBytes, stateTooLarge } from '../messages/state-parts.ts
 import { formatThrown } from '../format-thrown.ts';
 import { deferred } from '../waiting.ts';
 
+/** @internal */
+export interface SessionSettings extends ServedSessionOptions {
+  readonly processingTimeoutMs?: number;
+}
+
 /** How a session has ended at its server. */
 export type ServedSessionEndReason =
   /** The client has closed the session gracefully, so all of its messages have arrived. */
@@ -67,7 +72,7 @@ export class ServedSession
   implements AsyncIterable<ApplicationMessage>, AsyncDisposable
 {
   readonly #engine: ServedSessionEngine;
-  readonly #options: ServedSessionOptions;
+  readonly #options: SessionSettings;
   readonly #inbox: Inbox<ApplicationMessage>;
   readonly #sending: SendQueue;
   readonly #events: EventDispatcher<ServedSessionEvents>;
@@ -83,6 +88,9 @@ export class ServedSession
   #endReason: ServedSessionEndReason | undefined;
   /** The client sends the messages of a rejected session again, so they are not lost. */
   #wasRejected = false;
+  /** A server that has sent something since its last read is streaming, and a client may leave a stream at any time. */
+  #hasSentSinceRead = false;
+  #hasReportedUnread = false;
   /** Received messages that the application will never get. */
   #droppedCount = 0;
   /** What the application has sent after its own `close` or `abort`. */
@@ -91,7 +99,7 @@ export class ServedSession
   #lateSends: LateSends<Message> | undefined;
 
   /** Created by {@link PoolElement} for every connection. @internal */
-  constructor(association: Association, options: ServedSessionOptions, context = AsyncContext.capture()) {
+  constructor(association: Association, options: SessionSettings, context = AsyncContext.capture()) {
     super();
     this.#options = options;
     this.#events = new EventDispatcher<ServedSessionEvents>(
@@ -129,7 +137,7 @@ export class ServedSession
       },
       onDown: (reason, undelivered) => this.#onDown(reason, undelivered),
     }));
-    this.#inbox = incomingMessages(this.#engine);
+    this.#inbox = incomingMessages(this.#engine, options.processingTimeoutMs);
     this.#sending = new SendQueue((message) => {
       if (!this.#engine.wasEndedHere) return this.#engine.send(message) ? 'sent' : 'wait';
       this.#unsent.push(message);
@@ -155,13 +163,15 @@ export class ServedSession
   /**
    * Runs `serve` in the session's own async context. Listeners also see what it enters before its first `await`.
    * @param onError gets what `serve` or a listener has thrown
+   * @returns resolves when `serve` has returned and the session has ended
    * @internal
    */
-  start(serve: () => unknown, onError: (thrown: unknown) => void): void {
+  start(serve: () => unknown, onError: (thrown: unknown) => void): Promise<void> {
     this.#onError = onError;
-    this.#events.context.run(() => {
-      void this.#serve(serve);
+    return this.#events.context.run(() => {
+      const served = this.#serve(serve);
       this.#events.context = AsyncContext.capture();
+      return served;
     });
   }
 
@@ -225,6 +235,7 @@ export class ServedSession
    */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     const message = outgoingMessage(data, options);
+    this.#hasSentSinceRead ||= !this.signal.aborted;
     const acceptsLateSends = this.#endReason === 'closed' || this.listenerCount('end') > 0;
     if (this.#lateSends === undefined || !acceptsLateSends) return this.#sending.send(message);
     this.#lateSends.add(message);
@@ -282,20 +293,29 @@ export class ServedSession
    * @typeParam Result is inferred, so that a function that returns `void` can return this call
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- released programs use the result as `void`
-  close<Result extends Promise<ServedSessionClosed> | void = Promise<ServedSessionClosed>>(): Result {
+  close<Result = Promise<ServedSessionClosed & void>>(): Result;
+  /** @hidden The released signature. Both are generic, so that a test double without a result still matches. */
+  // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- as above
+  close<Result extends void>(): Result;
+  close(): Promise<ServedSessionClosed> {
     this.#engine.close();
-    return this.#down.promise as Result;
+    return this.#down.promise;
   }
 
   /** Ends the session at once. To the user this is a failure of the element. */
   abort(): void {
+    // A drain has run out of time, and its process may exit before the loop ends.
+    if (this.#endReason === 'closed') this.#reportUnread(this.#inbox.unreadCount);
     this.#engine.abort();
     void this.#down.promise.then(() => this.#inbox.flushEvents());
   }
 
   /** Messages in order. After leaving a loop, you can start another one. */
   [Symbol.asyncIterator](): AsyncIterator<ApplicationMessage, undefined> {
-    return this.#inbox.reader(() => this.#events.replay());
+    return this.#inbox.reader(() => {
+      this.#hasSentSinceRead = false;
+      this.#events.replay();
+    });
   }
 
   /** `await using` closes it. */
@@ -304,24 +324,31 @@ export class ServedSession
   }
 
   async #serve(serve: () => unknown): Promise<void> {
-    let wasInterrupted = false;
+    let outcome: 'returned' | 'cancelled' | 'failed' = 'returned';
     try {
       await serve();
     } catch (thrown) {
-      wasInterrupted = true;
-      if (!this.#isEndOfSession(thrown)) this.#fail(thrown, 'serve threw');
+      outcome = this.#isEndOfSession(thrown) ? 'cancelled' : 'failed';
+      if (outcome === 'failed') this.#fail(thrown, 'serve threw');
     }
     await this.#ended.promise;
-    if (this.#layer !== undefined || this.#wasRejected) return;
+    const { readCount, unreadCount, isReading } = this.#inbox;
+    if (outcome === 'cancelled' && this.#endReason === 'closed' && readCount > 0 && !this.#hasSentSinceRead) {
+      const cause = "the client closed the session, and its signal or a failed send then stopped 'serve'";
+      const advice = "to finish such work, raise 'processingTimeoutMs', and use neither after the loop";
+      this.#log('warn', 'work cancelled', `${cause}; ${advice}`);
+    }
     // A service that has returned without ever reading ignores its input on purpose, and a loop may outlive `serve`.
-    const hasStoppedReading = wasInterrupted || (this.#inbox.readCount > 0 && !this.#inbox.isReading);
-    const count = this.#droppedCount + (hasStoppedReading ? this.#inbox.unreadCount : 0);
-    if (count > 0)
-      this.#log(
-        'warn',
-        'messages not read',
-        `the session ended (${this.#endReason}) before the server had read ${count} of its messages`,
-      );
+    const hasStoppedReading = outcome !== 'returned' || (readCount > 0 && !isReading);
+    this.#reportUnread(hasStoppedReading ? unreadCount : 0);
+  }
+
+  #reportUnread(queuedCount: number): void {
+    const count = this.#droppedCount + queuedCount;
+    if (count === 0 || this.#layer !== undefined || this.#wasRejected || this.#hasReportedUnread) return;
+    this.#hasReportedUnread = true;
+    const text = `the session ended (${this.#endReason}) before the server had read ${count} of its messages`;
+    this.#log('warn', 'messages not read', text);
   }
 
   /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
@@ -357,7 +384,8 @@ export class ServedSession
     const error = new RSerPoolError(ErrorCode.closed, `the session is over: ${reason}`);
     const abortSignal = (): void => this.#events.context.run(() => this.#over.abort(error));
     // Clients leave all the time. It deserves a warning if the server has closed, or has sent more than the transport holds.
-    const isSurprising = this.#engine.wasEndedHere || this.#sending.waitingCount > 1;
+    const isSurprising =
+      this.#engine.wasEndedHere || (reason === 'aborted' && this.#sending.waitingCount > 1);
     this.#endReason = endReason;
     this.#sending.end();
     this.#lateSends = new LateSends(this.#inbox, undelivered, isGraceful ? 'graceful' : 'failed');

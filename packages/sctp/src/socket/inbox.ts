@@ -3,9 +3,9 @@ import type { Flow, QueueReader } from './incoming-queue.ts';
 import { setReaderTimeout } from './reader-timeout.ts';
 
 /** How long an event waits for a loop to start, or to finish the message that it already had. */
-const idleTimeoutMs = 1_000;
+const defaultIdleTimeoutMs = 1_000;
 /** How long an event waits for a loop to take its next message. */
-const readTimeoutMs = 5_000;
+const defaultReadTimeoutMs = 5_000;
 /** With more waiting events, all are emitted, so that a peer cannot fill the memory with them. */
 const maxPendingEvents = 4_096;
 /** What a full inbox still accepts while its connection ends. That exceeds the buffers of a peer with the default limits. */
@@ -22,6 +22,15 @@ export interface OrderedEvent {
   readonly awaitsCurrentMessage?: boolean;
   /** While this returns false, the event keeps its position after a timeout, for a listener that is attached later. */
   hasListener?(): boolean;
+}
+
+interface InboxOptions<Message> {
+  /** `source` is paused while the costs of the unread messages reach `highWater`. */
+  readonly costOf: (message: Message) => number;
+  readonly highWater: number;
+  readonly source: Flow;
+  /** Replaces both default timeouts. */
+  readonly processingTimeoutMs: number | undefined;
 }
 
 type ReaderState =
@@ -43,6 +52,8 @@ type ReaderState =
 export class Inbox<Message extends { readonly data: Uint8Array }> {
   readonly #queue: IncomingQueue<Message>;
   readonly #source: Flow;
+  readonly #idleTimeoutMs: number;
+  readonly #readTimeoutMs: number;
   /** Oldest first. `position` is the number of messages before the event. */
   #events: { readonly position: number; readonly event: OrderedEvent }[] = [];
   #cancelTimeout: (() => void) | undefined;
@@ -52,7 +63,9 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
   #excessBytes: number | undefined;
   #allowedExcessBytes = 0;
 
-  constructor(options: { costOf: (message: Message) => number; highWater: number; source: Flow }) {
+  constructor(options: InboxOptions<Message>) {
+    this.#idleTimeoutMs = options.processingTimeoutMs ?? defaultIdleTimeoutMs;
+    this.#readTimeoutMs = options.processingTimeoutMs ?? defaultReadTimeoutMs;
     this.#source = options.source;
     const setExcess = (excessBytes: number | undefined): void => {
       this.#excessBytes = excessBytes;
@@ -91,9 +104,10 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
     if (this.#queue.hasPendingRead || !this.isReading) this.#emitEventsUpTo(this.readCount);
     if (this.#readerState === 'absent') this.flushEvents();
     else if (this.#cancelTimeout !== undefined) return;
-    else if (position > this.readCount) this.#restartTimeout(this.isReading ? readTimeoutMs : idleTimeoutMs);
+    else if (position > this.readCount)
+      this.#restartTimeout(this.isReading ? this.#readTimeoutMs : this.#idleTimeoutMs);
     // Even without waiting, the loop must first get the message whose promise has just been resolved.
-    else this.#restartTimeout(event.awaitsCurrentMessage === true ? idleTimeoutMs : 0);
+    else this.#restartTimeout(event.awaitsCurrentMessage === true ? this.#idleTimeoutMs : 0);
   }
 
   /** Ends all loops after the unread messages. With an error, they throw it. */
@@ -138,11 +152,11 @@ export class Inbox<Message extends { readonly data: Uint8Array }> {
     const reader: QueueReader<Message> = {
       next: () => {
         beforeRead?.();
-        this.#readerMoved('reading', readTimeoutMs);
+        this.#readerMoved('reading', this.#readTimeoutMs);
         return messages.next();
       },
       return: () => {
-        this.#readerMoved('idle', idleTimeoutMs);
+        this.#readerMoved('idle', this.#idleTimeoutMs);
         return messages.return();
       },
       [Symbol.asyncIterator]: () => reader,

@@ -1,5 +1,7 @@
 import { clearTimeout, setTimeout } from '../link/real-time.ts';
 
+export const maxTimerMs = 2 ** 31 - 1;
+
 const running = new Set<() => void>();
 
 /**
@@ -17,7 +19,7 @@ export function setReaderTimeout(timeoutMs: number, onTimeout: () => void): () =
     cancel();
     onTimeout();
   };
-  const timer = setTimeout(expire, timeoutMs).unref();
+  const timer = setTimeout(expire, Math.min(timeoutMs, maxTimerMs)).unref();
   if (running.size === 0) process.on('beforeExit', expireAll);
   running.add(expire);
   return cancel;

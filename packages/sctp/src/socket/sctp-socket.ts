@@ -28,6 +28,8 @@ export interface SocketOptions
   readonly link?: SharedLink;
   /** `close` aborts an association whose peer makes no progress for this long. Default: 30,000; Infinity waits without a limit. */
   readonly closeTimeoutMs?: number;
+  /** How long a stream reset or the end waits for your loop to process one earlier message. Default: 5,000, or 1,000 if none is queued. */
+  readonly processingTimeoutMs?: number;
   /** Default: nothing is logged. */
   readonly log?: SctpHost['log'];
 }
@@ -83,14 +85,13 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   }
 
   private constructor(options: SocketOptions, backlog: number | undefined) {
-    const { link, log, closeTimeoutMs = defaultCloseTimeoutMs } = options;
-    if (typeof closeTimeoutMs !== 'number' || !(closeTimeoutMs > 0))
-      throw new SctpError(
-        'invalid-argument',
-        `closeTimeoutMs: expected a positive number, got ${closeTimeoutMs}`,
-      );
+    const { link, log, closeTimeoutMs = defaultCloseTimeoutMs, processingTimeoutMs } = options;
+    for (const [name, value] of Object.entries({ closeTimeoutMs, processingTimeoutMs }))
+      if (value !== undefined && (typeof value !== 'number' || !(value > 0)))
+        throw new SctpError('invalid-argument', `${name}: expected a positive number, got ${value}`);
     this.#owner = {
       closeTimeoutMs,
+      processingTimeoutMs,
       log,
       onDown: (association) => void this.#associations.delete(association),
     };

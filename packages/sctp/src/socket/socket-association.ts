@@ -20,6 +20,7 @@ import type { Deferred } from './deferred.ts';
 import { EventDispatcher } from './event-dispatcher.ts';
 import { Inbox } from './inbox.ts';
 import { LateSends } from './late-sends.ts';
+import { maxTimerMs } from './reader-timeout.ts';
 import { SocketMessage } from './socket-message.ts';
 import type { SendOptions } from './socket-message.ts';
 
@@ -47,6 +48,7 @@ export interface SocketAssociationEvents {
 /** What an association needs from its socket. */
 export interface AssociationOwner {
   readonly closeTimeoutMs: number;
+  readonly processingTimeoutMs: number | undefined;
   readonly log: SctpHost['log'] | undefined;
   /** The association has ended, although the application may still be reading its messages. */
   onDown(association: SocketAssociation): void;
@@ -56,8 +58,6 @@ export interface AssociationOwner {
 const messageCostBytes = 64;
 /** Received messages that may wait for the application. With more, the receive window closes. */
 const incomingHighWaterBytes = 256 * 1024;
-
-const maxTimerMs = 2 ** 31 - 1;
 
 interface Failure extends ErrorOptions {
   readonly text: string;
@@ -120,6 +120,7 @@ export class SocketAssociation
       costOf: ({ data }: SocketMessage) => data.length + messageCostBytes,
       highWater: incomingHighWaterBytes,
       source: this.#association,
+      processingTimeoutMs: owner.processingTimeoutMs,
     });
     this.#up.promise.catch(() => undefined); // an application that does not wait for it gets 'end'
   }
@@ -200,14 +201,18 @@ export class SocketAssociation
    * @throws SctpError aborted if the association fails while it closes; `end.undelivered` then has the messages
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type -- released programs use the result as `void`
-  async close(): Promise<AssociationEnd & void> {
+  close<Result = AssociationEnd & void>(): Promise<Result>;
+  /** @hidden The released signature. Both are generic, so that a test double without a result still matches. */
+  // oxlint-disable-next-line typescript/no-invalid-void-type -- as above
+  close<Result extends void>(): Promise<Result>;
+  async close(): Promise<AssociationEnd> {
     const wasUp = this.#end === undefined;
     if (this.#phase === 'open') this.#phase = 'closing';
     if (wasUp) this.#shutDown();
     const end = await this.#down.promise;
     this.#inbox.closedByApplication();
     if (wasUp && end.reason !== 'closed') throw errorOf(end, this.#failure);
-    return end as Awaited<ReturnType<this['close']>>;
+    return end;
   }
 
   /** Ends at once. @param reason sent to the peer */
@@ -285,7 +290,7 @@ export class SocketAssociation
   }
 
   #listenerFailed(cause: unknown, name: string): void {
-    const text = `a listener for '${name}' threw, so the association was aborted`;
+    const text = `a listener for '${name}' threw an exception`;
     const detail = cause instanceof Error ? (cause.stack ?? cause.message) : inspect(cause);
     if (this.#owner.log === undefined) process.emitWarning(text, { type: 'SctpWarning', detail });
     else this.#owner.log('error', 'listener threw', { text: detail, listener: name });
@@ -294,7 +299,7 @@ export class SocketAssociation
 
   #fail(failure: Failure): void {
     if (this.#end === undefined) this.#failure ??= failure;
-    this.abort();
+    this.abort(failure.text);
   }
 
   #onDown(

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PoolElement, PoolUser, Registrar } from 'rserpool';
 
-let closed;
 async function serve(session) {
   let stored = 0;
   try {
@@ -22,4 +21,4 @@ await Registrar.start();
 await PoolElement.register({ pool: 'shop', serve, timeoutMs: 60_000 });
 const session = await new PoolUser().openSession('shop', { timeoutMs: 60_000 });
 for (const record of ['a', 'b', 'c']) await session.send(record);
-closed = session.close();
+const closed = session.close();
