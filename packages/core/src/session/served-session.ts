@@ -160,6 +160,11 @@ export class ServedSession implements AssociationHandler {
     return this.#phase === 'ended-here';
   }
 
+  /** Whether this side has begun a graceful close, whatever has become of it. */
+  get wasClosedHere(): boolean {
+    return this.#closeWatchdog !== undefined;
+  }
+
   get #ended(): boolean {
     return this.#phase !== 'open';
   }

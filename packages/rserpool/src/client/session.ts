@@ -319,7 +319,7 @@ export class Session
     if (reason === 'aborted' && this.#hasSent)
       this.#warn('an element aborted a session', 'messages that it has not answered must be sent again');
     else if (undelivered.length > 0 && this.#hasSent && !isLossHandled) {
-      const text = `the session left its server (${reason}), which had not accepted ${undelivered.length} of its messages`;
+      const text = `the session left its server (${reason}), which had not acknowledged ${undelivered.length} of its messages`;
       this.#warn('messages not delivered', `${text}; set 'resend', or listen for 'disconnect'`);
     }
     if (this.#layer === undefined) this.#inbox.restoreBackpressure();

@@ -90,7 +90,8 @@ export class ServedSession
   #wasRejected = false;
   /** A server that has sent something since its last read is streaming, and a client may leave a stream at any time. */
   #hasSentSinceRead = false;
-  #hasReportedUnread = false;
+  /** False after the warning, and for services that ignore their input. @internal */
+  warnsOfUnread = true;
   /** Received messages that the application will never get. */
   #droppedCount = 0;
   /** What the application has sent after its own `close` or `abort`. */
@@ -345,8 +346,8 @@ export class ServedSession
 
   #reportUnread(queuedCount: number): void {
     const count = this.#droppedCount + queuedCount;
-    if (count === 0 || this.#layer !== undefined || this.#wasRejected || this.#hasReportedUnread) return;
-    this.#hasReportedUnread = true;
+    if (count === 0 || this.#layer !== undefined || this.#wasRejected || !this.warnsOfUnread) return;
+    this.warnsOfUnread = false;
     const text = `the session ended (${this.#endReason}) before the server had read ${count} of its messages`;
     this.#log('warn', 'messages not read', text);
   }
@@ -385,7 +386,7 @@ export class ServedSession
     const abortSignal = (): void => this.#events.context.run(() => this.#over.abort(error));
     // Clients leave all the time. It deserves a warning if the server has closed, or has sent more than the transport holds.
     const isSurprising =
-      this.#engine.wasEndedHere || (reason === 'aborted' && this.#sending.waitingCount > 1);
+      this.#engine.wasClosedHere || (reason === 'aborted' && this.#sending.waitingCount > 1);
     this.#endReason = endReason;
     this.#sending.end();
     this.#lateSends = new LateSends(this.#inbox, undelivered, isGraceful ? 'graceful' : 'failed');

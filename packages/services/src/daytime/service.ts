@@ -11,6 +11,7 @@ export const daytimePool = 'DaytimePool';
  */
 export function serveDaytime(options: ServiceOptions = {}): Promise<PoolElement> {
   return serveSessions({ ...options, pool: options.pool ?? daytimePool }, async (session) => {
+    session.warnsOfUnread = false;
     await session.send(daytimeLine(new Date()), { payloadProtocolId: 0 });
     void session.close();
   });

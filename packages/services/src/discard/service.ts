@@ -15,6 +15,7 @@ export function serveDiscard(options: ServiceOptions = {}): Promise<PoolElement>
 
 /** Resolves when the session is over. Messages that nobody reads would block their sender. */
 export async function discardMessages(session: ServedSession): Promise<void> {
+  session.warnsOfUnread = false;
   const messages = session[Symbol.asyncIterator]();
   while ((await messages.next()).done !== true);
 }
