@@ -1,13 +1,12 @@
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { afterAll, expect, test } from 'vitest';
-import { compileExamples, examplesOf, slowExample } from './examples.ts';
+import { compileExamples, examplesOf, runsInGate } from './examples.ts';
 import { cleanUp, runNode } from './project.ts';
 
 afterAll(cleanUp);
 
-for (const name of releases) {
-  if (!examplesOf(await builtRelease(name)).includes(slowExample)) continue;
-  test(`${slowExample} of ${name} runs`, async () => {
-    expect(await runNode(await compileExamples(name), slowExample)).not.toBe('');
-  });
-}
+test.each(releases)('the examples of %s run', { timeout: 600_000 }, async (name) => {
+  const folder = await compileExamples(name);
+  for (const example of examplesOf(await builtRelease(name)).filter((each) => !runsInGate(name, each)))
+    expect(await runNode(folder, example), example).not.toBe('');
+});

@@ -1,12 +1,13 @@
 // The examples of a release, compiled against this work tree.
 import { cpSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { builtRelease } from '@rserpool/testkit/releases';
-import type { releases } from '@rserpool/testkit/releases';
+import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { current, project, runNode } from './project.ts';
 
-/** It takes longer than all others together, so the gate only compiles it. */
-export const slowExample = 'shop/main.ts';
+/** The gate compiles all examples, but runs only those of the last release. The shop takes longer than all others together. */
+export function runsInGate(name: (typeof releases)[number], example: string): boolean {
+  return name === releases.at(-1) && example !== 'shop/main.ts';
+}
 
 /** The entry points, relative to the release's folder `examples`. */
 export function examplesOf(release: { readonly root: string }): string[] {

@@ -2,9 +2,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { parseConversation } from '@rserpool/world';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { verifyCachedOutput } from './cached-output.ts';
-import { compileExamples, examplesOf, slowExample } from './examples.ts';
+import { compileExamples, examplesOf, runsInGate } from './examples.ts';
 import { cleanUp, current, project, runNode } from './project.ts';
 
 afterAll(cleanUp);
@@ -28,18 +28,12 @@ for (const name of releases) {
       },
     );
 
-    describe('its examples compile and run', () => {
-      const quickExamples = examplesOf(release).filter((example) => example !== slowExample);
-      let folder: string;
-
-      beforeAll(async () => {
-        folder = await compileExamples(name);
-      });
-
-      test.each(quickExamples)('%s', async (example) => {
-        expect(await runNode(folder, example)).not.toBe('');
-      });
-    });
+    test('its examples compile, and the quick ones run', async () => {
+      const folder = await compileExamples(name);
+      expect(readdirSync(join(folder, '01-first-pool'))).toContain('main.js');
+      for (const example of examplesOf(release).filter((each) => runsInGate(name, each)))
+        expect(await runNode(folder, example), example).not.toBe('');
+    }, 300_000);
 
     test('its scenario files are understood', () => {
       const folder = join(

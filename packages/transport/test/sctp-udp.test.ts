@@ -1,6 +1,7 @@
 import { TransportError } from '@rserpool/core';
 import type { Association, AssociationHandler, DownReason, Message } from '@rserpool/core';
 import { SctpSocket, UdpLink } from '@rserpool/sctp';
+import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import type { MessageTransport } from '@rserpool/wire';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -133,7 +134,9 @@ describe('addresses and ports', () => {
 describe('the end', () => {
   it("when a peer restarts, its old association is 'lost', and a new one is accepted", async () => {
     const server = await listen(transportOf());
-    const link = new UdpLink({ addresses: ['127.0.0.1'], udpPort: 0 });
+    // If another test got this port after the restart, it would hide that the old peer is gone.
+    const [udpPort = 0] = await freePorts(1);
+    const link = new UdpLink({ addresses: ['127.0.0.1'], udpPort });
     const port = 5_000;
     const peer = { host: '127.0.0.1', port: server.local.port, udpPort: server.local.port };
     const before = await SctpSocket.bind({ link, port });

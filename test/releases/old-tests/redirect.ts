@@ -21,6 +21,7 @@ const packed: Readonly<Record<string, string>> = {
 
 /** Inner sources that have moved since a release. */
 const moved: Readonly<Record<string, string>> = {
+  'packages/rserpool/src/session.ts': 'packages/rserpool/src/client/session-options.ts',
   'packages/cli/src/server-check.ts': 'packages/gateway/src/register/server-check.ts',
   'packages/run/src/client/run-jobs.ts': 'packages/run/src/client/pool-run.ts',
   'packages/cli/src/component-status/status-receiver.ts':
