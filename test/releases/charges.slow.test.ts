@@ -48,10 +48,8 @@ async function upgradeAndRollBack(release: Release, first: string): Promise<void
   const old = await builtRelease(release);
   // The server that stops next gets no more receipts, so it stops with charges in flight.
   let next: { leaving: CliProcess; held: string[] } | undefined;
-  // While a process starts, the calls stay in flight for longer. Faster ones would take its CPU time, and test nothing new.
-  let receiptDelayMs = 40;
   const bank = await startBank((purpose, shopPid) => {
-    if (shopPid !== next?.leaving.pid) return sleep(receiptDelayMs);
+    if (shopPid !== next?.leaving.pid) return sleep(40);
     next.held.push(purpose);
     return next.leaving.end();
   });
@@ -71,14 +69,12 @@ async function upgradeAndRollBack(release: Release, first: string): Promise<void
     customer.shop(closing.signal).catch((error: unknown) => failures.push(error)),
   );
   const allHaveOrdered = async (): Promise<void> => {
-    receiptDelayMs = 40;
     const goals = customers.map(({ orders }) => ({ orders, goal: orders.length + 2 }));
     await until(() => failures.length > 0 || goals.every(({ orders, goal }) => orders.length >= goal));
     if (failures.length > 0) throw failures[0];
   };
   const roll = (group: Group, version: Version): Promise<void> =>
     group.rollTo(version, async (leaving) => {
-      void leaving.end().then(() => (receiptDelayMs = 400));
       await allHaveOrdered();
       if (group !== servers) return;
       const held: string[] = [];
