@@ -35,7 +35,7 @@ export async function runSuite(suite: MutationSuite, run: SuiteRun): Promise<rea
       console.log(`${name}: caught by ${last.invariant}, seed ${last.seed}, try ${trials.length}`);
       return;
     }
-    const how = timedOut ? `did not end in ${limitMs} ms` : 'survived';
+    const how = timedOut ? `did not end in ${limitMs} ms of CPU time` : 'survived';
     const thrown = trials.find(({ what }) => what !== '')?.what ?? '';
     problems.push(`${name} ${how}: ${broken} (${file}; ${trials.length} worlds) ${thrown}`);
   });

@@ -30,6 +30,7 @@ export interface TrialOptions {
   /** Undefined: the engines as they are, and all seeds are tried. */
   readonly mutation: Mutation | undefined;
   readonly seeds: readonly number[];
+  /** Of CPU time. */
   readonly limitMs: number;
 }
 
@@ -44,14 +45,16 @@ export async function runTrials(
   const { worlds, length } = suite;
   const loader = worlds === 'sara' || worlds === 'steps' ? ['--import', 'tsx'] : []; // nobody compiles these worlds
   const module = mutation && mutatedModule(mutation.package ?? suite.package, mutation);
+  // CPU time, because a trial at the lowest priority may wait for a core for most of an hour. The kernel sends SIGKILL at the limit.
+  const withLimit = ['sh', '-c', `ulimit -t ${Math.ceil(limitMs / 1_000)} && exec "$@"`, 'sh'];
   const child = new Subprocess([
+    ...withLimit,
     process.execPath,
     ...loader,
     program,
     JSON.stringify({ module, worlds, length, seeds }),
   ]);
-  const limit = setTimeout(() => child.kill('SIGKILL'), limitMs);
-  const { code, signal } = await child.ended.finally(() => clearTimeout(limit));
+  const { code, signal } = await child.ended;
   const timedOut = signal === 'SIGKILL';
   const lines = child.stdout.items.filter((line) => line.endsWith('}')); // a kill can cut the last one short
   if (code === 0 || timedOut) return { trials: lines.map(parseTrial), timedOut };
