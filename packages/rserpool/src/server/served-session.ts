@@ -404,6 +404,7 @@ export class ServedSession
     };
     this.#inbox.pushEvent({ emit, awaitsCurrentMessage: isGraceful });
     this.#inbox.end();
+    if (this.#engine.wasClosedHere) this.#inbox.closedByApplication();
   }
 
   #log(level: LogLevel, event: string, text: string, fields = {}): void {
