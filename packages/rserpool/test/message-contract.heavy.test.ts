@@ -34,8 +34,7 @@ describe('delivery', () => {
   test('close gives up on a server that does not read, and reports the rest', async () => {
     const { session, served, warnings } = await startPool(ignore, { timing: { closeTimeoutMs: 200 } });
     for (let count = 0; count < 60; count++) session.send(Buffer.alloc(100_000, count)).catch(ignore);
-    const { undelivered } = await session.close();
-    await once(served, 'end');
+    const [{ undelivered }] = await Promise.all([session.close(), once(served, 'end')]);
     const arrived = (await Readable.from(served).toArray()) as ApplicationMessage[];
     expect(new Set([...arrived, ...undelivered].map(({ data }) => data[0])).size).toBe(60);
     expect(warnings).toContain('messages not delivered');
@@ -107,21 +106,48 @@ describe('events', () => {
       for await (const message of own) await sleep(3_600_000, message, { signal: own.signal });
     });
     await session.send('work');
-    await session.close();
+    void session.close();
     expect(await once(served, 'end')).toEqual(['closed', []]);
     await until(() => warnings.includes('work cancelled'));
   });
 
-  test("late listeners get 'open', 'drain', 'end' and 'close'", async () => {
+  test("a late listener gets 'drain', but not the events that programs detect by other means", async () => {
     const { element, session, served } = await startPool(ignore);
-    expect(await once(session, 'open')).toMatchObject([{ elementId: element.id }]);
+    const heard: string[] = [];
+    session.on('open', () => heard.push('open'));
     const drained = element.drain(100_000);
     await setImmediate();
-    await once(served, 'drain');
+    served.on('drain', () => heard.push('drain'));
     await session.close();
     await drained;
-    expect(await once(served, 'end')).toEqual(['closed', []]);
-    expect(await once(session, 'close')).toEqual([{ code: 'closed', undelivered: [] }]);
+    served.on('end', () => heard.push('end'));
+    session.on('close', () => heard.push('close'));
+    await setImmediate();
+    expect(heard).toEqual(['drain']);
+  });
+
+  test('a server that uses both the getter and a late listener restores its state once', async () => {
+    const { element, session, served } = await startPool(ignore);
+    served.saveState(Uint8Array.of(2));
+    await once(session, 'cookie');
+    session.failover();
+    const next = await new Promise<ServedSession>((resolve) =>
+      element.once('session', (own) => own.on('state', () => resolve(own))),
+    );
+    const restored: number[] = [];
+    next.on('state', (state) => restored.push(...state));
+    restored.push(...(next.state ?? []));
+    await setImmediate();
+    expect(restored).toEqual([2]);
+  });
+
+  test('send rejects after an abort, although messages are unread', async () => {
+    const { session, served } = await startPool(ignore);
+    await Promise.all([session.send('read'), session.send('unread')]);
+    await served[Symbol.asyncIterator]().next();
+    session.abort();
+    await once(served.signal, 'abort');
+    await expect(served.send('reply')).rejects.toMatchObject({ code: 'closed' });
   });
 
   const failure = new Error('old format');

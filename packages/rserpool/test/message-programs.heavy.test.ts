@@ -57,8 +57,8 @@ describe.each([
         const seen: unknown[] = [];
         let endReason: string | undefined;
         const session = await open(async (served) => {
+          served.on('end', () => seen.push('end'));
           await readAll(served, plan.reader, {
-            onStart: () => served.on('end', () => seen.push('end')),
             onMessage: async (data) => {
               if (plan.end === 'close') served.signal.throwIfAborted();
               if (plan.end === 'close' && plan.replies) await served.send('stored');

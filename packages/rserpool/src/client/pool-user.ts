@@ -190,7 +190,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       throw resolutionError(pool, resolution, attempts.text, this.#selector);
     return engine
       .members(poolHandle(pool))
-      .map(({ element, standing }) => ({ element: copyForApplication(element), standing }));
+      .map(({ element, standing }) => ({ element: withPolicy(element, fromWirePolicy), standing }));
   }
 
   /** The states of a pool's servers that are not serving, as of the newest answer. Needs the option `subscribe`. @internal */

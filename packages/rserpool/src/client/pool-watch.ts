@@ -58,7 +58,7 @@ async function* changesOf(user: PoolUser, pool: string, signal: AbortSignal): Wa
         ?.map(({ element }) => element)
         .sort((one, other) => one.elementId - other.elementId);
       const now = JSON.stringify(members?.map(({ elementId, userTransport }) => [elementId, userTransport]));
-      if (members !== undefined && now !== known) yield members;
+      if (members !== undefined && now !== known) yield structuredClone(members);
       known = members === undefined ? known : now;
       const isUnknown = view?.every(({ standing }) => standing === 'unconfirmed') === true;
       const waitMs = isUnknown ? askIntervalMs.unknown : askIntervalMs.known;

@@ -31,7 +31,7 @@ import { copyOfParts, fillInDerived } from '../messages/state-parts.ts';
 
 /** What happens to a session, for the pool user. If a listener throws or rejects, the error is logged, and the session is aborted. */
 export interface SessionEvents {
-  /** The first element is connected. A later listener gets it too, until the session leaves that element. */
+  /** The first element is connected. */
   open: [element: SessionElement];
   /** The session has left its element and is looking for another one. The event lists undelivered messages. */
   disconnect: [event: FailoverStarted];
@@ -153,8 +153,8 @@ export class Session
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     this.#hasSent = true;
     const message = outgoingMessage(data, options);
-    if (this.#lateSends === undefined || this.listenerCount('close') === 0)
-      return this.#sending.send(message);
+    const hasCloseListener = this.listenerCount('close') > 1; // the first is that of the session's owner
+    if (this.#lateSends === undefined || !hasCloseListener) return this.#sending.send(message);
     this.#lateSends.add(message);
     return Promise.resolve();
   }
@@ -267,8 +267,7 @@ export class Session
         this.#attempts.found();
         this.#opened.resolve();
         this.#layer?.onOpen(element);
-        const isCurrent = (): boolean => this.#lastDeparture === undefined && this.#end === undefined;
-        this.#events.emitAndRetain('open', [copyElement(element)], isCurrent);
+        this.#events.emit('open', copyElement(element));
       },
       onMessage: (message) => {
         if (!this.#derive(message, this.#events.context)) return;
@@ -353,7 +352,7 @@ export class Session
     this.#inbox.pushEvent({
       emit: () => {
         this.#lateSends = undefined;
-        this.#events.emitAndRetain('close', [event]);
+        this.#events.emit('close', event);
       },
     });
     this.#inbox.end(error);

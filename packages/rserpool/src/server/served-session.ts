@@ -52,7 +52,7 @@ export interface ServedSessionClosed {
 }
 
 /**
- * What happens to a session, for the element that serves it. A listener that is attached after its event still gets it. If a listener throws
+ * What happens to a session, for the element that serves it. A late listener still gets all events but 'end'. If a listener throws
  * or rejects, the session is aborted, and the element emits 'serve-error'.
  */
 export interface ServedSessionEvents {
@@ -81,8 +81,9 @@ export class ServedSession
   readonly #ended = deferred();
   #state: Uint8Array | undefined;
   #stateParts: StateParts | undefined;
-  /** The application has read the restored state from a getter, or has saved a newer one. */
-  #wasStateUsed = false;
+  /** The application has read the restored state from a getter. */
+  #wasStateRead = false;
+  #hasSavedState = false;
   #layer: ServedSessionHandler | undefined;
   #onError: ((thrown: unknown) => void) | undefined;
   #endReason: ServedSessionEndReason | undefined;
@@ -108,9 +109,9 @@ export class ServedSession
       (thrown, name) => this.#listenerFailed(thrown, name),
       context,
     );
-    // Once messages have been processed with the restored state, repeating it would roll them back.
+    // A late listener must neither restore a state that a getter has delivered, nor roll back processed messages.
     const isStateCurrent = (wasHeard: boolean): boolean =>
-      this.#inbox.readCount === 0 || !(wasHeard || this.#wasStateUsed);
+      !this.#wasStateRead && (this.#inbox.readCount === 0 || !(wasHeard || this.#hasSavedState));
     this.#engine = new ServedSessionEngine(association, options, () => ({
       onState: (state, origin, change, parts) => {
         this.#state = state;
@@ -194,7 +195,7 @@ export class ServedSession
    * arrives.
    */
   get state(): Uint8Array | undefined {
-    this.#wasStateUsed ||= this.#state !== undefined;
+    this.#wasStateRead ||= this.#state !== undefined;
     return this.#state;
   }
 
@@ -203,7 +204,7 @@ export class ServedSession
    * that one like any input. `state` is then the private part.
    */
   get stateParts(): StateParts | undefined {
-    this.#wasStateUsed ||= this.#stateParts !== undefined;
+    this.#wasStateRead ||= this.#stateParts !== undefined;
     return this.#stateParts;
   }
 
@@ -237,7 +238,8 @@ export class ServedSession
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     const message = outgoingMessage(data, options);
     this.#hasSentSinceRead ||= !this.signal.aborted;
-    const acceptsLateSends = this.#endReason === 'closed' || this.listenerCount('end') > 0;
+    const hasEndListener = this.listenerCount('end') > 1; // the first is that of the session's owner
+    const acceptsLateSends = this.#endReason === 'closed' || hasEndListener;
     if (this.#lateSends === undefined || !acceptsLateSends) return this.#sending.send(message);
     this.#lateSends.add(message);
     return Promise.resolve();
@@ -252,7 +254,7 @@ export class ServedSession
    * @throws RSerPoolError invalid-argument when the state does not fit into a cookie (64 KiB)
    */
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
-    this.#wasStateUsed = true;
+    this.#hasSavedState = true;
     if (isBytes(state)) {
       if (this.#engine.sendCookie(state) === 'too-large') throw stateTooLarge(state.length);
       return;
@@ -399,7 +401,7 @@ export class ServedSession
         this.#log(isSurprising ? 'warn' : 'info', 'messages not delivered', text);
       }
       abortSignal();
-      this.#events.emitAndRetain('end', [reason, undelivered]);
+      this.#events.emit('end', reason, undelivered);
       this.#ended.resolve();
     };
     this.#inbox.pushEvent({ emit, awaitsCurrentMessage: isGraceful });

@@ -8,8 +8,8 @@ type Listener = ((...args: unknown[]) => unknown) & { readonly listener?: unknow
 interface RetainedEvent {
   readonly args: unknown[];
   readonly notified: WeakSet<Listener>;
-  /** Whether a new listener still gets the event. Undefined for the last event of all, which never becomes outdated. */
-  readonly isCurrent: ((wasHeard: boolean) => boolean) | undefined;
+  /** Whether a new listener still gets the event. */
+  readonly isCurrent: (wasHeard: boolean) => boolean;
   heardBy: 'nobody' | 'listener' | 'once-listener';
 }
 
@@ -55,7 +55,7 @@ export class EventDispatcher<Events extends Record<keyof Events, unknown[]>> {
   emitAndRetain<Name extends keyof Events & string>(
     name: Name,
     args: Events[Name],
-    isCurrent?: (wasHeard: boolean) => boolean,
+    isCurrent: (wasHeard: boolean) => boolean,
   ): void {
     if (this.#retained === undefined) this.#emitter.on('newListener', () => this.#scheduleReplay());
     const event: RetainedEvent = { args, notified: new WeakSet(), isCurrent, heardBy: 'nobody' };
@@ -68,7 +68,7 @@ export class EventDispatcher<Events extends Record<keyof Events, unknown[]>> {
     if (!this.#isReplayDue) return;
     this.#isReplayDue = false;
     for (const [name, event] of this.#retained ?? [])
-      if (event.isCurrent?.(event.heardBy !== 'nobody') !== false) this.#notifyNewListeners(name, event);
+      if (event.isCurrent(event.heardBy !== 'nobody')) this.#notifyNewListeners(name, event);
   }
 
   #scheduleReplay(): void {
@@ -78,7 +78,7 @@ export class EventDispatcher<Events extends Record<keyof Events, unknown[]>> {
 
   #notifyNewListeners(name: string, event: RetainedEvent): void {
     // A program that calls `once` again waits for the next occurrence. It would spin if it got the same one.
-    const skipsOnce = event.heardBy === 'once-listener' && event.isCurrent !== undefined;
+    const skipsOnce = event.heardBy === 'once-listener';
     for (const listener of this.#listenersOf(name).filter((each) => !event.notified.has(each))) {
       const isOnce = listener.listener !== undefined;
       if (isOnce && skipsOnce) continue;

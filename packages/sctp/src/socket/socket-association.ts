@@ -41,7 +41,7 @@ export interface SocketAssociationEvents {
   'peer-error': [causes: readonly ErrorCause[]];
   /** The peer shuts down, so nothing more can be sent. Comes after its messages were read. */
   'peer-shutdown': [];
-  /** The association has ended. Comes after its messages were read, and also reaches a listener that is attached later. */
+  /** The association has ended. Comes after its messages were read. */
   end: [end: AssociationEnd];
 }
 
@@ -286,7 +286,7 @@ export class SocketAssociation
 
   #emitPeerShutdown(): void {
     if (this.#phase === 'open') this.#phase = 'peer-shutdown';
-    this.#events.emitAndRetain('peer-shutdown', []);
+    this.#events.emit('peer-shutdown');
   }
 
   #listenerFailed(cause: unknown, name: string): void {
@@ -322,7 +322,7 @@ export class SocketAssociation
     this.#inbox.pushEvent({
       emit: () => {
         this.#phase = 'ended';
-        this.#events.emitAndRetain('end', [end]);
+        this.#events.emit('end', end);
       },
     });
     this.#inbox.end(isGraceful ? undefined : error);

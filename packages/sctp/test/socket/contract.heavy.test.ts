@@ -39,10 +39,11 @@ test('close finishes although the loop has left, and the messages stay readable'
 test('close gives up on a peer that does not read, which still learns of the end', async () => {
   const { sender, receiver } = await connectedPair({ closeTimeoutMs: 200 });
   for (let count = 0; count < 50; count++) sender.send(Buffer.alloc(100_000)).catch(() => undefined);
+  const ended = once(receiver, 'end');
   await expect(sender.close()).rejects.toThrow('no progress for 200 ms');
   const { undelivered } = await sender.close();
   expect(Buffer.isBuffer(undelivered[0]?.data)).toBe(true);
-  expect(await once(receiver, 'end')).toMatchObject([{ reason: 'aborted' }]);
+  expect(await ended).toMatchObject([{ reason: 'aborted' }]);
 });
 
 test('a program that never reads gets its reset and its end', async () => {
@@ -53,8 +54,9 @@ test('a program that never reads gets its reset and its end', async () => {
   extensionOf(sender, streamReset).reset(streams);
   streams[0] = 2;
   expect(await reset).toEqual([1]);
+  const ended = once(receiver, 'end');
   await sender.close();
-  expect(await once(receiver, 'end')).toMatchObject([{ reason: 'closed' }]);
+  expect(await ended).toMatchObject([{ reason: 'closed' }]);
 });
 
 test('a listener that throws aborts its association, and the loop gets the cause', async () => {

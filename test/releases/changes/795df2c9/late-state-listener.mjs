@@ -1,11 +1,11 @@
 // Corrects 0.4.0: a listener that was attached after an `await` missed the state.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { once } from 'node:events';
 import { PoolElement, PoolUser, Registrar } from 'rserpool';
 
 let sessions = 0;
 async function serve(session) {
   const isResumed = sessions++ > 0;
-  while (isResumed && session.state === undefined) await sleep(10);
+  if (isResumed) await once(session, 'state'); // any `await` that outlasts the cookie
   let total = 0;
   session.on('state', (saved) => (total = saved[0]));
   for await (const message of session) {
