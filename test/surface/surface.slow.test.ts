@@ -153,7 +153,8 @@ test('a narrower argument or a poorer result is a break, and a compatible change
 
 test('a changed option of serve, and a narrower input of remote methods, are breaks', () => {
   const today = treeWith({
-    'calls/serve-options.d.ts': (text) => text.replace('drainTimeoutMs?: number', 'drainTimeoutMs?: string'),
+    'calls/server/serve-options.d.ts': (text) =>
+      text.replace('drainTimeoutMs?: number', 'drainTimeoutMs?: string'),
     'calls/call-types.d.ts': (text) => text.replace('(input: A[0],', '(input: A[0] & { id: string },'),
   });
   expect(brokenTypes(repository, today)).toEqual(

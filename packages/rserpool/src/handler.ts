@@ -3,13 +3,19 @@ import type { ApiTag } from './calls/api-tag.ts';
 import { backgroundContext } from './calls/background-context.ts';
 import { strictRules } from './calls/call-rules.ts';
 import { guardedLog } from './calls/guarded.ts';
-import { Handlers } from './calls/handlers.ts';
-import { schedulerOf } from './calls/serve.ts';
-import { serveChecks } from './calls/serve-options.ts';
-import type { ServeOptions } from './calls/serve-options.ts';
-import type { Checked, CheckedOptions, ContextOf, ServedApi, StrictlyChecked } from './calls/serve-types.ts';
-import { StateKeys, digest } from './calls/state-keys.ts';
-import { journalCiphers } from './calls/steps/journal-ciphers.ts';
+import { Handlers } from './calls/server/handlers.ts';
+import { schedulerOf } from './calls/server/serve.ts';
+import { serveChecks } from './calls/server/serve-options.ts';
+import type { ServeOptions } from './calls/server/serve-options.ts';
+import type {
+  Checked,
+  CheckedOptions,
+  ContextOf,
+  ServedApi,
+  StrictlyChecked,
+} from './calls/server/serve-types.ts';
+import { StateKeys, digest } from './calls/server/state-keys.ts';
+import { journalCiphers } from './calls/server/steps/journal-ciphers.ts';
 import { consoleLog } from './log.ts';
 import { NodeHost } from './network/node-host.ts';
 import { check, checkOptions, listOf, pick, poolName, text } from './options/check-options.ts';

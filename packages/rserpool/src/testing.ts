@@ -1,11 +1,11 @@
 // `rserpool/testing`: a pool for an application's own tests.
 import { randomBytes } from 'node:crypto';
 import { AsyncContext } from '@rserpool/transport';
-import { connect } from './calls/connect.ts';
-import type { ConnectOptions, Pool } from './calls/connect.ts';
-import type { ServeOptions } from './calls/serve-options.ts';
-import type { Checked, CheckedOptions, ContextOf } from './calls/serve-types.ts';
-import { startServer } from './calls/serve.ts';
+import { connect } from './calls/client/connect.ts';
+import type { ConnectOptions, Pool } from './calls/client/connect.ts';
+import type { ServeOptions } from './calls/server/serve-options.ts';
+import type { Checked, CheckedOptions, ContextOf } from './calls/server/serve-types.ts';
+import { startServer } from './calls/server/serve.ts';
 import { flag } from './options/check-options.ts';
 import { compatibilityOf } from './options/environment.ts';
 import type { PoolElement } from './server/pool-element.ts';

@@ -5,7 +5,7 @@ import type { TransformOptions } from 'esbuild';
 import ts from 'typescript';
 import { afterEach, expect, test, vi } from 'vitest';
 import { callRulesOf } from '../src/compatibility/call-table.ts';
-import type { Method } from '../src/calls/served-methods.ts';
+import type { Method } from '../src/calls/server/served-methods.ts';
 import type { ServerHook } from '../src/index.ts';
 
 const currentRules = callRulesOf({ environment: false });

@@ -4,7 +4,7 @@ import { runInThisContext } from 'node:vm';
 import { until } from '@rserpool/testkit/until';
 import { transformSync } from 'esbuild';
 import { expect, test, vi } from 'vitest';
-import { Handlers } from '../src/calls/handlers.ts';
+import { Handlers } from '../src/calls/server/handlers.ts';
 import { silent } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
 import { failureOf, servedPool } from './calls-world.ts';

@@ -3,7 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
 import type { Call, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
-import { surplus } from '../src/calls/balance.ts';
+import { surplus } from '../src/calls/server/balance.ts';
 import { newUser, startRegistrar } from './world.ts';
 
 class Counter {

@@ -3,18 +3,22 @@ import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpoo
 import type { JournalCipher } from '@rserpool/core';
 import type { ElementService, ServiceContext, UserProcess } from '@rserpool/world';
 import { strictRules } from '../../../packages/rserpool/src/calls/call-rules.ts';
-import type { CallingPool } from '../../../packages/rserpool/src/calls/calling-pool.ts';
-import { Handlers } from '../../../packages/rserpool/src/calls/handlers.ts';
-import type { ServiceOptions } from '../../../packages/rserpool/src/calls/serve-options.ts';
-import { digest } from '../../../packages/rserpool/src/calls/state-keys.ts';
-import { journalCiphers } from '../../../packages/rserpool/src/calls/steps/journal-ciphers.ts';
+import type { CallingPool } from '../../../packages/rserpool/src/calls/client/calling-pool.ts';
+import { Handlers } from '../../../packages/rserpool/src/calls/server/handlers.ts';
+import type { ServiceOptions } from '../../../packages/rserpool/src/calls/server/serve-options.ts';
+import { digest } from '../../../packages/rserpool/src/calls/server/state-keys.ts';
+import { journalCiphers } from '../../../packages/rserpool/src/calls/server/steps/journal-ciphers.ts';
 import type { Books } from './books.ts';
 
 export { CallError } from '../../../packages/rserpool/src/calls/call-error.ts';
 export type { Call, CallOptions } from '../../../packages/rserpool/src/calls/call-types.ts';
-export { sessionOf } from '../../../packages/rserpool/src/calls/connect.ts';
-export { callByName, remoteObject, saveSession } from '../../../packages/rserpool/src/calls/remote-object.ts';
-export type { RemoteParts } from '../../../packages/rserpool/src/calls/remote-object.ts';
+export { sessionOf } from '../../../packages/rserpool/src/calls/client/connect.ts';
+export {
+  callByName,
+  remoteObject,
+  saveSession,
+} from '../../../packages/rserpool/src/calls/client/remote-object.ts';
+export type { RemoteParts } from '../../../packages/rserpool/src/calls/client/remote-object.ts';
 export type { CallingPool };
 
 export const drainTimeoutMs = 400;

@@ -1,13 +1,13 @@
 import { losslessCodec } from '@rserpool/core';
 import type { ValueCodec } from '@rserpool/core';
 import type { CallError } from './call-error.ts';
-import type { RunStyle } from './handler-run.ts';
+import type { RunStyle } from './server/handler-run.ts';
 import { refusingEnds } from './hooks.ts';
 import type { HookGuard, ServerHook } from './hooks.ts';
-import { wouldMislead } from './inner-errors.ts';
-import type { Method } from './served-methods.ts';
-import { checkStateClass } from './state-class.ts';
-import type { SessionClass } from './state-class.ts';
+import { wouldMislead } from './server/inner-errors.ts';
+import type { Method } from './server/served-methods.ts';
+import { checkStateClass } from './server/state-class.ts';
+import type { SessionClass } from './server/state-class.ts';
 
 /** What calls mean where releases differ. */
 export interface CallRules {

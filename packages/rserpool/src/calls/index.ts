@@ -1,6 +1,6 @@
 export { CallError } from './call-error.ts';
 export * from './call-types.ts'; // so that applications can add to Call
-export { connect } from './connect.ts';
+export { connect } from './client/connect.ts';
 export type {
   Closable,
   ConnectOptions,
@@ -9,13 +9,13 @@ export type {
   Savable,
   SaveOptions,
   Sessions,
-} from './connect.ts';
-export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './contracts.ts';
+} from './client/connect.ts';
+export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './server/contracts.ts';
 export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook } from './hooks.ts';
-export { saveSession } from './remote-object.ts';
-export type { Step, StepFunction, StreamFunction, StreamStep } from './steps/step-types.ts';
-export { serve } from './serve.ts';
-export type { ServeOptions, ServiceOptions } from './serve-options.ts';
+export { saveSession } from './client/remote-object.ts';
+export type { Step, StepFunction, StreamFunction, StreamStep } from './server/steps/step-types.ts';
+export { serve } from './server/serve.ts';
+export type { ServeOptions, ServiceOptions } from './server/serve-options.ts';
 export type {
   Checked,
   CheckedOptions,
@@ -23,4 +23,4 @@ export type {
   PoolServer,
   ServedApi,
   StrictlyChecked,
-} from './serve-types.ts';
+} from './server/serve-types.ts';

@@ -1,6 +1,6 @@
 // Unit tests of 0.1 make a Call or a Pool by hand, without the members that 0.2 has added. Programs of 0.2 use those members without a check.
 // TypeScript has no modifier for "always there, but may be left out", so this file builds one from two rules of the compiler.
-import type { StepFunction, StreamFunction } from '../calls/steps/step-types.ts';
+import type { StepFunction, StreamFunction } from '../calls/server/steps/step-types.ts';
 
 // First rule: when functions with overloads are compared, their type parameters count as `any`. In a call, `Called` is true.
 /** @internal */

@@ -1,6 +1,6 @@
 // Programs have both `add(sku, count = 1)`, which must keep its default, and `pay(input, call = fake)`, which must get the Call. No
 // reflection tells them apart, so the code must show what is meant. Where it does not, the call fails.
-import type { Method } from '../calls/served-methods.ts';
+import type { Method } from '../calls/server/served-methods.ts';
 import { sourceOf } from './source-text.ts';
 import { isDot, isOpening, listAt, tokensOf } from './source-tokens.ts';
 

@@ -8,7 +8,7 @@ import {
   TransportError,
 } from '@rserpool/core';
 import type { Lookup, PageRequest } from '../browser/protocol.ts';
-import { maxTokenLength, readSegments } from '../calls/session-token.ts';
+import { maxTokenLength, readSegments } from '../calls/client/session-token.ts';
 import { ApiError } from './api-error.ts';
 import { exceededInputLimit } from './input-limits.ts';
 import type { BodyLimits } from './request-room.ts';

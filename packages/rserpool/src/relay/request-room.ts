@@ -1,7 +1,7 @@
 import { callFailures } from '@rserpool/core';
 import type { Host } from '@rserpool/core';
 import { CallError, messageOf } from '../calls/call-error.ts';
-import { heapBudgets } from '../calls/heap-budgets.ts';
+import { heapBudgets } from '../calls/server/heap-budgets.ts';
 import { ApiError } from './api-error.ts';
 
 /** The heap that an open call or a quiet stream takes beside its body. */

@@ -1,6 +1,6 @@
 // Inputs that are checked by schemas of any library that follows https://standardschema.dev (zod, valibot, arktype and others).
-import { wrongArgument } from '../options/check-options.ts';
-import { CallError } from './call-error.ts';
+import { wrongArgument } from '../../options/check-options.ts';
+import { CallError } from '../call-error.ts';
 
 /** A schema of any such library: the part of the interface that is needed here. */
 export interface StandardSchema<Output = unknown> {

@@ -1,8 +1,8 @@
 import { EventEmitter } from 'node:events';
-import { isNative } from '../compatibility/source-text.ts';
-import { wrongArgument } from '../options/check-options.ts';
-import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import type { Call } from './call-types.ts';
+import { isNative } from '../../compatibility/source-text.ts';
+import { wrongArgument } from '../../options/check-options.ts';
+import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
+import type { Call } from '../call-types.ts';
 
 export type Method = (this: object, input: unknown, call: Call | undefined) => unknown;
 

@@ -2,13 +2,13 @@ import { addAbortListener } from 'node:events';
 import { TransportError, callFailures } from '@rserpool/core';
 import type { CallAttempt, CallObserver, CallOutcome, FailoverReason, PendingCall } from '@rserpool/core';
 import { AsyncContext, performance } from '@rserpool/transport';
-import { ErrorCode } from '../rserpool-error.ts';
-import { deferred } from '../waiting.ts';
-import type { Deferred } from '../waiting.ts';
-import { CallError, errorOfCall, messageOf } from './call-error.ts';
+import { ErrorCode } from '../../rserpool-error.ts';
+import { deferred } from '../../waiting.ts';
+import type { Deferred } from '../../waiting.ts';
+import { CallError, errorOfCall, messageOf } from '../call-error.ts';
 import type { CallRequest } from './call-request.ts';
-import { guarded } from './guarded.ts';
-import type { ClientCall } from './hooks.ts';
+import { guarded } from '../guarded.ts';
+import type { ClientCall } from '../hooks.ts';
 import { tokenOf } from './session-token.ts';
 
 const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond it

@@ -1,9 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { callFailures } from '@rserpool/core';
-import { deferred } from '../waiting.ts';
+import { deferred } from '../../waiting.ts';
 import type { CallRequest } from './call-request.ts';
-import { ClientCall, checkMeta } from './hooks.ts';
-import type { ClientHook } from './hooks.ts';
+import { ClientCall, checkMeta } from '../hooks.ts';
+import type { ClientHook } from '../hooks.ts';
 import { OutgoingCall } from './outgoing-call.ts';
 
 /** The turn of the call whose hook is running. */

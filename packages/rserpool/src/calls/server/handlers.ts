@@ -1,13 +1,13 @@
 import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/core';
-import { wrongArgument } from '../options/check-options.ts';
-import type { Log } from '../log.ts';
-import { callRulesOf } from '../compatibility/call-table.ts';
-import { strictRules } from './call-rules.ts';
+import { wrongArgument } from '../../options/check-options.ts';
+import type { Log } from '../../log.ts';
+import { callRulesOf } from '../../compatibility/call-table.ts';
+import { strictRules } from '../call-rules.ts';
 import { schemasOf } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
 import type { Handler } from './handler-run.ts';
-import { nested } from './hooks.ts';
+import { nested } from '../hooks.ts';
 import type { ServiceOptions } from './serve-options.ts';
 import { ancestryOf, checkNames, servedMethods, wrongHandler } from './served-methods.ts';
 

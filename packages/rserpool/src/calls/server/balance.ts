@@ -1,9 +1,9 @@
 import type { CallScheduler } from '@rserpool/core';
 import { eventLoopMeter, processorMeter, sleep } from '@rserpool/transport';
-import type { Log } from '../log.ts';
-import type { PoolElement } from '../server/pool-element.ts';
-import type { PoolUser } from '../client/pool-user.ts';
-import { spread } from '../waiting.ts';
+import type { Log } from '../../log.ts';
+import type { PoolElement } from '../../server/pool-element.ts';
+import type { PoolUser } from '../../client/pool-user.ts';
+import { spread } from '../../waiting.ts';
 
 const measureIntervalMs = 1_000;
 /** Sessions that a server hands over before it looks again. */

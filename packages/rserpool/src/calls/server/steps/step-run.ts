@@ -1,7 +1,7 @@
 import { callFailures } from '@rserpool/core';
 import type { Journal, ServedCall, Timer } from '@rserpool/core';
 import { nextTick } from '@rserpool/transport';
-import { CallError, messageOf } from '../call-error.ts';
+import { CallError, messageOf } from '../../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
 import { isVerdict } from '../inner-errors.ts';
 import type { ReplayCheck } from './replay-check.ts';
@@ -10,7 +10,7 @@ import type { CallFacts, Source } from './running-step.ts';
 import { StepLog, valueOf } from './step-log.ts';
 import type { Outcome } from './step-log.ts';
 import type { Step } from './step-types.ts';
-import { formatThrown } from '../../format-thrown.ts';
+import { formatThrown } from '../../../format-thrown.ts';
 
 /** How long a run that halts waits for its other steps, so that they need not run again. */
 const haltGraceMs = 2_000;

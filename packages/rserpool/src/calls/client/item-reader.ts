@@ -1,5 +1,5 @@
 import { IncomingQueue } from '@rserpool/transport';
-import { retraced } from './call-error.ts';
+import { retraced } from '../call-error.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 
 /** What callers get: for most methods a promise of the result, for streams something to iterate over. */

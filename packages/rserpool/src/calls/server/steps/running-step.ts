@@ -1,7 +1,7 @@
 import { decodeText, stepKeyMark, textOfValue } from '@rserpool/core';
 import type { KeyOrder, ServedCall } from '@rserpool/core';
 import { Cancellation } from '../cancellation.ts';
-import type { ParentCall } from '../parent-call.ts';
+import type { ParentCall } from '../../parent-call.ts';
 import { digest } from '../state-keys.ts';
 import type { Outcome } from './step-log.ts';
 import type { StreamFunction, StreamStep } from './step-types.ts';

@@ -1,5 +1,5 @@
 import type { ServedCall } from '@rserpool/core';
-import { CallError, errorOfCall } from '../call-error.ts';
+import { CallError, errorOfCall } from '../../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
 import { ReplayCheck } from './replay-check.ts';
 import type { CallFacts, Source } from './running-step.ts';

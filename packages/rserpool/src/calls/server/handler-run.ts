@@ -1,21 +1,21 @@
 import { types } from 'node:util';
 import { TransportError, callFailures } from '@rserpool/core';
 import type { CallFailure, CallKind, ServedCall } from '@rserpool/core';
-import type { Log } from '../log.ts';
-import { ErrorCode } from '../rserpool-error.ts';
-import { CallError, isChosenFailure, messageOf } from './call-error.ts';
-import type { CallRules } from './call-rules.ts';
+import type { Log } from '../../log.ts';
+import { ErrorCode } from '../../rserpool-error.ts';
+import { CallError, isChosenFailure, messageOf } from '../call-error.ts';
+import type { CallRules } from '../call-rules.ts';
 import { checkedInput } from './contracts.ts';
 import type { StandardSchema } from './contracts.ts';
 import { HandlerCall } from './handler-call.ts';
 import type { CallSettings } from './handler-call.ts';
-import { isStream, streamEnd } from './hooks.ts';
-import type { HookGuard, ItemMapper, ServerHook } from './hooks.ts';
+import { isStream, streamEnd } from '../hooks.ts';
+import type { HookGuard, ItemMapper, ServerHook } from '../hooks.ts';
 import { innerMessageOf } from './inner-errors.ts';
-import type { SecondArgument } from '../compatibility/second-parameter.ts';
+import type { SecondArgument } from '../../compatibility/second-parameter.ts';
 import type { Method } from './served-methods.ts';
 import type { CallSteps } from './steps/call-steps.ts';
-import { formatThrown } from '../format-thrown.ts';
+import { formatThrown } from '../../format-thrown.ts';
 
 /** How a method is run. */
 export interface RunStyle {

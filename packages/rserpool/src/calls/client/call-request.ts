@@ -7,14 +7,14 @@ import {
   milliseconds,
   text,
   wrongArgument,
-} from '../options/check-options.ts';
-import type { Checks } from '../options/check-options.ts';
-import type { CallOptions } from './call-types.ts';
+} from '../../options/check-options.ts';
+import type { Checks } from '../../options/check-options.ts';
+import type { CallOptions } from '../call-types.ts';
 import type { CallingPool } from './calling-pool.ts';
-import { checkMeta } from './hooks.ts';
+import { checkMeta } from '../hooks.ts';
 import { ItemReader } from './item-reader.ts';
-import { isParentCall } from './parent-call.ts';
-import type { ParentCall } from './parent-call.ts';
+import { isParentCall } from '../parent-call.ts';
+import type { ParentCall } from '../parent-call.ts';
 import { Upload } from './upload.ts';
 
 const callChecks: Checks<CallOptions> = {

@@ -1,9 +1,9 @@
 // What the compiler makes of the arguments of `serve`. Whatever this file exports must be public: an application's declaration files can
 // spell out a local type, but cannot name one of a module that the package hides.
-import type { Nameless } from '../compatibility/nameless.ts';
-import type { PoolElement } from '../server/pool-element.ts';
-import type { ApiTag } from './api-tag.ts';
-import type { Call } from './call-types.ts';
+import type { Nameless } from '../../compatibility/nameless.ts';
+import type { PoolElement } from '../../server/pool-element.ts';
+import type { ApiTag } from '../api-tag.ts';
+import type { Call } from '../call-types.ts';
 
 type Served<H> = H extends new () => infer S ? S : H;
 type AnyFunction = (...args: never) => unknown;

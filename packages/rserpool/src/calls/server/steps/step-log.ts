@@ -1,7 +1,7 @@
 // What the entries of a journal mean. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/formats/calls.md).
 import { decodeText, textOfValue, withinLimit } from '@rserpool/core';
 import type { Departure, Journal } from '@rserpool/core';
-import { CallError } from '../call-error.ts';
+import { CallError } from '../../call-error.ts';
 
 /** A step has one `value` or `error`. A stream has `part`s, and then its `end` or an `error`. */
 export interface Outcome {

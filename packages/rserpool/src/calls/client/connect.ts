@@ -7,22 +7,22 @@ import {
   milliseconds,
   poolName,
   wrongArgument,
-} from '../options/check-options.ts';
-import type { Checks } from '../options/check-options.ts';
-import { callRulesOf } from '../compatibility/call-table.ts';
-import type { AnyIfCompared, UnknownIfCompared } from '../compatibility/hand-made-types.ts';
-import { poolUserChecks } from '../client/pool-user.ts';
-import type { PoolUser, PoolUserOptions } from '../client/pool-user.ts';
-import { backgroundContext } from './background-context.ts';
-import { CallError } from './call-error.ts';
-import type { Methods } from './call-types.ts';
+} from '../../options/check-options.ts';
+import type { Checks } from '../../options/check-options.ts';
+import { callRulesOf } from '../../compatibility/call-table.ts';
+import type { AnyIfCompared, UnknownIfCompared } from '../../compatibility/hand-made-types.ts';
+import { poolUserChecks } from '../../client/pool-user.ts';
+import type { PoolUser, PoolUserOptions } from '../../client/pool-user.ts';
+import { backgroundContext } from '../background-context.ts';
+import { CallError } from '../call-error.ts';
+import type { Methods } from '../call-types.ts';
 import { CallingPool } from './calling-pool.ts';
 import { outsideHooks } from './hooked-calls.ts';
-import { hookOrList, nested } from './hooks.ts';
-import type { ClientHook } from './hooks.ts';
+import { hookOrList, nested } from '../hooks.ts';
+import type { ClientHook } from '../hooks.ts';
 import { remoteObject } from './remote-object.ts';
 import type { RemoteParts } from './remote-object.ts';
-import type { PoolServer } from './serve-types.ts';
+import type { PoolServer } from '../server/serve-types.ts';
 import { readToken } from './session-token.ts';
 
 /** Options of {@link connect}; all are optional. */

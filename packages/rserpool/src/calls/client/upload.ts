@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
 import { encodeValue } from '@rserpool/core';
 import type { PendingCall } from '@rserpool/core';
-import { isStream } from './hooks.ts';
+import { isStream } from '../hooks.ts';
 
 /** An input that streams, or has a property that does. It is read only as fast as the handler reads. */
 export class Upload {

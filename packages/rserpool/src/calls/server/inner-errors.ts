@@ -1,7 +1,7 @@
 // What a handler's caller gets when a call inside the handler fails.
 import { callFailures } from '@rserpool/core';
-import { ErrorCode } from '../rserpool-error.ts';
-import { CallError, isChosenFailure, originOf } from './call-error.ts';
+import { ErrorCode } from '../../rserpool-error.ts';
+import { CallError, isChosenFailure, originOf } from '../call-error.ts';
 
 const { tokenExpired, stateRefused, stateTooLarge, stateConflict } = callFailures;
 const { unknownMethod, needsSession, noState, oldServer, closed } = callFailures;

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
 import { maxValueBytes } from '@rserpool/core';
-import type { WidenedOptions } from '../compatibility/hand-made-types.ts';
+import type { WidenedOptions } from '../../compatibility/hand-made-types.ts';
 import {
   anObject,
   callback,
@@ -11,14 +11,14 @@ import {
   milliseconds,
   number,
   text,
-} from '../options/check-options.ts';
-import type { Checks } from '../options/check-options.ts';
-import { poolElementChecks } from '../server/pool-element-options.ts';
-import type { PoolElementOptions } from '../server/pool-element-options.ts';
-import type { Call } from './call-types.ts';
+} from '../../options/check-options.ts';
+import type { Checks } from '../../options/check-options.ts';
+import { poolElementChecks } from '../../server/pool-element-options.ts';
+import type { PoolElementOptions } from '../../server/pool-element-options.ts';
+import type { Call } from '../call-types.ts';
 import type { Inputs } from './contracts.ts';
-import { hookOrList } from './hooks.ts';
-import type { ItemMapper, ServerHook } from './hooks.ts';
+import { hookOrList } from '../hooks.ts';
+import type { ItemMapper, ServerHook } from '../hooks.ts';
 
 /** Options of {@link serve} that say what is callable, and how it runs. */
 export interface ServiceOptions<H = object, Context = never> {

@@ -4,19 +4,19 @@ import { clearTimeout, onAbort, queueMicrotask, setImmediate, setTimeout } from 
 import type { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
-import { pick } from '../options/check-options.ts';
-import type { Given } from '../options/check-options.ts';
-import type { ElementAttempts } from '../client/element-attempts.ts';
-import { consoleLog } from '../log.ts';
-import { NodeHost } from '../network/node-host.ts';
-import { PoolUser } from '../client/pool-user.ts';
-import type { PoolUserOptions } from '../client/pool-user.ts';
-import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import { originOf } from '../compatibility/call-origin.ts';
-import type { CallRules } from './call-rules.ts';
-import { guarded, guardedLog } from './guarded.ts';
-import { addClient, removeClient } from '../compatibility/hot-reload.ts';
-import { noKey } from './state-keys.ts';
+import { pick } from '../../options/check-options.ts';
+import type { Given } from '../../options/check-options.ts';
+import type { ElementAttempts } from '../../client/element-attempts.ts';
+import { consoleLog } from '../../log.ts';
+import { NodeHost } from '../../network/node-host.ts';
+import { PoolUser } from '../../client/pool-user.ts';
+import type { PoolUserOptions } from '../../client/pool-user.ts';
+import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
+import { originOf } from '../../compatibility/call-origin.ts';
+import type { CallRules } from '../call-rules.ts';
+import { guarded, guardedLog } from '../guarded.ts';
+import { addClient, removeClient } from '../../compatibility/hot-reload.ts';
+import { noKey } from '../server/state-keys.ts';
 
 export interface CallingPoolOptions {
   readonly timeoutMs: number;

@@ -2,12 +2,12 @@ import { hash } from 'node:crypto';
 import type { CallServer, StateKey, StateSealing } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
-import { withEnvironment } from '../options/environment.ts';
-import type { Log } from '../log.ts';
-import { cookieSeal } from '../server/pool-element-options.ts';
-import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
-import { credentialStateKey } from '../security/credential.ts';
-import { readVariable } from '../options/variables.ts';
+import { withEnvironment } from '../../options/environment.ts';
+import type { Log } from '../../log.ts';
+import { cookieSeal } from '../../server/pool-element-options.ts';
+import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
+import { credentialStateKey } from '../../security/credential.ts';
+import { readVariable } from '../../options/variables.ts';
 import type { ServeOptions } from './serve-options.ts';
 
 /** The fingerprint of a pool without a key. */

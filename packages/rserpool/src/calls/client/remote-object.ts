@@ -1,13 +1,13 @@
 import { TransportError } from '@rserpool/core';
-import { flag, wrongArgument } from '../options/check-options.ts';
-import { ErrorCode } from '../rserpool-error.ts';
-import { CallError, errorOfCall } from './call-error.ts';
+import { flag, wrongArgument } from '../../options/check-options.ts';
+import { ErrorCode } from '../../rserpool-error.ts';
+import { CallError, errorOfCall } from '../call-error.ts';
 import { CallRequest, checkCallOptions } from './call-request.ts';
 import type { CallTarget } from './call-request.ts';
-import type { CallOptions } from './call-types.ts';
+import type { CallOptions } from '../call-types.ts';
 import type { SaveOptions } from './connect.ts';
 import { HookedCalls } from './hooked-calls.ts';
-import type { ClientHook } from './hooks.ts';
+import type { ClientHook } from '../hooks.ts';
 import { ItemReader } from './item-reader.ts';
 import type { Answer } from './item-reader.ts';
 import { OutgoingCall } from './outgoing-call.ts';

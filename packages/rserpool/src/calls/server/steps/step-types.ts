@@ -1,4 +1,4 @@
-import type { Call } from '../call-types.ts';
+import type { Call } from '../../call-types.ts';
 
 type SharedName = 'pool' | 'method' | 'attempt' | 'meta';
 /**
