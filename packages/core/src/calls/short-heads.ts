@@ -6,6 +6,13 @@ import { allocate, borrowUtf8, decodeUtf8 } from '../structures/small-bytes.ts';
 import type { Answer, CallHead, CallReply, CallRequest, Received } from './call-messages.ts';
 import { versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
+import {
+  fitsShortCall,
+  fitsShortHeld,
+  fitsShortJournal,
+  fitsShortOpen,
+  fitsShortResult,
+} from './short-head-fields.ts';
 import { decodeText } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
@@ -21,8 +28,14 @@ export function shortMessage(
   value: EncodedValue,
   cookie?: Uint8Array,
 ): Message | undefined {
-  if (head.type === 'held') return writer.begin(shortType.held).number(head.id).number(head.segments).end();
-  if (head.type === 'journal' && (head.opens ?? cookie) === undefined && typeof value !== 'string') {
+  if (head.type === 'held' && fitsShortHeld(head))
+    return writer.begin(shortType.held).number(head.id).number(head.segments).end();
+  if (
+    head.type === 'journal' &&
+    fitsShortJournal(head) &&
+    cookie === undefined &&
+    typeof value !== 'string'
+  ) {
     const { id, state, awaits = -1, awaitsAll = false } = head;
     writer.begin(shortType.journal).number(id).number(state);
     return writer
@@ -37,7 +50,7 @@ export function shortMessage(
     head.type === 'open' &&
     version >= versionWith.checkpoints &&
     head.maxAgeMs !== 0 &&
-    head.joins !== true
+    fitsShortOpen(head)
   ) {
     writer
       .begin(shortType.open)
@@ -59,8 +72,8 @@ export function shortMessage(
 
 /** Only a client of version 3 is told any details. */
 function shortResult(head: Answer, value: string | undefined, cookie?: Uint8Array): Message | undefined {
-  const { id, state, effect, history, isText, resume, finished } = head;
-  if (resume !== undefined) return undefined;
+  const { id, state, effect, history, isText, finished } = head;
+  if (!fitsShortResult(head)) return undefined;
   const flags =
     (effect === true ? resultFlag.effect : 0) |
     (isText === true ? resultFlag.text : 0) |
@@ -75,13 +88,8 @@ function shortResult(head: Answer, value: string | undefined, cookie?: Uint8Arra
 }
 
 function isOrdinary(head: CallHead): boolean {
-  const { attempt, received, taken, left, meta, repeats, upload, resume, journal } = head;
-  return (
-    attempt === 1 &&
-    received + taken === 0 &&
-    left !== undefined &&
-    (meta ?? repeats ?? upload ?? resume ?? journal ?? head.departure ?? head.page) === undefined
-  );
+  const { attempt, received, taken, left } = head;
+  return attempt === 1 && received + taken === 0 && left !== undefined && fitsShortCall(head);
 }
 
 /** Gathers the head of one message at a time in a buffer that it keeps, so that only the message itself is allocated. */

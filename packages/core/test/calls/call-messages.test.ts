@@ -115,3 +115,15 @@ test('the short heads of journals keep all that they are given', () => {
     }),
   );
 });
+
+test('a head with a field that its short form lacks is sent as JSON', () => {
+  const call = { type: 'call', id: 1, method: 'pay', attempt: 1, received: 0, taken: 0, left: 9 } as const;
+  const heads = [
+    call,
+    { ...call, ownerKey: 'key' },
+    { ...call, ranOld: true },
+    { type: 'result', id: 1, state: 0, sorted: true },
+    { type: 'journal', id: 1, state: 0, effect: true },
+  ] as const;
+  expect(heads.filter((head) => shortMessage(4, head, undefined) !== undefined)).toEqual([call]);
+});

@@ -1,0 +1,84 @@
+// Which fields of a head fit into its short form (short-heads.ts). The tables are exhaustive, so a new field does not compile until it is listed.
+import type { Answer, CallHead, CallRequest, Open } from './call-messages.ts';
+
+/** `short`: the short form encodes the field, or checks that it has its usual value. `json`: a head that sets the field is sent as JSON. */
+type FieldForms<Head> = Readonly<Record<keyof Head, 'short' | 'json'>>;
+
+function fitCheck<Head>(forms: FieldForms<Head>): (head: Head) => boolean {
+  const jsonOnly = new Set(Object.keys(forms).filter((name) => forms[name as keyof Head] === 'json'));
+  return (head) => {
+    for (const name in head)
+      if (head[name] !== undefined && head[name] !== false && jsonOnly.has(name)) return false;
+    return true;
+  };
+}
+
+export const fitsShortCall = fitCheck<CallHead>({
+  type: 'short',
+  id: 'short',
+  method: 'short',
+  attempt: 'short',
+  received: 'short',
+  taken: 'short',
+  session: 'short',
+  key: 'short',
+  sorted: 'short',
+  at: 'short',
+  left: 'short',
+  firm: 'short',
+  whole: 'short',
+  meta: 'json',
+  checksum: 'json',
+  repeats: 'json',
+  resume: 'json',
+  upload: 'json',
+  journal: 'json',
+  ranOld: 'json',
+  departure: 'json',
+  page: 'json',
+  ownerKey: 'json',
+});
+
+export const fitsShortOpen = fitCheck<Open>({
+  type: 'short',
+  session: 'short',
+  token: 'short',
+  maxAgeMs: 'short',
+  history: 'short',
+  joins: 'json',
+});
+
+export const fitsShortHeld = fitCheck<Extract<CallRequest, { type: 'held' }>>({
+  type: 'short',
+  id: 'short',
+  segments: 'short',
+});
+
+const answerForms: FieldForms<Answer> = {
+  type: 'short',
+  id: 'short',
+  state: 'short',
+  paced: 'json',
+  effect: 'json',
+  isText: 'json',
+  history: 'json',
+  cancelled: 'json',
+  sorted: 'json',
+  resume: 'json',
+  commit: 'json',
+  opens: 'json',
+  ofState: 'json',
+  awaits: 'json',
+  awaitsAll: 'json',
+  finished: 'json',
+};
+
+export const fitsShortResult = fitCheck<Answer>({
+  ...answerForms,
+  effect: 'short',
+  isText: 'short',
+  history: 'short',
+  finished: 'short',
+});
+
+export const fitsShortJournal = fitCheck<Answer>({ ...answerForms, awaits: 'short', awaitsAll: 'short' });
