@@ -6,7 +6,7 @@ function present(name: TimerName): (...args: unknown[]) => unknown {
   return (...args) => Reflect.apply(globalThis[name], undefined, args) as unknown;
 }
 
-export { nextTick } from 'node:process';
+export { default as realProcess, nextTick } from 'node:process';
 export { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 export const { queueMicrotask } = globalThis;
 export const performance = { now: (): number => globalThis.performance.now() };

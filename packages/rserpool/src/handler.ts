@@ -31,6 +31,7 @@ export { nodeListener } from './relay/node-listener.ts';
 
 const ofServe = [
   'methods',
+  'unwind',
   'context',
   'inputs',
   'around',

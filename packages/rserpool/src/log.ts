@@ -13,6 +13,9 @@ export type Log = (level: LogLevel, event: string, fields?: Readonly<Record<stri
 /** Discards all log entries. */
 export const silent: Log = () => undefined;
 
+/** The events from which operators reconcile calls with steps. The console prints every one of them. @internal */
+export const callAuditEvents = { unfinished: 'call unfinished', recovered: 'call recovered' } as const;
+
 const windowMs = 10_000;
 /** Different lines of one event on the console in ten seconds; strangers must not fill it. It applies without the option `log`. */
 const maxLines = 5;
@@ -22,6 +25,12 @@ let windowStartMs = 0;
 /** The default log: prints warnings and errors to the console, each at most once in ten seconds. */
 export const consoleLog: Log = (level, event, fields = {}) => {
   if (level !== 'warn' && level !== 'error') return;
+  const isAudit = event === callAuditEvents.unfinished || event === callAuditEvents.recovered;
+  if (isAudit || admit(event, String(fields['text']))) console[level](`rserpool: ${logLine(event, fields)}`);
+};
+
+/** Applies the rate limit of the console. */
+function admit(event: string, text: string): boolean {
   const nowMs = performance.now();
   if (nowMs - windowStartMs >= windowMs) {
     windowStartMs = nowMs;
@@ -29,11 +38,10 @@ export const consoleLog: Log = (level, event, fields = {}) => {
   }
   const texts = printed.get(event) ?? new Set();
   printed.set(event, texts);
-  const text = String(fields['text']);
-  if (texts.has(text) || texts.size >= maxLines) return;
+  if (texts.has(text) || texts.size >= maxLines) return false;
   texts.add(text);
-  console[level](`rserpool: ${logLine(event, fields)}`);
-};
+  return true;
+}
 
 /** A log entry as one readable line. @internal */
 export function logLine(event: string, { text, ...fields }: Readonly<Record<string, unknown>>): string {

@@ -15,6 +15,11 @@ import { Registrar } from './registrar/registrar.ts';
 export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {
   /** Each call of a session runs at another server than the one before, so whatever a move would lose is lost at once. Default false. */
   readonly moveAfterEachCall?: boolean | undefined;
+  /**
+   * Interrupts the handler after each step, before the result is recorded, as a crash would. So every step runs twice with the same key, and
+   * the handler starts again each time. Default false.
+   */
+  readonly interruptSteps?: boolean | undefined;
   /** Options of the client. */
   readonly client?: ConnectOptions | undefined;
 }
@@ -38,11 +43,13 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
   handlers: H & Checked<H, Schemas, Exact>,
   {
     moveAfterEachCall = false,
+    interruptSteps = false,
     client,
     ...given
   }: CheckedOptions<TestPoolOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> = {},
 ): Promise<Pool<H> & TestControls> {
   flag(moveAfterEachCall, 'moveAfterEachCall');
+  flag(interruptSteps, 'interruptSteps');
   // Of the environment only the switch counts: a test must give a program the meaning that it has in production.
   const compatibility = compatibilityOf(given);
   const shared = { environment: false, compatibility, transport: given.transport, log: given.log };
@@ -60,7 +67,7 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
   };
   const startupContext = AsyncContext.capture();
   const addServer = (): Promise<PoolElement> =>
-    startServer(name, handlers, options, { movesSessions: moveAfterEachCall });
+    startServer(name, handlers, options, { movesSessions: moveAfterEachCall, interruptSteps });
   const servers: PoolElement[] = [];
   const abort = (count: number): Promise<unknown> =>
     Promise.all(servers.splice(0, count).map((server) => server.abort()));

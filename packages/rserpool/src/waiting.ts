@@ -1,5 +1,5 @@
 import type { Host } from '@rserpool/core';
-import { onAbort, setImmediate, sleep } from '@rserpool/transport';
+import { clearTimeout, onAbort, setImmediate, setTimeout, sleep } from '@rserpool/transport';
 import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 /** A promise with the functions that settle it; Node 20 has no Promise.withResolvers. */
 export interface Deferred<T> {
@@ -115,4 +115,20 @@ export async function spread<Item>(
     for (const item of left.splice(0, atOnce)) act(item);
     if (left.length > 0) await sleep(stepMs);
   }
+}
+
+/** Waits for a promise that never rejects. The timer does not keep the process alive. */
+export function waitAtMost(promise: Promise<unknown>, timeoutMs: number): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, Math.min(timeoutMs, 2 ** 31 - 1)).unref();
+    void promise.then(() => {
+      clearTimeout(timer);
+      resolve();
+    });
+  });
+}
+
+/** Never settles. It is a new promise each time, so that whoever waits for it can be garbage-collected. */
+export function never(): Promise<never> {
+  return new Promise(() => undefined);
 }

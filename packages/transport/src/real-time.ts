@@ -11,3 +11,5 @@ export const { setTimeout, clearTimeout, setInterval, clearInterval, setImmediat
 export const { setTimeout: sleep, setImmediate: nextTurn } = promises;
 export const { queueMicrotask } = outer;
 export const nextTick = outer.process.nextTick.bind(outer.process);
+/** Under Jest, the global `process` is a copy that gets no events. */
+export const realProcess: NodeJS.Process = outer.process;

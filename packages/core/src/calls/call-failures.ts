@@ -52,6 +52,8 @@ export const callFailures = {
   streamDiverged: 'stream-diverged',
   /** A call has stopped between its steps, and the same call continues it. Until then, no other one can change the state. */
   unfinished: 'unfinished',
+  /** An unfinished call cannot continue safely, for example because a provider may have forgotten a step's idempotency key. */
+  reconciliationRequired: 'reconciliation-required',
   /** A server was lost with more of an upload than its caller keeps. */
   uploadLost: 'upload-lost',
   /** The call needs a newer version of the format than any server speaks. */

@@ -164,7 +164,17 @@ export interface Answer extends AnswerDetails {
   readonly state: number;
 }
 
+/** What a running call is waiting for. It is valid until the next status, or until the server is lost. */
+export interface CallStatus {
+  /** An explanation for the client to add to a timeout error. */
+  readonly text?: string | undefined;
+  /** The server limits the current wait itself. The default timeout does not fire meanwhile, and then starts again. */
+  readonly holdsTimeout: boolean;
+}
+
 export interface AnswerDetails {
+  /** In `progress`. Clients before 0.5 ignore it. */
+  readonly status?: CallStatus | undefined;
   /** The handler goes on when the application asks for the next item. Says whether it has changed the state so far. */
   readonly paced?: 'unchanged' | 'changed' | undefined;
   /** At the end of a call with a `key`: it has changed a state, or used its key. */
@@ -239,6 +249,8 @@ const isMeta: Test = (value) => isRecord(value) && Object.values(value).every(is
 const isList = (value: unknown, each: Test): boolean => Array.isArray(value) && value.every(each);
 const isMaybe = (value: unknown, test: Test): boolean => value === undefined || test(value);
 const isDeparture: Test = (value) => isRecord(value) && isCount(value['items']);
+const isStatus: Test = (value) =>
+  isRecord(value) && isMaybe(value['text'], isText) && isFlag(value['holdsTimeout']);
 
 function isRequest(head: Fields): head is Fields & CallRequest {
   const { type, id, session } = head;
@@ -290,7 +302,8 @@ function isReply(head: Fields): head is Fields & CallReply {
         isCount(id) &&
         isCount(head['state']) &&
         isMaybe(head['history'], isHistoryName) &&
-        isMaybe(head['resume'], isText)
+        isMaybe(head['resume'], isText) &&
+        isMaybe(head['status'], isStatus)
       );
     case 'welcome': {
       const { version, methods, keys } = head;

@@ -1,7 +1,7 @@
 export { callFailures, diverged, failureOf } from './call-failures.ts';
 export type { CallFailure } from './call-failures.ts';
 export { callMessage, maxJournalBytes, readReply, renewalOf, streamWindow } from './call-messages.ts';
-export type { CallMeta, CallReply, CallRequest, Departure, Received } from './call-messages.ts';
+export type { CallMeta, CallReply, CallRequest, CallStatus, Departure, Received } from './call-messages.ts';
 export { CallClient } from './client/call-client.ts';
 export type { CallAttempt, CallObserver, CallOrder, CallOutcome, CallPosition } from './client/call-order.ts';
 export type { CallSession } from './client/call-session.ts';
@@ -16,6 +16,7 @@ export type { InputBudgets } from './memory-budget.ts';
 export { CallScheduler, callLimitDefaults } from './server/call-scheduler.ts';
 export type { CallLimits, HeldSession } from './server/call-scheduler.ts';
 export { CallServer } from './server/call-server.ts';
+export { graceMs } from './server/client-link.ts';
 export type { Journal, JournalCipher } from './server/journal.ts';
 export { KeptState } from './server/kept-state.ts';
 export type { KeyOrder } from './server/key-scheme.ts';

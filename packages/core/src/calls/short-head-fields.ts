@@ -58,6 +58,7 @@ const answerForms: FieldForms<Answer> = {
   type: 'short',
   id: 'short',
   state: 'short',
+  status: 'json',
   paced: 'json',
   effect: 'json',
   isText: 'json',

@@ -20,6 +20,7 @@ interface Place {
 export class ValueWriter {
   readonly #name: string;
   readonly #isState: boolean;
+  readonly #onClassLost: ((className: string) => void) | undefined;
   /** The first object, and the others. Most inputs are a single one, and a Map takes longer to make than they do. */
   #top: { readonly value: object; readonly place: Place } | undefined;
   #places: Map<object, Place> | undefined;
@@ -31,7 +32,8 @@ export class ValueWriter {
    * @param name of the whole, for errors
    * @param isState also refuse getters, hidden properties and `toJSON`. An argument is a copy, but a state must not notice that it is one.
    */
-  constructor(name: string, isState: boolean) {
+  constructor(name: string, isState: boolean, onClassLost?: (className: string) => void) {
+    this.#onClassLost = onClassLost;
     this.#name = name;
     this.#isState = isState;
   }
@@ -70,6 +72,7 @@ export class ValueWriter {
 
   /** Whoever writes a `toJSON` expects JSON's rules for all that it returns. */
   #visitToJson(value: object, parent: Place | undefined, key: string | number): unknown {
+    this.#reportClass(value);
     const refusal = (what: string): Error =>
       this.#refusal({ parent, key }, `a toJSON that returns a ${what}`);
     const json = (jsonCopy({ [key]: value }, refusal) as Readonly<Record<string, unknown>>)[key];
@@ -101,7 +104,10 @@ export class ValueWriter {
     if (isBuffer(value)) return this.#note('buffer', place, toBase64(value));
     // By tag, since test runners such as Jest have classes of their own for all of these.
     const tag = tagOf(value);
-    if (tag === 'Object' && !hasBehaviour(prototype)) return this.#visitRecord(value, place);
+    if (tag === 'Object' && !hasBehaviour(prototype)) {
+      this.#reportClass(value);
+      return this.#visitRecord(value, place);
+    }
     if (tag === 'Uint8Array') return this.#note('bytes', place, toBase64(value as Uint8Array));
     if (tag === 'ArrayBuffer')
       return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
@@ -111,6 +117,10 @@ export class ValueWriter {
     if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
     const members = this.#visitArray([...(value as Iterable<unknown>)], place);
     return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
+  }
+
+  #reportClass(value: object): void {
+    if (this.#onClassLost !== undefined && classOf(value) !== 'Object') this.#onClassLost(classOf(value));
   }
 
   /** What a subclass or an assignment has added to a collection would not arrive. */

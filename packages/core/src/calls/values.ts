@@ -55,9 +55,13 @@ export function encodeText(writer: ValueWriter, field: string, value: unknown): 
   }
 }
 
-/** Copies any value into one line, also bytes and `undefined`. @throws TransportError invalid-argument */
-export function textOfValue(value: unknown, name: string): string {
-  return encodeText(new ValueWriter(name, false), '', value);
+/**
+ * Copies any value into one line, also bytes and `undefined`.
+ * @param onClassLost gets the class name of each instance that is copied as plain data
+ * @throws TransportError invalid-argument
+ */
+export function textOfValue(value: unknown, name: string, onClassLost?: (className: string) => void): string {
+  return encodeText(new ValueWriter(name, false, onClassLost), '', value);
 }
 
 /** @throws Error for a text that is no value */

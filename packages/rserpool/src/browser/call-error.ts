@@ -10,6 +10,8 @@ export class CallError extends Error {
   declare readonly done: Promise<boolean | undefined>;
   /** The method of the call. */
   declare readonly method?: string;
+  /** True if the call has steps and is not finished, whatever the code. Making the same call again continues it. */
+  declare readonly unfinished?: boolean;
 
   constructor(
     code: string,

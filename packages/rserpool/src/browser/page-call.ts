@@ -7,6 +7,9 @@ import { PageSession, sleep } from './page-session.ts';
 import type { Frame } from './protocol.ts';
 import type { CallOptions } from './types.ts';
 
+/** A step that is cut off every time, as by the time limit of a serverless function, must not hold the timeout forever. */
+const maxLostHolds = 5;
+
 /** Where calls go. */
 export interface Target {
   readonly url: string;
@@ -43,6 +46,10 @@ export class PageCall {
   #limitMs: number;
   #deadlineMs = Infinity;
   #timer: ReturnType<typeof timerOf> | undefined;
+  /** The default timeout is stopped, because a step has its own time limit. */
+  #isTimeoutHeld = false;
+  /** Runs that have ended during such a hold since the journal last grew. */
+  #lostHolds = 0;
   #tries = 0;
   /** Before the next request. It doubles until the call gets on. */
   #backOffMs = 0;
@@ -150,6 +157,7 @@ export class PageCall {
           link.report(this, (this.#lost = thrown));
         }
         this.#run.abort();
+        if (this.#isTimeoutHeld) this.#onHoldLost();
         if (this.#isStream) this.#passTurn();
         if (this.#backOffMs) await sleep(this.#backOffMs * (1 - Math.random() / 2));
       }
@@ -197,6 +205,7 @@ export class PageCall {
       if (item ?? segments) this.#backOffMs = 0;
       // The steps of a stream may take any time, also behind its reader.
       if ((segments ?? this.#isFinishing) && !this.#isFirm) this.#startTimer();
+      this.#followHold(frame);
       if (this.#isStream || frame.stream) this.#passTurn();
       if (frame.stream && !this.#isStream && !this.#isFinishing) {
         this.#isStream = true;
@@ -240,6 +249,9 @@ export class PageCall {
       this.#left.catch(() => undefined); // after a signal nobody waits, and the session's next call tries again
     }
     this.#failure ??= new CallError(code, `${method}: ${text}`, { done, cause, method });
+    // Not enumerable, as in the Node client.
+    if (this.#record?.hasSteps && !this.#left)
+      Object.defineProperty(this.#failure, 'unfinished', { value: true });
     clearTimeout(this.#timer);
     this.#target.link.report(this);
     this.#ended.abort();
@@ -263,17 +275,32 @@ export class PageCall {
     if (this.#failure) throw this.#failure;
   }
 
+  #followHold({ holdsTimeout, segments }: Frame): void {
+    if (segments) this.#lostHolds = 0;
+    if (holdsTimeout === undefined || this.#isFirm || this.#lostHolds >= maxLostHolds) return;
+    this.#isTimeoutHeld = holdsTimeout;
+    this.#startTimer();
+  }
+
+  #onHoldLost(): void {
+    this.#lostHolds++;
+    this.#isTimeoutHeld = false;
+    this.#startTimer();
+  }
+
   #startTimer(): void {
     const limitMs = this.#limitMs;
-    const expire = (): unknown =>
-      this.#stop(
-        'timeout',
-        `no answer after ${limitMs} ms${this.#lost ? `: ${this.#lost.message}` : ''}`,
-        this.#lost,
-      );
+    const expire = (): void => {
+      // Step names can hold other users' data, so a browser is not told them.
+      const hint = this.#record?.hasSteps
+        ? "a slow step may need the option 'timeoutMs'; the server's log names it"
+        : undefined;
+      const reason = this.#lost?.message ?? hint;
+      this.#stop('timeout', `no answer after ${limitMs} ms${reason ? `: ${reason}` : ''}`, this.#lost);
+    };
     clearTimeout(this.#timer);
     this.#deadlineMs = performance.now() + limitMs;
-    if (limitMs < Infinity) this.#timer = timerOf(expire, limitMs);
+    if (limitMs < Infinity && !this.#isTimeoutHeld) this.#timer = timerOf(expire, limitMs);
   }
 
   #expectStream(): void {

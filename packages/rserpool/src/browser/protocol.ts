@@ -67,6 +67,8 @@ export interface Frame {
   readonly opens?: 'new' | 'held';
   /** New segments of the journal, with dots between them. */
   readonly segments?: string;
+  /** True: a step has its own time limit, so the default timeout stops. False, or the end of the run: the default timeout starts again. */
+  readonly holdsTimeout?: boolean;
   /** The journal is of no further use. */
   readonly finished?: boolean;
   /** The response ends here, and the run pauses until a lookup brings this. */

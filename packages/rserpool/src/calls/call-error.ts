@@ -6,6 +6,13 @@ import type { CallFailure } from '@rserpool/core';
 const origin = Symbol.for('rserpool.CallError');
 type Origin = 'application' | 'client' | 'server';
 
+/** An error that comes from a journal has a function under this name, which says whether the original was an instance of a class. */
+export const matchesSubclass = Symbol.for('rserpool.matchesSubclass');
+export interface ErrorClass {
+  readonly name: string;
+  readonly prototype: object;
+}
+
 /** Errors with the code 'failed' that a server has marked as thrown on purpose. */
 const chosenFailures = new WeakSet<CallError>();
 
@@ -30,6 +37,8 @@ export class CallError extends Error {
   declare pool?: string;
   /** The method of that call. */
   declare method?: string;
+  /** True if the call has steps and is not finished, whatever the code. Making the same call again continues it. */
+  declare unfinished?: boolean;
   readonly #done: Promise<boolean | undefined> | undefined;
 
   static {
@@ -57,8 +66,11 @@ export class CallError extends Error {
 
   /** Also the errors of another copy of the package are instances, but not of its subclasses. @internal */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    if (this !== CallError) return super[Symbol.hasInstance](value);
     if (typeof value !== 'object' || value === null) return false;
+    if (this !== CallError) {
+      const recorded: { [matchesSubclass]?: (Class: ErrorClass) => boolean } = value;
+      return super[Symbol.hasInstance](value) || recorded[matchesSubclass]?.(this) === true;
+    }
     // Releases up to 0.2 lack the symbol.
     return origin in value || (types.isNativeError(value) && value.name === 'CallError' && 'done' in value);
   }
@@ -108,6 +120,10 @@ export function retraced(thrown: unknown, running: (...args: never) => unknown):
   return withCallInStack(thrown as CallError);
 }
 
+export function markUnfinished(error: CallError): void {
+  hide(error, 'unfinished', true);
+}
+
 /** Undefined for other errors, and for those of releases up to 0.2. */
 export function originOf(thrown: unknown): Origin | undefined {
   return thrown instanceof CallError ? (Reflect.get(thrown, origin) as Origin | undefined) : undefined;
@@ -128,7 +144,7 @@ function withCallInStack(error: CallError): CallError {
 }
 
 /** Not enumerable, since programs send their errors to browsers as JSON. */
-function hide(target: object, name: PropertyKey, value: string): void {
+function hide(target: object, name: PropertyKey, value: string | boolean): void {
   Object.defineProperty(target, name, { value, writable: true, configurable: true });
 }
 

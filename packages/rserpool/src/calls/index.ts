@@ -13,7 +13,13 @@ export type {
 export type { Inputs, SchemaIssue, SchemaResult, StandardSchema } from './server/contracts.ts';
 export type { ClientCall, ClientCallEvents, ClientHook, ItemMapper, ServerHook } from './hooks.ts';
 export { saveSession } from './client/remote-object.ts';
-export type { Step, StepFunction, StreamFunction, StreamStep } from './server/steps/step-types.ts';
+export type {
+  Step,
+  StepFunction,
+  StepOptions,
+  StreamFunction,
+  StreamStep,
+} from './server/steps/step-types.ts';
 export { serve } from './server/serve.ts';
 export type { ServeOptions, ServiceOptions } from './server/serve-options.ts';
 export type {

@@ -11,10 +11,14 @@ export interface ParentCall {
   readonly innerSignal?: AbortSignal;
   /** It has not ended, and will run again. So an inner stream with steps stays unfinished. */
   readonly isInterrupted?: boolean;
+  /** The timeout of inner calls that set none, in place of their client's default. */
+  readonly innerTimeoutMs?: number | undefined;
   /** Goes in front of the keys that it gives. */
   readonly keyMark?: string;
   /** The same in each run of the handler, in whichever order it makes different calls. */
   keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey?: boolean): string;
+  /** An inner call that has got its key from {@link keyOfInner} has returned or thrown. */
+  onInnerSettled?(pool: string, method: string, hasSucceeded: boolean): void;
   /** Counts the inner calls that are not known to be undone. */
   countInner(calls: number): void;
   /** Counts those that are not known to be reads. */

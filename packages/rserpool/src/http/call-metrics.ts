@@ -17,6 +17,8 @@ const ownCodes = new Set<string>([...Object.values(callFailures), 'timeout']);
 class MethodCounts {
   calls = 0;
   failovers = 0;
+  unfinished = 0;
+  recovered = 0;
   readonly errors: Map<string, number>;
   readonly outcomes = new Map(callEndings.map((outcome) => [outcome, 0]));
   readonly durations = new Histogram();
@@ -92,6 +94,15 @@ export class CallMetrics implements CallMeter {
       () => scheduler.runningCalls,
     );
     registry.add('gauge', 'calls_queued', 'Calls that wait for room', () => scheduler.queuedCalls);
+    this.#addStepCounters(registry);
+  }
+
+  onUnfinished(method: string): void {
+    this.#countsOf(method).unfinished++;
+  }
+
+  onRecovered(method: string): void {
+    this.#countsOf(method).recovered++;
   }
 
   onCall(method: string, attempt: number): void {
@@ -122,6 +133,21 @@ export class CallMetrics implements CallMeter {
 
   onResume(): void {
     this.#resumed++;
+  }
+
+  #addStepCounters(registry: MetricRegistry): void {
+    registry.add(
+      'counter',
+      'calls_unfinished_total',
+      'Calls that stopped between their steps, because they failed or were abandoned by their caller, by method',
+      () => [...this.#methods].map(([method, { unfinished }]) => [{ method }, unfinished]),
+    );
+    registry.add(
+      'counter',
+      'calls_recovered_total',
+      'Unfinished calls that their caller has made again and completed, by method',
+      () => [...this.#methods].map(([method, { recovered }]) => [{ method }, recovered]),
+    );
   }
 
   #countsOf(method: string): MethodCounts {

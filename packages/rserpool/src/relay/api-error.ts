@@ -26,7 +26,13 @@ export class ApiError extends Error {
     const status = isUnfinished(thrown)
       ? 503
       : (callStatuses.find(([, codes]) => codes.includes(code))?.[0] ?? handlerStatus);
-    return new ApiError(status, code, message, { data, mayBeDone: done !== false });
+    const codeHidesUnfinished =
+      thrown.unfinished === true && originOf(thrown) === 'server' && !isUnfinished(thrown);
+    return new ApiError(status, code, message, {
+      data,
+      mayBeDone: done !== false,
+      ...(codeHidesUnfinished && { unfinished: true }),
+    });
   }
 }
 
@@ -35,7 +41,7 @@ function wholeOf(thrown: unknown): ReturnType<typeof shownOf> {
 }
 
 /** The message of an exception may hold anything, such as a query or a password. */
-const unexpectedCodes = ['failed', 'not-data', 'internal'];
+const unexpectedCodes = ['failed', 'not-data', 'internal', 'reconciliation-required'];
 
 /** A step has left a call unfinished. Applications may have chosen the same code, without such data. */
 export function isUnfinished(thrown: unknown): boolean {
@@ -87,6 +93,7 @@ const callStatuses: readonly (readonly [status: number, codes: readonly string[]
   [400, ['invalid-input', 'invalid-argument', 'state-refused', 'no-state']],
   [403, ['access-denied']],
   [404, ['unknown-method']],
+  [409, ['reconciliation-required']],
   [410, ['token-expired']],
   [500, ['failed', 'not-data', 'state-too-large', 'state-conflict', 'stream-diverged', 'internal']],
   [501, ['old-server']],

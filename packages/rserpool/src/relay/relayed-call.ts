@@ -216,6 +216,10 @@ export class RelayedCall implements CallObserver, FrameSource {
     if (texts.length > 0) this.#add({ segments: texts.join('.') });
   }
 
+  onTimeoutHold(holdsTimeout: boolean): void {
+    this.#add({ holdsTimeout });
+  }
+
   onAwaitsPage(): void {
     this.writer.pause();
   }

@@ -1,4 +1,4 @@
-import { clearTimeout, setTimeout } from '@rserpool/transport';
+import { waitAtMost } from '../waiting.ts';
 import type { ServedSession } from './served-session.ts';
 
 /** Lets a drain wait for what `serve` does after its client has closed the session, such as a commit after the loop. */
@@ -28,15 +28,4 @@ export class FinishingSessions {
   finished(timeoutMs: number): Promise<void> {
     return waitAtMost(Promise.all(this.#finishing), timeoutMs);
   }
-}
-
-/** The timer does not keep the process alive; during a drain, the server's socket does. */
-function waitAtMost(promise: Promise<unknown>, timeoutMs: number): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(resolve, Math.min(timeoutMs, 2 ** 31 - 1)).unref();
-    void promise.then(() => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
 }

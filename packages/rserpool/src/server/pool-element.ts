@@ -48,7 +48,7 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ServedSession } from './served-session.ts';
 import type { SessionSettings } from './served-session.ts';
 import { FinishingSessions } from './finishing-sessions.ts';
-import { drainSessions } from './session-drain.ts';
+import { drainSessions, waitUntilEmpty, workShare } from './session-drain.ts';
 import { udpPortOf } from '../network/transports.ts';
 import { deferred, waitFor } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
@@ -94,6 +94,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   countSessions = (connections: number): number => connections;
   /** A handler of `serve` can outlive its connection. @internal */
   isBusy = (): boolean => false;
+  /** The steps of `serve`, for which a drain waits even if their caller has gone. @internal */
+  runningSteps: ReadonlySet<Promise<unknown>> = new Set();
   /** Lets operators see the errors and the latency of `serve`. @internal */
   readonly tellCalls = (figures: Partial<ElementDescription>): void => this.#service.measured(figures);
 
@@ -285,12 +287,15 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   async drain(timeoutMs = this.#drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
-    if (this.#sessions.size === 0 && this.#finishing.isEmpty) return this.deregister(timeoutMs);
+    if (this.#sessions.size === 0 && this.#finishing.isEmpty && this.runningSteps.size === 0)
+      return this.deregister(timeoutMs);
     const { host } = this.#network;
-    const endMs = host.nowMs() + timeoutMs;
+    const startMs = host.nowMs();
+    const endMs = startMs + timeoutMs;
     this.#service.leave();
     this.#context.run(() => this.#over.abort());
     await drainSessions(host, this.#sessions, timeoutMs);
+    await waitUntilEmpty(this.runningSteps, startMs + workShare * timeoutMs - host.nowMs());
     await this.#finishing.finished(Math.max(0, endMs - host.nowMs()));
     await this.deregister(Math.max(0, endMs - host.nowMs()));
   }

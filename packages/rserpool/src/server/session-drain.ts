@@ -1,6 +1,10 @@
 import type { Host } from '@rserpool/core';
+import { nextTurn } from '@rserpool/transport';
 import type { ServedSession } from './served-session.ts';
-import { deferred, spread } from '../waiting.ts';
+import { deferred, spread, waitAtMost } from '../waiting.ts';
+
+/** The part of a drain's time in which work may finish. The rest is for closing and deregistering. */
+export const workShare = 0.8;
 
 /**
  * Sends the users of sessions to other servers: emits 'drain' on the sessions within a quarter of the time, closes the remaining ones
@@ -15,7 +19,7 @@ export async function drainSessions(
 ): Promise<void> {
   const sessions = [...open];
   const timers = [
-    host.setTimer(0.8 * timeoutMs, () => {
+    host.setTimer(workShare * timeoutMs, () => {
       for (const session of sessions) void session.close();
     }),
     host.setTimer(timeoutMs, () => {
@@ -28,4 +32,15 @@ export async function drainSessions(
   void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emitDrain(signal));
   await Promise.race([ended, calledOff.promise]);
   for (const timer of timers) timer.cancel();
+}
+
+/** Waits for promises that leave their set when they settle. The end of one may add another, such as a handler's cleanup. */
+export function waitUntilEmpty(work: ReadonlySet<Promise<unknown>>, timeoutMs: number): Promise<void> {
+  const emptied = async (): Promise<void> => {
+    while (work.size > 0) {
+      await Promise.allSettled(work);
+      await nextTurn();
+    }
+  };
+  return waitAtMost(emptied(), Math.max(0, timeoutMs));
 }

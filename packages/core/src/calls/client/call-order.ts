@@ -86,6 +86,8 @@ export interface CallObserver {
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */
   onJournal?(opens?: 'new' | 'held'): void;
+  /** The server begins or ends a wait during which the default timeout must not fire. */
+  onTimeoutHold?(isHeld: boolean): void;
   /** A step waits until the page confirms the journal so far. */
   onAwaitsPage?(): void;
   /** An upload has credit for more parts. */

@@ -169,8 +169,7 @@ export class CallSession implements CallOwner {
   }
 
   shelve({ order, journal }: PendingCall): void {
-    if (journal !== undefined && this.#state.whole === undefined)
-      this.#client.shelf.put(order, journal.copy());
+    if (journal !== undefined && this.#state.whole === undefined) this.#client.shelf.put(order, journal);
   }
 
   end(call: PendingCall, outcome: CallOutcome): void {
@@ -178,6 +177,7 @@ export class CallSession implements CallOwner {
     if (call === this.#calls.all[0]) this.#search?.forgetRefusal();
     this.#calls.remove(call);
     if (!call.mustNotFinish) this.shelve(call);
+    else if (call.journal !== undefined) this.#client.shelf.resize(call.order, call.journal);
     call.observer.onEnd(outcome);
     this.pump();
   }

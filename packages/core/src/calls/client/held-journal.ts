@@ -37,34 +37,44 @@ const maxShelvedBytes = 4 * maxJournalBytes;
 /** What a journal on the shelf costs beside its segments. */
 const entryBytes = 1_024;
 
-/** The journals of unfinished calls without a state. Only a key tells that a later call is the same. The oldest make room. */
+/**
+ * The journals of unfinished calls without a state. Only a key tells that a later call is the same. The oldest make room.
+ *
+ * A call that has timed out still receives the outcomes of its running steps, so its journal can grow until the next call takes a copy.
+ */
 export class JournalShelf {
-  readonly #journals = new Map<string, HeldJournal>();
+  readonly #entries = new Map<string, { readonly journal: HeldJournal; readonly sizeBytes: number }>();
   #sizeBytes = 0;
 
   put(order: CallOrder, journal: HeldJournal): void {
     if (order.key === undefined || order.page !== undefined) return;
     const name = nameOf(order);
+    const sizeBytes = entryBytes + name.length + journal.sizeBytes;
     this.#remove(name);
-    this.#journals.set(name, journal);
-    this.#sizeBytes += entryBytes + name.length + journal.sizeBytes;
-    for (const oldest of this.#journals.keys()) {
+    this.#entries.set(name, { journal, sizeBytes });
+    this.#sizeBytes += sizeBytes;
+    for (const oldest of this.#entries.keys()) {
       if (this.#sizeBytes <= maxShelvedBytes) return;
       this.#remove(oldest);
     }
   }
 
+  /** Counts a journal at its final size, unless it has been taken. */
+  resize(order: CallOrder, journal: HeldJournal): void {
+    if (this.#entries.get(nameOf(order))?.journal === journal) this.put(order, journal);
+  }
+
   take(order: CallOrder): HeldJournal | undefined {
-    return this.#journals.size === 0 || order.key === undefined || order.page !== undefined
+    return this.#entries.size === 0 || order.key === undefined || order.page !== undefined
       ? undefined
-      : this.#remove(nameOf(order));
+      : this.#remove(nameOf(order))?.copy();
   }
 
   #remove(name: string): HeldJournal | undefined {
-    const journal = this.#journals.get(name);
-    this.#journals.delete(name);
-    if (journal !== undefined) this.#sizeBytes -= entryBytes + name.length + journal.sizeBytes;
-    return journal;
+    const entry = this.#entries.get(name);
+    this.#entries.delete(name);
+    this.#sizeBytes -= entry?.sizeBytes ?? 0;
+    return entry?.journal;
   }
 }
 

@@ -4,7 +4,7 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
-import type { Answer, CallHead, Departure, Received } from '../call-messages.ts';
+import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-messages.ts';
 import { hasSameKeyInVersion2 } from '../compatibility/version-2-server.ts';
 import { stepKeyMark } from '../history-name.ts';
 import { ItemChecksum } from '../item-checksum.ts';
@@ -20,6 +20,8 @@ import { UploadSender, maxKeptUploadBytes } from './upload-sender.ts';
 const maxLosses = 5;
 /** What a call on its way costs beside its input. */
 const callBytes = 512;
+
+const noStatus: CallStatus = { holdsTimeout: false };
 
 const ownFailures = {
   [callFailures.withdrawn]: 'taken back before it was done',
@@ -113,6 +115,7 @@ export class PendingCall {
   /** Segments that the page is known to hold. Infinity if this client is the holder. */
   #segmentsAtPage = Infinity;
   #paced: Answer['paced'];
+  #status = noStatus;
   readonly #upload: UploadSender | undefined;
 
   /** @param repeats an earlier try of the same call, whose key and progress this one takes over */
@@ -211,6 +214,11 @@ export class PendingCall {
   /** What the last item said, or a checkpoint after it. */
   get paced(): Answer['paced'] {
     return this.#paced;
+  }
+
+  /** What the present server has last said that the call is waiting for. */
+  get status(): CallStatus {
+    return this.#status;
   }
 
   /** Servers of an older version would get it wrong. */
@@ -361,6 +369,7 @@ export class PendingCall {
     this.#link = this.#segmentsSent = undefined;
     this.#isJournalOpen = false;
     this.#phase = phase;
+    if (phase === 'queued') this.#onStatus(noStatus);
   }
 
   onResume(resume: string): void {
@@ -390,6 +399,7 @@ export class PendingCall {
   /** Takes an answer that does not end the call. */
   onProgress({ head, value, encoded }: Received<Answer>): void {
     if (head.type === 'progress') {
+      if (head.status !== undefined) this.#onStatus(head.status);
       if (head.commit === 'checkpoint') this.#onCheckpoint();
       if (head.commit !== undefined) this.#link?.send({ type: 'ack', id: this.id });
       if (head.commit !== undefined) this.observer.onCommit?.();
@@ -439,6 +449,12 @@ export class PendingCall {
 
   get #endsAtDeparture(): boolean {
     return this.#departure !== undefined && this.journal !== undefined;
+  }
+
+  #onStatus(status: CallStatus): void {
+    const wasHeld = this.#status.holdsTimeout;
+    this.#status = status;
+    if (status.holdsTimeout !== wasHeld) this.observer.onTimeoutHold?.(status.holdsTimeout);
   }
 
   #withdraw(): void {

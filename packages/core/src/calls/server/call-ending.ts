@@ -13,6 +13,7 @@ const faults = new Set<string>([
   callFailures.notData,
   callFailures.stateTooLarge,
   callFailures.streamDiverged,
+  callFailures.reconciliationRequired,
 ]);
 
 /** Other codes are the application's own answers, or mistakes of the caller. */
@@ -38,9 +39,11 @@ interface OutcomeMeter {
 export class CallTally {
   /** Its handler streams. A call that only reads is in the phase `streaming` without that. */
   yields = false;
+  /** The first outcome, once there is one. */
+  outcome: CallEnding | undefined;
   readonly #call: TalliedCall;
   readonly #sentAtMs: number;
-  #meter: OutcomeMeter | undefined;
+  readonly #meter: OutcomeMeter | undefined;
 
   constructor(call: TalliedCall, meter: OutcomeMeter | undefined) {
     this.#call = call;
@@ -50,7 +53,7 @@ export class CallTally {
 
   /** A client does not say why it leaves, and its timer can fire a little early. */
   count(ending: CallEnding, nowMs = this.#call.host.nowMs()): void {
-    if (this.#meter === undefined) return;
+    if (this.outcome !== undefined) return;
     const { head, deadlineMs } = this.#call;
     const isStream = this.yields || head.upload !== undefined;
     const waitedMs = nowMs - this.#sentAtMs;
@@ -58,7 +61,7 @@ export class CallTally {
     const isLate = hasLeft ? waitedMs >= 0.9 * (head.left ?? Infinity) : nowMs > deadlineMs;
     const outcome = isLate && (head.firm === true || !isStream) ? 'timeout' : ending;
     const isTimed = !isStream && (outcome === 'ok' || outcome === 'timeout' || outcome === 'cancelled');
-    this.#meter.onOutcome(head.method, outcome, isTimed ? waitedMs : undefined);
-    this.#meter = undefined;
+    this.outcome = outcome;
+    this.#meter?.onOutcome(head.method, outcome, isTimed ? waitedMs : undefined);
   }
 }

@@ -272,8 +272,10 @@ export class CallWork {
   }
 
   /** The history moves once, however often the call was left unfinished. */
-  #finishSteps({ outcome }: Journal, type: 'result' | 'error'): AnswerDetails {
+  #finishSteps(journal: Journal, type: 'result' | 'error'): AnswerDetails {
+    const { outcome } = journal;
     if (outcome === undefined || (outcome === 'returned' && type === 'error')) return { effect: true };
+    journal.isFinished = true;
     this.#session.kept?.setOpenCalls({ unfinished: undefined });
     if (outcome === 'withdrawn') return { finished: true };
     const [, history] = this.identity.record([outcome, this.#progress?.position.count ?? 0]);

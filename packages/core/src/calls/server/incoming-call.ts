@@ -6,7 +6,7 @@ import { encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, uploadWindow } from '../call-messages.ts';
-import type { CallHead, CallMeta, Departure, Received } from '../call-messages.ts';
+import type { CallHead, CallMeta, CallStatus, Departure, Received } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Room } from './call-scheduler.ts';
 import { CallTally, endingOf } from './call-ending.ts';
@@ -121,6 +121,14 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   get remainingMs(): number {
     return this.#deadlineMs - this.#link.options.host.nowMs();
+  }
+
+  get timeoutMs(): number {
+    return this.head.left ?? Infinity;
+  }
+
+  get hasTimedOut(): boolean {
+    return this.#tally.outcome === 'timeout';
   }
 
   get cancelledAtMs(): number {
@@ -317,6 +325,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const failure = this.#isOver ? undefined : this.#work.beginJournal();
     if (failure !== undefined) this.abandon(failure);
     else if (this.head.firm !== true) this.#deadlineMs = Infinity; // the client counts from the last step
+  }
+
+  sendStatus(status: CallStatus): void {
+    if (!this.#isOver && this.#link.dialect.keepsJournals)
+      this.#session.answer('progress', this.head.id, undefined, { status }, false);
   }
 
   onNewerKey(): void {

@@ -2,10 +2,12 @@
 import { encodeUtf8 } from '../../structures/small-bytes.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
+import type { CallHead } from '../call-messages.ts';
 import type { CallIdentity } from './call-identity.ts';
 import type { ClientLink } from './client-link.ts';
 import type { HostedCall, HostedSession } from './hosted-session.ts';
 import { Journal } from './journal.ts';
+import type { JournalOrigin } from './journal.ts';
 import { blockedBy } from './open-calls.ts';
 import { randomName } from './session-history.ts';
 
@@ -22,7 +24,7 @@ export interface Claimant {
 /** @returns the journal of an earlier run or try, which has yet to be loaded; undefined if this call continues none */
 export function claimHeldJournal(claimant: Claimant): Journal | CallFailure | undefined {
   const { call, identity, session } = claimant;
-  if (session.kept === undefined) return journalOf(claimant);
+  if (session.kept === undefined) return journalOf(claimant, originOf(call.head));
   const { unfinished } = session.kept.openCalls;
   const isSame =
     unfinished?.method === call.method &&
@@ -30,7 +32,7 @@ export function claimHeldJournal(claimant: Claimant): Journal | CallFailure | un
     [undefined, unfinished.nameDigest].includes(identity.nameDigest);
   if (!isSame || session.runsSteps) return undefined;
   identity.adopt(unfinished.key);
-  return journalOf(claimant, unfinished.secret);
+  return journalOf(claimant, originOf(call.head), unfinished.secret);
 }
 
 /** Makes the call its session's unfinished one. */
@@ -43,7 +45,7 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
     return { code: callFailures.perhapsDone, message, done: 'perhaps' };
   }
   const secret = randomName(link.options.host) + randomName(link.options.host);
-  const journal = journalOf(claimant, kept && secret);
+  const journal = journalOf(claimant, 'new', kept && secret);
   if (!(journal instanceof Journal)) return journal;
   const { input, inputDigest, nameDigest } = identity;
   const isShort =
@@ -65,8 +67,20 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
   return journal;
 }
 
+function originOf({ attempt, repeats, page, departure }: CallHead): JournalOrigin {
+  // A browser client leaves a stream by ending its request, and then makes the call again to finish it.
+  const finishesLeftStream = page !== undefined && departure !== undefined;
+  if (attempt === 1 || repeats !== undefined || finishesLeftStream) return 'retry';
+  if (page === undefined) return 'failover';
+  return page === 'roaming' ? 'roaming' : 'reconnect';
+}
+
 /** @param secret undefined without a state: the pool's key then seals the journal, for this call alone */
-function journalOf({ call, identity, link, session }: Claimant, secret?: string): Journal | CallFailure {
+function journalOf(
+  { call, identity, link, session }: Claimant,
+  origin: JournalOrigin,
+  secret?: string,
+): Journal | CallFailure {
   const { ciphers } = link.options;
   const { method, head } = call;
   if (!link.dialect.keepsJournals || ciphers === undefined) {
@@ -80,6 +94,7 @@ function journalOf({ call, identity, link, session }: Claimant, secret?: string)
       : ciphers.ofSecret(secret);
   if (typeof cipher === 'string') return { code: callFailures.failed, message: `${method}: ${cipher}` };
   return new Journal({
+    origin,
     cipher,
     taken: head.taken,
     isRoaming: head.page === 'roaming',

@@ -16,7 +16,19 @@ export interface JournalCipher {
   open(segment: Uint8Array, previous: Uint8Array | undefined): Uint8Array | undefined;
 }
 
+/**
+ * How a journal has come to this server.
+ *
+ * - `new`: the call has begun its steps here.
+ * - `retry`: the application has made an unfinished call again.
+ * - `failover`: a Node client has lost its server.
+ * - `reconnect`: a browser client has lost its request or its server.
+ * - `roaming`: a browser client makes a new request for each step.
+ */
+export type JournalOrigin = 'new' | 'retry' | 'failover' | 'reconnect' | 'roaming';
+
 export interface JournalParts {
+  readonly origin: JournalOrigin;
   readonly cipher: JournalCipher;
   /** Items that the reader is through with when the call arrives. */
   readonly taken: number;
@@ -44,6 +56,10 @@ export class Journal {
   readonly entries: string[] = [];
   /** How the call has come to its end, if it has: `withdrawn` before any step could start. Otherwise it stays unfinished. */
   outcome: 'returned' | 'threw' | 'withdrawn' | undefined;
+  /** The caller has been told that the call is finished. A call whose handler has returned can still fail to commit. */
+  isFinished = false;
+  /** Called when the call is over at this server. */
+  onClose: (() => void) | undefined;
   readonly #parts: JournalParts;
   #phase: 'loading' | 'open' | 'closed' = 'open';
   #onLoaded: (() => void) | undefined;
@@ -63,6 +79,8 @@ export class Journal {
   /** Until the holder has confirmed a segment to this run. */
   #isRoaming: boolean;
   #isSettling = false;
+  /** The segments that a roaming holder has been asked to confirm. */
+  #segmentsAsked = 0;
 
   constructor(parts: JournalParts) {
     this.#parts = parts;
@@ -73,6 +91,19 @@ export class Journal {
   /** It is new, and its caller has confirmed nothing, so no step has started. */
   get isUnused(): boolean {
     return this.#held === 0 && this.#onLoaded === undefined;
+  }
+
+  get origin(): JournalOrigin {
+    return this.#parts.origin;
+  }
+
+  get isClosed(): boolean {
+    return this.#phase === 'closed';
+  }
+
+  /** A roaming holder has been asked to confirm, so this run is expected to be cut off. */
+  get awaitsRoamingHolder(): boolean {
+    return this.#held < this.#segmentsAsked;
   }
 
   /** Items that the reader is known to be through with. */
@@ -156,12 +187,14 @@ export class Journal {
   askHolder(): void {
     this.#isSettling = false;
     this.flush(0, true);
+    this.#segmentsAsked = this.#segments;
   }
 
   close(): void {
     this.#phase = 'closed';
     this.#waits = [];
     this.#followers.length = 0;
+    this.onClose?.();
   }
 
   // What its client sends.

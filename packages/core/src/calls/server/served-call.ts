@@ -1,6 +1,6 @@
 import type { Host } from '../../port/host.ts';
 import type { CallFailure } from '../call-failures.ts';
-import type { CallMeta, Departure } from '../call-messages.ts';
+import type { CallMeta, CallStatus, Departure } from '../call-messages.ts';
 import type { ValueCodec } from '../value-codec.ts';
 import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
@@ -21,6 +21,10 @@ export interface ServedCall {
   readonly identity: string | undefined;
   /** Until the caller gives up; may be Infinity. */
   readonly remainingMs: number;
+  /** The time that the caller had left when it sent the call; may be Infinity. */
+  readonly timeoutMs: number;
+  /** The caller has given up, and its timeout was the likely reason. */
+  readonly hasTimedOut: boolean;
   /** The property of the input that comes by {@link RunningCall.onPart}; empty for the input itself. */
   readonly upload: string | undefined;
   /** Items that this run may leave out. With a checkpoint it has to. */
@@ -38,6 +42,7 @@ export interface ServedCall {
   claim(owner: string | undefined): boolean;
   /** Begins the journal. If the call can have none, it fails. */
   beginJournal(): void;
+  sendStatus(status: CallStatus): void;
   /** Says, before the first item, that this run leaves out those. Otherwise it must yield them again. */
   continues(): void;
   /**

@@ -5,7 +5,7 @@ import { AsyncContext, performance } from '@rserpool/transport';
 import { ErrorCode } from '../../rserpool-error.ts';
 import { deferred } from '../../waiting.ts';
 import type { Deferred } from '../../waiting.ts';
-import { CallError, errorOfCall, messageOf } from '../call-error.ts';
+import { CallError, errorOfCall, markUnfinished, messageOf } from '../call-error.ts';
 import type { CallRequest } from './call-request.ts';
 import { guarded } from '../guarded.ts';
 import type { ClientCall } from '../hooks.ts';
@@ -39,7 +39,7 @@ export class OutgoingCall implements CallObserver {
     const leftMs = parent?.leftMs ?? Infinity;
     const timeoutMs = Math.min(
       leftMs,
-      options.timeoutMs ?? (leftMs < Infinity ? leftMs : target.pool.timeoutMs),
+      options.timeoutMs ?? (leftMs < Infinity ? leftMs : (parent?.innerTimeoutMs ?? target.pool.timeoutMs)),
     );
     this.#request = request;
     this.#hooked = hooked;
@@ -73,6 +73,11 @@ export class OutgoingCall implements CallObserver {
   get outcome(): Promise<CallOutcome> {
     if (this.#outcome !== undefined) return Promise.resolve(this.#outcome);
     return (this.#ended ??= deferred<CallOutcome>()).promise;
+  }
+
+  /** Whether the timer counts from the call's last progress, and not from its start. */
+  get #hasDefaultTimeout(): boolean {
+    return !this.#isDeadlineExplicit || this.#departure !== undefined;
   }
 
   /** @param earlier the try before this one @returns false if it has been given up already */
@@ -150,7 +155,12 @@ export class OutgoingCall implements CallObserver {
   }
 
   onJournal(): void {
-    if (!this.#isDeadlineExplicit || this.#departure !== undefined) this.#timer?.refresh();
+    if (this.#hasDefaultTimeout) this.#timer?.refresh();
+  }
+
+  /** Also restarts a timer that has expired during the hold. */
+  onTimeoutHold(isHeld: boolean): void {
+    if (!isHeld && this.#hasDefaultTimeout) this.#timer?.refresh();
   }
 
   onPull(): void {
@@ -179,8 +189,7 @@ export class OutgoingCall implements CallObserver {
     this.#settle('result' in outcome);
     if ('result' in outcome && this.#departure !== undefined) this.#result.reject(this.#departure);
     else if ('result' in outcome) this.#result.resolve(outcome.result);
-    else if ('failure' in outcome)
-      this.#result.reject(CallError.from(outcome.failure, outcome.done, this.#request));
+    else if ('failure' in outcome) this.#reject(CallError.from(outcome.failure, outcome.done, this.#request));
     else {
       if (target.session !== undefined) target.pool.onSaved(target.session);
       this.#result.resolve(tokenOf({ cookie: outcome.saved, journal: outcome.journal }));
@@ -214,9 +223,10 @@ export class OutgoingCall implements CallObserver {
   }
 
   #timeOut(timeoutMs: number): void {
-    const session = this.#pending?.session;
+    const { session, status } = this.#pending ?? {};
     const obstacle = session ? this.#request.target.pool.obstacleOf(session) : 'its turn has not come';
-    this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${obstacle}`);
+    const explanation = status?.text === undefined ? '' : `. ${status.text}`;
+    this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${obstacle}${explanation}`);
   }
 
   /** The application need not wait until the server has said whether the call was done. */
@@ -232,7 +242,7 @@ export class OutgoingCall implements CallObserver {
     const leaves = code === ErrorCode.aborted && isStream && parent?.isInterrupted !== true;
     if (!leaves || this.#pending?.journal === undefined) {
       this.#settle();
-      this.#result.reject(error);
+      this.#reject(error);
     } else if (this.#departure === undefined) {
       this.#departure = error;
       reader.isCutShort = true;
@@ -243,19 +253,31 @@ export class OutgoingCall implements CallObserver {
     else this.onEnd({ failure: { code, message }, done: this.#request.wasSent ? undefined : false });
   }
 
+  #reject(error: CallError): void {
+    if (this.#pending?.journal !== undefined) markUnfinished(error);
+    this.#result.reject(error);
+  }
+
   #settle(isDone = false): void {
     this.#isSettled = true;
     this.#stopTimer();
     for (const listener of this.#listeners ?? []) listener[Symbol.dispose]();
-    const { upload } = this.#request;
+    const { upload, parent, options, target, method } = this.#request;
+    if (options.key === undefined) parent?.onInnerSettled?.(target.pool.name, method, isDone);
     if (upload !== undefined) this.context.run(() => upload.close(isDone));
   }
 
   #startTimer(timeoutMs: number): void {
     if (timeoutMs > longestTimerMs) return;
     const { timers } = this.#request.target.pool;
-    // While the event loop was blocked an answer may have arrived: it is read first.
-    this.#timer = timers.setTimeout(() => timers.setImmediate(() => this.#timeOut(timeoutMs)), timeoutMs);
+    const isHeld = (): boolean => this.#hasDefaultTimeout && this.#pending?.status.holdsTimeout === true;
+    this.#timer = timers.setTimeout(() => {
+      if (isHeld()) return;
+      // While the event loop was blocked an answer may have arrived: it is read first.
+      timers.setImmediate(() => {
+        if (!isHeld()) this.#timeOut(timeoutMs);
+      });
+    }, timeoutMs);
   }
 
   #stopTimer(): void {

@@ -44,9 +44,11 @@ export class Cancellation {
   }
 
   /** @param hasMoved the call goes on at another server */
-  fire(hasMoved = false): void {
-    if (hasMoved && !this.hasFired)
-      this.#reason = Object.assign(abortError('the call has moved to another server'), { moved: true });
+  fire(hasMoved = false, reason?: Error): void {
+    if (!this.hasFired)
+      this.#reason = hasMoved
+        ? Object.assign(abortError('the call has moved to another server'), { moved: true })
+        : reason;
     if (this.#phase !== 'cancelled') this.#phase = hasMoved ? 'moved' : 'cancelled';
     this.#context.run(() => {
       this.#own?.abort(this.#reason);

@@ -11,7 +11,7 @@ import type { ParentCall } from '../parent-call.ts';
 import { digest } from './state-keys.ts';
 import { CallSteps } from './steps/call-steps.ts';
 import type { StepSettings } from './steps/call-steps.ts';
-import { never } from './steps/step-run.ts';
+import type { Invocation } from './steps/invocation.ts';
 import type { StepFunction, StreamFunction } from './steps/step-types.ts';
 
 export interface CallSettings extends StepSettings {
@@ -51,9 +51,21 @@ export class HandlerCall implements RunningCall, ParentCall {
     this.context = context;
   }
 
-  /** This and the next three are static, since applications own all other names on a Call. */
+  /** These helpers are static, since applications own all other names on a Call. */
   static stepsOf(call: HandlerCall): CallSteps {
     return call.#steps;
+  }
+
+  /** A view of the Call whose steps belong to one invocation, so that a run which is unwinding cannot start a step in the next run. */
+  static boundTo(call: HandlerCall, invocation: Invocation): HandlerCall {
+    return new Proxy(call, {
+      get(target, name): unknown {
+        const value: unknown = Reflect.get(target, name);
+        if (typeof value !== 'function' || Object.hasOwn(target, name)) return value;
+        // The methods of the class use private fields, which a proxy lacks.
+        return name === 'step' || name === 'stream' ? invocation[name].bind(invocation) : value.bind(target);
+      },
+    });
   }
 
   /** Adds what hooks have entered to the async context of the handler. */
@@ -227,26 +239,29 @@ export class HandlerCall implements RunningCall, ParentCall {
     return upload === '' ? this.#readParts() : { ...(input as object), [upload]: this.#readParts() };
   }
 
-  async sendAll(items: AsyncIterable<unknown>, isPaced: boolean): Promise<void> {
+  /** @param invocation undefined for a stream that a hook has returned */
+  async sendAll(
+    items: AsyncIterable<unknown>,
+    isPaced: boolean,
+    invocation: Invocation | undefined,
+  ): Promise<void> {
     const served = this.#served;
     const steps = this.#steps;
-    const { current } = steps;
-    const hasBegun = served.beginStream(isPaced);
+    const hasBegun = invocation?.isDiscarded !== true && served.beginStream(isPaced);
     if (this.#hasReadReceived) served.continues();
     if (!hasBegun || !(served.mayBegin || (await this.#readerAsks()))) {
-      served.continues();
+      if (invocation?.isDiscarded !== true) served.continues();
       await items[Symbol.asyncIterator]().return?.();
       return;
     }
     try {
       for await (const item of items) {
-        if (steps.current !== current) await never(); // its steps have halted it
-        if (steps.run !== undefined && current !== undefined) {
-          if (await steps.run.onItem(item, () => (served.item(item, true) ? undefined : this.#credit())))
+        if (invocation !== undefined && (invocation.run !== undefined || invocation.isDiscarded)) {
+          if (await invocation.onItem(item, () => (served.item(item, true) ? undefined : this.#credit())))
             continue;
           break;
         }
-        steps.items++;
+        if (invocation !== undefined) invocation.plainItems++;
         this.#continues();
         if (!served.item(item)) await this.#credit();
         if (!this.#isCancelled) continue;
@@ -264,11 +279,11 @@ export class HandlerCall implements RunningCall, ParentCall {
   }
 
   onDeparture(): void {
-    this.#steps.run?.schedule();
+    this.#steps.invocation?.run?.schedule();
   }
 
   onCancel(hasMoved = false): void {
-    this.#steps.run?.onCancel(hasMoved);
+    this.#steps.onCancel(hasMoved);
     this.#cancellation.fire(hasMoved);
     this.#parts?.end(this.#cutOff());
     this.onCredit();

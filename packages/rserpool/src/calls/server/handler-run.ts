@@ -15,6 +15,7 @@ import { innerMessageOf } from './inner-errors.ts';
 import type { SecondArgument } from '../../compatibility/second-parameter.ts';
 import type { Method } from './served-methods.ts';
 import type { CallSteps } from './steps/call-steps.ts';
+import type { Invocation } from './steps/invocation.ts';
 import { formatThrown } from '../../format-thrown.ts';
 
 /** How a method is run. */
@@ -74,7 +75,9 @@ export class HandlerRun {
       let result;
       if (outerHook !== undefined) result = await outerHook(this.#call, () => this.#next());
       else
-        result = await (innerHook === undefined ? this.#steps.drive(() => this.#runPlain()) : this.#next());
+        result = await (innerHook === undefined
+          ? this.#steps.drive((invocation) => this.#runPlain(invocation))
+          : this.#next());
       if (isStream(result)) result = await this.#send(result);
       // A hook that has not waited for `next` cannot leave half a change behind.
       if (this.#running !== undefined) await this.#running;
@@ -87,19 +90,20 @@ export class HandlerRun {
       if (this.#running !== undefined) this.#call.onCancel();
     }
     this.#isOver = true;
+    this.#steps.onEnd();
     if (this.#running !== undefined) await this.#running.catch(() => undefined);
-    if (this.#steps.acts !== undefined) await Promise.allSettled(this.#steps.acts);
+    if (this.#steps.runningFunctions !== undefined) await Promise.allSettled(this.#steps.runningFunctions);
     if (this.#served.departure !== undefined) this.#call.onCancel(); // its steps had to end first
     this.#rest();
   }
 
-  async #runPlain(): Promise<unknown> {
-    const result = await this.#invoke();
-    return isStream(result) ? this.#send(result) : result;
+  async #runPlain(invocation: Invocation): Promise<unknown> {
+    const result = await this.#invoke(invocation);
+    return isStream(result) ? this.#send(result, invocation) : result;
   }
 
   #restIfIdle(): void {
-    if (this.#running === undefined && (this.#steps.acts?.size ?? 0) === 0) this.#rest();
+    if (this.#running === undefined && (this.#steps.runningFunctions?.size ?? 0) === 0) this.#rest();
   }
 
   #rest(): void {
@@ -113,58 +117,63 @@ export class HandlerRun {
     if (this.#isOver) return Promise.reject(new Error("'next' was called after its hook had ended"));
     if (this.#running !== undefined) return this.#running;
     const running = this.#steps
-      .drive(() => this.#runToEnd())
+      .drive((invocation) => this.#runToEnd(invocation))
       .finally(() => {
         this.#running = undefined;
         const { journal } = this.#served;
         if (journal !== undefined) this.#hasReturned = journal.outcome === 'returned';
-        if (journal === undefined ? this.#steps.wasRefused : !this.#hasReturned) this.#last = 'threw';
+        if (journal === undefined ? this.#steps.invocation?.isDiscarded === true : !this.#hasReturned)
+          this.#last = 'threw';
       });
     running.catch(() => undefined); // the hook may have stopped waiting
     this.#running = running;
     return running;
   }
 
-  async #runToEnd(): Promise<unknown> {
+  async #runToEnd(invocation: Invocation): Promise<unknown> {
     const { innerHook, kind } = this.#handler;
     const invoke = async (): Promise<unknown> => {
       try {
-        const result = await this.#invoke();
+        const result = await this.#invoke(invocation);
         // Only a transaction must know whether its stream threw. Other hooks get the handler's own object, such as a Readable.
-        if (isStream(result)) return kind === 'change' ? this.#watched(result) : result;
-        this.#onReturn();
+        if (isStream(result)) return kind === 'change' ? this.#watched(result, invocation) : result;
+        this.#onReturn(invocation);
         return result;
       } catch (thrown) {
-        this.#last = 'threw';
+        this.#onThrow(invocation);
         throw thrown;
       }
     };
     const result = await (innerHook === undefined ? invoke() : innerHook(this.#call, invoke));
-    return isStream(result) ? this.#send(result) : result;
+    return isStream(result) ? this.#send(result, invocation) : result;
   }
 
-  #invoke(): unknown {
-    return this.#handler.ownerOf === undefined ? this.#callMethod() : this.#invokeAsOwner();
+  #invoke(invocation: Invocation): unknown {
+    return this.#handler.ownerOf === undefined
+      ? this.#callMethod(invocation)
+      : this.#invokeAsOwner(invocation);
   }
 
-  async #invokeAsOwner(): Promise<unknown> {
+  async #invokeAsOwner(invocation: Invocation): Promise<unknown> {
     const owner = await this.#handler.ownerOf?.(this.#call);
-    if (this.#served.claim(nameOfOwner(owner))) return this.#callMethod();
+    if (this.#served.claim(nameOfOwner(owner))) return this.#callMethod(invocation);
     throw new CallError(
       'wrong-owner',
       `${this.#call.method}: the session or the call belongs to another user`,
     );
   }
 
-  #callMethod(): unknown {
+  #callMethod(invocation: Invocation): unknown {
     const { method, target, schema, secondArgument, outerHook, innerHook } = this.#handler;
     if ((outerHook ?? innerHook) !== undefined) HandlerCall.captureContext(this.#call);
     if (this.#last !== 'none') this.#state = this.#served.restart(true);
     this.#last = 'running';
     const self = target ?? this.#state;
-    const call = secondArgument(this.#call);
+    const call = secondArgument(
+      this.#handler.unwinds ? HandlerCall.boundTo(this.#call, invocation) : this.#call,
+    );
     const input = this.#call.beginRun(this.#input());
-    this.#steps.onRun(target === undefined ? self : undefined);
+    invocation.onMethodCall(target === undefined ? self : undefined);
     if (schema === undefined) return method.call(self, input, call);
     return checkedInput(schema, this.#call.method, input).then((checked) => method.call(self, checked, call));
   }
@@ -177,28 +186,28 @@ export class HandlerRun {
     }
   }
 
-  async *#watched(items: AsyncIterable<unknown>): AsyncGenerator {
+  async *#watched(items: AsyncIterable<unknown>, invocation: Invocation): AsyncGenerator {
     try {
       yield* items;
     } catch (thrown) {
       if (!this.#steps.isStop(thrown)) {
-        this.#last = 'threw';
+        this.#onThrow(invocation);
         throw thrown;
       }
     }
-    this.#onReturn();
+    this.#onReturn(invocation);
   }
 
-  async #send(items: AsyncIterable<unknown>): Promise<unknown> {
+  async #send(items: AsyncIterable<unknown>, invocation?: Invocation): Promise<unknown> {
     const { outerHook, guard, mapItems, isPaced } = this.#handler;
     this.#rest(); // a stream whose reader has left may wait for its next event for ever
     try {
       guard.check();
       const isPlain = outerHook === undefined && mapItems === undefined;
-      await this.#call.sendAll(isPlain ? items : this.#checked(items), isPaced);
+      await this.#call.sendAll(isPlain ? items : this.#checked(items), isPaced, invocation);
       return streamEnd;
     } catch (thrown) {
-      this.#last = 'threw';
+      this.#onThrow(invocation);
       throw thrown instanceof TransportError ? new CallError(callFailures.notData, thrown.message) : thrown;
     }
   }
@@ -219,11 +228,17 @@ export class HandlerRun {
           `${call.method}: 'mapItems' cannot drop items of a stream that reads 'call.received'`,
         );
       if (!isDropped) yield mapped;
-      else if (this.#steps.run === undefined && call.signal.aborted) return;
+      else if (this.#steps.invocation?.run === undefined && call.signal.aborted) return;
     }
   }
 
-  #onReturn(): void {
+  /** A discarded invocation can end while the next one is running, so its end does not count. */
+  #onThrow(invocation: Invocation | undefined): void {
+    if (invocation?.isDiscarded !== true) this.#last = 'threw';
+  }
+
+  #onReturn(invocation: Invocation): void {
+    if (invocation.isDiscarded) return;
     this.#last = 'returned';
     this.#hasReturned = true;
   }

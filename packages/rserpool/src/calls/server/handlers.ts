@@ -10,6 +10,8 @@ import type { Handler } from './handler-run.ts';
 import { nested } from '../hooks.ts';
 import type { ServiceOptions } from './serve-options.ts';
 import { ancestryOf, checkNames, servedMethods, wrongHandler } from './served-methods.ts';
+import { StepMonitor } from './steps/step-monitor.ts';
+import type { StepTestOptions } from './steps/test-checks.ts';
 
 /** Runs the methods of an object, or of a class with an instance for each session. */
 export class Handlers implements CallService {
@@ -26,6 +28,7 @@ export class Handlers implements CallService {
   readonly maxStateBytes: number | undefined;
   readonly undoesTimedOutStreams: boolean;
   readonly hasOwners: boolean;
+  readonly steps: StepMonitor;
   readonly busy = { runs: 0 };
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
@@ -40,13 +43,14 @@ export class Handlers implements CallService {
     options: ServiceOptions<object, unknown>,
     log: Log,
     rules = callRulesOf({ environment: false }),
-    checksReplays = false,
+    testing?: StepTestOptions,
   ) {
     const { inputs = {}, around = [], once = [], readAhead = [] } = options;
     const Session = rules.isClass(handlers) ? handlers : undefined;
     const target: unknown = Session === undefined ? handlers : Session.prototype;
     if (typeof target !== 'object' || target === null)
       throw wrongArgument('serve', 'an object with methods, or a class', handlers);
+    this.steps = new StepMonitor(target, log);
     this.outsideState = Session && rules.checkClass(Session, options.maxStateBytes);
     this.newState = Session && (() => new Session());
     const methods = servedMethods(target, options.methods);
@@ -68,7 +72,9 @@ export class Handlers implements CallService {
         whyNoSteps: isReplayable
           ? undefined
           : "beside a hook that iterates, or compatibility '0.1', steps need the option 'strict'",
-        checksReplays,
+        unwinds: options.unwind === true,
+        testing,
+        monitor: this.steps,
         resumesByHand: rules.resumesByHand,
         takenNames: rules.takenNames(method, [around].flat()),
         outerHook: outer.length > 0 ? nested(outer) : undefined,

@@ -29,9 +29,10 @@ export function wouldMislead(error: CallError, hasState: boolean): boolean {
 const ofLibrary: readonly string[] = [...Object.values(callFailures), ErrorCode.timeout, ErrorCode.aborted];
 
 /** Whether an application has decided on this error, here or at another pool. Any other leaves open what has happened. */
-export function isVerdict(thrown: unknown): thrown is CallError {
+export function isTerminalError(thrown: unknown): thrown is CallError {
   if (!(thrown instanceof CallError)) return false;
   const madeBy = originOf(thrown);
+  if (madeBy === 'server' && thrown.unfinished === true) return false;
   return (
     madeBy === 'application' ||
     isChosenFailure(thrown) ||

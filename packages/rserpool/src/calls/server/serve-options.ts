@@ -30,6 +30,12 @@ export interface ServiceOptions<H = object, Context = never> {
    */
   readonly strict?: boolean | undefined;
   /**
+   * When a run of a handler with steps is discarded, its steps reject with an `AbortError`, so `finally`, `await using` and limiters release
+   * what they hold. That run starts no more steps and cannot change the state. Its `catch` blocks run too, so keep their side effects in
+   * steps. Default: false, so a discarded run is suspended forever.
+   */
+  readonly unwind?: boolean | undefined;
+  /**
    * For a class only: how large a session's state may grow, up to 1,044,480 bytes, which is the limit of an input. Clients before 0.4 keep
    * the default. Default: 65,012.
    */
@@ -163,6 +169,7 @@ const signalName = check(
 export const serveChecks: Checks<ServeOptions> = {
   ...poolElementChecks,
   strict: flag,
+  unwind: flag,
   maxStateBytes: integer(1, maxValueBytes),
   methods: methodNames,
   context: (value) => value,

@@ -30,6 +30,7 @@ import type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from '
 import { drainOn } from './signals.ts';
 import { StateKeys, digest, guardKeyless } from './state-keys.ts';
 import { journalCiphers } from './steps/journal-ciphers.ts';
+import type { StepTestOptions } from './steps/test-checks.ts';
 
 /**
  * By default, a new session goes to the server with the least to do. Calls without a state are too many for that: between two reports, all
@@ -67,7 +68,7 @@ export async function startServer(
   pool: string,
   handlers: object,
   given: ServeOptions<object, unknown>,
-  testing: { readonly movesSessions: boolean } | undefined,
+  testing: (StepTestOptions & { readonly movesSessions: boolean }) | undefined,
   origin?: Origin,
 ): Promise<PoolElement> {
   const startupContext = AsyncContext.capture();
@@ -76,7 +77,7 @@ export async function startServer(
   const { signals = true, drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
   const rules = options.strict === true ? strictRules : callRulesOf(options);
-  const service = new Handlers(pool, handlers, options, log, rules, testing !== undefined);
+  const service = new Handlers(pool, handlers, options, log, rules, testing);
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
   const scheduler = schedulerOf(host, options);
@@ -159,7 +160,10 @@ function reportActivity(
   holdsIdleSessions: boolean,
 ): void {
   meter.recent.report((figures) => element.tellCalls(figures), element.signal);
-  element.isBusy = () => service.busy.runs > 0;
+  element.isBusy = () => service.busy.runs > 0 || service.steps.work.size > 0;
+  element.runningSteps = service.steps.work;
+  service.steps.meter = meter;
+  service.steps.stopSignal = element.signal;
   // Where idle sessions are forgotten, a connection stands for at least one.
   element.countSessions = (connections) =>
     Math.max(scheduler.sessions.size, holdsIdleSessions ? 0 : connections);

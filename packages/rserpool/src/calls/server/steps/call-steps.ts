@@ -1,181 +1,199 @@
-import type { ServedCall } from '@rserpool/core';
+import type { Journal, ServedCall } from '@rserpool/core';
 import { CallError, errorOfCall } from '../../call-error.ts';
 import type { Cancellation } from '../cancellation.ts';
-import { ReplayCheck } from './replay-check.ts';
+import { runScope } from './discarded-rejections.ts';
+import { Invocation, outsideHandler } from './invocation.ts';
+import type { InvocationOwner } from './invocation.ts';
 import type { CallFacts, Source } from './running-step.ts';
-import { StepRun, never } from './step-run.ts';
-import type { HandlerEnd } from './step-run.ts';
-import type { Step } from './step-types.ts';
+import { StatusReporter } from './status-reporter.ts';
+import type { StepContext } from './step-context.ts';
+import type { StepDefinition } from './step-execution.ts';
+import { StepLog } from './step-log.ts';
+import type { StepMonitor } from './step-monitor.ts';
+import type { Step, StepOptions } from './step-types.ts';
+import { TestChecks } from './test-checks.ts';
+import type { StepTestOptions } from './test-checks.ts';
+import { UnfinishedReport } from './unfinished-report.ts';
 
 /** Under this name, a hook can give a Call a function that runs around each step. `@rserpool/opentelemetry` does. */
 const aroundStep = Symbol.for('rserpool.aroundStep');
 type StepHook = (name: string, run: () => Promise<unknown>) => Promise<unknown>;
 
+/** How long the call's answer, or its next run, waits for the `finally` blocks of a discarded run. */
+const maxUnwindWaitMs = 1_000;
+
 /** What a method's steps depend on. */
 export interface StepSettings {
-  /** Why it can have none. */
+  /** Why the method can have no steps, if that is so. */
   readonly whyNoSteps: string | undefined;
-  /** For tests: each call with steps is replayed and compared before it ends. */
-  readonly checksReplays: boolean;
+  readonly unwinds: boolean;
+  /** Defined under `testPool`. */
+  readonly testing: StepTestOptions | undefined;
+  readonly monitor: StepMonitor;
 }
 
-/** Runs the handler of one call, as often as its steps need it. A handler without steps runs once, and costs no more than this object. */
-export class CallSteps {
-  /** Defined from the handler's first step until it runs again. */
-  run: StepRun | undefined;
-  /** Items that this run has yielded before that. */
-  items = 0;
-  /** This run has stopped at its first step, since the call can have none. */
-  wasRefused = false;
-  /** Functions of steps that have not ended, also of runs that are over. */
-  acts: Set<Promise<unknown>> | undefined;
-  readonly #served: ServedCall;
+/** Invokes the handler of one call as often as its steps need it. A handler without steps is invoked once. */
+export class CallSteps implements InvocationOwner {
+  readonly served: ServedCall;
+  /** The latest invocation. */
+  invocation: Invocation | undefined;
+  /** Functions of steps that have not ended, including those of discarded runs. */
+  runningFunctions: Set<Promise<unknown>> | undefined;
   readonly #call: CallFacts;
   readonly #cancellation: Cancellation;
   readonly #settings: StepSettings;
-  /** Defined while the handler runs. It also tells one run from another. */
-  #onOver: ((end: HandlerEnd | undefined) => void) | undefined;
-  #state: object | undefined;
-  #check: ReplayCheck | undefined;
-  /** What this run has used that steps do not go with. */
-  #conflict: string | undefined;
+  // Created when they are needed, which for most calls is never.
+  #context: StepContext | undefined;
+  #report: UnfinishedReport | undefined;
+  #status: StatusReporter | undefined;
   #stopError: Error | undefined;
 
-  /** @param call as hooks have it */
+  /** @param call the Call that hooks get */
   constructor(served: ServedCall, call: CallFacts, cancellation: Cancellation, settings: StepSettings) {
-    this.#served = served;
+    this.served = served;
     this.#call = call;
     this.#cancellation = cancellation;
     this.#settings = settings;
   }
 
-  /** Ends a handler for which nobody waits. For a stream that is the same as to be left at a `yield`. */
+  get unwinds(): boolean {
+    return this.#settings.unwinds;
+  }
+
+  /** Ends a handler for which nobody waits. For a stream, that is the same as being left at a `yield`. */
   get stopError(): Error {
     return (this.#stopError ??= Object.assign(new Error('nobody waits for the call any more'), {
       name: 'AbortError',
     }));
   }
 
-  /** Differs for each run, and is undefined between runs. */
-  get current(): object | undefined {
-    return this.#onOver;
+  get #timeoutHint(): string | undefined {
+    return this.unwinds ? undefined : this.#settings.monitor.timeoutHint;
   }
 
   isStop(thrown: unknown): boolean {
     return thrown !== undefined && thrown === this.#stopError;
   }
 
-  /** Ends as `handle` does, or earlier if a step leaves the call unfinished. */
-  async drive(handle: () => Promise<unknown>): Promise<unknown> {
+  /** Settles as `handle` does, or rejects earlier if a step leaves the call unfinished. */
+  async drive(handle: (invocation: Invocation) => Promise<unknown>): Promise<unknown> {
+    if (this.#timeoutHint !== undefined) this.#reportStatus();
     for (;;) {
-      const end = await new Promise<HandlerEnd | undefined>((onOver) => {
-        const onEnd = (own: HandlerEnd): void =>
-          this.run !== undefined && this.#onOver === onOver ? this.run.onHandlerEnd(own) : onOver(own);
-        this.#onOver = onOver;
-        this.run = undefined;
-        handle().then(
-          (value) => onEnd({ value }),
-          (thrown: unknown) => onEnd({ thrown }),
-        );
-      });
-      this.#onOver = undefined;
-      if (end === undefined) continue;
-      if ('thrown' in end) throw end.thrown;
-      return end.value;
+      const invocation = (this.invocation = new Invocation(this));
+      const result = await invocation.start(handle);
+      if (result.type === 'ended') {
+        if ('thrown' in result.end) throw result.end.thrown;
+        return result.end.value;
+      }
+      if (invocation.pendingHandler !== undefined) await this.#release(invocation.pendingHandler);
+      if (result.type === 'halted') throw result.error;
+      const { delayMs } = result;
+      if (delayMs !== undefined)
+        await new Promise<void>((resolve) => this.served.host.setTimer(delayMs, resolve));
     }
   }
 
-  /** The handler is about to be called. */
-  onRun(state: object | undefined): void {
-    this.#state = state;
-    this.#conflict = this.#served.upload === undefined ? undefined : 'an upload';
-    this.items = 0;
-    this.wasRefused = false;
-    if (this.#served.journal !== undefined) this.#open();
+  step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
+    return this.#callingInvocation().step(name, action, options);
   }
 
-  /** The handler uses something that a replay would get wrong. @throws TypeError if it has steps */
+  stream(name: string, source: Source, options?: StepOptions): AsyncIterableIterator<unknown> {
+    return this.#callingInvocation().stream(name, source, options);
+  }
+
+  /** As {@link Invocation.exclude}. A hook may use anything while the handler is not running. */
   exclude(what: string): void {
-    if (this.#onOver === undefined) return; // a hook does
-    this.#conflict ??= what;
-    if (this.run === undefined) return;
-    this.run.halt(`steps do not go with ${what}`);
-    throw new TypeError(`${this.#served.method}: steps do not go with ${what}`);
+    if (this.invocation?.isRunning === true) this.invocation.exclude(what);
   }
 
-  step(name: string, act: (step: Step) => unknown): Promise<unknown> {
-    return handled(this.#open()?.step(name, act) ?? never());
-  }
-
-  stream(name: string, source: Source): AsyncIterableIterator<unknown> {
-    const parts = this.#open()?.stream(name, source);
-    const iterator: AsyncIterableIterator<unknown> = {
-      next: () => handled(parts?.next() ?? never()),
-      return: () => parts?.return(undefined) ?? never(),
-      [Symbol.asyncIterator]: () => iterator,
-    };
-    return iterator;
-  }
-
-  /** @returns undefined if the call fails instead. The handler cannot catch that. @throws TypeError outside of the handler */
-  #open(): StepRun | undefined {
-    const [served, onOver] = [this.#served, this.#onOver];
-    if (onOver === undefined && (this.run === undefined || served.journal?.outcome !== undefined))
-      throw new TypeError(`${served.method}: only the handler has steps, and only until it has ended`);
-    if (onOver === undefined || this.run !== undefined) return this.run;
+  openSteps(conflict: string | undefined): StepContext | Error {
+    const { served } = this;
     const isUnwanted = this.#cancellation.hasFired && (served.departure?.items ?? 0) === 0;
     const refusal = isUnwanted
       ? this.stopError.message
-      : (this.#settings.whyNoSteps ?? (this.#conflict && `steps do not go with ${this.#conflict}`));
+      : (this.#settings.whyNoSteps ?? (conflict && `steps do not go with ${conflict}`));
     if (refusal === undefined && served.journal === undefined) served.beginJournal();
-    const { journal } = served;
-    if (refusal !== undefined || journal === undefined) {
-      this.wasRefused = true;
-      const error = new CallError('failed', `${served.method}: ${refusal ?? 'the call has ended'}`);
-      // As the application's own error, it would pass for a verdict with a step that has made this call.
-      onOver({
-        thrown: errorOfCall(
-          { target: { pool: { name: this.#call.pool } }, method: served.method },
-          error,
-          'server',
-        ),
-      });
-      return undefined;
+    const { journal, method } = served;
+    if (refusal !== undefined || journal === undefined || journal.isClosed) {
+      const error = new CallError('failed', `${method}: ${refusal ?? 'the call has ended'}`);
+      // As the application's own error, it would be terminal for a step that has made this call.
+      return errorOfCall({ target: { pool: { name: this.#call.pool } }, method }, error, 'server');
     }
     journal.outcome = undefined;
-    return (this.run = new StepRun(
-      {
-        served,
-        call: this.#call,
-        journal,
-        state: this.#state,
-        cancellation: this.#cancellation,
-        stopError: () => this.stopError,
-        check: this.#settings.checksReplays ? (this.#check ?? new ReplayCheck()) : undefined,
-        around: (name, run, isStream) => this.#around(name, run, isStream),
-        onOver: (end, check) => {
-          this.#check = check;
-          onOver(end);
-        },
-      },
-      this.items,
-    ));
+    this.#context ??= this.#newContext(journal);
+    this.#report ??= new UnfinishedReport(this.#context, this.#settings.monitor);
+    return this.#context;
   }
 
-  async #around(name: string, run: () => Promise<unknown>, isStream: boolean): Promise<unknown> {
+  onCancel(hasMoved: boolean): void {
+    const { host, method, hasTimedOut } = this.served;
+    const text = this.#timeoutHint;
+    const isOutsideSteps = this.invocation?.isRunning === true && this.#status?.runningStep === undefined;
+    if (text !== undefined && hasTimedOut && isOutsideSteps && !this.#cancellation.hasFired)
+      host.log('warn', 'call timed out', { text, method });
+    this.#report?.onCancel(hasMoved);
+    this.invocation?.run?.onCancel(hasMoved);
+  }
+
+  /** The call has been answered. */
+  onEnd(): void {
+    this.#status?.stop();
+  }
+
+  /** With `unwind`, the handler's own Call is bound to its invocation. The Call of the hooks is shared, so there the async context decides. */
+  #callingInvocation(): Invocation {
+    const invocation = this.unwinds ? runScope.getStore() : this.invocation;
+    if (invocation instanceof Invocation && invocation.owner === this) return invocation;
+    throw outsideHandler(this.served);
+  }
+
+  /** Deals with a handler whose run was discarded before it had ended. */
+  async #release(handlerEnded: Promise<void>): Promise<void> {
+    const { monitor } = this.#settings;
+    if (!this.unwinds) return monitor.onSuspendedRun();
+    const unwound = new Promise<void>((resolve) => {
+      const timer = this.served.host.setTimer(maxUnwindWaitMs, resolve);
+      void handlerEnded.then(() => {
+        timer.cancel();
+        resolve();
+      });
+    });
+    monitor.track(unwound);
+    await unwound;
+  }
+
+  #reportStatus(): StatusReporter {
+    return (this.#status ??= new StatusReporter(this.served, () => this.#timeoutHint));
+  }
+
+  #newContext(journal: Journal): StepContext {
+    const { served } = this;
+    const { testing, monitor } = this.#settings;
+    return {
+      served,
+      call: this.#call,
+      journal,
+      log: new StepLog(journal),
+      cancellation: this.#cancellation,
+      status: this.#reportStatus(),
+      checks: testing && new TestChecks(testing),
+      stopError: () => this.stopError,
+      warnerOf: (step) => (text) => monitor.warnOfLoss(served.method, step, text),
+      runFunction: (step, run) => this.#runFunction(step, run),
+    };
+  }
+
+  async #runFunction({ kind, name }: StepDefinition, run: () => Promise<unknown>): Promise<unknown> {
     const hook = Reflect.get(this.#call, aroundStep) as StepHook | undefined;
     const running = hook === undefined ? run() : hook(name, run);
-    if (!isStream) (this.acts ??= new Set()).add(running);
+    if (kind === 'step') {
+      (this.runningFunctions ??= new Set()).add(running);
+      this.#settings.monitor.track(running);
+    }
     try {
       return await running;
     } finally {
-      this.acts?.delete(running);
+      this.runningFunctions?.delete(running);
     }
   }
-}
-
-/** A handler may await a step later than it fails, which must not end the process. */
-function handled<T>(promise: Promise<T>): Promise<T> {
-  promise.catch(() => undefined);
-  return promise;
 }

@@ -1,5 +1,6 @@
-import { decodeText, stepKeyMark, textOfValue } from '@rserpool/core';
-import type { KeyOrder, ServedCall } from '@rserpool/core';
+import { isDeepStrictEqual } from 'node:util';
+import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/core';
+import type { EncodedValue, KeyOrder, ServedCall } from '@rserpool/core';
 import { Cancellation } from '../cancellation.ts';
 import type { ParentCall } from '../../parent-call.ts';
 import { digest } from '../state-keys.ts';
@@ -10,7 +11,16 @@ export type Source = Parameters<StreamFunction>[1];
 /** What a step shares with its call. */
 export type CallFacts = Pick<StreamStep, 'pool' | 'method' | 'attempt' | 'meta'>;
 
-/** What the function of a step or a stream gets. It does not say `implements StreamStep`, which grows with an application's Call. */
+interface InnerCall {
+  readonly input: EncodedValue;
+  state: 'pending' | 'succeeded' | 'failed';
+}
+
+export function stepKeyOf(served: ServedCall, name: string): string {
+  return digest(JSON.stringify(['step', served.key, name]));
+}
+
+/** What one attempt of a step or a source gets. It does not say `implements StreamStep`, which grows with an application's Call. */
 export class RunningStep implements ParentCall {
   readonly pool: string;
   readonly method: string;
@@ -21,25 +31,26 @@ export class RunningStep implements ParentCall {
   readonly keyMark = stepKeyMark;
   readonly cancellation = new Cancellation();
   isInterrupted = false;
-  /** Of a source: lets it produce its next part. */
-  onDemand: (() => void) | undefined;
+  readonly innerTimeoutMs: number | undefined;
   readonly #served: ServedCall;
   readonly #recorded: readonly Outcome[];
   #parts: unknown[] | undefined;
-  /** The pools and methods that it has called. */
-  #called: Set<string> | undefined;
+  /** The calls that have got the step's key, by pool and method. */
+  #innerCalls: Map<string, InnerCall> | undefined;
 
   /** @param recorded the parts of earlier runs */
   constructor(
     { served, call }: { served: ServedCall; call: CallFacts },
     name: string,
-    recorded: readonly Outcome[] = [],
+    recorded: readonly Outcome[],
+    timeoutMs?: number,
   ) {
+    this.innerTimeoutMs = timeoutMs;
     this.#served = served;
     this.#recorded = recorded;
     ({ pool: this.pool, method: this.method, attempt: this.attempt, meta: this.meta } = call);
     this.name = name;
-    this.key = digest(JSON.stringify(['step', served.key, name]));
+    this.key = stepKeyOf(served, name);
   }
 
   get parts(): unknown[] {
@@ -62,15 +73,32 @@ export class RunningStep implements ParentCall {
     return Math.max(0, Math.ceil(this.#served.remainingMs));
   }
 
-  /** Neither a count nor an input could tell two such calls apart in every run, so the second one is refused. */
-  keyOfInner(pool: string, method: string, _input: unknown, hasOwnKey?: boolean): string {
+  /** Cancels an attempt that will be repeated, here or at another server. */
+  interrupt(hasMoved = false, reason?: Error): void {
+    this.isInterrupted = true;
+    this.cancellation.fire(hasMoved, reason);
+  }
+
+  /** All calls of one method would get the same key, so a second one is allowed only as the retry of a failed one. */
+  keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey?: boolean): string {
     if (hasOwnKey === undefined) throw new TypeError("'{ parent: step }' needs a client of rserpool 0.4");
-    const called = (this.#called ??= new Set());
-    if (!hasOwnKey && called.size === called.add(JSON.stringify([pool, method])).size)
+    if (hasOwnKey) return this.key;
+    const calls = (this.#innerCalls ??= new Map<string, InnerCall>());
+    const target = JSON.stringify([pool, method]);
+    const earlier = calls.get(target);
+    const isRetry =
+      earlier?.state === 'failed' && isDeepStrictEqual(sortedForm(earlier.input), sortedForm(input));
+    if (earlier !== undefined && !isRetry)
       throw new TypeError(
-        `it calls '${method}' of pool '${pool}' twice, with one key. Give each call a step of its own`,
+        `it calls '${method}' of pool '${pool}' twice, with one idempotency key. Give each call a step of its own. To retry a failed call, send the same input or use the step's option 'retries'.`,
       );
+    calls.set(target, { input, state: 'pending' });
     return this.key;
+  }
+
+  onInnerSettled(pool: string, method: string, hasSucceeded: boolean): void {
+    const call = this.#innerCalls?.get(JSON.stringify([pool, method]));
+    if (call !== undefined) call.state = hasSucceeded ? 'succeeded' : 'failed';
   }
 
   innerOrder(): KeyOrder {
@@ -93,7 +121,7 @@ export class RunningStep implements ParentCall {
     }
     if (!isBehind())
       throw new TypeError(
-        "its source ran again, and did not repeat the recorded parts. Let it read 'parts', and go on behind them",
+        "its source ran again, and did not repeat the recorded parts. Let it read 'parts', and resume after them",
       );
   }
 }

@@ -1,13 +1,17 @@
-// What the entries of a journal mean. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/formats/calls.md).
-import { decodeText, textOfValue, withinLimit } from '@rserpool/core';
+// The entries of a journal. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/formats/calls.md).
+import { decodeText, textOfValue } from '@rserpool/core';
 import type { Departure, Journal } from '@rserpool/core';
-import { CallError } from '../../call-error.ts';
 
-/** A step has one `value` or `error`. A stream has `part`s, and then its `end` or an `error`. */
-export interface Outcome {
-  readonly kind: 'value' | 'error' | 'part' | 'end';
+/** A step has one `value`, `unserialisable` or `error`. A source has `part`s, and then its `end` or an `error`. */
+export interface EncodedOutcome {
+  readonly kind: 'value' | 'unserialisable' | 'error' | 'part' | 'end';
   readonly text: string;
-  /** Its place in the journal. Each run gets the outcomes in this order, so parallel steps end in the same one. */
+  /** The original of an `error`. It is not in the journal, so only the run in which the step failed has it. */
+  readonly thrown?: object;
+}
+
+export interface Outcome extends EncodedOutcome {
+  /** The position in the journal. */
   readonly index: number;
 }
 
@@ -16,18 +20,25 @@ export interface StopPoint {
   /** Items that the reader has read. */
   readonly items: number;
   /**
-   * Undefined if the handler returns at the `yield` of the last of those. Otherwise a step behind it may have run, so the handler goes on
-   * until its next `yield`, or until it needs a part from behind this index.
+   * Undefined if the handler returns at the `yield` of the last of those. Otherwise a later step may have run, so the handler continues
+   * until its next `yield`, or until it needs a part that was recorded after this index.
    */
   readonly index?: number | undefined;
 }
 
+/** A fact about the whole call. `retried`: its caller has made it again. `bug`: a run has ended with a TypeError or ReferenceError. */
+type Mark = 'retried' | 'bug';
+
+/** Reads and writes the entries of one journal. Entries that release 0.4 must ignore have the name `null`, which no step can have. */
 export class StepLog {
   readonly #journal: Journal;
   readonly #outcomes = new Map<string, Outcome[]>();
-  /** Names of the steps that may have started. */
+  /** The steps that may have started, without sources. */
   readonly #reached = new Set<string>();
-  /** The last of those: the items before it, and its index. */
+  /** When each step or source was first allowed to start, in Unix time. */
+  readonly #startTimesMs = new Map<string, number>();
+  readonly #marks = new Set<Mark>();
+  /** The last step that was reached: the items before it, and its index. */
   #furthest: StopPoint = { items: 0, index: 0 };
   #stop: StopPoint | undefined;
 
@@ -35,12 +46,8 @@ export class StepLog {
     this.#journal = journal;
     for (const [index, entry] of journal.entries.entries()) {
       const [space, tab] = [entry.indexOf(' '), entry.indexOf('\t')];
-      this.#read(
-        entry.slice(0, space),
-        JSON.parse(entry.slice(space, tab)) as string,
-        entry.slice(tab + 1),
-        index,
-      );
+      const name = JSON.parse(entry.slice(space, tab)) as string | null;
+      this.#read(entry.slice(0, space), name, entry.slice(tab + 1), index);
     }
   }
 
@@ -48,49 +55,70 @@ export class StepLog {
     return this.#stop;
   }
 
-  /** The steps that may have started, other than these. */
-  reachedBeside(names: ReadonlySet<string>): string[] {
-    return [...this.#reached].filter((name) => !names.has(name));
+  /** The steps that may have started. Sources run ahead of the reader, so they count only until the reader leaves. */
+  get startedSteps(): string[] {
+    const sources = this.#stop === undefined ? this.#startTimesMs.keys() : [];
+    return [...new Set([...this.#reached, ...sources])];
+  }
+
+  hasStarted(name: string): boolean {
+    return this.#startTimesMs.has(name) || this.#reached.has(name) || this.#outcomes.has(name);
+  }
+
+  /** @returns undefined for a step that has not started, or that release 0.4 has started */
+  startedAtMs(name: string): number | undefined {
+    return this.#startTimesMs.get(name);
   }
 
   outcomesOf(name: string): readonly Outcome[] {
     return this.#outcomes.get(name) ?? [];
   }
 
-  /** @throws TransportError for a value that cannot travel */
-  record(kind: Outcome['kind'] | 'reached' | 'stop', name: string, value: unknown): void {
-    const text = textOfValue(value, kind);
-    withinLimit(text, kind);
-    this.#read(kind, name, text, this.#journal.entries.length);
-    this.#journal.append(`${kind} ${JSON.stringify(name)}\t${text}`);
+  hasMark(mark: Mark): boolean {
+    return this.#marks.has(mark);
+  }
+
+  mark(mark: Mark): void {
+    if (!this.hasMark(mark)) this.#append('mark', null, JSON.stringify(mark));
+  }
+
+  record(name: string, outcome: EncodedOutcome): Outcome {
+    return { ...outcome, index: this.#append(outcome.kind, name, outcome.text) };
   }
 
   onReached(name: string, items: number): void {
-    if (!this.#reached.has(name)) this.record('reached', name, items);
+    if (!this.#reached.has(name)) this.#append('reached', name, String(items));
   }
 
-  /** No step behind an item starts before the reader has asked for the next one. The reader of an earlier try may have come further. */
+  onStarted(name: string, nowMs: number): void {
+    if (!this.#startTimesMs.has(name)) this.#append('started', null, JSON.stringify([name, nowMs]));
+  }
+
+  /** Records the stop point. It is never before a started step, since the reader of an earlier try may have come further. */
   onDeparture({ items }: Departure): void {
-    this.record('stop', '', items > this.#furthest.items ? { items } : this.#furthest);
+    this.#append('stop', '', textOfValue(items > this.#furthest.items ? { items } : this.#furthest, 'stop'));
   }
 
-  #read(kind: string, name: string, text: string, index: number): void {
-    if (kind === 'stop') this.#stop = decodeText(text) as StopPoint;
+  /** @returns the index of the new entry */
+  #append(kind: string, name: string | null, text: string): number {
+    const index = this.#journal.entries.length;
+    this.#read(kind, name, text, index);
+    this.#journal.append(`${kind} ${JSON.stringify(name)}\t${text}`);
+    return index;
+  }
+
+  #read(kind: string, name: string | null, text: string, index: number): void {
+    if (kind === 'started') this.#startTimesMs.set(...(JSON.parse(text) as [string, number]));
+    else if (kind === 'mark') this.#marks.add(JSON.parse(text) as Mark);
+    else if (kind === 'stop') this.#stop = decodeText(text) as StopPoint;
+    else if (name === null || kind === 'owner') return;
     else if (kind === 'reached') {
       this.#reached.add(name);
       if (Number(text) >= this.#furthest.items) this.#furthest = { items: Number(text), index };
-    } else if (kind !== 'owner') {
+    } else {
       const outcomes = this.#outcomes.get(name) ?? [];
       outcomes.push({ kind: kind as Outcome['kind'], text, index });
       this.#outcomes.set(name, outcomes);
     }
   }
-}
-
-/** The first run too gets a copy, so that no later one can differ from it. @throws CallError the recorded one */
-export function valueOf({ kind, text }: Outcome): unknown {
-  const value = decodeText(text);
-  if (kind !== 'error') return value;
-  const { code, message, data } = value as CallError;
-  throw new CallError(code, message, { data });
 }

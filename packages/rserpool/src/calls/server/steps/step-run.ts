@@ -1,399 +1,374 @@
-import { callFailures } from '@rserpool/core';
-import type { Journal, ServedCall, Timer } from '@rserpool/core';
+import { callFailures, decodeText, graceMs } from '@rserpool/core';
+import type { Timer } from '@rserpool/core';
 import { nextTick } from '@rserpool/transport';
+import { never } from '../../../waiting.ts';
 import { CallError, messageOf } from '../../call-error.ts';
-import type { Cancellation } from '../cancellation.ts';
-import { isVerdict } from '../inner-errors.ts';
-import type { ReplayCheck } from './replay-check.ts';
-import { RunningStep } from './running-step.ts';
-import type { CallFacts, Source } from './running-step.ts';
-import { StepLog, valueOf } from './step-log.ts';
-import type { Outcome } from './step-log.ts';
-import type { Step } from './step-types.ts';
-import { formatThrown } from '../../../format-thrown.ts';
+import { ReconciliationRequired, divergedAfterBug, isBug } from './reconciliation.ts';
+import { decodeError } from './recorded-error.ts';
+import { resultPlaceholder } from './recorded-value.ts';
+import { ReplayQueue } from './replay-queue.ts';
+import type { Source } from './running-step.ts';
+import { checkStepArguments } from './step-arguments.ts';
+import type { HandlerEnd, RunResult, StepContext } from './step-context.ts';
+import type { StepDefinition, StepExecution, StepKind } from './step-execution.ts';
+import { StepExecutor } from './step-executor.ts';
+import type { ExecutorOwner } from './step-executor.ts';
+import type { EncodedOutcome, Outcome } from './step-log.ts';
+import type { Step, StepOptions } from './step-types.ts';
+import { StreamCursor } from './stream-cursor.ts';
 
-/** How long a run that halts waits for its other steps, so that they need not run again. */
+/** How long the caller's error is delayed for parallel steps without `timeoutMs`, so that they need not run again. */
 const haltGraceMs = 2_000;
-/** How long a step waits for others, where those would otherwise run again. A source may have no end. */
+/** How long a step waits for others that a roaming browser client would restart. A source may have no end. */
 const maxSettlingMs = 60_000;
-/** Before a replay in a test, so that a clock that is read outside of a step shows another time. */
-const replayPauseMs = 2;
 /** A long replay, or a source that never waits, lets the event loop turn this often. Otherwise the server would count as silent. */
-const advancesOfTurn = 1_000;
-/** With the largest value, such a name still fits into a message. */
-const maxNameLength = 500;
-/** Stands for a part that the reader has not waited for. It comes after all outcomes. */
-const unwanted: Outcome = { kind: 'end', text: '', index: Infinity };
+const advancesPerTurn = 1_000;
+/** Stands for a part after the stop point. It is delivered after all outcomes. */
+const unwantedPart: Outcome = { kind: 'end', text: '', index: Infinity };
 
-export type HandlerEnd = { readonly value: unknown } | { readonly thrown: unknown };
-
-export interface StepRunParts {
-  readonly served: ServedCall;
-  readonly call: CallFacts;
-  readonly journal: Journal;
-  /** The handler's `this`, if that is a state. */
-  readonly state: object | undefined;
-  /** The call's own. */
-  readonly cancellation: Cancellation;
-  /** Thrown into a loop over a stream to end it. */
-  readonly stopError: () => Error;
-  readonly check: ReplayCheck | undefined;
-  /** Runs the function of a step. */
-  readonly around: (name: string, run: () => Promise<unknown>, isStream: boolean) => Promise<unknown>;
-  /** The run is over. Without an end, the handler has to run again from the journal. */
-  readonly onOver: (end: HandlerEnd | undefined, check?: ReplayCheck) => void;
-}
+type Phase =
+  | { readonly name: 'running' }
+  /** The handler has ended. Steps that it has not awaited still run, and a stream waits for its reader. */
+  | { readonly name: 'ending'; readonly end: HandlerEnd }
+  /** The run will be discarded. No step starts and the handler gets no outcome, but steps that end in time are recorded. */
+  | { readonly name: 'stopping'; readonly result: RunResult }
+  | { readonly name: 'over' };
 
 /**
- * One run of a handler that has steps.
+ * The state machine of one run of a handler that has steps.
  *
- *     running → halting → over       most skip `halting`
+ *     running → ending → stopping → over       the two in the middle can be skipped
  *
- * - A step starts only when the caller holds the journal so far, and its reader has asked for what follows all items so far.
- * - A step with an outcome in the journal does not start.
- * - The handler gets one outcome at a time, in the journal's order, when it has done all that it can without. So each run takes the same way.
- * - Outside of `running`, the handler gets nothing at all, so it enters no `catch` or `finally`.
+ * A step with an outcome in the journal is replayed, and any other goes to the {@link StepExecutor}. Either way, the handler gets one
+ * outcome at a time from the {@link ReplayQueue}, when it can do nothing more without one. So every run takes the same path.
  */
-export class StepRun {
-  readonly #parts: StepRunParts;
-  readonly #log: StepLog;
-  #phase: 'running' | 'halting' | 'over' = 'running';
+export class StepRun implements ExecutorOwner {
+  readonly executor: StepExecutor;
+  readonly #context: StepContext;
+  readonly #onOver: (result: RunResult) => void;
+  readonly #queue = new ReplayQueue();
+  readonly #cursor: StreamCursor;
+  #phase: Phase = { name: 'running' };
+  /** The steps and sources that the handler has called. */
   readonly #names = new Set<string>();
-  /** Who waits for an outcome that the journal lacks, by the step's name. */
-  readonly #waiting = new Map<string, (outcome: Outcome) => void>();
-  /** Outcomes that the handler waits for, by their index. */
-  readonly #ready: { readonly index: number; readonly deliver: () => void }[] = [];
-  /** Steps and sources whose function runs. */
-  readonly #acts = new Set<RunningStep>();
-  readonly #sources = new Set<RunningStep>();
-  /** Steps whose outcome the handler has not got. The call does not end before them, even if nobody awaits them. */
-  #openSteps = 0;
-  #items: number;
-  #isAtYield = false;
-  /** It has come to its stop point, so what it does now is cleaning up. */
-  #hasStopped = false;
-  #end: HandlerEnd | undefined;
-  /** A stream commits only when its reader has asked for what follows the last item. */
-  #isReadToEnd = false;
+  /** How many things must end before the call may: steps, even if nobody awaits them, the reader of a stream, and checks in tests. */
+  #openTasks = 0;
   #isScheduled = false;
   #advances = 0;
+  /** Limits `stopping`, or the wait of {@link #settle}. */
   #timer: Timer | undefined;
 
-  /** @param items those that the handler has yielded before its first step */
-  constructor(parts: StepRunParts, items: number) {
-    this.#parts = parts;
-    this.#log = new StepLog(parts.journal);
-    this.#items = items;
+  /** @param items how many the handler has yielded before its first step */
+  constructor(context: StepContext, items: number, onOver: (result: RunResult) => void) {
+    this.#context = context;
+    this.#onOver = onOver;
+    this.#cursor = new StreamCursor(context.served, context.journal, context.log, items);
+    this.executor = new StepExecutor(context, this.#cursor, this);
   }
 
-  get #isRunning(): boolean {
-    return this.#phase === 'running';
+  get startsSteps(): boolean {
+    return this.#phase.name === 'running' || this.#phase.name === 'ending';
   }
 
-  /** The reader has left, and this run may be ahead of it. */
-  get #mustRewind(): boolean {
-    return this.#parts.served.departure !== undefined && this.#log.stop === undefined;
+  get recordsOutcomes(): boolean {
+    return this.#phase.name !== 'over';
   }
 
-  async step(name: string, act: (step: Step) => unknown): Promise<unknown> {
-    if (!this.#admits(name, act, 'value')) return never();
-    this.#openSteps++;
-    const outcome = await this.#outcome(name, this.#log.outcomesOf(name)[0], () => {
-      const step = new RunningStep(this.#parts, name);
-      void this.#perform(step, 'value', async () => await act(step));
-    });
-    this.#openSteps--;
-    return valueOf(outcome);
+  /** The steps that earlier runs have started, and that this one has not reached. */
+  get #skippedSteps(): string[] {
+    return this.#context.log.startedSteps.filter((name) => !this.#names.has(name));
   }
 
-  async *stream(name: string, source: Source): AsyncGenerator<unknown, undefined> {
-    if (!this.#admits(name, source, 'part')) return never();
-    const stop = this.#hasStopped ? undefined : this.#log.stop;
-    let step: RunningStep | undefined;
-    const pump = async (own: RunningStep): Promise<void> => {
-      own.signal.addEventListener('abort', () => own.onDemand?.());
-      for await (const part of own.newParts(source)) {
-        if (own.signal.aborted) break;
-        this.#record('part', name, part);
-        if (!own.hasReadParts) this.#parts.check?.repeating.add(name);
-        await new Promise<void>((resolve) => (own.onDemand = resolve));
-        if (own.cancellation.hasFired) break;
-      }
-    };
-    const produce = (): void => {
-      if (step !== undefined) return step.onDemand?.();
-      const own = (step = new RunningStep(this.#parts, name, [...this.#log.outcomesOf(name)]));
-      void this.#perform(own, 'end', () => pump(own));
-    };
+  // What the handler does. In a run that is discarded, none of these promises settles.
+
+  async step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
+    const definition = this.#admit('step', name, action, options);
+    if (definition === undefined) return never();
+    const [recorded] = this.#context.log.outcomesOf(name);
+    const delivered = this.#request(name, recorded);
+    if (recorded === undefined) this.executor.startStep(definition, action);
+    return this.#decode(name, await this.#keepOpen(delivered));
+  }
+
+  async *stream(name: string, source: Source, options?: StepOptions): AsyncGenerator<unknown, undefined> {
+    const definition = this.#admit('source', name, source, options);
+    if (definition === undefined) return never();
+    const { log, checks } = this.#context;
+    const stop = this.#cursor.upcomingStop;
+    let execution: StepExecution | undefined;
     try {
-      for (let at = 0; ; at++) {
-        const recorded = this.#log.outcomesOf(name)[at];
-        const isWanted =
-          stop === undefined ||
-          (recorded !== undefined && (this.#items < stop.items || recorded.index < (stop.index ?? 0)));
-        const outcome = await this.#outcome(name, isWanted ? recorded : unwanted, produce);
-        if (outcome === unwanted) {
-          this.#hasStopped = true;
-          throw this.#parts.stopError();
+      for (let count = 0; ; count++) {
+        const recorded = log.outcomesOf(name)[count];
+        if (stop !== undefined && !this.#cursor.isBefore(stop, recorded)) {
+          await this.#request(name, unwantedPart);
+          this.#cursor.beginCleanup();
+          throw this.#context.stopError();
         }
+        const delivered = this.#request(name, recorded);
+        if (recorded === undefined && this.startsSteps) {
+          execution ??= this.executor.startSource(definition, source);
+          execution.demand();
+        }
+        const outcome = await delivered;
         if (outcome.kind === 'end') return;
-        yield valueOf(outcome);
+        yield this.#decode(name, outcome);
       }
     } finally {
-      step?.cancellation.fire();
-      const { check } = this.#parts;
-      if (check?.isReplay === true && check.repeating.delete(name)) void this.#checkRepeats(name, source);
+      execution?.cancel('closed');
+      const check = checks?.checkSource(this.#context, name, source);
+      if (check !== undefined)
+        this.#keepOpen(check).catch((thrown: unknown) =>
+          this.halt(`step '${name}': ${messageOf(thrown)}`, thrown),
+        );
     }
   }
 
   /**
    * The handler has yielded an item.
-   * @param send gives a promise if the handler has to wait for credit
-   * @returns false if the handler has to return there
+   * @param send returns a promise if the handler has to wait for credit
+   * @returns false if the handler must return from its `yield`
    */
   async onItem(item: unknown, send: () => Promise<void> | undefined): Promise<boolean> {
-    const { stop } = this.#log;
-    this.#pass(`item ${++this.#items}`, item);
-    this.#isAtYield = true;
+    const cursor = this.#cursor;
+    cursor.onYield();
+    this.#compare(`item ${cursor.items}`, item);
     this.schedule();
-    if (this.#isRunning && !this.#mustRewind && this.#items <= (stop?.items ?? Infinity)) await send();
-    if (!this.#isRunning || this.#mustRewind) return never();
-    this.#isAtYield = false;
+    if (this.startsSteps && cursor.isItemWanted) await send();
+    if (!this.startsSteps || cursor.mustRewind) return never();
     this.schedule();
-    this.#hasStopped ||= stop !== undefined && this.#items >= stop.items + Number(stop.index !== undefined);
-    return !this.#hasStopped;
+    return cursor.onResume();
   }
 
   onHandlerEnd(end: HandlerEnd): void {
-    if (this.#names.size === 0 && this.#log.stop === undefined && 'value' in end)
+    if (this.#names.size === 0 && this.#context.log.stop === undefined && 'value' in end)
       this.halt('it has begun with steps, and has none at this server');
-    this.#pass('its end', 'value' in end ? end.value : messageOf(end.thrown));
-    if (!this.#isRunning) return;
-    this.#end = end;
-    this.#isReadToEnd = this.#items === 0 || this.#log.stop !== undefined;
-    if (!this.#isReadToEnd)
-      void this.#read().then(() => {
-        this.#isReadToEnd = true;
-        this.schedule();
-      });
+    this.#compare('its end', 'value' in end ? end.value : messageOf(end.thrown));
+    if (this.#phase.name !== 'running') return;
+    this.#phase = { name: 'ending', end };
+    // A stream commits only when its reader has asked for what follows the last item.
+    if (this.#cursor.itemsToAwait > 0) void this.#keepOpen(this.#cursor.whenRead());
+    this.schedule();
+  }
+
+  // What happens to the call and its steps.
+
+  onOutcome(name: string, outcome: EncodedOutcome): void {
+    const { log, checks, status } = this.#context;
+    const isInterrupted = checks?.interrupts(name) === true;
+    // An interrupted step loses its result, and an interrupted source has to continue after its first part.
+    if (!isInterrupted || outcome.kind === 'part') this.#queue.onRecorded(name, log.record(name, outcome));
+    if (isInterrupted && this.startsSteps) {
+      status.restartTimeout();
+      this.#stop({ type: 'rerun' });
+    }
     this.schedule();
   }
 
   onCancel(hasMoved: boolean): void {
     this.halt(hasMoved ? 'it has moved to another server' : 'nobody waits for it any more');
-    interrupt(this.#acts, hasMoved);
+    // A caller that has given up still stores the outcomes that arrive, as long as it is connected.
+    if (this.#phase.name === 'stopping')
+      this.#limitStopping(this.#context.journal.isClosed ? haltGraceMs : graceMs.alone);
+    for (const step of this.executor.active('step')) step.cancel(hasMoved ? 'moved' : 'interrupted');
   }
 
-  /** Leaves the call unfinished. */
-  halt(why: string, cause?: unknown): void {
-    if (!this.#isRunning) return;
-    const { method, host } = this.#parts.served;
-    const message = `${method} is unfinished, and the same call continues it: ${why}`;
-    const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
-    this.#phase = 'halting';
-    this.#end = { thrown: new CallError(callFailures.unfinished, message, { data, cause }) };
-    this.#timer?.cancel();
-    this.#timer = host.setTimer(haltGraceMs, () => this.#finish(this.#end));
-    interrupt(this.#sources);
+  /** Discards the run, and leaves the call unfinished. Only the first reason counts. */
+  halt(reason: string, cause?: unknown): void {
+    const phase = this.#phase;
+    if (phase.name === 'over' || (phase.name === 'stopping' && phase.result.type === 'halted')) return;
+    this.#stop({ type: 'halted', error: haltError(this.#context.served.method, reason, cause) });
+    for (const step of this.executor.active('step')) step.stopRetrying();
+  }
+
+  async verifyReplay(): Promise<void> {
     this.schedule();
+    await this.#queue.whenIdle();
+    this.#haltIfDiverged();
   }
 
-  /** Goes on when no promise is left to settle: a tick that a microtask asks for comes after all microtasks. */
+  /** Advances when no promise is left to settle: a tick that a microtask asks for comes after all microtasks. */
   schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    if (++this.#advances % advancesOfTurn === 0) this.#parts.served.host.setTimer(0, () => this.#advance());
+    if (++this.#advances % advancesPerTurn === 0)
+      this.#context.served.host.setTimer(0, () => this.#advance());
     else void Promise.resolve().then(() => nextTick(() => this.#advance()));
   }
 
   #advance(): void {
-    const { journal, served } = this.#parts;
+    const { journal, served, log } = this.#context;
+    const phase = this.#phase;
     this.#isScheduled = false;
-    if (this.#phase === 'halting') journal.flush();
-    if (this.#phase === 'halting' && this.#acts.size === 0) this.#finish(this.#end);
-    if (!this.#isRunning) return;
-    const isAtRest =
-      this.#isAtYield || this.#end !== undefined || this.#waiting.size + this.#ready.length > 0;
-    if (served.departure !== undefined && this.#mustRewind && isAtRest && this.#acts.size === 0) {
-      this.#log.onDeparture(served.departure);
-      this.#finish(undefined);
-    } else if (!this.#isAtYield && this.#ready.length > 0) {
-      this.#ready.shift()?.deliver();
-      this.schedule();
-    } else if (this.#end !== undefined && this.#isReadToEnd && this.#openSteps === 0)
-      this.#conclude(this.#end);
+    if (phase.name === 'over') return;
+    if (phase.name === 'stopping') {
+      journal.flush();
+      if (!this.executor.hasActiveSteps) this.#finish(phase.result);
+      return;
+    }
+    const isYielding = this.#cursor.handler === 'yielding';
+    const isHandlerWaiting = isYielding || phase.name === 'ending' || !this.#queue.isEmpty;
+    const canRewind = isHandlerWaiting && !this.executor.hasActiveSteps;
+    if (served.departure !== undefined && this.#cursor.mustRewind && canRewind) {
+      log.onDeparture(served.departure);
+      this.#finish({ type: 'rerun' });
+    } else if (!isYielding && this.#queue.deliverNext()) this.schedule();
+    else if (phase.name === 'ending' && this.#openTasks === 0) this.#conclude(phase.end);
     else if (journal.isSettling) this.#settle();
     else journal.flush();
   }
 
-  /** Lets steps and sources run to their end before a roaming holder is asked, since its next request would start them again. */
+  /** Lets steps and sources end before a roaming browser client is asked to confirm, since its next request would start them again. */
   #settle(): void {
-    const { journal, served } = this.#parts;
-    const sources = [...this.#sources].filter(({ cancellation }) => !cancellation.hasFired);
-    for (const source of sources) source.onDemand?.();
-    if (sources.length + this.#acts.size === 0 && !journal.awaitsReader) journal.askHolder();
+    const { journal, served } = this.#context;
+    const sources = this.executor.active('source').filter(({ isCancelled }) => !isCancelled);
+    for (const source of sources) source.demand();
+    if (sources.length === 0 && !this.executor.hasActiveSteps && !journal.awaitsReader) journal.askHolder();
     else {
       journal.flush();
       this.#timer ??= served.host.setTimer(maxSettlingMs, () => journal.askHolder());
     }
   }
 
+  /** Decides whether the handler's end finishes the call. A call that stays unfinished keeps its journal and its idempotency keys. */
   #conclude(end: HandlerEnd): void {
-    const { journal, check, served } = this.#parts;
-    // A handler that refuses its caller before the first step has not continued anything.
-    const hasContinued = this.#names.size > 0 || 'value' in end;
-    if (hasContinued && check?.isReplay === false) {
-      this.#finish(undefined, check);
-      return;
-    }
-    // Only the application knows whether a step of another version was a charge, or is no longer needed.
-    const steps = hasContinued ? this.#log.reachedBeside(this.#names) : [];
-    if (steps.length > 0) {
-      const text = 'an earlier run has started steps that this one has ended without, and their effects stay';
-      const fields = { text, method: served.method, steps: steps.slice(0, 10).join(', ') };
-      served.host.log('thrown' in end ? 'error' : 'warn', 'steps left out', fields);
-    }
-    if (hasContinued) journal.outcome = 'value' in end ? 'returned' : 'threw';
-    this.#finish(end);
+    const { journal, log, checks } = this.#context;
+    // A handler that rejects its caller before the first step has not continued anything.
+    if (this.#names.size === 0 && 'thrown' in end) return this.#finish({ type: 'ended', end });
+    const replay = checks?.requestReplay();
+    if (replay !== undefined) return this.#finish(replay);
+    if ('value' in end && log.hasMark('bug')) this.#haltIfDiverged();
+    if (this.#phase.name === 'stopping') return;
+
+    const skipped = this.#skippedSteps;
+    if (skipped.length > 0) this.#logSkipped(skipped, end);
+    if ('value' in end) journal.outcome = 'returned';
+    else if (isBug(end.thrown)) log.mark('bug');
+    else if (skipped.length === 0) journal.outcome = 'threw';
+    this.#finish({ type: 'ended', end });
   }
 
-  #finish(end: HandlerEnd | undefined, check?: ReplayCheck): void {
-    const { served, onOver } = this.#parts;
-    this.#phase = 'over';
+  /** Only the application knows whether a step of another version was a charge, or is no longer needed. */
+  #logSkipped(steps: readonly string[], end: HandlerEnd): void {
+    const { host, method, key } = this.#context.served;
+    const text = 'An earlier run started steps that this run did not reach. Their effects remain.';
+    host.log('thrown' in end ? 'error' : 'warn', 'steps left out', {
+      text,
+      method,
+      key,
+      steps: steps.slice(0, 10).join(', '),
+    });
+  }
+
+  #haltIfDiverged(): void {
+    const skipped = this.#skippedSteps;
+    if (skipped.length === 0) return;
+    const cause = divergedAfterBug(skipped);
+    this.halt(cause.message, cause);
+  }
+
+  #stop(result: RunResult): void {
+    this.#phase = { name: 'stopping', result };
+    this.#limitStopping(haltGraceMs);
+    for (const source of this.executor.active('source')) source.cancel('interrupted');
+    this.schedule();
+  }
+
+  #limitStopping(limitMs: number): void {
     this.#timer?.cancel();
-    for (const { cancellation } of this.#sources) cancellation.fire();
-    check?.beginReplay();
-    if (check === undefined) onOver(end);
-    else served.host.setTimer(replayPauseMs, () => onOver(end, check));
+    this.#timer = this.#context.served.host.setTimer(limitMs, () => {
+      const steps = this.executor.active('step');
+      if (steps.some((step) => step.hasOwnTimeLimit && !step.isCancelled)) this.#limitStopping(limitMs);
+      else if (this.#phase.name === 'stopping') this.#finish(this.#phase.result);
+    });
   }
 
-  #admits(name: unknown, act: unknown, kind: 'value' | 'part'): boolean {
-    if (typeof name !== 'string' || name.length > maxNameLength || typeof act !== 'function') {
-      this.halt(`a step takes a name of up to ${maxNameLength} characters, and a function`);
-      return false;
+  #finish(result: RunResult): void {
+    this.#phase = { name: 'over' };
+    this.#timer?.cancel();
+    for (const source of this.executor.active('source')) source.cancel('closed');
+    for (const step of this.executor.active('step')) step.stopRetrying();
+    this.#onOver(result);
+  }
+
+  /** Checks a call of `call.step` or `call.stream`. @returns undefined if the run has halted */
+  #admit(
+    kind: StepKind,
+    name: string,
+    action: unknown,
+    given: StepOptions | undefined,
+  ): StepDefinition | undefined {
+    let options;
+    try {
+      options = checkStepArguments(name, action, given);
+    } catch (thrown) {
+      this.halt(messageOf(thrown));
+      return undefined;
     }
-    const recorded = this.#log.outcomesOf(name)[0]?.kind ?? 'error';
+    const [recorded] = this.#context.log.outcomesOf(name);
     if (this.#names.has(name))
-      this.halt(`the name of step '${name}' is used twice. Put what tells them apart into it`);
-    else if (recorded !== 'error' && (recorded === 'value') !== (kind === 'value'))
+      this.halt(
+        `the step name '${name}' is used twice. Names must be unique within a call; add an index or an id.`,
+      );
+    else if (recorded !== undefined && !outcomeKinds[kind].includes(recorded.kind))
       this.halt(`'${name}' is a step in one version of the handler, and a stream in another`);
     this.#names.add(name);
-    this.#pass(`step '${name}'`);
-    return this.#isRunning;
+    this.#compare(`step '${name}'`);
+    return this.startsSteps ? { kind, name, options } : undefined;
   }
 
-  /** @param produce is called if there is no outcome yet */
-  #outcome(name: string, known: Outcome | undefined, produce: () => void): Promise<Outcome> {
+  #request(name: string, recorded: Outcome | undefined): Promise<Outcome> {
+    this.schedule();
     return new Promise((resolve) => {
-      const offer = (outcome: Outcome): void => {
-        const deliver = (): void => {
-          this.#pass(`the ${outcome.kind} of step '${name}'`);
-          if (this.#isRunning) resolve(outcome);
-        };
-        const { index } = outcome;
-        this.#ready.splice(this.#ready.findLastIndex((other) => other.index <= index) + 1, 0, {
-          index,
-          deliver,
-        });
-      };
-      this.schedule();
-      if (known !== undefined) offer(known);
-      else if (this.#isRunning) {
-        this.#waiting.set(name, offer);
-        produce();
-      }
+      this.#queue.request(name, recorded, (outcome) => {
+        this.#compare(`the ${outcome.kind} of step '${name}'`);
+        if (this.startsSteps) resolve(outcome);
+      });
     });
   }
 
-  /** @param kind of the outcome if `run` returns */
-  async #perform(step: RunningStep, kind: 'value' | 'end', run: () => Promise<unknown>): Promise<void> {
-    const { name, cancellation } = step;
-    const running = kind === 'value' ? this.#acts : this.#sources;
-    const items = this.#items;
-    if (kind === 'value') {
-      // The journal names a step exactly if it may have run, so the reader has to ask first.
-      if (this.#log.stop === undefined && this.#parts.journal.taken < items) await this.#read(items);
-      if (this.#isRunning) this.#log.onReached(name, items);
-    }
-    await this.#held(items);
-    if (!this.#isRunning) return;
-    running.add(step);
-    // What a function makes of its own cancellation says nothing of the world.
-    const counts = (): boolean =>
-      this.#phase !== 'over' &&
-      !(cancellation.hasFired && (cancellation.isObserved || this.#parts.cancellation.isObserved));
+  /** @throws CallError the recorded one */
+  #decode(name: string, outcome: Outcome): unknown {
+    if (outcome.kind === 'error') throw decodeError(outcome, this.#context.warnerOf(name));
+    const value = decodeText(outcome.text);
+    if (outcome.kind !== 'unserialisable') return value;
+    return resultPlaceholder(name, String(value), (message) => this.halt(message));
+  }
+
+  async #keepOpen<T>(task: Promise<T>): Promise<T> {
+    this.#openTasks++;
     try {
-      await this.#parts.around(name, run, kind === 'end').then(
-        (value) => counts() && this.#record(kind, name, value),
-        (thrown: unknown) => {
-          if (!counts()) return;
-          if (!isVerdict(thrown)) throw thrown;
-          this.#record('error', name, { code: thrown.code, message: thrown.message, data: thrown.data });
-        },
-      );
-    } catch (thrown) {
-      const { host, method } = this.#parts.served;
-      host.log('error', 'step threw', { text: formatThrown(thrown), method, step: name });
-      if (kind === 'end') await this.#read(); // a reader may leave before it comes here
-      this.halt(`step '${name}': ${messageOf(thrown)}`, thrown);
+      return await task;
+    } finally {
+      this.#openTasks--;
+      this.schedule();
     }
-    running.delete(step);
-    this.schedule();
   }
 
-  #record(kind: Outcome['kind'], name: string, value: unknown): void {
-    this.#log.record(kind, name, value);
-    const outcome = this.#log.outcomesOf(name).at(-1);
-    if (outcome !== undefined) this.#waiting.get(name)?.(outcome);
-    this.#waiting.delete(name);
-    this.schedule();
-  }
-
-  #read(yielded = this.#items): Promise<void> {
-    const items = this.#log.stop === undefined ? yielded : 0;
-    return new Promise((resolve) => this.#parts.journal.whenRead(items, resolve));
-  }
-
-  #held(yielded: number): Promise<void> {
-    const { journal } = this.#parts;
-    return new Promise((resolve) => {
-      journal.whenHeld(this.#log.stop === undefined ? yielded : 0, resolve);
-      if (journal.isSettling) this.schedule();
-    });
-  }
-
-  #pass(label: string, value?: unknown): void {
-    const { check, state } = this.#parts;
+  /** In a test, compares this point of a replay with the run before it. */
+  #compare(label: string, value?: unknown): void {
     // Before its first step, the first run was not known to have any.
-    const difference = this.#isRunning && this.#names.size > 0 ? check?.pass(label, state, value) : undefined;
+    if (!this.startsSteps || this.#names.size === 0) return;
+    const difference = this.#context.checks?.compare(label, value);
     if (difference !== undefined) this.halt(difference);
   }
-
-  /** Does in a test what a failover before the source's last part would do. */
-  async #checkRepeats(name: string, source: Source): Promise<void> {
-    const recorded = this.#log.outcomesOf(name).filter(({ kind }) => kind === 'part');
-    const step = new RunningStep(this.#parts, name, recorded.slice(0, -1));
-    const parts = step.newParts(source);
-    this.#openSteps++;
-    try {
-      await parts.next();
-      await parts.return(undefined);
-    } catch (thrown) {
-      this.halt(`step '${name}': ${messageOf(thrown)}`, thrown);
-    }
-    this.#openSteps--;
-    this.schedule();
-  }
 }
 
-function interrupt(steps: Iterable<RunningStep>, hasMoved = false): void {
-  for (const step of steps) {
-    step.isInterrupted = true;
-    step.cancellation.fire(hasMoved);
-  }
-}
+const outcomeKinds: Record<StepKind, readonly Outcome['kind'][]> = {
+  step: ['value', 'unserialisable', 'error'],
+  source: ['part', 'end', 'error'],
+};
 
-/** A new promise each time, so that whoever waits for it can be collected. */
-export function never(): Promise<never> {
-  return new Promise(() => undefined);
+function haltError(method: string, reason: string, cause: unknown): CallError {
+  if (cause instanceof ReconciliationRequired) {
+    const message = `${method} needs reconciliation: ${reason}. Find out what its steps have done, and then give the call up; a session does that with 'save({ abandon: true })'.`;
+    return new CallError(callFailures.reconciliationRequired, message, {
+      data: { method, ...cause.details },
+    });
+  }
+  const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
+  return new CallError(
+    callFailures.unfinished,
+    `${method} is unfinished, and the same call continues it: ${reason}`,
+    { data, cause },
+  );
 }

@@ -28,8 +28,37 @@ export interface StreamStep<Part = unknown> extends Step {
   readonly parts: Part[];
 }
 
+/**
+ * The third argument of `call.step` and `call.stream`.
+ * @example
+ * await call.step('charge', ({ key }) => charge(cents, key), { retries: 3, timeoutMs: 30_000, keyTtlMs: 86_400_000 });
+ */
+export interface StepOptions {
+  /**
+   * How often the function is run again, with the same idempotency key, after it has thrown or timed out. Your own `CallError` is final,
+   * and is never retried. The count starts again after a failover, and when the caller repeats the call. Default: 0.
+   */
+  readonly retries?: number | undefined;
+  /** The delay before the first retry. It doubles with each retry, up to 10 seconds, and has up to 25% of jitter added. Default: 250. */
+  readonly retryDelayMs?: number | undefined;
+  /**
+   * The limit for one attempt, or for each part of `call.stream`. When it expires, the step's `signal` fires and the attempt has failed.
+   * The call's default timeout does not fire meanwhile, but a `timeoutMs` that was passed to the call does. Default: only the call's timeout applies.
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * How long the provider remembers an idempotency key. A step that first started longer ago is not repeated, and the call fails with
+   * 'reconciliation-required'. Default: the step is always repeated, with a warning after more than a day.
+   */
+  readonly keyTtlMs?: number | undefined;
+}
+
 /** The type of `call.step`. */
-export type StepFunction = <Value>(name: string, act: (step: Step) => Value) => Promise<Awaited<Value>>;
+export type StepFunction = <Value>(
+  name: string,
+  act: (step: Step) => Value,
+  options?: StepOptions,
+) => Promise<Awaited<Value>>;
 
 /** The type of `call.stream`. */
 export type StreamFunction = <Part>(
@@ -38,4 +67,5 @@ export type StreamFunction = <Part>(
     // eslint-disable-next-line @typescript-eslint/no-explicit-any -- the compiler types `parts` before it has inferred Part
     step: StreamStep<any>,
   ) => AsyncIterable<Part> | Iterable<Part> | PromiseLike<AsyncIterable<Part> | Iterable<Part>>,
+  options?: StepOptions,
 ) => AsyncIterableIterator<Part>;

@@ -1,0 +1,58 @@
+// Keeps a discarded run from ending the process. Its steps reject, and so does every promise that the handler has derived from them. If the
+// handler has not awaited one of those yet, it never will, and we cannot reach that promise to mark it as handled.
+//
+// A listener for 'unhandledRejection' would not do: it would disable Node's default for all other rejections, and the application's own
+// listener would still exit. So `process.emit` is wrapped, from the first discarded run on, and passes on everything else.
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { realProcess } from '@rserpool/transport';
+
+type Emit = (event: string | symbol, ...args: unknown[]) => boolean;
+
+export interface RunScope {
+  /** @returns true if the run is discarded, and has taken responsibility for this rejection of one of its promises */
+  absorb(reason: unknown): boolean;
+}
+
+/** The run that the current code belongs to. It is set only with the option `unwind`. */
+export const runScope = new AsyncLocalStorage<RunScope>();
+
+const maxCauseDepth = 10;
+const discardErrors = new WeakSet<object>();
+const absorbedPromises = new WeakSet<object>();
+let filteringEmit: Emit | undefined;
+
+/** Creates the error with which the steps of a discarded run reject. */
+export function newDiscardError(): Error {
+  const error = new DOMException(
+    'This run of the handler was discarded, and starts no more steps.',
+    'AbortError',
+  );
+  discardErrors.add(error);
+  installFilter();
+  return error;
+}
+
+export function isCausedByDiscard(reason: unknown, depth = 0): boolean {
+  if (typeof reason !== 'object' || reason === null || depth > maxCauseDepth) return false;
+  return discardErrors.has(reason) || isCausedByDiscard(Reflect.get(reason, 'cause'), depth + 1);
+}
+
+function installFilter(): void {
+  const emitter = realProcess as { emit: Emit };
+  // Libraries such as signal-exit replace `emit` too, and later restore an older one.
+  if (emitter.emit === filteringEmit) return;
+  const emit = emitter.emit.bind(emitter);
+  filteringEmit = (event, ...args) => absorbs(event, args) || emit(event, ...args);
+  emitter.emit = filteringEmit;
+}
+
+function absorbs(event: string | symbol, [first, second]: readonly unknown[]): boolean {
+  if (event === 'rejectionHandled') return absorbedPromises.has(first as object);
+  // With --unhandled-rejections=strict, a rejection is first raised as an exception.
+  const isRaised = event === 'uncaughtException' && second === 'unhandledRejection';
+  if (event !== 'unhandledRejection' && !isRaised) return false;
+  // Node emits the event in the async context of the promise.
+  if (!isCausedByDiscard(first) && runScope.getStore()?.absorb(first) !== true) return false;
+  if (typeof second === 'object' && second !== null) absorbedPromises.add(second);
+  return true;
+}

@@ -1,0 +1,83 @@
+// How the CallError of a step is written to the journal, and thrown again. A replay may run in a process that has never seen the error's
+// class, so classes are recorded by name, and are matched when the handler uses `instanceof`.
+import { decodeText, textOfValue } from '@rserpool/core';
+import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
+import type { ErrorClass } from '../../call-error.ts';
+import { serialise } from './recorded-value.ts';
+import type { WarnOfLoss } from './recorded-value.ts';
+import type { EncodedOutcome } from './step-log.ts';
+
+interface ErrorRecord {
+  readonly code: string;
+  readonly message: string;
+  readonly data: unknown;
+  /** The error's subclasses of CallError, most derived first. Release 0.4 wrote neither these nor `fields`. */
+  readonly classes?: readonly { readonly name: string; readonly hasMethods: boolean }[];
+  /** Its other enumerable properties, and the values of its subclasses' getters. */
+  readonly fields?: Readonly<Record<string, unknown>>;
+}
+
+const standardProperties = new Set(['code', 'message', 'data', 'stack', 'cause']);
+
+/** @throws TransportError if `error.data` cannot be serialised */
+export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome {
+  const { code, message, data } = error;
+  const prototypes = subclassPrototypesOf(error);
+  const classes = prototypes.map((prototype) => ({
+    name: prototype.constructor.name,
+    hasMethods: Reflect.ownKeys(prototype).length > 1,
+  }));
+  if (classes.some(({ name }) => name === ''))
+    warn(
+      "A subclass of CallError has no name, so 'instanceof' cannot recognise it in a replay. Name the class.",
+    );
+  let record: ErrorRecord = { code, message, data, classes };
+  serialise(record, 'error', warn);
+  for (const name of [...Object.keys(error), ...prototypes.flatMap(getterNamesOf)]) {
+    if (standardProperties.has(name)) continue;
+    try {
+      const larger = { ...record, fields: { ...record.fields, [name]: Reflect.get(error, name) as unknown } };
+      serialise(larger, 'error', warn);
+      record = larger;
+    } catch (thrown) {
+      warn(`The handler gets ${error.constructor.name} without its property '${name}': ${messageOf(thrown)}`);
+    }
+  }
+  return { kind: 'error', text: textOfValue(record, 'error'), thrown: error };
+}
+
+export function decodeError({ text, thrown }: EncodedOutcome, warn: WarnOfLoss): CallError {
+  const { code, message, data, classes = [], fields = {} } = decodeText(text) as ErrorRecord;
+  const error = new CallError(code, message, { data });
+  const matches = (Class: ErrorClass): boolean => {
+    const depth = classes.findIndex(({ name }) => name === Class.name);
+    if (depth < 0 || (thrown === undefined && Class.name === '')) return false;
+    if (thrown !== undefined && !Object.prototype.isPrototypeOf.call(Class.prototype, thrown)) {
+      warn(
+        `Two subclasses of CallError are named '${Class.name}', so 'instanceof' confuses them in a replay. Rename one, or compare 'error.code'.`,
+      );
+      return false;
+    }
+    // The error gets the methods of the class, unless a more derived class may have overridden them.
+    if (!classes.slice(0, depth).some(({ hasMethods }) => hasMethods))
+      Reflect.setPrototypeOf(error, Class.prototype);
+    return true;
+  };
+  return Object.defineProperties(error, {
+    ...Object.getOwnPropertyDescriptors(fields),
+    [matchesSubclass]: { value: matches },
+  });
+}
+
+/** Stops at the prototype of CallError, which may belong to another copy of this package. */
+function subclassPrototypesOf(value: object): object[] {
+  const prototype = Reflect.getPrototypeOf(value);
+  const isSubclass = prototype !== null && Reflect.getPrototypeOf(prototype) instanceof CallError;
+  return isSubclass ? [prototype, ...subclassPrototypesOf(prototype)] : [];
+}
+
+function getterNamesOf(prototype: object): string[] {
+  return Object.entries(Object.getOwnPropertyDescriptors(prototype))
+    .filter(([, property]) => property.get !== undefined)
+    .map(([name]) => name);
+}

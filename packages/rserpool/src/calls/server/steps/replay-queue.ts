@@ -1,0 +1,47 @@
+import type { Outcome } from './step-log.ts';
+
+type Deliver = (outcome: Outcome) => void;
+
+/**
+ * Orders the outcomes that a handler waits for. They are delivered one at a time in journal order, so parallel steps settle in the same
+ * order in every run, and `Promise.race` always has the same winner.
+ */
+export class ReplayQueue {
+  /** Requests for outcomes that the journal does not have yet, by step name. */
+  readonly #pending = new Map<string, Deliver>();
+  /** Requests whose outcome is known, sorted by journal index. */
+  readonly #ready: { readonly outcome: Outcome; readonly deliver: Deliver }[] = [];
+  readonly #idleWaiters: (() => void)[] = [];
+
+  get isEmpty(): boolean {
+    return this.#pending.size === 0 && this.#ready.length === 0;
+  }
+
+  /** @param outcome undefined if {@link onRecorded} will supply it */
+  request(name: string, outcome: Outcome | undefined, deliver: Deliver): void {
+    if (outcome === undefined) this.#pending.set(name, deliver);
+    else {
+      const before = this.#ready.findLastIndex((other) => other.outcome.index <= outcome.index);
+      this.#ready.splice(before + 1, 0, { outcome, deliver });
+    }
+  }
+
+  onRecorded(name: string, outcome: Outcome): void {
+    const deliver = this.#pending.get(name);
+    this.#pending.delete(name);
+    if (deliver !== undefined) this.request(name, outcome, deliver);
+  }
+
+  /** Resolves when the handler has got every recorded outcome that it asks for. */
+  whenIdle(): Promise<void> {
+    return new Promise((resolve) => this.#idleWaiters.push(resolve));
+  }
+
+  /** @returns false if no outcome was ready */
+  deliverNext(): boolean {
+    const next = this.#ready.shift();
+    if (next === undefined) for (const resolve of this.#idleWaiters.splice(0)) resolve();
+    else next.deliver(next.outcome);
+    return next !== undefined;
+  }
+}

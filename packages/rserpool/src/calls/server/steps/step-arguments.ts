@@ -1,0 +1,28 @@
+import { check, checkOptions, integer, milliseconds } from '../../../options/check-options.ts';
+import type { Checks } from '../../../options/check-options.ts';
+import type { StepOptions } from './step-types.ts';
+
+/** With the largest value, such a name still fits into a message. */
+const maxNameLength = 500;
+
+const optionChecks: Checks<StepOptions> = {
+  retries: integer(0),
+  retryDelayMs: check(
+    'a finite number of milliseconds',
+    (value) => Number.isFinite(value) && Number(value) >= 0,
+  ),
+  timeoutMs: check('a number of milliseconds above 0', (value) => typeof value === 'number' && value > 0),
+  keyTtlMs: milliseconds,
+};
+
+/** Checks the arguments of `call.step` or `call.stream`. @returns a copy of the options @throws Error that names the mistake */
+export function checkStepArguments(
+  name: unknown,
+  action: unknown,
+  options: StepOptions | undefined,
+): StepOptions {
+  if (typeof name !== 'string' || name.length > maxNameLength || typeof action !== 'function')
+    throw new TypeError(`a step takes a name of up to ${maxNameLength} characters, and a function`);
+  if (options === undefined) return {};
+  return checkOptions('options of a step', options, optionChecks, [], `step '${name}': `);
+}

@@ -1,0 +1,102 @@
+import { textOfValue } from '@rserpool/core';
+import { digest } from '../state-keys.ts';
+import { RunningStep } from './running-step.ts';
+import type { Source } from './running-step.ts';
+import type { RunResult, StepContext } from './step-context.ts';
+
+/** The pause before a replay, so that a clock that is read outside of a step shows another time. */
+const replayPauseMs = 2;
+
+export interface StepTestOptions {
+  readonly interruptSteps: boolean;
+}
+
+/** A point of a run, with a digest of the state and of the item or result there. */
+interface Point {
+  readonly label: string;
+  readonly digest: string;
+}
+
+type Mode =
+  | { readonly name: 'recording' }
+  | { readonly name: 'replay-requested' }
+  | { readonly name: 'replaying'; passed: number };
+
+/** What `testPool` does to one call with steps: it replays the finished run and compares the two, and it can interrupt each step. */
+export class TestChecks {
+  readonly #options: StepTestOptions;
+  readonly #interrupted = new Set<string>();
+  /** Sources that have not read `parts`, and so must be able to repeat them. */
+  readonly #repeatingSources = new Set<string>();
+  #mode: Mode = { name: 'recording' };
+  #points: Point[] = [];
+  #state: object = {};
+
+  constructor(options: StepTestOptions) {
+    this.#options = options;
+  }
+
+  /** @param state the handler's `this`, if that is a session's state */
+  onRun(state: object = {}): void {
+    this.#state = state;
+    if (this.#mode.name === 'replay-requested') this.#mode = { name: 'replaying', passed: 0 };
+    else {
+      this.#mode = { name: 'recording' };
+      this.#points = [];
+      this.#repeatingSources.clear();
+    }
+  }
+
+  /** Whether the run is interrupted at this outcome. That happens once for each step. */
+  interrupts(name: string): boolean {
+    if (!this.#options.interruptSteps || this.#interrupted.has(name)) return false;
+    this.#interrupted.add(name);
+    return true;
+  }
+
+  /** The handler has ended. @returns undefined if this run was the replay */
+  requestReplay(): RunResult | undefined {
+    if (this.#mode.name === 'replaying') return undefined;
+    this.#mode = { name: 'replay-requested' };
+    return { type: 'rerun', delayMs: replayPauseMs };
+  }
+
+  /** @returns how the replay differs from the recorded run at this point */
+  compare(label: string, value: unknown): string | undefined {
+    const values: unknown[] = [value, ...Object.entries(this.#state)];
+    const point = { label, digest: digest(values.map(textIfData).sort().join('\n')) };
+    if (this.#mode.name !== 'replaying') {
+      this.#points.push(point);
+      return undefined;
+    }
+    const index = this.#mode.passed++;
+    const first = this.#points[index];
+    if (first?.label === label && first.digest === point.digest) return undefined;
+    const lastStep = this.#points.slice(0, index).findLast((earlier) => earlier.label.includes("'"));
+    const what =
+      first?.label === label
+        ? `has another value or state at ${label}`
+        : `comes to ${label} instead of ${first?.label}`;
+    return `a replay ${what}${lastStep ? `, after ${lastStep.label}` : ''}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step.`;
+  }
+
+  onRepeatingSource(name: string): void {
+    this.#repeatingSources.add(name);
+  }
+
+  /** Does what a failover before a source's last part would do. @returns undefined if this source needs no check now */
+  checkSource(context: StepContext, name: string, source: Source): Promise<unknown> | undefined {
+    if (this.#mode.name !== 'replaying' || !this.#repeatingSources.delete(name)) return undefined;
+    const recorded = context.log.outcomesOf(name).filter(({ kind }) => kind === 'part');
+    const parts = new RunningStep(context, name, recorded.slice(0, -1)).newParts(source);
+    return parts.next().then(() => parts.return(undefined));
+  }
+}
+
+function textIfData(value: unknown): string {
+  try {
+    return textOfValue(value, 'value');
+  } catch {
+    return ''; // the call fails later, when the value is sent
+  }
+}
