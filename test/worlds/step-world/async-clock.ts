@@ -5,7 +5,7 @@ import type { VirtualClock } from '@rserpool/world';
 
 /**
  * Runs a clock for code with promises, which settle after each event. The library's client has no host, so the global timers and
- * `performance.now` are virtual meanwhile. A process can therefore run only one such clock at a time.
+ * clocks are virtual meanwhile. A process can therefore run only one such clock at a time.
  * @returns false if the time is over first
  */
 export async function runUntil(clock: VirtualClock, holds: () => boolean, limitMs: number): Promise<boolean> {
@@ -29,6 +29,8 @@ export async function runUntil(clock: VirtualClock, holds: () => boolean, limitM
     };
   };
   clock.afterEvent = (owner) => (running = owner);
+  const realDateNow = Date.now;
+  Date.now = () => Math.floor(clock.nowMs);
   performance.now = () => clock.nowMs;
   Object.assign(globalThis, {
     setTimeout: setTimer,
@@ -47,6 +49,7 @@ export async function runUntil(clock: VirtualClock, holds: () => boolean, limitM
     return true;
   } finally {
     Object.assign(globalThis, real);
+    Date.now = realDateNow;
     Reflect.deleteProperty(performance, 'now');
   }
 }

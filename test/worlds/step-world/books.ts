@@ -1,4 +1,4 @@
-import type { PendingCall } from '@rserpool/core';
+import type { Host, PendingCall } from '@rserpool/core';
 import { Draw } from '@rserpool/testkit';
 import type { PoolWorld } from '@rserpool/world';
 
@@ -18,6 +18,9 @@ export class Job {
   readonly charges = new Map<string, number>();
   /** All entries that have come to its client. */
   readonly held: Entry[] = [];
+  readonly firstAttemptsMs = new Map<string, number>();
+  /** For each run, the steps that it has reached. */
+  readonly runs: Set<string>[] = [];
   /** The most items that a reader has asked for. */
   asked = 0;
   hasLeft = false;
@@ -51,6 +54,8 @@ export class Books {
   readonly counts: Record<string, number> = {};
   readonly trace: ((text: string) => void) | undefined;
   isDisturbed = true;
+  /** The runs at servers with `unwind` whose `finally` has not run. */
+  readonly openRuns = new Set<{ readonly job: Job; readonly host: Host }>();
   /** The first. It is kept here, since the library catches what a handler throws. */
   failure: Error | undefined;
   readonly #jobs: Job[] = [];

@@ -100,7 +100,7 @@ export function watchCalls(books: Books, caller: Pick<CallClient, 'call'>): void
     observer.onJournal = () => {
       const segment = pending.journal?.segments.at(-1);
       // Without a state, the same call may be under way again by now.
-      const isTooLate = (pending.mustNotFinish || pending !== job.lastCall) && !('cookie' in caller);
+      const isTooLate = pending !== job.lastCall && !('cookie' in caller);
       if (!isTooLate) job.holder = pending;
       if (segment !== undefined && !isTooLate) books.onHeld(job, segment);
       onJournal?.();

@@ -21,10 +21,13 @@ const servers = ['e1', 'e2', 'e3'] as const;
 const users = ['u1', 'u2'] as const;
 /** After the faults, all jobs must end in this time. */
 const settlingMs = 120_000;
+/** Longer than any step. */
+const unwindingMs = 10_000;
 
 /**
  * The library's handlers and clients run drawn programs, while servers die, freeze, drain, are cut off and come back in another version.
- * Every third world serves an object, and every second is `strict`. The other classes also have checkpoints.
+ * Every third world serves an object, and every second is `strict`. The other classes also have checkpoints. In three of five
+ * worlds, steps have options, handlers have bugs, and most servers unwind.
  * @param seconds virtual time with faults
  * @param print for a trace
  * @throws WorldViolation when a promise is broken
@@ -42,6 +45,7 @@ class StepWorld {
   readonly #books: Books;
   readonly #hasState: boolean;
   readonly #isStrict: boolean;
+  readonly #usesOptions: boolean;
 
   constructor(seed: number, print: ((line: string) => void) | undefined) {
     const network = { failureDetectionMs: 1_500, connectTimeoutMs: 400 };
@@ -49,6 +53,7 @@ class StepWorld {
     const books = (this.#books = new Books(world, print));
     this.#hasState = seed % 3 !== 0;
     this.#isStrict = seed % 2 === 0;
+    this.#usesOptions = seed % 5 < 3;
     world.startRegistrar('r1', { registrarId: 1, peers: [] });
     world.startElement('bank', {
       ...{ pool: 'bank', registrars, elementId: 100 },
@@ -76,9 +81,25 @@ class StepWorld {
     await runUntil(clock, () => busy.size === 0 || books.failure !== undefined, disturbedMs + settlingMs);
     for (const { job } of busy) books.violation('calls-end', job, 'it is still open');
     await runUntil(clock, () => books.failure !== undefined, 2_000); // frozen servers may still charge
+    await this.#checkUnwinding();
     if (books.failure !== undefined) throw books.failure;
     const counts = { ...books.counts, events: clock.eventsRun };
     return { counts, digest: JSON.stringify([counts, clock.nowMs]) };
+  }
+
+  /** The timers of a server that has died never fire, so its runs are excused. */
+  async #checkUnwinding(): Promise<void> {
+    const books = this.#books;
+    const { openRuns } = books;
+    for (const run of openRuns)
+      run.host.setTimer(unwindingMs, () => {
+        if (openRuns.has(run)) books.violation('discarded-runs-unwind', run.job, "its 'finally' has not run");
+      });
+    await runUntil(
+      this.#world.clock,
+      () => openRuns.size === 0 || books.failure !== undefined,
+      unwindingMs + 1,
+    );
   }
 
   async #shop(customer: Customer): Promise<void> {
@@ -107,7 +128,10 @@ class StepWorld {
     const pool = poolOf(books, world.startUser(clientOf(name), { registrars }), 'bank');
     const bank = { pool, session: undefined, around: undefined };
     const methods = ['order', 'chat', ...(this.#hasState ? ['view', 'add', 'tip'] : [])];
+    const usesOptions = this.#usesOptions;
+    const unwind = usesOptions && books.draw.chance(0.7);
     const options = {
+      unwind,
       ...(this.#isStrict && { strict: true, methods }),
       ...(books.draw.chance(0.3) && { around: (_: Call, next: () => Promise<unknown>) => next() }),
     };
@@ -120,7 +144,15 @@ class StepWorld {
       },
       seal: sealOf(world),
       service: (context) => {
-        const server = { name, books, bank, host: context.host, isNewer: books.draw.chance(0.5) };
+        const server = {
+          name,
+          books,
+          bank,
+          usesOptions,
+          unwind,
+          host: context.host,
+          isNewer: books.draw.chance(0.5),
+        };
         return serviceOf(books, context, this.#hasState ? shopClass(server) : shopObject(server), options);
       },
     });

@@ -1,10 +1,12 @@
 // The handlers that the servers of a world have.
 import type { Host } from '@rserpool/core';
+import type { Step } from 'rserpool';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';
+import { DrawnOptions } from './drawn-options.ts';
 import { CallError, callByName } from './library.ts';
 import type { Call, CallOptions, RemoteParts } from './library.ts';
-import { Interpreter } from './program.ts';
+import { Interpreter, isAbort } from './program.ts';
 import type { Account, Effects, Program } from './program.ts';
 
 export interface Server {
@@ -14,6 +16,8 @@ export interface Server {
   readonly bank: RemoteParts;
   /** It has another field, a step in front of some others, and sends the bank another input. */
   readonly isNewer: boolean;
+  readonly usesOptions: boolean;
+  readonly unwind: boolean;
 }
 
 function debit(books: Books, key: string, job: Job, name: string, cents: number): number {
@@ -111,25 +115,48 @@ class StepsOfRun implements Effects {
   /** The last outcome that the handler has got, and the how-manieth of its step that was. */
   #last = { name: '', count: 0 };
   #items = 0;
+  readonly #reached = new Set<string>();
+  #isDiscarded = false;
 
   constructor(server: Server, call: Call) {
     this.#server = server;
     this.#call = call;
     this.#job = server.books.job(call.meta['job']);
+    this.#job.runs.push(this.#reached);
     server.books.count('runs');
     server.books.trace?.(
       `job ${this.#job.id}: runs at ${server.name}${server.isNewer ? ', which is newer' : ''}`,
     );
   }
 
-  result(program: Program, account: Account): Promise<number> {
-    return new Interpreter(this, account).result(program);
+  async result(program: Program, account: Account): Promise<number> {
+    const { books, usesOptions } = this.#server;
+    const release = this.#acquire();
+    try {
+      const result = await new Interpreter(this, account).result(program);
+      if (usesOptions && books.isDisturbed && books.draw.chance(0.1))
+        throw new TypeError(`bug ${books.count('bugs')}`);
+      return result;
+    } finally {
+      release();
+    }
   }
 
   async *items(program: Program, account: Account): AsyncGenerator<number> {
-    for await (const item of new Interpreter(this, account).items(program)) {
-      this.#items++;
-      yield item;
+    const release = this.#acquire();
+    try {
+      for await (const item of new Interpreter(this, account).items(program)) {
+        this.#items++;
+        yield item;
+      }
+    } finally {
+      release();
+      // Cleanup that is slow enough to overlap with the next run. None of it may have an effect.
+      if (this.#isDiscarded) {
+        await sleep(this.#server.host, this.#server.books.draw.oneOf(0, 1_010));
+        account.total = -1;
+        await this.quote('late');
+      }
     }
   }
 
@@ -151,13 +178,18 @@ class StepsOfRun implements Effects {
     const { books } = this.#server;
     const onStart = this.#reach(name);
     const work = this.#work.bind(this);
-    const parts = this.#call.stream(name, async function* (step) {
-      onStart();
-      for (let at = kind === 'model' ? step.parts.length : 0; at < length; at++) {
-        await work(step);
-        yield kind === 'model' ? books.count('words') : at;
-      }
-    });
+    const drawn = this.#drawOptions(name);
+    const parts = this.#call.stream(
+      name,
+      async function* (step) {
+        onStart(drawn);
+        for (let at = kind === 'model' ? step.parts.length : 0; at < length; at++) {
+          await work(step);
+          yield kind === 'model' ? books.count('words') : at;
+        }
+      },
+      drawn?.options,
+    );
     let count = 0;
     for await (const part of parts) {
       this.#last = { name, count: ++count };
@@ -170,16 +202,25 @@ class StepsOfRun implements Effects {
     act: (step: NonNullable<CallOptions['parent']>) => number | Promise<number>,
   ): Promise<number> {
     const onStart = this.#reach(name);
+    const drawn = this.#drawOptions(name);
+    const attempt = async (step: Step): Promise<number> => {
+      await this.#work(step);
+      const value = await act(step);
+      await this.#work(step);
+      return value;
+    };
     try {
-      return await this.#call.step(name, async (step) => {
-        onStart();
-        await this.#work(step);
-        const value = await act(step);
-        await this.#work(step);
-        return value;
-      });
+      return await this.#call.step(
+        name,
+        (step) => {
+          onStart(drawn);
+          return drawn?.disturb(step, () => attempt(step)) ?? attempt(step);
+        },
+        drawn?.options,
+      );
     } catch (thrown) {
-      if (!(thrown instanceof CallError) || thrown.code !== 'declined')
+      if (this.#server.unwind && isAbort(thrown)) this.#isDiscarded = true;
+      else if (!(thrown instanceof CallError) || thrown.code !== 'declined')
         this.#server.books.violation('handlers-catch-only-verdicts', this.#job, String(thrown));
       throw thrown;
     } finally {
@@ -187,11 +228,27 @@ class StepsOfRun implements Effects {
     }
   }
 
+  #drawOptions(name: string): DrawnOptions | undefined {
+    const { books, host, usesOptions } = this.#server;
+    return usesOptions ? new DrawnOptions(books, host, this.#job, name) : undefined;
+  }
+
+  /** @returns what the run calls in its `finally` */
+  #acquire(): () => void {
+    const { books, host, unwind } = this.#server;
+    const run = { job: this.#job, host };
+    if (unwind) books.openRuns.add(run);
+    return () => books.openRuns.delete(run);
+  }
+
   /** @returns what the step's function calls first */
-  #reach(name: string): () => void {
+  #reach(name: string): (drawn: DrawnOptions | undefined) => void {
     const { books } = this.#server;
     const [job, last, items] = [this.#job, this.#last, this.#items];
-    return () => {
+    this.#reached.add(name);
+    return (drawn) => {
+      drawn?.onAttempt(Number(this.#call.meta['held']));
+      if (this.#isDiscarded) books.violation('discarded-runs-start-no-step', job, `'${name}' starts`);
       books.count('steps');
       job.hasStartedSteps = true;
       books.trace?.(`job ${job.id}: ${this.#server.name} starts '${name}'`);

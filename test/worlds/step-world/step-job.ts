@@ -37,11 +37,13 @@ export class StepJob {
     const { books, job } = customer;
     for (;;) {
       let code;
+      let isStuck = false;
       try {
         await this.#try();
       } catch (thrown) {
         customer.trace(`${codeOf(thrown)}: ${String(thrown)}`);
         code = this.#isStream && codeOf(thrown) === 'aborted' ? undefined : codeOf(thrown);
+        isStuck = !passingCodes.includes(codeOf(thrown)) && this.#saysUnfinished(thrown as CallError);
       }
       if (this.#hasLeftEarly) {
         while (job.lastCall?.phase !== 'ended') await customer.pause(50);
@@ -50,19 +52,36 @@ export class StepJob {
           code = 'unfinished';
         }
       }
-      if (!passingCodes.includes(code)) return this.#audit(code);
+      if (isStuck && books.draw.chance(0.2)) return this.#abandon();
+      if (!isStuck && !passingCodes.includes(code)) return this.#audit(code);
       books.count('repeatedCalls');
       if (books.draw.chance(0.5)) await customer.pause(100);
       if (!customer.hasState) continue;
       if (books.draw.chance(0.3)) await this.#meddle();
       if (books.draw.chance(0.3)) customer.resume(await customer.save());
-      if (job.hasStartedSteps && books.draw.chance(0.05)) {
-        books.count('abandoned');
-        await customer.save(true);
-        books.expect('unfinished-calls-change-nothing', job, await customer.view(), customer.total);
-        return;
-      }
+      if (job.hasStartedSteps && books.draw.chance(0.05)) return this.#abandon();
     }
+  }
+
+  /** Only a bug, an expired key or a step of the newer version may leave a call unfinished with such an error. */
+  #saysUnfinished({ code, message, unfinished }: CallError): boolean {
+    const { books, job } = this.#customer;
+    if (unfinished !== true) return false;
+    books.count(`unfinished by ${code}`);
+    const hasCause =
+      /^bug |'keyTtlMs'/.test(message) ||
+      job.runs.some((reached) => [...reached].some((name) => name.endsWith(' audit')));
+    if (!hasCause) books.violation('deliberate-errors-finish', job, message);
+    return true;
+  }
+
+  async #abandon(): Promise<void> {
+    const customer = this.#customer;
+    const { books, job } = customer;
+    books.count('abandoned');
+    if (!customer.hasState) return;
+    await customer.save(true);
+    books.expect('unfinished-calls-change-nothing', job, await customer.view(), customer.total);
   }
 
   async #try(): Promise<void> {
@@ -150,6 +169,13 @@ export class StepJob {
     const { books, job, hasState } = customer;
     if (job.isUnfinished)
       books.violation('callers-know-of-unfinished-calls', job, `it ended with ${code ?? 'no error'}`);
+    const started = job.held.filter(({ kind }) => kind === 'reached');
+    if (code !== undefined && !job.runs.some((reached) => started.every(({ name }) => reached.has(name))))
+      books.violation(
+        'errors-keep-started-steps',
+        job,
+        'a run that skipped a started step has finished the call',
+      );
     job.isAudited = true;
     const total = await customer.view();
     const got: Ending = { values: this.#values, code, total, charges: listed(job.charges) };
