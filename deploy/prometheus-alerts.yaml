@@ -166,6 +166,16 @@ groups:
         annotations:
           summary: In the pool {{ $labels.pool }}, {{ $value | humanizePercentage }} of all calls fail or time out
 
+      # Callers get ten minutes to come back. To ignore a method whose steps may be left half done, add {method!="ask"}.
+      - alert: CallsAbandoned
+        expr: >-
+          sum by (pool, method) (increase(rserpool_server_calls_unfinished_total[1h] offset 10m))
+          - sum by (pool, method) (increase(rserpool_server_calls_recovered_total[70m])) > 0.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: In the pool {{ $labels.pool }}, about {{ $value | printf "%.0f" }} calls of {{ $labels.method }} stopped between their steps, and were not continued
+
       # The median of a method is over 10 ms, and four times that of the pool's other servers.
       - alert: ServerSlow
         expr: >-

@@ -264,3 +264,31 @@ describe.each(olds)('large states: $version', ({ old, hasTokens }) => {
     expect(await cart.write(1)).toBe(200_001);
   });
 });
+
+test.each(['upgrade', 'rollback'])(
+  'an unfinished call survives the %s between 0.4.0 and today',
+  async (way) => {
+    const old = (await import(pathToFileURL((await builtRelease('795df2c9')).library).href)) as Library;
+    const [first, second] = way === 'upgrade' ? [old, today] : [today, old];
+    const { serve, connect } = await startShop();
+    const keys: string[] = [];
+    const orderOf = (library: Library) => {
+      class NoCoupon extends library.CallError {}
+      const coupon = ({ key }: Step) => (keys.push(key), Promise.reject(new NoCoupon('no-coupon', '')));
+      const charge = ({ key }: Step) =>
+        keys.push(key) === 2 ? Promise.reject(new Error('status 503')) : 'paid';
+      return class Order {
+        async pay(_: undefined, call: Call): Promise<string[]> {
+          const code = await call.step('coupon', coupon).catch((error: unknown) => (error as NoCoupon).code);
+          return [code, await call.step('charge', charge, { timeoutMs: 60_000, keyTtlMs: 600_000 })];
+        }
+      };
+    };
+    const server = await serve(first, 'carts', orderOf(first));
+    const order = connect<ReturnType<typeof orderOf>>(old).session();
+    await expect(order.pay()).rejects.toMatchObject({ code: 'unfinished' });
+    await serve(second, 'carts', orderOf(second));
+    await server.abort();
+    expect([await order.pay(), keys.length, new Set(keys).size]).toEqual([['no-coupon', 'paid'], 3, 2]);
+  },
+);

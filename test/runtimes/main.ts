@@ -1,6 +1,7 @@
 // Runs the packed library in Bun and Deno, and under the fake timers of Jest and Vitest. It only reads the build.
 // Arguments choose checks: `npx tsx test/runtimes/main.ts node bun`.
-import { execFileSync } from 'node:child_process';
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +27,11 @@ const checks: Record<string, () => void> = {
       );
   },
   vitest: () => run(project, vitest, 'run'),
-  node: () => checkFailovers(['node']),
+  node: () => {
+    checkFailovers(['node']);
+    checkUnwinding(['node']);
+    checkUnwinding(['node', '--unhandled-rejections=strict']);
+  },
   bun: () => checkRuntime(join(modules, '@oven/bun-linux-x64/bin/bun')),
   deno: () => checkRuntime(join(modules, '@deno/linux-x64-glibc/deno'), 'run', '-A'),
 };
@@ -45,6 +50,7 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
 function checkRuntime(...command: string[]): void {
   env['TEST_RUNTIME'] = command.join(' ');
   checkFailovers(command);
+  checkUnwinding(command);
   run(root, vitest, 'run', '--mode', 'slow', 'test/certificates');
   run(root, vitest, 'run', '--mode', 'system', 'test/manual/guide');
 }
@@ -52,6 +58,20 @@ function checkRuntime(...command: string[]): void {
 function checkFailovers(command: string[]): void {
   for (const transport of ['tcp', 'auto'])
     run(project, 'env', `RSERPOOL_TRANSPORT=${transport}`, ...command, 'failover.mjs', ...command);
+}
+
+function checkUnwinding([program = '', ...args]: string[]): void {
+  const { status, stdout, stderr } = spawnSync(program, [...args, 'unwind.mjs'], {
+    cwd: project,
+    env,
+    encoding: 'utf8',
+    timeout: limitMs,
+  });
+  assert.deepEqual(
+    [stdout, stderr.includes('unrelated'), status],
+    ['survived unfinished\n', true, 1],
+    stderr,
+  );
 }
 
 function run(cwd: string, ...[program = '', ...args]: string[]): void {

@@ -25,6 +25,10 @@ const waits = (server: string, fast: string, all: string) => ({
   [ofServer('call_wait_seconds_bucket', server, 'method="add",le="+Inf"')]: all,
   [ofServer('call_wait_seconds_count', server, 'method="add"')]: all,
 });
+const interrupted = (unfinished: string, recovered: string) => ({
+  [ofServer('calls_unfinished_total', '0x1', 'method="pay"')]: unfinished,
+  [ofServer('calls_recovered_total', '0x2', 'method="pay"')]: recovered,
+});
 const [many, few] = ['0+1000x20', '0+2x20'];
 const unreachable = 'server_unreachable_seconds{pool="orders",server="0x2",host="b"}';
 
@@ -66,6 +70,9 @@ const situations: readonly (readonly [firing: string | undefined, changes: Recor
   ['ServerOverloaded', { [calls('0x2', 'refused')]: many }],
   [undefined, { [calls('0x2', 'declined')]: many, [calls('0x1', 'failed')]: few }],
   [undefined, { [calls('0x2', 'failed')]: '0x17 1x3' }],
+  ['CallsAbandoned', interrupted('0x5 1x15', '0x20')],
+  [undefined, interrupted('0x5 1x15', '0x8 1x12')],
+  [undefined, interrupted('0x15 1x5', '0x20')],
   ['PoolFails', { [calls('0x3', 'failed')]: many }],
   ['ServerSlow', waits('0x2', '0x20', few)],
   [undefined, { ...waits('0x1', '0x20', many), ...waits('0x2', '0x20', many) }],

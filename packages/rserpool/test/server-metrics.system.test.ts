@@ -170,3 +170,18 @@ test.each([
     );
   });
 });
+
+test('a call that is left unfinished twice counts once, and so does its recovery', async () => {
+  let attempts = 0;
+  const { pool, server } = await measuredPool({
+    pay: (_: number, call: Call) => call.step('charge', () => ++attempts > 2 || Promise.reject(new Error())),
+  });
+  await failureOf(pool.pay(1, { key: 'a' }));
+  await failureOf(pool.pay(1, { key: 'a' }));
+  await pool.pay(1, { key: 'a' });
+  await pool.pay(1, { key: 'b' });
+  expect(await valuesOf(server)).toMatchObject({
+    'calls_unfinished_total method="pay"': 1,
+    'calls_recovered_total method="pay"': 1,
+  });
+});

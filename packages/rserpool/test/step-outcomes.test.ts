@@ -1,0 +1,165 @@
+// What a handler gets from its steps, and which of its own exceptions finish the call.
+import { describe, expect, test, vi } from 'vitest';
+import { CallError } from '../src/index.ts';
+import type { Call } from '../src/index.ts';
+import { errorOf, servedOrder, unavailable } from './step-support.ts';
+import type { OrderState } from './step-support.ts';
+
+describe('a result that cannot be serialised', () => {
+  test.each([
+    ['a Response', () => new Response('sent')],
+    ['too large', () => 'x'.repeat(1_100_000)],
+  ])('can be ignored, also in a replay: %s', async (_, result) => {
+    const send = vi.fn<() => unknown>(result);
+    const ship = vi.fn(() => Promise.resolve('shipped')).mockImplementationOnce(unavailable);
+    const { order } = await servedOrder(async (call) => {
+      await call.step('mail', send);
+      return call.step('ship', ship);
+    });
+    await errorOf(order.run());
+    expect([await order.run(), send.mock.calls.length]).toEqual(['shipped', 1]);
+  });
+
+  test.each<[string, (response: Response, state: OrderState) => unknown]>([
+    ['read', (response) => response.ok],
+    [
+      'read in a try block',
+      (response) =>
+        Promise.resolve()
+          .then(() => response.ok)
+          .catch(() => false),
+    ],
+    ['returned', (response) => response],
+    ['returned in an object', (response) => ({ response })],
+    ['stored', (response, state) => void (state.value = response)],
+  ])('fails the call when it is %s, and its step still runs once', async (_, use) => {
+    const send = vi.fn(() => new Response('sent'));
+    const { order } = await servedOrder(async (call, state) => use(await call.step('mail', send), state));
+    for (let attempt = 0; attempt < 2; attempt++)
+      await expect(order.run()).rejects.toThrow("step 'mail': value is an instance of Response");
+    expect([await order.view(), send.mock.calls.length]).toEqual([0, 1]);
+  });
+});
+
+test('a result that loses its class causes one warning', async () => {
+  const { order, logged } = await servedOrder(async (call) => {
+    await call.step('plain', () => [new Date(), new Map(), Buffer.of(1)]);
+    await call.step('first', () => ({ link: new URL('http://a/') }));
+    return call.step('second', () => new URL('http://b/'));
+  });
+  expect(await order.run()).toBe('http://b/');
+  expect(logged('step outcome changed').map(({ step }) => step)).toEqual(['first']);
+});
+
+/** Each call gives new classes, as another process has them. */
+function errorClasses() {
+  class ShopError extends CallError {}
+  class Declined extends ShopError {}
+  class SoldOut extends ShopError {
+    readonly sku = 'tea';
+    readonly response = new Response();
+    readonly #left = 2;
+    get left(): number {
+      return this.#left;
+    }
+    describe(): string {
+      return `${this.left} ${this.sku}`;
+    }
+  }
+  return { ShopError, Declined, SoldOut };
+}
+
+test('a subclass of CallError is the same in the first run and in a replay', async () => {
+  const seen: unknown[] = [];
+  const { order, logged } = await servedOrder(async (call) => {
+    const { ShopError, Declined, SoldOut } = errorClasses();
+    const error: unknown = await errorOf(
+      call.step('ship', () => Promise.reject(new SoldOut('sold-out', ''))),
+    );
+    seen.push([
+      error instanceof ShopError,
+      error instanceof Declined,
+      error instanceof SoldOut && error.describe(),
+    ]);
+    await call.step('refund', () => seen.length === 1 && unavailable());
+  });
+  await errorOf(order.run());
+  await order.run();
+  expect(seen).toEqual(Array(2).fill([true, false, '2 tea']));
+  expect(logged('step outcome changed')[0]?.['text']).toContain("SoldOut without its property 'response'");
+});
+
+describe('an exception between steps', () => {
+  /** Runs a checkout once for each function, which stands between the charge and the shipment. */
+  async function checkOut(versions: readonly (() => void)[], refunds = false) {
+    const effects = new Map<string, string>();
+    const outcomes: unknown[] = [];
+    const { order } = await servedOrder(async (call) => {
+      const step = (name: string) => call.step(name, ({ key }) => void effects.set(key, name));
+      await step('charge');
+      try {
+        versions[outcomes.length]?.();
+        await step('ship');
+      } catch (error) {
+        if (refunds) await step('refund');
+        throw error;
+      }
+      return 'done';
+    });
+    while (outcomes.length < versions.length)
+      outcomes.push(
+        await order
+          .run()
+          .catch((error: unknown) => [(error as CallError).code, (error as CallError).unfinished]),
+      );
+    return { outcomes, effects: [...effects.values()] };
+  }
+  const throwing = (Class: new () => Error) => () => {
+    throw new Class();
+  };
+  const fixed = (): void => undefined;
+
+  test.each([TypeError, ReferenceError])('keeps the keys if it is a %o', async (Class) => {
+    expect(await checkOut([throwing(Class), fixed])).toEqual({
+      outcomes: [['failed', true], 'done'],
+      effects: ['charge', 'ship'],
+    });
+  });
+
+  test.each([Error, class InvalidAddress extends TypeError {}])(
+    'finishes the call if it is %o',
+    async (Class) => {
+      expect(await checkOut([throwing(Class), fixed])).toEqual({
+        outcomes: [['failed', undefined], 'done'],
+        effects: ['charge', 'charge', 'ship'],
+      });
+    },
+  );
+
+  test('never ships an order that was refunded because of a bug', async () => {
+    expect(await checkOut([throwing(TypeError), fixed], true)).toEqual({
+      outcomes: [
+        ['failed', true],
+        ['reconciliation-required', true],
+      ],
+      effects: ['charge', 'refund'],
+    });
+  });
+
+  test('keeps the keys if it comes before a started step, and is not final for an outer step', async () => {
+    let hasFraudCheck = false;
+    const keys: string[] = [];
+    const { order } = await servedOrder(async (call: Call) => {
+      if (hasFraudCheck) await call.step('fraud', () => Promise.reject(new CallError('declined', '')));
+      return call.step('charge', ({ key }) => (keys.push(key) === 1 ? unavailable() : 'paid'));
+    });
+    const { order: outer } = await servedOrder((call) =>
+      call.step('pay', (parent) => order.run(1, { parent })).catch(() => 'cancelled'),
+    );
+    await errorOf(outer.run());
+    hasFraudCheck = true;
+    expect(await errorOf(outer.run())).toMatchObject({ code: 'unfinished', data: { cause: 'declined' } });
+    hasFraudCheck = false;
+    expect([await outer.run(), new Set(keys).size]).toEqual(['paid', 1]);
+  });
+});

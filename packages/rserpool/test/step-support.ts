@@ -1,0 +1,46 @@
+import type { Call, CallError, ConnectOptions, Log, ServeOptions } from '../src/index.ts';
+import { servedPool } from './calls-world.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+export const unavailable = (): Promise<never> => Promise.reject(new Error('status 503'));
+
+export function recordingLog(): { log: Log; logged: (event: string) => Fields[] } {
+  const entries: Fields[] = [];
+  return {
+    log: (level, event, fields) => void entries.push({ ...fields, level, event }),
+    logged: (event) => entries.filter((entry) => entry['event'] === event),
+  };
+}
+
+export interface OrderState {
+  value: unknown;
+}
+
+/** Serves a class whose method `run` has this body. */
+export async function servedOrder(
+  body: (call: Call, state: OrderState) => Promise<unknown>,
+  options: ServeOptions<object, unknown> = {},
+  client: ConnectOptions = {},
+) {
+  class Order {
+    value: unknown = 0;
+    run(_: unknown, call: Call): Promise<unknown> {
+      return body(call, this);
+    }
+    view(): unknown {
+      return this.value;
+    }
+  }
+  const { log, logged } = recordingLog();
+  const served = await servedPool(Order, { strict: true, methods: ['run', 'view'], log, ...options });
+  const pool = served.newClient({ timeoutMs: 60_000, silenceTimeoutMs: 60_000, ...client });
+  return { ...served, pool, order: pool.session(), logged };
+}
+
+export function errorOf(call: Promise<unknown>): Promise<CallError> {
+  return call.then(
+    (result) => Promise.reject(new Error(`expected an error, got ${String(result)}`)),
+    (error: unknown) => error as CallError,
+  );
+}

@@ -1,0 +1,30 @@
+// A discarded run leaves unhandled rejections behind. The process must survive those, and must still end at an unrelated one.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from 'rserpool/browser';
+import { handler } from 'rserpool/handler';
+
+async function checkOut(_, call) {
+  const fail = async (name) => await call.step(name, () => Promise.reject(new Error('status 503')));
+  const plain = fail('mail');
+  const wrapped = fail('invoice').catch(async () => {
+    await sleep(1);
+    throw new Error('no invoice');
+  });
+  await fail('ship');
+  await Promise.all([plain, wrapped]);
+}
+
+const route = handler(
+  { checkOut },
+  { pool: 'shop', key: '5e'.repeat(32), methods: ['checkOut'], unwind: true, log() {} },
+);
+const shop = connect('http://localhost/api', {
+  timeoutMs: 60_000,
+  fetch: (url, init) => route(new Request(url, init)),
+});
+const code = await shop.checkOut().catch((error) => error.code);
+await sleep(100);
+console.log(`survived ${code}`);
+void Promise.reject(new Error('unrelated'));
+await sleep(1_000);
+process.exit(0);
