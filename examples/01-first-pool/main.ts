@@ -28,7 +28,8 @@ async function charge(cents: number, key: string) {
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
 const registrars = [registrar.asapAddress];
-const start = () => serve('orders', Order, { strict: true, methods: ['add', 'pay'], registrars });
+const start = () =>
+  serve('orders', Order, { strict: true, unwind: true, methods: ['add', 'pay'], registrars });
 let server = await start();
 
 const orders = connect<typeof Order>('orders', { registrars });

@@ -41,6 +41,7 @@ export class Cart {
 
 await serve('carts', Cart, {
   strict: true,
+  unwind: true,
   methods: ['add', 'checkOut'],
   context,
   maxTokenAgeMs: 86_400_000,

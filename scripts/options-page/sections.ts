@@ -98,6 +98,12 @@ export const sections: readonly Section[] = [
     types: ['CallOptions'],
   },
   {
+    heading: '## A step',
+    introduction:
+      '`call.step` and `call.stream` take these options as their third argument. See [steps](../steps.md).',
+    types: ['StepOptions'],
+  },
+  {
     heading: '## `Registrar.start`',
     introduction:
       '`Registrar.start(options)` runs a registrar inside your process. It also takes the options of [every process](#every-process) and [`probes`](#probes-and-metrics).',

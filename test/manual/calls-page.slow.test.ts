@@ -10,7 +10,7 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 /** Never reached: a test makes the timer expire. */
 const timeoutMs = 987_654;
 const options = { log: silent, client: { timeoutMs, silenceTimeoutMs: 60_000 } };
-const strict = { ...options, strict: true } as const;
+const strict = { ...options, strict: true, unwind: true } as const;
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -182,32 +182,47 @@ test('a fresh token gives a declined card a new key', async () => {
   expect(charges.entries).toHaveLength(2);
 });
 
-test.each(['break', 'signal'])(
-  'a reader who leaves by %s after a failover pays for what was read',
-  async (how) => {
-    const bills = new Ledger();
-    const words = Array.from({ length: 200 }, (_, index) => index);
-    const Chat = evaluate(`class { ${examples('Streams')[0]} }`, {
-      model: { answer: (_: string, parts: number[]) => words.slice(parts.length) },
-      bank: { charge: bills.enter },
-    }) as new () => { ask(question: string): AsyncIterable<number> };
-    await using pool = await testPool(Chat, { ...strict, methods: ['ask'] });
-    const stop = new AbortController();
-    const read: number[] = [];
-    try {
-      for await (const word of pool.session().ask('?', { signal: stop.signal })) {
-        if (read.push(word) === 3) await pool.crashServers();
-        if (read.length < 100) continue;
-        if (how === 'break') break;
-        stop.abort();
-      }
-    } catch (error) {
-      if (!stop.signal.aborted) throw error;
+test.each(['break', 'signal'])('a reader who leaves by %s after a failover pays once', async (how) => {
+  const bills = new Ledger();
+  const words = Array.from({ length: 200 }, (_, index) => index);
+  const Chat = evaluate(`class { ${examples('Streams')[0]} }`, {
+    model: { answer: (_: string, parts: number[]) => words.slice(parts.length) },
+    bank: { charge: bills.enter },
+    centsPerAnswer: 5,
+  }) as new () => { ask(question: string): AsyncIterable<number> };
+  await using pool = await testPool(Chat, { ...strict, methods: ['ask'] });
+  const stop = new AbortController();
+  const read: number[] = [];
+  try {
+    for await (const word of pool.session().ask('?', { signal: stop.signal })) {
+      if (read.push(word) === 3) await pool.crashServers();
+      if (read.length < 100) continue;
+      if (how === 'break') break;
+      stop.abort();
     }
-    await until(() => bills.entries.length > 0);
-    expect([read, bills.entries]).toEqual([words.slice(0, 100), [100]]);
-  },
-);
+  } catch (error) {
+    if (!stop.signal.aborted) throw error;
+  }
+  await until(() => bills.entries.length > 0);
+  expect([read, bills.entries]).toEqual([words.slice(0, 100), [5]]);
+});
+
+test("the Stripe step retries a lost answer, and turns a declined card into the call's error", async () => {
+  const charges = new Ledger();
+  const shop = evaluate(
+    `{ async pay(payment, call) { ${examples('Retries and timeouts', 'steps.md')[0]} return paymentId; } }`,
+    {
+      stripe: { paymentIntents: { create: charges.enter } },
+      CallError,
+    },
+  ) as { pay(payment: { id: string }): string };
+  await using pool = await testPool(shop, { ...strict, methods: ['pay'] });
+  charges.mishaps.push(broken, fine, () =>
+    Promise.reject(Object.assign(new Error(), { type: 'StripeCardError' })),
+  );
+  expect([await pool.pay({ id: 'a' }), charges.entries]).toEqual(['a', [{ id: 'a' }]]);
+  await expect(pool.pay({ id: 'b' })).rejects.toMatchObject({ code: 'declined' });
+});
 
 test('a model that cannot continue starts again behind a reset', async () => {
   let runs = 0;

@@ -23,6 +23,7 @@ export class Conversation {
 const text = z.object({ type: z.literal('text'), text: z.string().max(4_000) });
 
 export const route = handler(Conversation, {
+  unwind: true,
   pool: 'chats',
   methods: ['history', 'answer'],
   inputs: { answer: z.object({ id: z.string(), role: z.literal('user'), parts: z.tuple([text]) }) },
