@@ -25,6 +25,7 @@ describe.each([1, 3, Infinity])('with %d instances', (instances) => {
       tab.close().then(() => until(() => logged('call unfinished').length > 0)),
     );
     expect((await errorOf(tab.session({ storage }).checkOut())).unfinished).toBe(true);
+    await until(() => logged('call unfinished').length > 0);
     await open().session({ storage }).checkOut();
     if (instances === Infinity) await until(() => logged('call moved').length >= 4);
 

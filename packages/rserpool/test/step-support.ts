@@ -1,5 +1,6 @@
-import type { Call, CallError, ConnectOptions, Log, ServeOptions } from '../src/index.ts';
+import type { Call, CallError, ConnectOptions, Log, Pool, ServeOptions } from '../src/index.ts';
 import { servedPool } from './calls-world.ts';
+import type { ServedPool } from './calls-world.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -17,12 +18,19 @@ export interface OrderState {
   value: unknown;
 }
 
+type OrderClass = new () => { run(input: unknown): Promise<unknown>; view(): unknown };
+
+interface ServedOrder extends ServedPool<OrderClass> {
+  readonly order: ReturnType<Pool<OrderClass>['session']>;
+  readonly logged: (event: string) => Fields[];
+}
+
 /** Serves a class whose method `run` has this body. */
 export async function servedOrder(
   body: (call: Call, state: OrderState) => Promise<unknown>,
   options: ServeOptions<object, unknown> = {},
   client: ConnectOptions = {},
-) {
+): Promise<ServedOrder> {
   class Order {
     value: unknown = 0;
     run(_: unknown, call: Call): Promise<unknown> {

@@ -6,9 +6,10 @@ import { handler } from 'rserpool/handler';
 async function checkOut(_, call) {
   const fail = async (name) => await call.step(name, () => Promise.reject(new Error('status 503')));
   const plain = fail('mail');
-  const wrapped = fail('invoice').catch(async () => {
+  const wrapped = fail('invoice').catch(async (cause) => {
     await sleep(1);
-    throw new Error('no invoice');
+    // Bun reports a rejection outside its async context, so there only the cause identifies the run.
+    throw new Error('no invoice', 'Bun' in globalThis ? { cause } : {});
   });
   await fail('ship');
   await Promise.all([plain, wrapped]);
@@ -25,6 +26,4 @@ const shop = connect('http://localhost/api', {
 const code = await shop.checkOut().catch((error) => error.code);
 await sleep(100);
 console.log(`survived ${code}`);
-void Promise.reject(new Error('unrelated'));
-await sleep(1_000);
-process.exit(0);
+setTimeout(() => void Promise.reject(new Error('unrelated')), 1);

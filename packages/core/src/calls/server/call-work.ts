@@ -92,10 +92,6 @@ export class CallWork {
     );
   }
 
-  get isKeyUsed(): boolean {
-    return this.#identity?.isKeyUsed === true;
-  }
-
   get hasCheckpoint(): boolean {
     return this.#progress?.position.hasCheckpoint === true;
   }
@@ -192,6 +188,17 @@ export class CallWork {
     // A call that is running has the turn, and a snapshot commits nothing.
     if (this.#items === undefined || this.#call.kind === 'snapshot') onCommitted(this.#commitNow(isEnd));
     else this.#session.betweenCalls(() => this.#call.phase === 'over' || onCommitted(this.#commitNow(isEnd)));
+  }
+
+  /** Whether a call that fails was done all the same, as its caller is told. */
+  doneAfter(failure: CallFailure): CallFailure['done'] {
+    // The state is as before. A handler that has asked for its key has probably done more than change the state.
+    const isUndone = failure.done === 'yes' && this.#session.kept !== undefined;
+    const beyondState = this.#identity?.isKeyUsed === true ? 'perhaps' : undefined;
+    return (
+      (isUndone ? beyondState : failure.done) ??
+      (this.hasCheckpoint || this.#journal !== undefined ? 'perhaps' : undefined)
+    );
   }
 
   /** Sends what has to come before the last answer. @returns what that has to say */

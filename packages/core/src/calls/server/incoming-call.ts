@@ -404,13 +404,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   fail(failure: CallFailure): void {
     this.journal?.flush();
     if (this.#isOver) return;
-    // The state is as before. A handler that has asked for its key has probably done more than change the state.
-    const isUndone = failure.done === 'yes' && this.#session.kept !== undefined;
-    const beyondState = this.#work.isKeyUsed ? 'perhaps' : undefined;
-    const done =
-      (isUndone ? beyondState : failure.done) ??
-      (this.#work.hasCheckpoint || this.journal !== undefined ? 'perhaps' : undefined);
-    const value = encodeFailure(this.#link, { ...failure, done });
+    const value = encodeFailure(this.#link, { ...failure, done: this.#work.doneAfter(failure) });
     if (!this.#isShed) this.#link.meterOf(this.method)?.onError(this.method, failure.code);
     this.#tally.count(endingOf(failure));
     this.#end('error', value);

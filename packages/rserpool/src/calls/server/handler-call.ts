@@ -256,7 +256,7 @@ export class HandlerCall implements RunningCall, ParentCall {
     }
     try {
       for await (const item of items) {
-        if (invocation !== undefined && (invocation.run !== undefined || invocation.isDiscarded)) {
+        if (invocation?.hasReachedSteps === true) {
           if (await invocation.onItem(item, () => (served.item(item, true) ? undefined : this.#credit())))
             continue;
           break;

@@ -150,7 +150,10 @@ export class CallSteps implements InvocationOwner {
   /** Deals with a handler whose run was discarded before it had ended. */
   async #release(handlerEnded: Promise<void>): Promise<void> {
     const { monitor } = this.#settings;
-    if (!this.unwinds) return monitor.onSuspendedRun();
+    if (!this.unwinds) {
+      monitor.onSuspendedRun();
+      return;
+    }
     const unwound = new Promise<void>((resolve) => {
       const timer = this.served.host.setTimer(maxUnwindWaitMs, resolve);
       void handlerEnded.then(() => {

@@ -4,7 +4,7 @@
 // A listener for 'unhandledRejection' would not do: it would disable Node's default for all other rejections, and the application's own
 // listener would still exit. So `process.emit` is wrapped, from the first discarded run on, and passes on everything else.
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { realProcess } from '@rserpool/transport';
+import { nextTick, realProcess } from '@rserpool/transport';
 
 type Emit = (event: string | symbol, ...args: unknown[]) => boolean;
 
@@ -16,6 +16,8 @@ export interface RunScope {
 /** The run that the current code belongs to. It is set only with the option `unwind`. */
 export const runScope = new AsyncLocalStorage<RunScope>();
 
+/** These runtimes do not emit the event unless it has a listener. */
+const needsListener = 'Bun' in globalThis || 'Deno' in globalThis;
 const maxCauseDepth = 10;
 const discardErrors = new WeakSet<object>();
 const absorbedPromises = new WeakSet<object>();
@@ -41,9 +43,19 @@ function installFilter(): void {
   const emitter = realProcess as { emit: Emit };
   // Libraries such as signal-exit replace `emit` too, and later restore an older one.
   if (emitter.emit === filteringEmit) return;
+  if (filteringEmit === undefined && needsListener) realProcess.on('unhandledRejection', rethrowOthers);
   const emit = emitter.emit.bind(emitter);
   filteringEmit = (event, ...args) => absorbs(event, args) || emit(event, ...args);
   emitter.emit = filteringEmit;
+}
+
+/** Keeps the runtime's default for the application's own rejections. */
+function rethrowOthers(reason: unknown, promise: unknown): void {
+  if (absorbs('unhandledRejection', [reason, promise]) || realProcess.listenerCount('unhandledRejection') > 1)
+    return;
+  nextTick(() => {
+    throw reason;
+  });
 }
 
 function absorbs(event: string | symbol, [first, second]: readonly unknown[]): boolean {

@@ -50,6 +50,11 @@ export class Invocation implements RunScope {
     return this.#phase === 'discarded';
   }
 
+  /** Also true if the first step was rejected, which discards the invocation. */
+  get hasReachedSteps(): boolean {
+    return this.run !== undefined || this.isDiscarded;
+  }
+
   start(handle: (invocation: Invocation) => Promise<unknown>): Promise<RunResult> {
     return new Promise((resolve) => {
       this.#onOver = resolve;

@@ -63,6 +63,6 @@ export function divergedAfterBug(skippedSteps: readonly string[]): Reconciliatio
 export function isBug(thrown: unknown): boolean {
   if (typeof thrown !== 'object' || thrown === null) return false;
   // By name, because Jest and `node:vm` have their own copies of these classes.
-  const { constructor }: { constructor?: { name?: string } } = thrown;
-  return constructor?.name === 'TypeError' || constructor?.name === 'ReferenceError';
+  const { constructor }: { constructor: unknown } = thrown;
+  return typeof constructor === 'function' && ['TypeError', 'ReferenceError'].includes(constructor.name);
 }
