@@ -1,4 +1,4 @@
-// Runs before `npm start`, `npm test` and `npm run chat`, so that each is complete in a fresh clone.
+// Runs before `npm start`, `npm test`, `npm run chat` and `npm run checkout`, so that each is complete in a fresh clone.
 // Arguments name further folders that have their own lock file.
 import { execSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
