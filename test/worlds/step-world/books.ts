@@ -18,6 +18,8 @@ export class Job {
   readonly charges = new Map<string, number>();
   /** All entries that have come to its client. */
   readonly held: Entry[] = [];
+  /** The steps whose function has started, without sources. */
+  readonly startedSteps = new Set<string>();
   readonly firstAttemptsMs = new Map<string, number>();
   /** For each run, the steps that it has reached. */
   readonly runs: Set<string>[] = [];

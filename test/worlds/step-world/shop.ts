@@ -214,6 +214,7 @@ class StepsOfRun implements Effects {
         name,
         (step) => {
           onStart(drawn);
+          this.#job.startedSteps.add(name);
           return drawn?.disturb(step, () => attempt(step)) ?? attempt(step);
         },
         drawn?.options,

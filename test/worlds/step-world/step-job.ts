@@ -169,8 +169,8 @@ export class StepJob {
     const { books, job, hasState } = customer;
     if (job.isUnfinished)
       books.violation('callers-know-of-unfinished-calls', job, `it ended with ${code ?? 'no error'}`);
-    const started = job.held.filter(({ kind }) => kind === 'reached');
-    if (code !== undefined && !job.runs.some((reached) => started.every(({ name }) => reached.has(name))))
+    const started = [...job.startedSteps];
+    if (code !== undefined && !job.runs.some((reached) => started.every((name) => reached.has(name))))
       books.violation(
         'errors-keep-started-steps',
         job,
