@@ -75,12 +75,12 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
   };
 }
 
-/** Slow files may use fixed ports, so they run side by side only where each can have its own network namespace. */
+/** Slow files may use fixed ports, so they run side by side only where each worker can have its own network namespace. */
 function slowSettings(): Project['test'] {
   const pool = ownNetworkPool();
   // The files compete for the CPU, so these limits too only end what hangs.
   const limits = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 30_000 } } };
-  return pool === undefined ? { ...limits, maxWorkers: 1 } : { ...limits, pool, isolate: true };
+  return pool === undefined ? { ...limits, maxWorkers: 1 } : { ...limits, pool };
 }
 
 function newKeyFile(): string {

@@ -1,4 +1,4 @@
-// One round of the trial, on each transport: README.md.
+// One round of the trial, on each transport or only on TRIAL_TRANSPORT: README.md.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,6 +10,9 @@ import { install } from './install.ts';
 import { runTrial } from './run-trial.ts';
 import { transports } from './schedule.ts';
 import type { Transport } from './schedule.ts';
+
+const only = process.env['TRIAL_TRANSPORT'];
+const chosen = transports.filter((transport) => only === undefined || transport === only);
 
 describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('the trial', () => {
   let project = '';
@@ -32,5 +35,5 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('tc', 'nft', 'flock')))('t
   const title = 'nothing is wrong, lost or stuck on %s';
   const options = { timeout: 900_000 };
   // One at a time: calls have real timeouts, and two trials saturate a small machine.
-  test.for(transports)(title, options, passes);
+  test.for(chosen)(title, options, passes);
 });
