@@ -175,8 +175,8 @@ export const stepMutations: readonly Mutation[] = [
     broken: 'a run that throws before a started step discards the journal',
     package: 'rserpool',
     file: 'calls/server/steps/step-run.ts',
-    from: 'if (skipped.length === 0) journal',
-    to: 'journal',
+    from: ' || skipped.length > 0',
+    to: '',
   },
   {
     name: 'later-steps-do-not-unwind',

@@ -163,3 +163,62 @@ describe('an exception between steps', () => {
     expect([await outer.run(), new Set(keys).size]).toEqual(['paid', 1]);
   });
 });
+
+test.each([
+  ['refunds', 'reconciliation-required', 1],
+  ['only checks', 'shipped', 2],
+])('after a deploy that %s and throws, a rollback ends as %s', async (deploy, outcome, shipments) => {
+  let version = '';
+  const ship = vi.fn(() => Promise.resolve('shipped')).mockImplementationOnce(unavailable);
+  const { order } = await servedOrder(async (call) => {
+    if (version !== '') await call.step('fraud score', () => 9);
+    await call.step('charge', () => 1);
+    if (version === 'refunds') await call.step('refund', () => 1);
+    if (version !== '') throw new CallError('fraud', '');
+    return call.step('ship', ship);
+  });
+  for (version of ['', deploy, deploy]) await errorOf(order.run());
+  version = '';
+  const result = await order.run().catch((error: unknown) => (error as CallError).code);
+  expect([result, ship.mock.calls.length]).toEqual([outcome, shipments]);
+});
+
+class PaymentError extends CallError {
+  needsRefund(): boolean {
+    return false;
+  }
+}
+class CapturedError extends PaymentError {
+  override needsRefund(): boolean {
+    return true;
+  }
+}
+
+test.each<[string, (call: Call) => Promise<unknown>]>([
+  ["is an 'await' missing?", ({ step }) => step('mail', () => [Promise.resolve()]).then(() => 'sent')],
+  [
+    'Generator',
+    ({ step }) =>
+      step('mail', function* () {
+        yield 1;
+      }).then(() => 'sent'),
+  ],
+  [
+    'value[0] is an instance of Response',
+    ({ step }) => step('rows', () => [new Response()]).then((rows) => Array.isArray(rows) && rows.length),
+  ],
+  [
+    'could not be cloned',
+    ({ step }) => step('mail', () => new Response()).then((response) => structuredClone(response)),
+  ],
+  [
+    "only available after 'error instanceof CapturedError'",
+    ({ step }) =>
+      step('charge', () => Promise.reject(new CapturedError('captured', ''))).catch(
+        (error: unknown) => error instanceof PaymentError && error.needsRefund(),
+      ),
+  ],
+])('a mistake leaves the call unfinished instead of giving a wrong result: %s', async (text, body) => {
+  const { message, unfinished } = await errorOf((await servedOrder(body)).order.run());
+  expect([message, unfinished]).toEqual([expect.stringContaining(text), true]);
+});

@@ -292,9 +292,10 @@ export class PageCall {
     const limitMs = this.#limitMs;
     const expire = (): void => {
       // Step names can hold other users' data, so a browser is not told them.
-      const hint = this.#record?.hasSteps
-        ? "a slow step may need the option 'timeoutMs'; the server's log names it"
-        : undefined;
+      const hint =
+        !this.#isFirm && this.#record?.hasSteps
+          ? "a slow step may need the option 'timeoutMs'; the server's log names it"
+          : undefined;
       const reason = this.#lost?.message ?? hint;
       this.#stop('timeout', `no answer after ${limitMs} ms${reason ? `: ${reason}` : ''}`, this.#lost);
     };

@@ -72,6 +72,7 @@ export class HeldState {
 
   /** @returns whether the answer counts now. If not, it comes out of {@link install}. */
   admit(answer: Received<Answer>): boolean {
+    if (answer.head.status !== undefined) return true; // it says nothing about the state, and no cookie follows it
     if (answer.cookie === undefined && answer.head.state === this.#number) return true;
     (this.#early ??= []).push(answer);
     return false;

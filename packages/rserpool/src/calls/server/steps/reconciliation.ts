@@ -2,6 +2,7 @@
 import type { ServedCall } from '@rserpool/core';
 import { stepKeyOf } from './running-step.ts';
 import type { StepDefinition } from './step-execution.ts';
+import type { StepLog } from './step-log.ts';
 
 /** How long Stripe remembers an idempotency key at least. */
 const usualKeyTtlMs = 24 * 3_600_000;
@@ -48,13 +49,26 @@ export function checkKeyAge(
 }
 
 /**
- * A `catch` or `finally` may have answered a bug with steps, such as a refund. The fixed handler no longer reaches those, and would ship
- * what has been refunded.
+ * A run has thrown, and leaves its call unfinished. Its `catch` may have undone earlier steps, and a fixed handler that skipped the refund
+ * would ship for free. We cannot see which steps were compensations, so later runs must replay all that could be: those after the call's
+ * first step, unless they have failed.
+ * @param reached the run's steps, in order
  */
-export function divergedAfterBug(skippedSteps: readonly string[]): ReconciliationRequired {
-  const steps = skippedSteps.slice(0, 10);
+export function requireCompensations(log: StepLog, reached: readonly string[]): void {
+  const firstIndex = reached.indexOf(log.startedSteps[0] ?? '');
+  if (firstIndex < 0) return;
+  for (const name of reached.slice(firstIndex + 1)) {
+    const kind = log.outcomesOf(name)[0]?.kind;
+    if (kind === 'value' || kind === 'unserialisable') log.require(name);
+  }
+}
+
+/** @returns undefined if the run has replayed all required steps */
+export function divergenceOf(log: StepLog, reached: ReadonlySet<string>): ReconciliationRequired | undefined {
+  const steps = [...log.requiredSteps].filter((name) => !reached.has(name)).slice(0, 10);
+  if (steps.length === 0) return undefined;
   return new ReconciliationRequired(
-    `a run that ended with a TypeError or ReferenceError started steps that this run does not reach: ${steps.join(', ')}`,
+    `an earlier run threw after steps that may have undone its work, and this run would continue without them: ${steps.join(', ')}`,
     { steps },
   );
 }
@@ -62,6 +76,8 @@ export function divergedAfterBug(skippedSteps: readonly string[]): Reconciliatio
 /** Whether an exception of a handler is a programming error. An application's own subclass is thrown on purpose. */
 export function isBug(thrown: unknown): boolean {
   if (typeof thrown !== 'object' || thrown === null) return false;
+  // `structuredClone` rejects the placeholder of an unserialisable result without using its traps.
+  if (Reflect.get(thrown, 'name') === 'DataCloneError') return true;
   // By name, because Jest and `node:vm` have their own copies of these classes.
   const { constructor }: { constructor: unknown } = thrown;
   return typeof constructor === 'function' && ['TypeError', 'ReferenceError'].includes(constructor.name);

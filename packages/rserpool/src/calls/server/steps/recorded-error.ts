@@ -7,12 +7,17 @@ import { serialise } from './recorded-value.ts';
 import type { WarnOfLoss } from './recorded-value.ts';
 import type { EncodedOutcome } from './step-log.ts';
 
+interface ClassRecord {
+  readonly name: string;
+  readonly methods: readonly string[];
+}
+
 interface ErrorRecord {
   readonly code: string;
   readonly message: string;
   readonly data: unknown;
   /** The error's subclasses of CallError, most derived first. Release 0.4 wrote neither these nor `fields`. */
-  readonly classes?: readonly { readonly name: string; readonly hasMethods: boolean }[];
+  readonly classes?: readonly ClassRecord[];
   /** Its other enumerable properties, and the values of its subclasses' getters. */
   readonly fields?: Readonly<Record<string, unknown>>;
 }
@@ -25,7 +30,7 @@ export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome 
   const prototypes = subclassPrototypesOf(error);
   const classes = prototypes.map((prototype) => ({
     name: prototype.constructor.name,
-    hasMethods: Reflect.ownKeys(prototype).length > 1,
+    methods: methodNamesOf(prototype),
   }));
   if (classes.some(({ name }) => name === ''))
     warn(
@@ -46,9 +51,14 @@ export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome 
   return { kind: 'error', text: textOfValue(record, 'error'), thrown: error };
 }
 
-export function decodeError({ text, thrown }: EncodedOutcome, warn: WarnOfLoss): CallError {
+export function decodeError(
+  { text, thrown }: EncodedOutcome,
+  warn: WarnOfLoss,
+  onMisuse: (message: string) => void,
+): CallError {
   const { code, message, data, classes = [], fields = {} } = decodeText(text) as ErrorRecord;
   const error = new CallError(code, message, { data });
+  Reflect.setPrototypeOf(error, withMissingMethods(CallError.prototype, classes, onMisuse));
   const matches = (Class: ErrorClass): boolean => {
     const depth = classes.findIndex(({ name }) => name === Class.name);
     if (depth < 0 || (thrown === undefined && Class.name === '')) return false;
@@ -58,15 +68,41 @@ export function decodeError({ text, thrown }: EncodedOutcome, warn: WarnOfLoss):
       );
       return false;
     }
-    // The error gets the methods of the class, unless a more derived class may have overridden them.
-    if (!classes.slice(0, depth).some(({ hasMethods }) => hasMethods))
-      Reflect.setPrototypeOf(error, Class.prototype);
+    Reflect.setPrototypeOf(error, withMissingMethods(Class.prototype, classes.slice(0, depth), onMisuse));
     return true;
   };
   return Object.defineProperties(error, {
     ...Object.getOwnPropertyDescriptors(fields),
     [matchesSubclass]: { value: matches },
   });
+}
+
+/** Extends a prototype by classes that are known only by name. Their methods fail, so that neither an overridden one runs nor `?.()` skips one. */
+function withMissingMethods(
+  base: object,
+  classes: readonly ClassRecord[],
+  onMisuse: (message: string) => void,
+): object {
+  const stubs: PropertyDescriptorMap = {};
+  for (const { name, methods } of classes.toReversed())
+    for (const method of methods) {
+      const fail = (): never => {
+        const message = `the method '${method}' of a step's error is only available after 'error instanceof ${name}'. Add that check, or use a field or a getter.`;
+        onMisuse(message);
+        throw new TypeError(message);
+      };
+      stubs[method] = { value: fail, writable: true };
+    }
+  return Object.keys(stubs).length === 0 ? base : (Object.create(base, stubs) as object);
+}
+
+/** Without those that loggers and the language call on any object. */
+function methodNamesOf(prototype: object): string[] {
+  return Object.entries(Object.getOwnPropertyDescriptors(prototype))
+    .filter(
+      ([name, { value }]) => typeof value === 'function' && name !== 'toJSON' && !(name in Object.prototype),
+    )
+    .map(([name]) => name);
 }
 
 /** Stops at the prototype of CallError, which may belong to another copy of this package. */

@@ -1,5 +1,6 @@
 // How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
-import { TransportError, textOfValue, withinLimit } from '@rserpool/core';
+import { types } from 'node:util';
+import { TransportError, decodeText, textOfValue, withinLimit } from '@rserpool/core';
 import { messageOf } from '../../call-error.ts';
 import type { EncodedOutcome } from './step-log.ts';
 
@@ -18,32 +19,64 @@ export function serialise(value: unknown, what: string, warn: WarnOfLoss): strin
   return text;
 }
 
-/** Never throws: a step that has succeeded must be recorded, or it would run again. */
+interface DroppedResult {
+  readonly reason: string;
+  /** `Array.isArray` uses no trap of a proxy, so the placeholder of an array must be an array. */
+  readonly isArray: boolean;
+}
+
+/**
+ * A step that has succeeded is always recorded, or it would run again.
+ * @throws TransportError if the value shows that the step's work is not done
+ */
 export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
   try {
     return { kind: 'value', text: serialise(value, 'value', warn) };
   } catch (thrown) {
-    return { kind: 'unserialisable', text: JSON.stringify(messageOf(thrown).slice(0, 1_000)) };
+    if (isPendingWork(value)) throw thrown;
+    const dropped: DroppedResult = {
+      reason: messageOf(thrown).slice(0, 1_000),
+      isArray: Array.isArray(value),
+    };
+    warn(
+      `The step is recorded as a success without its result: ${dropped.reason}. Return plain data, or nothing.`,
+    );
+    return { kind: 'unserialisable', text: JSON.stringify(dropped) };
   }
 }
 
-/** Stands in for a result that could not be recorded. It can be awaited and ignored. Any other use calls `onUse`, and throws. */
-export function resultPlaceholder(name: string, reason: string, onUse: (message: string) => void): object {
+/** A generator has not even started, and `items.map(send)` without `Promise.all` may still fail. */
+function isPendingWork(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  if (types.isGeneratorObject(value)) return true;
+  const isCollection = Array.isArray(value) || Reflect.getPrototypeOf(value) === Object.prototype;
+  return (
+    isCollection &&
+    Object.values(Object.getOwnPropertyDescriptors(value)).some((member) => types.isPromise(member.value))
+  );
+}
+
+/** For a result that was dropped, this is a placeholder that can be awaited and ignored. Any other use calls `onMisuse`, and throws. */
+export function decodeResult(
+  name: string,
+  { kind, text }: EncodedOutcome,
+  onMisuse: (message: string) => void,
+): unknown {
+  if (kind !== 'unserialisable') return decodeText(text);
+  const { reason, isArray } = JSON.parse(text) as DroppedResult;
   const fail = (): never => {
-    const message = `step '${name}': ${reason}. The step has succeeded and will not run again, but its result cannot be used. Return only the data that you need.`;
-    onUse(message);
+    const message = `step '${name}': ${reason}. Change the step to return plain data. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be given up with 'save({ abandon: true })'.`;
+    onMisuse(message);
     throw new TransportError('invalid-argument', message);
   };
   // `console.log` prints the target without using the traps.
-  return new Proxy(
-    { unserialisableResultOfStep: name },
-    {
-      get: (_, property) => (property === 'then' ? undefined : fail()),
-      set: fail,
-      has: fail,
-      ownKeys: fail,
-      getOwnPropertyDescriptor: fail,
-      getPrototypeOf: fail,
-    },
-  );
+  const target = Object.assign(isArray ? [] : {}, { unserialisableResultOfStep: name });
+  return new Proxy(target, {
+    get: (_, property) => (property === 'then' ? undefined : fail()),
+    set: fail,
+    has: fail,
+    ownKeys: fail,
+    getOwnPropertyDescriptor: fail,
+    getPrototypeOf: fail,
+  });
 }

@@ -24,5 +24,5 @@ export function checkStepArguments(
   if (typeof name !== 'string' || name.length > maxNameLength || typeof action !== 'function')
     throw new TypeError(`a step takes a name of up to ${maxNameLength} characters, and a function`);
   if (options === undefined) return {};
-  return checkOptions('options of a step', options, optionChecks, [], `step '${name}': `);
+  return checkOptions('a step', options, optionChecks, [], `step '${name}': `);
 }

@@ -19,7 +19,7 @@ import type { StreamCursor } from './stream-cursor.ts';
 export interface ExecutorOwner {
   readonly startsSteps: boolean;
   readonly recordsOutcomes: boolean;
-  /** Halts the run unless its replay reaches every step that has started. */
+  /** Halts the run unless its replay reaches every required step. */
   verifyReplay(): Promise<void>;
   onOutcome(name: string, outcome: EncodedOutcome): void;
   halt(reason: string, cause?: unknown): void;
@@ -140,7 +140,7 @@ export class StepExecutor {
     const { items, itemsToAwait } = this.#cursor;
     // The journal names a step exactly if it may have run, so the reader has to ask first.
     if (kind === 'step' && journal.taken < itemsToAwait) await this.#cursor.whenRead();
-    if (log.hasMark('bug') && !log.hasStarted(name)) await this.#run.verifyReplay();
+    if (log.requiredSteps.size > 0) await this.#run.verifyReplay();
     if (!this.#run.startsSteps) return;
     if (kind === 'step') log.onReached(name, items);
     log.onStarted(name, Date.now());

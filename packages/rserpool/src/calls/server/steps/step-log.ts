@@ -26,8 +26,8 @@ export interface StopPoint {
   readonly index?: number | undefined;
 }
 
-/** A fact about the whole call. `retried`: its caller has made it again. `bug`: a run has ended with a TypeError or ReferenceError. */
-type Mark = 'retried' | 'bug';
+/** A fact about the whole call. `retried`: its caller has made it again. `diverged`: it has returned without some of its started steps. */
+type Mark = 'retried' | 'diverged';
 
 /** Reads and writes the entries of one journal. Entries that release 0.4 must ignore have the name `null`, which no step can have. */
 export class StepLog {
@@ -37,6 +37,7 @@ export class StepLog {
   readonly #reached = new Set<string>();
   /** When each step or source was first allowed to start, in Unix time. */
   readonly #startTimesMs = new Map<string, number>();
+  readonly #required = new Set<string>();
   readonly #marks = new Set<Mark>();
   /** The last step that was reached: the items before it, and its index. */
   #furthest: StopPoint = { items: 0, index: 0 };
@@ -59,6 +60,15 @@ export class StepLog {
   get startedSteps(): string[] {
     const sources = this.#stop === undefined ? this.#startTimesMs.keys() : [];
     return [...new Set([...this.#reached, ...sources])];
+  }
+
+  /** The steps that a run must have replayed before it may execute a step or return. */
+  get requiredSteps(): ReadonlySet<string> {
+    return this.#required;
+  }
+
+  require(name: string): void {
+    if (!this.#required.has(name)) this.#append('required', null, JSON.stringify(name));
   }
 
   hasStarted(name: string): boolean {
@@ -109,6 +119,7 @@ export class StepLog {
 
   #read(kind: string, name: string | null, text: string, index: number): void {
     if (kind === 'started') this.#startTimesMs.set(...(JSON.parse(text) as [string, number]));
+    else if (kind === 'required') this.#required.add(JSON.parse(text) as string);
     else if (kind === 'mark') this.#marks.add(JSON.parse(text) as Mark);
     else if (kind === 'stop') this.#stop = decodeText(text) as StopPoint;
     else if (name === null || kind === 'owner') return;

@@ -1,6 +1,6 @@
 import type { Log } from '../../../log.ts';
 
-/** Warnings can contain sizes and property names, so their number must be bounded. */
+/** Warnings can contain property names, so their number must be bounded. */
 const maxRememberedWarnings = 1_000;
 
 /** The served classes and objects that have a discarded run which never ends. Servers in one process share the resources that it holds. */
@@ -48,9 +48,9 @@ export class StepMonitor {
     this.work.add(settled);
   }
 
-  /** Logs each text once for each method. Step names often contain an id, so they do not count. */
+  /** Logs each text once for each method. Step names, sizes and indexes vary, so they do not count. */
   warnOfLoss(method: string, step: string, text: string): void {
-    const warning = `${method} ${text}`;
+    const warning = `${method} ${text.replaceAll(/\b\d+\b/g, '')}`;
     if (this.#warnings.has(warning) || this.#warnings.size >= maxRememberedWarnings) return;
     this.#warnings.add(warning);
     this.#log('warn', 'step outcome changed', { text, method, step });

@@ -1,11 +1,12 @@
-import { callFailures, decodeText, graceMs } from '@rserpool/core';
+import { graceMs } from '@rserpool/core';
 import type { Timer } from '@rserpool/core';
 import { nextTick } from '@rserpool/transport';
 import { never } from '../../../waiting.ts';
-import { CallError, messageOf } from '../../call-error.ts';
-import { ReconciliationRequired, divergedAfterBug, isBug } from './reconciliation.ts';
+import { messageOf } from '../../call-error.ts';
+import { haltError } from './halt-error.ts';
+import { divergenceOf, isBug, requireCompensations } from './reconciliation.ts';
 import { decodeError } from './recorded-error.ts';
-import { resultPlaceholder } from './recorded-value.ts';
+import { decodeResult } from './recorded-value.ts';
 import { ReplayQueue } from './replay-queue.ts';
 import type { Source } from './running-step.ts';
 import { checkStepArguments } from './step-arguments.ts';
@@ -72,11 +73,6 @@ export class StepRun implements ExecutorOwner {
 
   get recordsOutcomes(): boolean {
     return this.#phase.name !== 'over';
-  }
-
-  /** The steps that earlier runs have started, and that this one has not reached. */
-  get #skippedSteps(): string[] {
-    return this.#context.log.startedSteps.filter((name) => !this.#names.has(name));
   }
 
   // What the handler does. In a run that is discarded, none of these promises settles.
@@ -236,14 +232,16 @@ export class StepRun implements ExecutorOwner {
     if (this.#names.size === 0 && 'thrown' in end) return this.#finish({ type: 'ended', end });
     const replay = checks?.requestReplay();
     if (replay !== undefined) return this.#finish(replay);
-    if ('value' in end && log.hasMark('bug')) this.#haltIfDiverged();
+    if ('value' in end) this.#haltIfDiverged();
     if (this.#phase.name === 'stopping') return;
 
-    const skipped = this.#skippedSteps;
+    const skipped = log.startedSteps.filter((name) => !this.#names.has(name));
     if (skipped.length > 0) this.#logSkipped(skipped, end);
-    if ('value' in end) journal.outcome = 'returned';
-    else if (isBug(end.thrown)) log.mark('bug');
-    else if (skipped.length === 0) journal.outcome = 'threw';
+    if ('value' in end) {
+      if (skipped.length > 0) log.mark('diverged');
+      journal.outcome = 'returned';
+    } else if (isBug(end.thrown) || skipped.length > 0) requireCompensations(log, [...this.#names]);
+    else journal.outcome = 'threw';
     this.#finish({ type: 'ended', end });
   }
 
@@ -260,10 +258,8 @@ export class StepRun implements ExecutorOwner {
   }
 
   #haltIfDiverged(): void {
-    const skipped = this.#skippedSteps;
-    if (skipped.length === 0) return;
-    const cause = divergedAfterBug(skipped);
-    this.halt(cause.message, cause);
+    const divergence = divergenceOf(this.#context.log, this.#names);
+    if (divergence !== undefined) this.halt(divergence.message, divergence);
   }
 
   #stop(result: RunResult): void {
@@ -328,10 +324,9 @@ export class StepRun implements ExecutorOwner {
 
   /** @throws CallError the recorded one */
   #decode(name: string, outcome: Outcome): unknown {
-    if (outcome.kind === 'error') throw decodeError(outcome, this.#context.warnerOf(name));
-    const value = decodeText(outcome.text);
-    if (outcome.kind !== 'unserialisable') return value;
-    return resultPlaceholder(name, String(value), (message) => this.halt(message));
+    const onMisuse = (message: string): void => this.halt(message);
+    if (outcome.kind === 'error') throw decodeError(outcome, this.#context.warnerOf(name), onMisuse);
+    return decodeResult(name, outcome, onMisuse);
   }
 
   async #keepOpen<T>(task: Promise<T>): Promise<T> {
@@ -357,18 +352,3 @@ const outcomeKinds: Record<StepKind, readonly Outcome['kind'][]> = {
   step: ['value', 'unserialisable', 'error'],
   source: ['part', 'end', 'error'],
 };
-
-function haltError(method: string, reason: string, cause: unknown): CallError {
-  if (cause instanceof ReconciliationRequired) {
-    const message = `${method} needs reconciliation: ${reason}. Find out what its steps have done, and then give the call up; a session does that with 'save({ abandon: true })'.`;
-    return new CallError(callFailures.reconciliationRequired, message, {
-      data: { method, ...cause.details },
-    });
-  }
-  const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
-  return new CallError(
-    callFailures.unfinished,
-    `${method} is unfinished, and the same call continues it: ${reason}`,
-    { data, cause },
-  );
-}

@@ -48,6 +48,8 @@ export class UnfinishedReport {
     const { journal, log, served } = this.#context;
     const text = 'A call that was interrupted has finished.';
     if (!journal.isFinished) this.#onUnfinished('The call failed.');
+    else if (log.hasMark('diverged'))
+      return; // it has logged 'steps left out', and an operator should still look at it
     else if (log.hasMark('retried')) {
       if (this.#reportOnce('warn', callAuditEvents.recovered, text))
         this.#monitor.meter?.onRecovered(served.method);
