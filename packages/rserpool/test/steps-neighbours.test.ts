@@ -1,9 +1,11 @@
 // What steps, and the closing of uploads, must leave alone.
 import { IncomingMessage } from 'node:http';
 import { Socket } from 'node:net';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { type Call, silent } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
+import { deferred } from '../src/waiting.ts';
+import { servedPool } from './calls-world.ts';
 
 test("an option 'stream' keeps its default beside another object's method of that name", async () => {
   const model = { stream: () => 'streamed' };
@@ -32,4 +34,33 @@ test("another pool's refusal of steps is no verdict that a handler could catch",
     call.step('ship', (parent) => inner.ship(1, { parent })).catch(() => 'refunded');
   await using outer = await testPool({ order }, { log: silent });
   await expect(outer.order(1)).rejects.toMatchObject({ code: 'unfinished' });
+});
+
+test('a reader who leaves learns of a timeout that has crossed the start of the journal', async () => {
+  const timeoutMs = 987_654;
+  const [read, cancelled] = [deferred(), deferred()];
+  using timers = vi.spyOn(globalThis, 'setTimeout');
+  const expireNow = (): void => {
+    const expire = timers.mock.calls.find(([, delayMs]) => delayMs === timeoutMs)?.[0] as () => void;
+    using immediates = vi.spyOn(globalThis, 'setImmediate');
+    expire();
+    (immediates.mock.lastCall?.[0] as () => void)();
+  };
+  const { pool } = await servedPool({
+    ping: () => 1,
+    async *ask(_: undefined, call: Call) {
+      call.signal.addEventListener('abort', () => cancelled.resolve());
+      yield 1;
+      await read.promise;
+      const billed = call.step('bill', () => 1);
+      expireNow(); // the journal has begun, and the client has not heard of it
+      await billed;
+    },
+  });
+  const items = pool.ask(undefined, { timeoutMs })[Symbol.asyncIterator]();
+  await items.next();
+  read.resolve();
+  await cancelled.promise;
+  await pool.ping(); // its answer follows the end of the stream
+  await expect(items.return?.()).rejects.toMatchObject({ code: 'timeout' });
 });
