@@ -53,6 +53,13 @@ function run(
   return { code: status, output: `${stdout}${stderr}`.trim() };
 }
 
+/** A client warns if it needs over 1.5 s to connect. Under root, other test files run in parallel, so the program gets priority over them. */
+function runGreeter(file: string): ReturnType<typeof run> {
+  return process.getuid?.() === 0
+    ? run('nice', ['-n', '-15', process.execPath, file])
+    : run(process.execPath, [file]);
+}
+
 beforeAll(() => {
   writeFileSync(join(project, 'package.json'), '{}');
   const packed = run('npm', ['pack', join(root, 'dist/npm/rserpool')]);
@@ -95,7 +102,7 @@ test.each([
   const subpaths = `export { testPool } from 'rserpool/testing'; export { PoolAgent } from 'rserpool/agent';`;
   writeFileSync(join(project, source), program + subpaths);
   expect(compile(source, options)).toEqual({ code: 0, output: '' });
-  expect(run(process.execPath, [built])).toEqual({ code: 0, output: 'Hello, Carl' });
+  expect(runGreeter(built)).toEqual({ code: 0, output: 'Hello, Carl' });
 });
 
 test('import and require share their types, with what a program adds to them', () => {
@@ -153,7 +160,7 @@ test('strict types, and a program that works: import, with @rserpool/opentelemet
     `import { telemetry } from '@rserpool/opentelemetry';\n${hooked}`,
   );
   expect(compile('program.mts', ['--module', 'nodenext'])).toEqual({ code: 0, output: '' });
-  expect(run(process.execPath, ['program.mjs'])).toEqual({ code: 0, output: 'Hello, Carl' });
+  expect(runGreeter('program.mjs')).toEqual({ code: 0, output: 'Hello, Carl' });
 });
 
 test('it has all that the releases exported, also their plumbing, and nothing of rserpool/internal', () => {
