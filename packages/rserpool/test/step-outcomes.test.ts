@@ -222,3 +222,15 @@ test.each<[string, (call: Call) => Promise<unknown>]>([
   const { message, unfinished } = await errorOf((await servedOrder(body)).order.run());
   expect([message, unfinished]).toEqual([expect.stringContaining(text), true]);
 });
+
+test('as in 0.4.0, a stray third argument is ignored, a name stays CallError, and a DataCloneError ends the call', async () => {
+  const seen: unknown[] = [];
+  const named = Object.assign(new CallError('sold-out', ''), { name: 'SoldOut' }) as Error;
+  const { order } = await servedOrder(async ({ step }) => {
+    for (const stray of [null, 0]) seen.push(await step(String(stray), () => 1, stray as never));
+    seen.push((await errorOf(step('ship', () => Promise.reject(named)))).name);
+    structuredClone(() => 1);
+  });
+  const { code, unfinished } = await errorOf(order.run());
+  expect([seen, code, unfinished]).toEqual([[1, 1, 'CallError'], 'failed', undefined]);
+});

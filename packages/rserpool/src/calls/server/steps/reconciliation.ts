@@ -74,10 +74,11 @@ export function divergenceOf(log: StepLog, reached: ReadonlySet<string>): Reconc
 }
 
 /** Whether an exception of a handler is a programming error. An application's own subclass is thrown on purpose. */
-export function isBug(thrown: unknown): boolean {
+export function isBug(thrown: unknown, log: StepLog): boolean {
   if (typeof thrown !== 'object' || thrown === null) return false;
   // `structuredClone` rejects the placeholder of an unserialisable result without using its traps.
-  if (Reflect.get(thrown, 'name') === 'DataCloneError') return true;
+  if (Reflect.get(thrown, 'name') === 'DataCloneError')
+    return log.startedSteps.some((name) => log.outcomesOf(name)[0]?.kind === 'unserialisable');
   // By name, because Jest and `node:vm` have their own copies of these classes.
   const { constructor }: { constructor: unknown } = thrown;
   return typeof constructor === 'function' && ['TypeError', 'ReferenceError'].includes(constructor.name);

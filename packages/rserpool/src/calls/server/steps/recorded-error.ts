@@ -22,7 +22,8 @@ interface ErrorRecord {
   readonly fields?: Readonly<Record<string, unknown>>;
 }
 
-const standardProperties = new Set(['code', 'message', 'data', 'stack', 'cause']);
+/** These are not recorded as fields. `name` stays 'CallError', as its type promises and as programs test it. */
+const standardProperties = new Set(['name', 'code', 'message', 'data', 'stack', 'cause']);
 
 /** @throws TransportError if `error.data` cannot be serialised */
 export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome {

@@ -1,3 +1,4 @@
+import { warnOnce } from '../../../compatibility/deprecations.ts';
 import { check, checkOptions, integer, milliseconds } from '../../../options/check-options.ts';
 import type { Checks } from '../../../options/check-options.ts';
 import type { StepOptions } from './step-types.ts';
@@ -16,13 +17,14 @@ const optionChecks: Checks<StepOptions> = {
 };
 
 /** Checks the arguments of `call.step` or `call.stream`. @returns a copy of the options @throws Error that names the mistake */
-export function checkStepArguments(
-  name: unknown,
-  action: unknown,
-  options: StepOptions | undefined,
-): StepOptions {
+export function checkStepArguments(name: unknown, action: unknown, options: unknown): StepOptions {
   if (typeof name !== 'string' || name.length > maxNameLength || typeof action !== 'function')
     throw new TypeError(`a step takes a name of up to ${maxNameLength} characters, and a function`);
-  if (options === undefined) return {};
-  return checkOptions('a step', options, optionChecks, [], `step '${name}': `);
+  if (options === undefined || options === null) return {};
+  if (typeof options !== 'object' || Array.isArray(options)) {
+    // Release 0.4 ignored a third argument, so this must not fail the call.
+    warnOnce('the third argument of a step is ignored, because it is not an object of options', 'Warning');
+    return {};
+  }
+  return checkOptions<StepOptions>('a step', options, optionChecks, [], `step '${name}': `);
 }

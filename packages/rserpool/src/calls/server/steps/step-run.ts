@@ -240,7 +240,7 @@ export class StepRun implements ExecutorOwner {
     if ('value' in end) {
       if (skipped.length > 0) log.mark('diverged');
       journal.outcome = 'returned';
-    } else if (isBug(end.thrown) || skipped.length > 0) requireCompensations(log, [...this.#names]);
+    } else if (isBug(end.thrown, log) || skipped.length > 0) requireCompensations(log, [...this.#names]);
     else journal.outcome = 'threw';
     this.#finish({ type: 'ended', end });
   }
