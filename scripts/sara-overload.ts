@@ -17,6 +17,7 @@ const limit = Math.round(1.1 * callsPerServer);
 const admissions: readonly (readonly [name: string, colour: string, options: Partial<ClusterOptions>])[] = [
   ['load: learned', '#0a7d3c', { admission: 'load' }],
   [`calls: ${limit} for each server`, '#f2a65a', { admission: 'calls', callsPerServer: limit }],
+  ['sa2c-forecast', '#17becf', { admission: 'sa2c-forecast' }],
   ['sa2c', '#1f5fbf', { admission: 'sa2c' }],
   ['sa2c-as-printed', '#8e44ad', { admission: 'sa2c-as-printed' }],
   ['calls: no limit', '#b3261e', { admission: 'calls' }],

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { AdmissionControl } from '../src/admission/admission-control.ts';
 import { LearnedLoad } from '../src/admission/learned-load.ts';
 import { Sa2c } from '../src/admission/sa2c.ts';
 import { Shell } from '../src/selection/shell.ts';
@@ -54,6 +55,26 @@ test.each([
     control.observe([load, load]);
     expect(control.refused).toBeCloseTo(refused[index] ?? NaN, 1);
   }
+});
+
+// On a straight line the forecast is exact: the next value. The probability rises from 0 at a load of 0.8 to 1 at 0.95.
+test.each([
+  ['sa2c', [0.59, 0.68, 0.77], 0],
+  ['sa2c-forecast', [0.59, 0.68, 0.77], 40],
+  ['sa2c', [0.92, 0.89, 0.86], 40],
+  ['sa2c-forecast', [0.92, 0.89, 0.86], 20],
+] as const)('%s, after the loads %j, rejects %i of 100 calls', (admission, loads, rejected) => {
+  let draws = 0;
+  const control = new AdmissionControl({ randomUint32: () => ((draws++ + 0.5) / 100) * 2 ** 32 }, { admission });
+  for (const load of loads) control.observe([{ elementId: 1, talking: 0, load }]);
+  const choices = Array.from({ length: 100 }, () => control.choose([{ elementId: 1 }], () => 0));
+  expect(choices.filter((choice) => choice === 'overload')).toHaveLength(rejected);
+});
+
+test('under overload, SA2C completes more good calls with its forecast', () => {
+  expect(meanResult({ admission: 'sa2c-forecast', offered: 3 }, 3).good).toBeGreaterThan(
+    meanResult({ admission: 'sa2c', offered: 3 }, 3).good + 0.02,
+  );
 });
 
 test('shell prefers the server whose load sinks', () => {

@@ -186,7 +186,7 @@ export const settings = {
     ),
     thresholds: parsed(
       '<t1,t2,t3>',
-      'thresholds of --admission sa2c, in percent of load (default: 80,95,98)',
+      'thresholds of the sa2c kinds of --admission, in percent of load; only sa2c-as-printed uses the third (default: 80,95,98)',
       readThresholds,
     ),
     selection: withDefault(
@@ -213,7 +213,7 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
   if (values.affinity !== undefined && (values.rtsp || values.tcp))
     throw wrongOption('--affinity', 'expected only with SIP');
   if (values.thresholds !== undefined && !values.admission.startsWith('sa2c'))
-    throw wrongOption('--thresholds', 'expected only with --admission sa2c or sa2c-as-printed');
+    throw wrongOption('--thresholds', 'expected only with --admission sa2c, sa2c-forecast or sa2c-as-printed');
   if (values.sourceLimitExempt.length > 0 && values.sourceLimit === undefined)
     throw wrongOption('--source-limit-exempt', 'expected together with --source-limit');
   const options: SaraDispatcherOptions = {

@@ -1,4 +1,5 @@
 import type { Host } from '@rserpool/core';
+import { Forecast } from '../selection/forecast.ts';
 import { LearnedLoad, fullLooksLimit } from './learned-load.ts';
 import { Sa2c, defaultThresholds } from './sa2c.ts';
 import type { Thresholds } from './sa2c.ts';
@@ -12,7 +13,7 @@ export interface ServerUse {
   readonly load?: number | undefined;
 }
 
-export const admissionKinds = ['load', 'calls', 'sa2c', 'sa2c-as-printed'] as const;
+export const admissionKinds = ['load', 'calls', 'sa2c', 'sa2c-as-printed', 'sa2c-forecast'] as const;
 
 /** When new calls are refused, so that those that have begun stay good. */
 export interface AdmissionOptions {
@@ -58,9 +59,7 @@ export class AdmissionControl {
       thresholds: defaultThresholds,
       ...options,
     };
-    const { admission, thresholds } = this.#options;
-    if (admission === 'sa2c' || admission === 'sa2c-as-printed')
-      this.#sa2c = new Sa2c(admission === 'sa2c' ? 'corrected' : 'printed', thresholds);
+    this.#sa2c = sa2cOf(this.#options);
   }
 
   /** Call this each second, with all servers of the pool. @param own load of the dispatcher, from 0 to 1 */
@@ -99,5 +98,19 @@ export class AdmissionControl {
   hasRoom(elementId: number, calls: number): boolean {
     const { callsPerServer, loadLimit } = this.#options;
     return calls < callsPerServer && (this.#learned.get(elementId)?.loadWith(calls + 1) ?? 0) <= loadLimit;
+  }
+}
+
+function sa2cOf({ admission, thresholds }: Required<AdmissionOptions>): Sa2c | undefined {
+  switch (admission) {
+    case 'sa2c':
+      return new Sa2c('corrected', thresholds);
+    case 'sa2c-as-printed':
+      return new Sa2c('printed', thresholds);
+    case 'sa2c-forecast':
+      return new Sa2c('corrected', thresholds, new Forecast());
+    case 'load':
+    case 'calls':
+      return undefined;
   }
 }

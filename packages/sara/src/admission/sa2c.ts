@@ -1,4 +1,6 @@
-/** Thresholds of the load: from `first` on, some new calls are refused, and from `second` on all of them. `third` is for calls that have begun. */
+import type { Forecast } from '../selection/forecast.ts';
+
+/** Thresholds of the load: from `first` on, some new calls are refused, and from `second` on all of them. Only 'sa2c-as-printed' uses `third`. */
 export interface Thresholds {
   readonly first: number;
   readonly second: number;
@@ -17,9 +19,12 @@ export class Sa2c {
   refused = 0;
   readonly #reading: 'corrected' | 'printed';
   readonly #initial: Thresholds;
+  readonly #forecast: Forecast | undefined;
   #thresholds: Thresholds;
 
-  constructor(reading: 'corrected' | 'printed', initial = defaultThresholds) {
+  /** @param forecast if given, decisions use its prediction of the servers' mean load instead of the last measurement */
+  constructor(reading: 'corrected' | 'printed', initial = defaultThresholds, forecast?: Forecast) {
+    this.#forecast = forecast;
     this.#thresholds = this.#initial = initial;
     this.#reading = reading;
   }
@@ -27,7 +32,9 @@ export class Sa2c {
   /** @param loads of all servers, from 0 to 1 @param own load of the dispatcher */
   observe(loads: readonly number[], own = 0): void {
     // Equation 1 has a smoothing factor, which must be 1: with any other, a cluster whose servers are all full would not seem so.
-    const load = Math.max(own, loads.reduce((sum, one) => sum + one, 0) / Math.max(1, loads.length));
+    const measured = loads.reduce((sum, one) => sum + one, 0) / Math.max(1, loads.length);
+    this.#forecast?.observe(measured);
+    const load = Math.max(own, this.#forecast?.load ?? measured);
     this.refused = this.#refusedAt(load);
     this.#thresholds = this.#moved(load);
   }
