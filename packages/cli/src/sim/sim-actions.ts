@@ -11,7 +11,6 @@ import {
   experiments,
   hintsOf,
   openWorkload,
-  type ReportedFigure,
   reportPage,
   type RunOptions,
   writeTable,
@@ -34,6 +33,7 @@ import { bringsMachines } from '../run/pool-settings.ts';
 import { simRules } from './compatibility.ts';
 import { poolRunner } from './pool-runner.ts';
 import { printResult } from './print-result.ts';
+import { ResultWriter, type WrittenResult } from './result-writer.ts';
 import { simPoolOptions, type SimValues } from './sim-settings.ts';
 
 /** What `rserpool sim ACTION NAME...` does. */
@@ -54,7 +54,24 @@ export async function runAction(
     action === 'report' ? await earlierFigures(chosen, values, folder) : new Map<Experiment, TabledResult>();
   const missing = chosen.filter((experiment) => !earlier.has(experiment));
   const options = runOptionsOf(context, values, action === 'check' ? values.output : folder);
-  const campaign = await asUsage(() => new Campaign(missing, options));
+  const writer = new ResultWriter(chosen, {
+    write: async (tabled) =>
+      action === 'check'
+        ? { ...tabled, figure: undefined, files: [] }
+        : writeFiles(tabled, folder, values, options.signal),
+    print: ({ result, files }) =>
+      printResult(
+        result,
+        { files, ...assumptions.get(result.experiment) },
+        { output, json, warn, verdictsOnly: action === 'check' },
+      ),
+  });
+  const onResult = (result: ExperimentResult): void => {
+    const { notes = [], warnings = [] } = assumptions.get(result.experiment) ?? {};
+    writer.add(result.experiment, { result, table: writeTable(result, [...origin, ...notes, ...warnings]) });
+  };
+  const signal = AbortSignal.any([context.interruption.signal, writer.failed]);
+  const campaign = await asUsage(() => new Campaign(missing, { ...options, signal, onResult }));
   if (values.requests) await asUsage(() => checkRequestFiles(chosen));
   const assumptions = new Map(missing.map((experiment) => [experiment, assumptionsOf(experiment)]));
   for (const [experiment, { warnings }] of assumptions)
@@ -69,27 +86,10 @@ export async function runAction(
     'Seeds are 1, 2, 3 ... for each point.',
     changesComment(changes),
   ];
-  const made = (await campaign.run()).map((result) => {
-    const { notes = [], warnings = [] } = assumptions.get(result.experiment) ?? {};
-    return { result, table: writeTable(result, [...origin, ...notes, ...warnings]) };
-  });
-  const all = chosen.flatMap(
-    (each) => earlier.get(each) ?? made.filter(({ result }) => result.experiment === each),
-  );
-  const figures: ReportedFigure[] = [];
-  for (const tabled of all) {
-    const figure = action === 'check' ? undefined : await writeFigure(tabled, folder);
-    if (figure !== undefined) figures.push(figure);
-    const more =
-      values.requests && figure !== undefined
-        ? await writeRequestFiles(tabled.result, folder, options.signal)
-        : [];
-    const about = {
-      files: [...(figure?.files ?? []), ...more],
-      ...assumptions.get(tabled.result.experiment),
-    };
-    printResult(tabled.result, about, { output, json, warn });
-  }
+  for (const [experiment, tabled] of earlier) writer.add(experiment, tabled);
+  await campaign.run().finally(() => writer.flush()); // Ctrl+C must not cut a complete figure short
+  const all = await writer.flush();
+  const figures = all.flatMap(({ figure }) => figure ?? []);
   if (figures.some(({ svg }) => svg === '')) warn(`the numbers are written, but ${plotsNeed}`);
   if (action === 'report') {
     await writeFile(join(folder, 'report.html'), reportPage(figures));
@@ -98,6 +98,17 @@ export async function runAction(
   if (!json && earlier.size > 0) output.line(`Figures from tables of earlier runs: ${earlier.size}`);
   if (json || missing.length > 0) printCounts(context, json, campaign, campaign.madeRuns, 'made');
   return all.some(({ result }) => hasFailed(result, action)) ? ExitCode.failure : ExitCode.ok;
+}
+
+async function writeFiles(
+  tabled: TabledResult,
+  folder: string,
+  { requests }: SimValues,
+  signal: AbortSignal | undefined,
+): Promise<WrittenResult> {
+  const figure = await writeFigure(tabled, folder);
+  const requestFiles = requests ? await writeRequestFiles(tabled.result, folder, signal) : [];
+  return { ...tabled, figure, files: [...figure.files, ...requestFiles] };
 }
 
 function changesOf({ set, vary, profile, workload, column, logFormat }: SimValues): Changes {

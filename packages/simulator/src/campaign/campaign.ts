@@ -32,6 +32,11 @@ export interface RunOptions extends RepetitionOptions {
   readonly signal?: AbortSignal;
   /** Gets the share that is done, from 0 to 1. It can fall when results turn out to vary more than expected. */
   readonly onProgress?: (share: number) => void;
+  /**
+   * Called once for each experiment, as soon as it is complete. With this option, the runs of one experiment start before those of the next. An
+   * experiment with a policy file is complete only at the campaign's end, when the policy has been checked.
+   */
+  readonly onResult?: (result: ExperimentResult) => void;
   /** Is told of each point at which a run fails. The other points are finished, and the point gets a `failure`. Without this, the promise is rejected. */
   readonly onFailure?: (text: string, stack: string) => void;
   /** Is told of stored runs that are not used, of a policy whose runs cannot be repeated, and of a run that stands still. Default: `process.emitWarning`. */
@@ -67,6 +72,9 @@ export class Campaign {
   /** By the hash of the scenario. */
   readonly #failures = new Map<string | undefined, string>();
   readonly #scenarioHashes = new Map<Partial<Scenario>, string>();
+  /** The runs of the current round for which each experiment still waits. Empty without `onResult`. */
+  readonly #pendingKeys = new Map<Experiment, Set<string>>();
+  readonly #results = new Map<Experiment, ExperimentResult>();
 
   /** @throws RangeError for a point that cannot be simulated, before anything runs */
   constructor(experiments: readonly Experiment[], options: RunOptions = {}) {
@@ -100,27 +108,18 @@ export class Campaign {
 
   /** The next round, seed by seed: an interrupted campaign has something of every point. */
   missingTasks(): Task[] {
-    const tasks = new Map<string, Task>();
-    for (const curve of this.#curves) {
-      this.#raiseRuns(curve);
-      for (const { scenario } of curve.points)
-        for (let seed = 1; seed <= curve.runs; seed++) {
-          const task = { scenario, seed };
-          if ((this.#failureAt(scenario) ?? this.#checks.trusted(task)) === undefined)
-            tasks.set(this.#keyOf(task), task);
-        }
-    }
-    return [...tasks.values()].sort((one, other) => one.seed - other.seed);
+    return this.#missingTasksOf(this.#curves);
   }
 
   async run(): Promise<ExperimentResult[]> {
     const { runner = this.#threads, signal, onProgress } = this.#options;
     signal?.throwIfAborted();
+    this.#results.clear();
     await this.#checks.checkStored(this.#possibleTasks());
     // `missingTasks` may have raised them by runs that have just been discarded.
     for (const curve of this.#curves) if (curve.precision !== undefined) curve.runs = fewestRuns;
     let ended = 0;
-    for (let tasks = this.missingTasks(); tasks.length > 0; tasks = this.missingTasks()) {
+    for (let tasks = this.#startRound(); tasks.length > 0; tasks = this.#startRound()) {
       const total = ended + tasks.length;
       const onOutcome = (index: number, outcome: Outcome | Failure): void => {
         const task = tasks[index];
@@ -129,6 +128,8 @@ export class Campaign {
         else this.#keep(task, outcome);
         ended++;
         onProgress?.(ended / total);
+        for (const [experiment, keys] of this.#pendingKeys)
+          if (keys.delete(this.#keyOf(task)) && keys.size === 0) this.#finishIfComplete(experiment);
       };
       await runner(tasks, onOutcome, signal);
       if (ended < total) throw new Error(`${total - ended} runs have no result`);
@@ -137,14 +138,62 @@ export class Campaign {
     for (const [policy, failure] of await this.#checks.checkMade())
       for (const { scenario } of points)
         if (scenario.policy === policy) this.#fail({ scenario, seed: 1 }, failure);
-    return this.#experiments.map((experiment) => {
-      const curves = this.#curves.filter((curve) => curve.experiment === experiment);
-      return resultOf(
-        experiment,
-        curves.flatMap((curve) => this.#runsOf(curve)),
-        curves.flatMap((curve) => curve.points.map(({ scenario }) => this.#failureAt(scenario))),
-      );
+    return this.#experiments.map((experiment) => this.#finish(experiment));
+  }
+
+  /** All experiments share one call of the runner, because each call may wait for machines in Slurm's queue. */
+  #startRound(): Task[] {
+    if (this.#options.onResult === undefined) return this.missingTasks();
+    const tasks = this.#experiments.flatMap((experiment) => {
+      const missing = this.#missingTasksOf(this.#curvesOf(experiment));
+      this.#pendingKeys.set(experiment, new Set(missing.map((task) => this.#keyOf(task))));
+      if (missing.length === 0) this.#finishIfComplete(experiment);
+      return missing;
     });
+    return this.#withoutDuplicates(tasks);
+  }
+
+  #missingTasksOf(curves: readonly Curve[]): Task[] {
+    const needed = curves.flatMap((curve) => {
+      this.#raiseRuns(curve);
+      return curve.points.flatMap(({ scenario }) => seedsUpTo(curve.runs).map((seed) => ({ scenario, seed })));
+    });
+    const missing = needed.filter(
+      (task) => (this.#failureAt(task.scenario) ?? this.#checks.trusted(task)) === undefined,
+    );
+    return this.#withoutDuplicates(missing).sort((one, other) => one.seed - other.seed);
+  }
+
+  /** Different points can have the same scenario. */
+  #withoutDuplicates(tasks: readonly Task[]): Task[] {
+    return [...new Map(tasks.map((task) => [this.#keyOf(task), task])).values()];
+  }
+
+  #curvesOf(experiment: Experiment): Curve[] {
+    return this.#curves.filter((curve) => curve.experiment === experiment);
+  }
+
+  #finishIfComplete(experiment: Experiment): void {
+    const curves = this.#curvesOf(experiment);
+    const awaitsPolicyCheck = curves.some(({ points }) =>
+      points.some(({ scenario }) => isPolicyFile(scenario.policy)),
+    );
+    // `precision` may ask for another round.
+    if (!awaitsPolicyCheck && this.#missingTasksOf(curves).length === 0) this.#finish(experiment);
+  }
+
+  #finish(experiment: Experiment): ExperimentResult {
+    const known = this.#results.get(experiment);
+    if (known !== undefined) return known;
+    const curves = this.#curvesOf(experiment);
+    const result = resultOf(
+      experiment,
+      curves.flatMap((curve) => this.#runsOf(curve)),
+      curves.flatMap((curve) => curve.points.map(({ scenario }) => this.#failureAt(scenario))),
+    );
+    this.#results.set(experiment, result);
+    this.#options.onResult?.(result);
+    return result;
   }
 
   #admit(scenario: Partial<Scenario>): void {
