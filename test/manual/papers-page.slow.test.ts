@@ -1,0 +1,44 @@
+// Runs the commands of docs/papers.md and docs/table-1.md, and compares their output with the pages' tables.
+import { expect, test } from 'vitest';
+import { columnsOf, commandsOf, expectLastLine, readPage, runCommandOf, sectionOf } from './papers-page.ts';
+
+/** A column of the printed table, without confidence intervals. */
+function printedMeans(stdout: string, heading: string): string[] {
+  const [head = [], ...rows] = (stdout.match(/^\S.* {2}.*$/gm) ?? []).map((line) => line.split(/ {2,}/));
+  const index = head.findIndex((title) => title.startsWith(heading));
+  expect(index, stdout).not.toBe(-1);
+  return rows.map((row) => row[index]?.replace(/ ±.*/, '') ?? '');
+}
+
+test('each paper has one picture and one command, and the page has no other command', () => {
+  const sections = ['KiVS', 'ICDS', 'IJAIT', 'GLOBECOM', 'ATNAC'].map(sectionOf);
+  for (const section of sections) expect(section.match(/^!\[/gm)).toHaveLength(1);
+  expect(commandsOf(readPage('papers'))).toEqual(sections.map((section) => commandsOf(section)[0]));
+});
+
+test("KiVS: the command prints the page's Table 1", async () => {
+  const section = sectionOf('KiVS');
+  const stdout = await runCommandOf(section);
+  expect(printedMeans(stdout, 'handling time')).toEqual(columnsOf(section, 'Ours').flat());
+  expect(printedMeans(stdout, 'paper')).toEqual(columnsOf(section, 'Paper').flat());
+});
+
+test("ICDS: the command prints the page's goodputs", async () => {
+  const section = sectionOf('ICDS');
+  const stdout = await runCommandOf(section);
+  expect(printedMeans(stdout, 'state cookies').map(Number)).toEqual(columnsOf(section, 'Cookies').flat().map(Number));
+  expect([printedMeans(stdout, 'goodput (%')]).toEqual(columnsOf(section, 'Ours'));
+});
+
+test("IJAIT: the command prints the page's utilizations and speeds", async () => {
+  const section = sectionOf('IJAIT');
+  const stdout = await runCommandOf(section);
+  const intervalsS = printedMeans(stdout, 'sessionKeepAliveS');
+  const at = (intervalS: string, heading: string): string[] =>
+    printedMeans(stdout, heading).filter((_, row) => intervalsS[row] === intervalS);
+  expect([at('1', 'utilization'), at('1', 'handling speed'), at('100', 'handling speed')]).toEqual(
+    columnsOf(section, 'Ours'),
+  );
+});
+
+test('GLOBECOM: the demo ends as the page says', () => expectLastLine('GLOBECOM'));
