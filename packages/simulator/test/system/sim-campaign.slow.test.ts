@@ -106,3 +106,29 @@ test('five kills and a lost machine give the same data rows as a local run', asy
   expect(linesOf('pool', 'study.tsv')).toHaveLength(1 + 2 * repetitions);
   expect(stored()).toBe(2 * repetitions);
 }, 300_000);
+
+/** A study of one short run, and one that never ends within a test. */
+function shortAndEndless(folder: string): string[] {
+  const files = Object.entries({ short: 60_000, endless: 1e10 }).map(([name, measuredMs]) => {
+    const file = join(root, `${name}.mjs`);
+    writeFileSync(file, `export default { scenario: { measuredMs: ${measuredMs} }, vary: { users: [10] } };`);
+    return file;
+  });
+  return ['sim', 'run', ...files, '--quick', '--workers', '1', '--output', join(root, folder)];
+}
+
+test('a complete figure is written and printed while the next one runs', async () => {
+  const command = new CliProcess(shortAndEndless('early'));
+  await command.line('short.tsv');
+  expect(linesOf('early', 'short.tsv')).toHaveLength(2);
+  command.kill('SIGINT');
+  expect(await command.end()).toMatchObject({ code: 130 });
+  expect(linesOf('early', 'endless.tsv')).toEqual([]);
+});
+
+test('a figure that cannot be written ends the campaign with the cause', async () => {
+  mkdirSync(join(root, 'blocked/short.tsv.new'), { recursive: true });
+  const { code, stderr } = await runCli(shortAndEndless('blocked'));
+  expect(stderr).toMatch(/EISDIR.*short\.tsv/);
+  expect(code).toBe(1);
+});
