@@ -4,7 +4,8 @@ import { columnsOf, commandsOf, expectLastLine, readPage, runCommandOf, sectionO
 
 /** A column of the printed table, without confidence intervals. */
 function printedMeans(stdout: string, heading: string): string[] {
-  const [head = [], ...rows] = (stdout.match(/^\S.* {2}.*$/gm) ?? []).map((line) => line.split(/ {2,}/));
+  const [means = ''] = stdout.split('\nDifferences to');
+  const [head = [], ...rows] = (means.match(/^\S.* {2}.*$/gm) ?? []).map((line) => line.split(/ {2,}/));
   const index = head.findIndex((title) => title.startsWith(heading));
   expect(index, stdout).not.toBe(-1);
   return rows.map((row) => row[index]?.replace(/ ±.*/, '') ?? '');
@@ -26,7 +27,9 @@ test("KiVS: the command prints the page's Table 1", async () => {
 test("ICDS: the command prints the page's goodputs", async () => {
   const section = sectionOf('ICDS');
   const stdout = await runCommandOf(section);
-  expect(printedMeans(stdout, 'state cookies').map(Number)).toEqual(columnsOf(section, 'Cookies').flat().map(Number));
+  expect(printedMeans(stdout, 'state cookies').map(Number)).toEqual(
+    columnsOf(section, 'Cookies').flat().map(Number),
+  );
   expect([printedMeans(stdout, 'goodput (%')]).toEqual(columnsOf(section, 'Ours'));
 });
 
@@ -42,3 +45,12 @@ test("IJAIT: the command prints the page's utilizations and speeds", async () =>
 });
 
 test('GLOBECOM: the demo ends as the page says', () => expectLastLine('GLOBECOM'));
+
+test('the command of docs/table-1.md agrees with its column Simulated', async () => {
+  const page = readPage('table-1');
+  const printed = printedMeans(await runCommandOf(page), 'handling time');
+  const shown = columnsOf(page, 'Simulated')[0]?.[0]?.split('/') ?? [];
+  expect(printed).toHaveLength(2);
+  for (const [index, seconds] of printed.entries())
+    expect(Math.abs(Number(seconds) / Number(shown[index]) - 1)).toBeLessThan(0.02);
+});

@@ -27,7 +27,9 @@ export function columnsOf(text: string, heading: string): string[][] {
   const [head = [], , ...rows] = (text.match(/^\|.*\|$/gm) ?? []).map((line) =>
     line.split('|').map((cell) => cell.trim()),
   );
-  return head.flatMap((title, index) => (title.startsWith(heading) ? [rows.map((row) => row[index] ?? '')] : []));
+  return head.flatMap((title, index) =>
+    title.startsWith(heading) ? [rows.map((row) => row[index] ?? '')] : [],
+  );
 }
 
 /** Runs the first command of a text in a new project. @returns its standard output */

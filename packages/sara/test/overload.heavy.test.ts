@@ -65,7 +65,10 @@ test.each([
   ['sa2c-forecast', [0.92, 0.89, 0.86], 20],
 ] as const)('%s, after the loads %j, rejects %i of 100 calls', (admission, loads, rejected) => {
   let draws = 0;
-  const control = new AdmissionControl({ randomUint32: () => ((draws++ + 0.5) / 100) * 2 ** 32 }, { admission });
+  const control = new AdmissionControl(
+    { randomUint32: () => ((draws++ + 0.5) / 100) * 2 ** 32 },
+    { admission },
+  );
   for (const load of loads) control.observe([{ elementId: 1, talking: 0, load }]);
   const choices = Array.from({ length: 100 }, () => control.choose([{ elementId: 1 }], () => 0));
   expect(choices.filter((choice) => choice === 'overload')).toHaveLength(rejected);

@@ -213,7 +213,10 @@ export function dispatcherOptions(values: SettingValues<typeof settings>, log: L
   if (values.affinity !== undefined && (values.rtsp || values.tcp))
     throw wrongOption('--affinity', 'expected only with SIP');
   if (values.thresholds !== undefined && !values.admission.startsWith('sa2c'))
-    throw wrongOption('--thresholds', 'expected only with --admission sa2c, sa2c-forecast or sa2c-as-printed');
+    throw wrongOption(
+      '--thresholds',
+      'expected only with --admission sa2c, sa2c-forecast or sa2c-as-printed',
+    );
   if (values.sourceLimitExempt.length > 0 && values.sourceLimit === undefined)
     throw wrongOption('--source-limit-exempt', 'expected together with --source-limit');
   const options: SaraDispatcherOptions = {

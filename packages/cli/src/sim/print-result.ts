@@ -19,15 +19,19 @@ interface About {
   readonly warnings?: readonly string[];
 }
 
-/** Prints what the paper says about a figure, or else its numbers. Warnings go to `warn`. */
+interface PrintOptions {
+  readonly output: Output;
+  readonly json: boolean;
+  readonly warn: (text: string) => void;
+  /** Leaves out the means of a figure that has statements. */
+  readonly verdictsOnly: boolean;
+}
+
+/** Prints what the paper says about a figure, and its numbers. Warnings go to `warn`. */
 export function printResult(
   result: ExperimentResult,
   { files, notes = [], warnings = [] }: About,
-  {
-    output,
-    json,
-    warn,
-  }: { readonly output: Output; readonly json: boolean; readonly warn: (text: string) => void },
+  { output, json, warn, verdictsOnly }: PrintOptions,
 ): void {
   const { name, title, figure, changes = [] } = result.experiment;
   const summary = summaryOf(result);
@@ -49,7 +53,7 @@ export function printResult(
       output.line(`  ${(verdict === 'false' ? 'FALSE' : verdict).padEnd(5)}  ${text}`);
       if (explanation !== undefined) output.line(`         ${explanation}`);
     }
-    if (summary.statements.length === 0) {
+    if (summary.statements.length === 0 || !verdictsOnly) {
       if (summary.points.length <= mostPrintedPoints) printNumbers(result, summary, output);
       else output.line(`  ${summary.points.length} points: --json prints their numbers`);
     }
@@ -71,11 +75,19 @@ function printNumbers({ experiment }: ExperimentResult, { points, baseline }: Su
       return `${mean > 0 ? plus : ''}${estimateText({ mean, halfWidth })}`;
     }),
   ];
+  const inPaper = experiment.panels.filter(({ published }) => published !== undefined);
+  const rows = points.map(({ at, estimates, runs, doubt = '' }) => [
+    ...cells(at, estimates),
+    ...inPaper.map(({ published }) => String(published?.(Object.values(at)) ?? '')),
+    String(runs),
+    doubt,
+  ]);
   output.table(
-    [...head, 'runs', ''],
-    points.map(({ at, estimates, runs, doubt = '' }) => [...cells(at, estimates), String(runs), doubt]),
+    [...head, ...inPaper.map(({ measure }) => `paper: ${measures[measure].title}`), 'runs', ''],
+    rows,
   );
   printShares(points, output);
+  if (experiment.statements.length > 0) return; // they make the comparisons
   const differences = points.flatMap(({ at, differences: paired }) =>
     paired ? [cells(at, paired, '+')] : [],
   );

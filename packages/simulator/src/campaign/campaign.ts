@@ -156,7 +156,9 @@ export class Campaign {
   #missingTasksOf(curves: readonly Curve[]): Task[] {
     const needed = curves.flatMap((curve) => {
       this.#raiseRuns(curve);
-      return curve.points.flatMap(({ scenario }) => seedsUpTo(curve.runs).map((seed) => ({ scenario, seed })));
+      return curve.points.flatMap(({ scenario }) =>
+        seedsUpTo(curve.runs).map((seed) => ({ scenario, seed })),
+      );
     });
     const missing = needed.filter(
       (task) => (this.#failureAt(task.scenario) ?? this.#checks.trusted(task)) === undefined,
