@@ -57,6 +57,34 @@ describe('behind a load balancer', () => {
     }
   });
 
+  // Each request goes to the next letter: a frozen or a healthy instance.
+  test.each(['FHHHHHHF', 'FHHHHFF', 'FHHH', 'FHHHFFFF'])(
+    'a lone caller gets past the frozen instances of the rotation %s',
+    async (rotation) => {
+      vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+      onTestFinished(() => void vi.useRealTimers());
+      const { open, send } = siteOf(1);
+      let requests = 0;
+      let frozenCalls = 0;
+      const reached = deferred();
+      const fetch: Send = (to, init) => {
+        const isCall = 'id' in JSON.parse(init?.body as string);
+        if (rotation[requests++ % rotation.length] === 'F') {
+          if (isCall && ++frozenCalls === 200) reached.resolve();
+          return new Promise(() => undefined);
+        }
+        if (isCall) reached.resolve();
+        return send(to, init);
+      };
+      const result = open({ fetch, silenceTimeoutMs: 5_000 }).run({ steps: 0 });
+      result.catch(() => undefined);
+      while ((await Promise.race([reached.promise, Promise.resolve('pending')])) === 'pending')
+        await vi.advanceTimersByTimeAsync(100);
+      expect(frozenCalls).toBeLessThan(200);
+      await expect(result).resolves.toBeGreaterThan(0);
+    },
+  );
+
   test('a step starts beside a running one, which is not restarted', async () => {
     const { open, world } = siteOf(8);
     await open().overlap();

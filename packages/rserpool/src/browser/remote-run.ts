@@ -44,6 +44,8 @@ export class RemoteRun {
   #hasMoved = false;
   /** How much longer to wait for a silent relay that no lookup finds. It may be busy behind a buffer. The next run inherits this too. */
   #patienceMs = 0;
+  /** How many of the call's runs were given up for silence since a relay last answered. */
+  #silentRuns = 0;
 
   constructor(link: PageLink, url: string, request: PageRequest & Lookup, previous: RemoteRun | undefined) {
     const { maxResendBytes = 100_000 } = link.options;
@@ -52,6 +54,7 @@ export class RemoteRun {
     if (previous !== undefined) {
       this.#hasMoved = previous.#hasMoved;
       this.#patienceMs = previous.#patienceMs;
+      this.#silentRuns = previous.#silentRuns;
       if (previous.#state.name === 'left') this.#fallback = previous.#state.paused;
     }
     this.#name = request.run;
@@ -91,6 +94,7 @@ export class RemoteRun {
       if (this.#state.name === 'running') yield* this.#start();
       while (this.#state.name === 'paused') yield* this.#confirm(this.#state.pause);
     } catch (thrown) {
+      if (thrown instanceof RequestFailure && thrown.reason.type === 'silence') this.#silentRuns++;
       const isRejection = thrown instanceof RequestFailure && thrown.reason.type === 'rejected';
       if (isRejection && this.#state.name === 'paused') this.#rejectedLookups++;
       else this.#state = { name: 'left', isInterrupted: true };
@@ -147,6 +151,7 @@ export class RemoteRun {
   async *#send(sent: PageRequest | Lookup): AsyncGenerator<RunFrame, MissFrame['miss'] | undefined> {
     let last: PauseFrame | MissFrame | undefined;
     for await (const frame of exchange(this.#endpoint, sent, this.#unlessSilent)) {
+      this.#silentRuns = 0;
       if (frame.type === 'overloaded') throw new RequestFailure(frame.error.message, { type: 'overloaded' });
       if (frame.type !== 'miss' && this.#state.name === 'paused') this.#onFound();
       if (frame.type === 'update' && frame.update.delayed === true) this.#endDelay();
@@ -211,6 +216,10 @@ export class RemoteRun {
       return true;
     };
     const onSilence = async (): Promise<void> => {
+      // A search stops at the first frozen relay. Under round robin, the next run would always go to the relay after that one, which may be
+      // frozen too. A second search shifts the rotation: always at the first repeat, and then at random so that no cycle can form.
+      if (this.#silentRuns === 1 || (this.#silentRuns > 1 && Math.random() < 0.5))
+        this.#askForPause(searchLookups.proven, () => timer !== undefined).catch(() => undefined);
       if (await this.#askForPause(searchLookups.proven, () => extendBy(answerMs)))
         extendBy(Math.max(answerMs, silenceTimeoutMs));
       else if (extendBy(answerMs + this.#patienceMs))
