@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Campaign, studyOf } from '../src/index.ts';
+import { Campaign, studyOf } from '../dist/index.js'; // a campaign hashes the built worker
 import type { Experiment, Results, RunOptions } from '../src/index.ts';
 
 const study = (name: string, delaysMs: string, ...set: string[]): Experiment =>
