@@ -2,6 +2,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import type { Recording } from '../src/workload/recording.ts';
 import { openWorkload, recordingOf } from '../src/workload/workload.ts';
+import { proxyLines, proxyLogOf } from './proxy-logs.ts';
 import { scratchFolder } from './workload-file.ts';
 
 const { fileOf } = scratchFolder();
@@ -39,7 +40,7 @@ const haproxy = [
 const names = ['msec', 'request', 'status', 'request_time', 'upstream_addr', 'upstream_response_time'];
 const values = [
   ['1772359200.900', 'GET /a\\"b HTTP/1.1', '200', '0.900', 'a:80', '0.100'],
-  ['1772359200.280', 'POST / HTTP/1.1', '201', '0.080', 'a:80, a:80 : b:80', '0.010, 0.020 : 0.050'],
+  ['1772359200.280', 'POST / HTTP/1.1', '201', '0.080', 'a:80, a:80, b:80', '0.010, 0.020, 0.050'],
   ['1772359200.470', 'GET / HTTP/1.1', '499', '0.070', 'a:80', '0.070'],
   ['1772359200.600', 'GET / HTTP/1.1', '502', '0.000', 'app', '0.000'],
   ['1772359200.700', 'GET /logo.png HTTP/1.1', '200', '0.000', '-', '-'],
@@ -83,6 +84,82 @@ test("a user's name may have spaces, and connecting is no work", () => {
   ]);
 });
 
+test('after an internal redirect, the last attempt of the first upstream group counts', () => {
+  const lines = [
+    '1772359200.500 200 files a:80, b:80 : f:80 502, 200 : 200 0.020, 0.080 : 0.400',
+    '1772359200.250 200 app a:80 200 0.050',
+    '1772359200.440 200 spare a:80 : s:80, t:80 500 : 502, 200 0.010 : 0.010, 0.020',
+    '1772359200.630 200 spare app : s:80 502 : 200 0.000 : 0.030',
+  ];
+  const given = '$msec $status $proxy_host $upstream_addr $upstream_status $upstream_response_time';
+  const recording = read(lines.join('\n'), given);
+  expect(rowsOf(recording)).toEqual([
+    '0 20 80 1 true true',
+    '200 0 50 0 true true',
+    '400 0 10 0 false true',
+    '600 0 0 -1 false true',
+  ]);
+  expect(recording.servers).toEqual(["'a:80'", "'b:80'"]);
+  expect(recording.warnings).toEqual([expect.stringContaining('redirected 3 of 4 requests')]);
+});
+
+test.each(proxyLines)('$title is read by its recipe, which the errors name', ({ recipe, lineOf }) => {
+  const log = proxyLogOf(lineOf);
+  for (const saved of [log, `\ufeff${log.replaceAll('\n', '\r\n')}`, log.replace(/^(?=.)/gm, 'lb-1  | ')]) {
+    const recording = read(saved, recipe);
+    expect(rowsOf(recording)).toEqual([
+      '0 0 100 0 true true',
+      '1000 0 50 1 true false',
+      '2000 0 0 -1 false true',
+    ]);
+    expect(recording.warnings).toEqual([]);
+  }
+  for (const wrong of [undefined, format, recipe === 'alb' ? 'envoy' : 'alb'])
+    expect(() => read(log, wrong)).toThrow(`give --log-format ${recipe} (docs/simulator.md#logs)`);
+});
+
+test.each(proxyLines)('$title warns of two services', ({ recipe, lineOf }) => {
+  expect(read(proxyLogOf(lineOf, 'search'), recipe).warnings).toEqual([
+    expect.stringMatching(/2 services.*cart.*search/),
+  ]);
+});
+
+test("Caddy's default log is rejected with the directive that it lacks, and --column changes a recipe", () => {
+  const line = '{"logger":"http.log.access","ts":1772359200.5,"duration":40,"status":200,"to":"a:80"}';
+  expect(() => read(line, 'caddy')).toThrow('log_append upstream');
+  const withError = `${line}\n${line.replace('access', 'error')}`;
+  expect(rowsOf(read(withError, 'caddy', 'server=to', 'duration=duration:ms'))).toEqual([
+    '0 0 40 0 true true',
+  ]);
+});
+
+test.each(['upstream_response_time', 'request_time', 'took'])(
+  '-1 in the variable %s is a request without an answer',
+  (name) => {
+    const log = '1772359200.100 200 a:80 0.100\n1772359200.300 460 a:80 -1\n1772359200.400 301 - -1';
+    expect(rowsOf(read(log, `$msec $status $upstream_addr $${name}`, `duration=${name}:s`))).toEqual([
+      '0 0 100 0 true true',
+      '300 0 0 0 false true',
+    ]);
+  },
+);
+
+test('two names are two services only if their servers differ', () => {
+  const warningsOf = (heading: string, routes: string[], ...columns: string[]): readonly string[] => {
+    const rows = Array.from({ length: 400 }, (_, index) => `${index},1,${routes[index % routes.length]}`);
+    return read(
+      `end_s,duration_ms,${heading},server\n${rows.join('\n')}\n400,1,rare,a`,
+      undefined,
+      ...columns,
+    ).warnings;
+  };
+  const warned = [expect.stringContaining("'www' 200, 'api' 200, 'rare' 1")];
+  expect(warningsOf('pool', ['www,a', 'www,b', 'api,a', 'api,b'])).toEqual([]);
+  expect(warningsOf('pool', ['www,a', 'www,b', 'api,b', 'api,c'])).toEqual(warned);
+  expect(warningsOf('app', ['www,a', 'api,b'], 'pool=app')).toEqual(warned);
+  expect(() => warningsOf('app', ['www,a'], 'pool=ap')).toThrow("'app', 'server', got 'ap'");
+});
+
 test('any JSON is read by the names of its fields', () => {
   const line = (at: string, ns: number, code: number): string =>
     JSON.stringify({ log: 'access', at: `2026-03-01T10:00:0${at}Z`, size: 7, to: { ns, name: 'a' }, code });
@@ -104,6 +181,8 @@ test.each<[string, string, string?]>([
   [haproxy.join('\n').replace('app/b', 'api/b'), "expected one pool, got 'app' and 'api'"],
   ['{"end_s":1772359200900,"duration_ms":2}', 'its unit is wrong'],
   [`[${json.join()}]`, 'jq -c'],
+  [`[${json.join()}]`, 'jq -c', 'envoy'],
+  ['{"end_s":1,"took":2}', 'the fields of this JSON are unknown'],
   ['{"ts":1.5,"duration_ms":2}', "from 'ts', 'duration_ms'"],
 ])('a log that lacks something is refused with the remedy (%#)', (content, message, given) => {
   expect(() => read(content, given)).toThrow(message);

@@ -2,6 +2,7 @@ import {
   doubtTexts,
   estimateText,
   type ExperimentResult,
+  type Measure,
   measures,
   type Summary,
   summaryOf,
@@ -17,6 +18,8 @@ interface About {
   readonly notes?: readonly string[];
   /** People have seen them before the runs. */
   readonly warnings?: readonly string[];
+  /** What the log of a replay has measured. */
+  readonly recorded?: Partial<Record<Measure, number>>;
 }
 
 interface PrintOptions {
@@ -30,7 +33,7 @@ interface PrintOptions {
 /** Prints what the paper says about a figure, and its numbers. Warnings go to `warn`. */
 export function printResult(
   result: ExperimentResult,
-  { files, notes = [], warnings = [] }: About,
+  { files, notes = [], warnings = [], recorded }: About,
   { output, json, warn, verdictsOnly }: PrintOptions,
 ): void {
   const { name, title, figure, changes = [] } = result.experiment;
@@ -43,7 +46,7 @@ export function printResult(
       changes,
       ...summary,
       files,
-      ...(notes.length > 0 && { notes, warnings }),
+      ...(notes.length > 0 && { notes, warnings, recorded }),
     });
   else {
     output.line(`${title} (${name}: ${figure})`);
@@ -54,7 +57,7 @@ export function printResult(
       if (explanation !== undefined) output.line(`         ${explanation}`);
     }
     if (summary.statements.length === 0 || !verdictsOnly) {
-      if (summary.points.length <= mostPrintedPoints) printNumbers(result, summary, output);
+      if (summary.points.length <= mostPrintedPoints) printNumbers(result, summary, output, recorded);
       else output.line(`  ${summary.points.length} points: --json prints their numbers`);
     }
     if (files.length > 0) output.line(`  ${files.join(', ')}`);
@@ -65,7 +68,12 @@ export function printResult(
   }
 }
 
-function printNumbers({ experiment }: ExperimentResult, { points, baseline }: Summary, output: Output): void {
+function printNumbers(
+  { experiment }: ExperimentResult,
+  { points, baseline }: Summary,
+  output: Output,
+  recorded: About['recorded'],
+): void {
   const names = experiment.panels.map(({ measure }) => measure);
   const head = [...Object.keys(points[0]?.at ?? {}), ...names.map((name) => measures[name].title)];
   const cells = (at: object, estimates: Summary['points'][number]['estimates'], plus = ''): string[] => [
@@ -82,6 +90,11 @@ function printNumbers({ experiment }: ExperimentResult, { points, baseline }: Su
     String(runs),
     doubt,
   ]);
+  if (recorded !== undefined)
+    rows.push([
+      ...Object.keys(points[0]?.at ?? {}).map((_, column) => (column === 0 ? '(recorded)' : '')),
+      ...names.map((name) => estimateText({ mean: recorded[name] ?? NaN, halfWidth: Infinity })),
+    ]);
   output.table(
     [...head, ...inPaper.map(({ measure }) => `paper: ${measures[measure].title}`), 'runs', ''],
     rows,

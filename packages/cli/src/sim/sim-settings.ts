@@ -19,13 +19,16 @@ export const simSettings = {
   vary: texts('<name=a,b>', 'run each of these values; without a figure, this makes a study of your own'),
   workload: text(
     '<file>',
-    'replay these requests at a proxy: the log of HAProxy, nginx or "rserpool proxy", lines of JSON, or a CSV table; also in gzip',
+    'replay these requests at a proxy: an access log (docs/simulator.md#logs), lines of JSON, or a CSV table; also in gzip',
   ),
   column: texts(
     '<role=name[:unit]>',
-    'what a column of that table or a field of that JSON is, by its heading or number, such as end=ts:s; the roles are arrival or end, size or duration, server, and for JSON status; the units s, ms, us, ns',
+    'what a column of that table or a field of that JSON is, by its heading or number, such as end=ts:s; the roles are arrival or end, size or duration, server, pool, and for JSON status; the units s, ms, us, ns',
   ),
-  logFormat: text('<format>', 'the log_format with which nginx has written that log'),
+  logFormat: text(
+    '<format>',
+    'envoy, traefik, caddy, alb, or the log_format with which nginx has written that log',
+  ),
   requests: flag('also write every request of the first run of each point, and a plot over time'),
   profile: choice(
     '<profile>',

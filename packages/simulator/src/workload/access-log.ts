@@ -1,8 +1,9 @@
 // Reads the access log of a proxy: ours, or one of another format.
-import { fieldFormat, jsonFieldsOf } from './field-log.ts';
+import { quotedNames } from './csv-columns.ts';
+import { fieldFormat, jsonFieldsOf, rejectJsonArray } from './field-log.ts';
 import { haproxyFormat } from './haproxy-log.ts';
 import { nginxAdvice } from './nginx-log.ts';
-import { Recorder, quoted } from './recording.ts';
+import { Recorder, logsPage, quoted } from './recording.ts';
 import type { LogEntry, LogFormat, Recording } from './recording.ts';
 
 const ownFormat: LogFormat = { title: (pool) => `the access log of pool ${pool}`, read: ownEntryOf };
@@ -20,16 +21,13 @@ export function isLog(bytes: Buffer): boolean {
 /** @returns undefined if the file resembles no log @throws Error that says what a log lacks */
 export function formatOf(bytes: Buffer, columns: readonly string[]): LogFormat | undefined {
   if (bytes.includes('"totalMs')) for (const text of linesOf(bytes)) if (ownEntryOf(text)) return ownFormat;
-  const sample = [...linesOf(bytes.subarray(0, 1_000_000))];
+  const sample = sampleOf(bytes);
   const names = [...new Set(sample.flatMap((text) => Object.keys(jsonFieldsOf(text))))];
   const format = fieldFormat(names, columns);
   if (format !== undefined) return format;
   if (sample.some((text) => haproxyFormat.read(text, 0))) return haproxyFormat;
-  if (/^\s*\[\s*\{/.test(sample.join(''))) throw new Error("expected one object in each line: jq -c '.[]'");
-  if (names.length > 0)
-    throw new Error(
-      `expected lines of "rserpool proxy --access-log". The log on standard error has no line for each request, and release 0.2 has no access log. For other JSON, give --column end=NAME:UNIT (or arrival), duration=NAME:UNIT and server=NAME, from ${names.slice(0, 40).map(quoted).join(', ')}`,
-    );
+  rejectJsonArray(sample);
+  if (names.length > 0) throw new Error(jsonAdvice(names, columns));
   if (sample.some((text) => /haproxy\[|Connect from |\.\d{3}\] \S+ \S+\/\S+ /.test(text)))
     throw new Error('expected the HTTP log of HAProxy: set "option httplog", without "clf" or a log-format');
   if (sample.some((text) => /\[\d\d\/\w{3}\/\d{4}:| HTTP\/[\d.]+" /.test(text)))
@@ -37,12 +35,29 @@ export function formatOf(bytes: Buffer, columns: readonly string[]): LogFormat |
   return undefined;
 }
 
+function jsonAdvice(names: readonly string[], columns: readonly string[]): string {
+  const problem =
+    columns.length > 0
+      ? `the fields do not fit --column ${columns.join(', ')}`
+      : 'the fields of this JSON are unknown';
+  const advice = `${problem}: give --column end=NAME:UNIT (or arrival), duration=NAME:UNIT and server=NAME, from ${quotedNames(names)} (${logsPage})`;
+  const mayBeOurs = columns.length === 0 && names.includes('level') && names.includes('msg');
+  return mayBeOurs
+    ? `${advice}. If it is the standard error of "rserpool proxy", record with --access-log instead; release 0.2 has no access log`
+    : advice;
+}
+
+/** The first lines, by which a format is recognised. */
+export function sampleOf(bytes: Buffer): string[] {
+  return [...linesOf(bytes.subarray(0, 1_000_000))];
+}
+
 /** @throws Error */
 export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
-  const recorder = new Recorder();
+  const recorder = new Recorder(format.columns?.size.role !== 'size');
   const skipped = { 'other or damaged lines': 0, 'requests that the proxy refused': 0, WebSockets: 0 };
   const stampsMs: number[] = [];
-  let [atServersMs, inBodiesMs, lines, locals] = [0, 0, 0, 0];
+  let [atServersMs, inBodiesMs, lines, locals, redirects] = [0, 0, 0, 0, 0];
   let first: LogEntry | undefined;
   let [isSuppressed, hasStatus] = [false, false];
   for (const text of linesOf(bytes)) {
@@ -53,8 +68,9 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
       isSuppressed ||= /Suppressed \d+ messages from/.test(text);
       continue;
     }
-    first ??= line;
-    checkSameProxy(first, line);
+    if (first?.pool === undefined) first = line;
+    if (line.pool !== undefined) checkSameProxy(first, line);
+    if (line.isRedirected) redirects++;
     const { arrivalMs, mode, totalMs, server, method = '', status = 0, waitMs = 0, serverMs } = line;
     // nginx writes the status 499 if the client has left, and Envoy 0.
     const { outcome = status === 499 || line.status === 0 ? 'client-left' : 'ok' } = line;
@@ -67,32 +83,30 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
       const wasServed =
         isAnswered && !(status >= 500) && (server !== undefined || format.columns !== undefined);
       const durationMs = Math.max(0, totalMs - waitMs);
-      recorder.add({
-        arrivalMs,
-        waitMs,
-        durationMs,
-        server: recorder.serverCalled(server),
-        wasServed,
-        isRepeatable: idempotent.has(method),
-      });
+      const isRepeatable = idempotent.has(method);
+      recorder.add(
+        { arrivalMs, waitMs, durationMs, server: recorder.serverCalled(server), wasServed, isRepeatable },
+        line.service,
+      );
       if (line.stampMs !== undefined) stampsMs.push(line.stampMs);
       if (wasServed) atServersMs += durationMs;
       if (wasServed) inBodiesMs += durationMs - (serverMs ?? durationMs);
     }
   }
-  if (first === undefined) throw new Error('no line both fits the format and has reached a server');
   const { requests, warnings } = recorder;
+  const advice = format.advice === undefined ? '' : `. ${format.advice}`;
+  if (first === undefined) throw new Error(`no line both fits the format and has reached a server${advice}`);
+  if (!requests.some(({ wasServed }) => wasServed)) throw new Error(`no request in it was served${advice}`);
+  if (redirects > 0)
+    warnings.push(
+      `nginx redirected ${redirects} of ${requests.length} requests to another upstream group, as for X-Accel-Redirect or error_page. Only the first group is replayed: to tell its part, the log needs $upstream_response_time and $upstream_status`,
+    );
   recorder.notes.push(`Read as ${format.title(quoted(first.pool ?? ''))}.`);
   if (locals > 0) recorder.notes.push(`Left out: requests that were for no server: ${locals}.`);
   recorder.spread(stampsMs, format.columns?.time.role === 'end');
-  if (format.columns?.size.role === 'duration' && requests.every(({ server }) => server < 0))
-    warnings.push('waiting at busy servers counts twice: give --column server=NAME, or log $upstream_addr');
-  if (format.columns && !hasStatus)
-    warnings.push('failures count as served: give --column status=NAME, or log $status');
+  warnOfLackingFields(recorder, format, hasStatus);
   if (format !== ownFormat && skipped['other or damaged lines'] > 0.05 * requests.length)
     warnings.push('many lines do not fit the format: if they are requests, the replay has too little work');
-  if (2 * requests.filter(({ durationMs, wasServed }) => wasServed && !durationMs).length > requests.length)
-    warnings.push('most durations are 0, so the log is too coarse for these requests');
   for (const [what, count] of Object.entries(skipped))
     if (count > 0) recorder.notes.push(`Left out: ${what}: ${count}.`);
   if (first.mode === 'tcp')
@@ -108,7 +122,18 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
     recorder.warnings.push(
       'journald has suppressed messages, so the busiest times lack requests: give --access-log a file',
     );
-  return warnOfTwins(recorder.finish(), format === ownFormat ? 0.001 : 0.1);
+  return warnOfTwins(recorder.finish(first.pool), format === ownFormat ? 0.001 : 0.1);
+}
+
+function warnOfLackingFields({ requests, warnings }: Recorder, format: LogFormat, hasStatus: boolean): void {
+  if (format.columns?.size.role === 'duration' && requests.every(({ server }) => server < 0))
+    warnings.push(
+      `waiting at busy servers counts twice: give --column server=NAME, or log the server, in nginx with $upstream_addr (${logsPage})`,
+    );
+  if (format.columns && !hasStatus)
+    warnings.push('failures count as served: give --column status=NAME, or log $status');
+  if (2 * requests.filter(({ durationMs, wasServed }) => wasServed && !durationMs).length > requests.length)
+    warnings.push('most durations are 0, so the log is too coarse for these requests');
 }
 
 function warnOfTwins(recording: Recording, shareByChance: number): Recording {
@@ -158,7 +183,7 @@ function ownEntryOf(text: string): LogEntry | undefined {
       [time, pool, mode, outcome, server].every((value) => typeof value === 'string') &&
       [totalMs, waitMs, serverMs].every((ms) => Number.isFinite(ms) && ms >= 0) &&
       !Number.isNaN(Date.parse(time));
-    return isWhole ? Object.assign(line, { arrivalMs: Date.parse(time) }) : undefined;
+    return isWhole ? Object.assign(line, { arrivalMs: Date.parse(time), service: undefined }) : undefined;
   } catch {
     return undefined;
   }

@@ -2,20 +2,24 @@
 import { pointsOf } from '../experiment.ts';
 import type { Experiment } from '../experiment.ts';
 import { scenarioDefaults, scenarioOf } from '../scenario.ts';
-import type { Scenario } from '../scenario.ts';
+import type { Scenario, Workload } from '../scenario.ts';
 import { concurrencyText } from './concurrency.ts';
 import { misfitOf } from './concurrency-fit.ts';
+import { poolMisfitOf } from './pool-fit.ts';
+import { type RecordedResults, recordedResultsOf, secondsText } from './recorded-results.ts';
 import type { Recording } from './recording.ts';
 import { sizesIn } from './replay.ts';
 import { byServer, fewestForSpeed } from './sizes.ts';
 import { recordingOf } from './workload.ts';
 
-/** Sentences for people. */
+/** What people need to judge the predictions. */
 export interface Assumptions {
   /** How the file was read, and what is assumed about servers. */
   readonly notes: readonly string[];
   /** Why the results may mislead. */
   readonly warnings: readonly string[];
+  /** Only if all points replay the same file, and it has measured durations. */
+  readonly recorded?: RecordedResults;
 }
 
 /** Empty for generated requests. */
@@ -23,6 +27,7 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
   const [notes, warnings] = [new Set<string>(), new Set<string>()];
   let isResized = false;
   const seen = new Set<string>();
+  const resultsByFile = new Map<string, RecordedResults | undefined>();
   const given = pointsOf(experiment).map(({ scenario }) => scenario);
   for (const scenario of given.map(scenarioOf)) {
     const { workload, concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds } = scenario;
@@ -34,10 +39,13 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
     if (seen.has(key)) continue;
     seen.add(key);
     const recording = recordingOf(workload);
-    const measured = recording.servers.length === 0 ? undefined : aboutServers(scenario, recording);
+    const measured = recording.servers.length === 0 ? undefined : aboutServers(scenario, workload, recording);
+    const results = recording.isMeasured ? recordedResultsOf(recording) : undefined;
+    resultsByFile.set(JSON.stringify(workload), results);
     for (const note of [
-      `${workload.path}: ${recording.requests.length} requests in ${seconds(workload.durationMs)}.`,
+      `${workload.path}: ${recording.requests.length} requests in ${secondsText(workload.durationMs / 1_000)}.`,
       ...recording.notes,
+      ...(results ? [recordedNote(results, recording)] : []),
       ...(measured?.notes ?? ['A size is the time that a request takes alone on a server of speed 1.']),
       `Assumed: each server ${concurrencyText(concurrency)} (concurrency=${concurrency}).`,
     ])
@@ -56,22 +64,24 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
     );
   if (notes.size > 0)
     notes.add('The intervals cover chance in the selection of servers, not errors in these assumptions.');
-  return { notes: [...notes], warnings: [...warnings] };
+  const [recorded] = resultsByFile.size === 1 ? resultsByFile.values() : [];
+  return { notes: [...notes], warnings: [...warnings], ...(recorded && { recorded }) };
 }
 
-function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
+function recordedNote({ handlingTime, p99 }: RecordedResults, { requests }: Recording): string {
+  const failed = requests.filter(({ wasServed }) => !wasServed).length;
+  return `Recorded: mean ${secondsText(handlingTime)}, 99th percentile ${secondsText(p99)}, ${failed} failed.`;
+}
+
+function aboutServers(scenario: Scenario, workload: Workload, recording: Recording): Assumptions {
   const { requests, servers } = recording;
   const { concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds, measuredMs } = scenario;
   const { speeds, speedError } = sizesIn(scenario, recording);
   const served = requests.filter(({ wasServed }) => wasServed);
-  const timesMs = Float64Array.from(served, ({ waitMs, durationMs }) => waitMs + durationMs).sort();
-  const meanMs = timesMs.reduce((total, ms) => total + ms, 0) / served.length;
-  const p99Ms = timesMs[Math.ceil(0.99 * served.length) - 1] ?? NaN;
   const failed = requests.length - served.length;
   const named = speeds.slice(0, 20).map((speed, index) => `${servers[index]} ${speed.toFixed(2)}`);
   const error = `±${Math.ceil(100 * speedError)} %`;
   const notes = [
-    `Recorded: mean ${seconds(meanMs)}, 99th percentile ${seconds(p99Ms)}, ${failed} failed.`,
     ...(failed > 0 ? ['The failed requests arrive again, with the sizes of served ones.'] : []),
     `Speeds, ${recordedSpeeds ? 'as given' : `estimated${speedError > 0 ? ` within ${error}` : ''}`} for concurrency=${recordedConcurrency}: ${named.join(', ')}${speeds.length > 20 ? ', …' : ''}.`,
   ];
@@ -82,8 +92,9 @@ function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
   const brief = groups.filter(
     (indexes) => indexes.length >= fewestForSpeed && spanMs(indexes) < 0.75 * measuredMs,
   );
+  const concurrencyMisfit = recording.isSpread ? undefined : misfitOf(requests, recordedConcurrency);
   const warnings = [
-    recording.isSpread ? undefined : misfitOf(requests, recordedConcurrency),
+    concurrencyMisfit ?? poolMisfitOf(scenario, workload),
     recordedSpeeds === undefined && rare.length > 0 && servers.length > 1
       ? `${rare.length} of ${servers.length} servers served fewer than ${fewestForSpeed} requests, so their speed counts as 1: give recordedSpeeds`
       : undefined,
@@ -98,8 +109,4 @@ function aboutServers(scenario: Scenario, recording: Recording): Assumptions {
       : undefined,
   ];
   return { notes, warnings: warnings.filter((warning) => warning !== undefined) };
-}
-
-function seconds(ms: number): string {
-  return `${ms < 100_000 ? (ms / 1_000).toPrecision(3) : Math.round(ms / 1_000)} s`;
 }

@@ -17,6 +17,17 @@ const headings = {
 /** These do not say which moment of a request they are. */
 const vagueTime = /^(t|ts|time|timestamp|time stamp|date|datetime|date time|epoch|unix time)$/;
 
+const wishedRoles = [...Object.keys(headings), 'status', 'pool'];
+
+/** The names by which proxies say which service a request was for. The most exact come first. */
+const poolHeadings = [
+  /^(pool|upstream cluster|target group)( name| arn)?$|^(service|upstream|backend) name$/,
+  /^(service|cluster|backend|upstream|router name|route name)$/,
+  /^(authority|request host|http host|vhost)$/,
+];
+/** These are the site in nginx's logs, but in others they may be the server. */
+const nginxSiteHeading = /^(host|server name)$/;
+
 export type Role = keyof typeof headings;
 
 export interface Column {
@@ -47,9 +58,9 @@ export function wishesOf(entries: readonly string[]): Wishes {
   const wishes = new Map(
     entries.map((entry) => {
       const [, role = '', rest = ''] = /^(\w+)=(.+)$/.exec(entry) ?? [];
-      if (!Object.hasOwn(headings, role) && role !== 'status')
+      if (!wishedRoles.includes(role))
         throw new Error(
-          `--column: expected ROLE=NAME or ROLE=NAME:UNIT with a role of ${Object.keys(headings).join(', ')}, got ${quoted(entry)}`,
+          `--column: expected ROLE=NAME or ROLE=NAME:UNIT with a role of ${wishedRoles.join(', ')}, got ${quoted(entry)}`,
         );
       const [, name = rest, unit] = /^(.+):(\p{L}+)$/u.exec(rest) ?? [];
       const unitMs = unit === undefined ? undefined : unitsMs.get(unit);
@@ -81,12 +92,34 @@ function headingOf(cell: string): { readonly words: string; readonly unitMs: num
   return { words: (unitMs === undefined ? words : words.slice(0, -1)).join(' ').replace(/ in$/, ''), unitMs };
 }
 
+function isWished({ name, index }: Pick<Column, 'name' | 'index'>, wished: string): boolean {
+  return /^\d+$/.test(wished) ? index + 1 === Number(wished) : name.toLowerCase() === wished.toLowerCase();
+}
+
+/** @returns the column that names each request's service, or -1 @throws Error if the row lacks the one that the user has named */
+export function poolIndexOf(row: readonly string[], wishes: Wishes, { time, size, server }: Columns): number {
+  const wish = wishes.get('pool');
+  if (wish !== undefined) {
+    const found = row.findIndex((name, index) => isWished({ name, index }, wish.name));
+    if (found >= 0) return found;
+    throw new Error(`--column pool: expected one of ${quotedNames(row)}, got ${quoted(wish.name)}`);
+  }
+  if (server === undefined) return -1; // only their servers tell whether two names are two services
+  const taken = [time.index, size.index, server.index];
+  const free = row.map((name, index) => (taken.includes(index) ? '' : headingOf(name).words));
+  const known = server.name === 'upstream_addr' ? [...poolHeadings, nginxSiteHeading] : poolHeadings;
+  return (
+    known.map((heading) => free.findIndex((words) => heading.test(words))).find((index) => index >= 0) ?? -1
+  );
+}
+
+export function quotedNames(names: readonly string[]): string {
+  return names.slice(0, 40).map(quoted).join(', ');
+}
+
 /** @returns undefined unless the row has a time and a size @throws Error if two columns could be the same */
 export function columnsOf(row: readonly string[], wishes: Wishes): Columns | undefined {
   const cells = row.map((name, index) => ({ name, index, ...headingOf(name) }));
-  type Cell = (typeof cells)[number];
-  const isWished = ({ name, index }: Cell, wished: string): boolean =>
-    /^\d+$/.test(wished) ? index + 1 === Number(wished) : name.toLowerCase() === wished.toLowerCase();
   const free = cells.filter((cell) => ![...wishes.values()].some(({ name }) => isWished(cell, name)));
   const candidates = (role: Role, heading = headings[role]): Column[] => {
     const wish = wishes.get(role);

@@ -3,7 +3,7 @@ import { parse } from 'csv-parse/sync';
 import type { Options } from 'csv-parse/sync';
 import { dateOf, decimalMarkOf, numberOf, unitsMs } from './csv-cells.ts';
 import type { DecimalMark } from './csv-cells.ts';
-import { columnsOf, columnsText, wishesOf } from './csv-columns.ts';
+import { columnsOf, columnsText, poolIndexOf, wishesOf } from './csv-columns.ts';
 import type { Column, Columns, Wishes } from './csv-columns.ts';
 import { Recorder, checkCount, quoted } from './recording.ts';
 import type { Recording } from './recording.ts';
@@ -22,6 +22,7 @@ interface Row {
   readonly time: string;
   readonly size: string;
   readonly server: number;
+  readonly service: string | undefined;
 }
 
 /** Titles and comments may stand above the header. */
@@ -38,8 +39,8 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
   if (wishes.has('status')) throw new Error('--column status is for JSON: delete the rows of failures');
   checkCount(countLines(bytes) - layout.line); // before the slow part
   const { time, size, server } = layout;
-  const recorder = new Recorder();
-  const rows = rowsOf(bytes, layout, recorder);
+  const recorder = new Recorder(size.role === 'duration');
+  const rows = rowsOf(bytes, layout, poolIndexOf(layout.first, wishes, layout), recorder);
   const mark = markOf(rows, layout.delimiter);
   const forms = new Set<string>();
   const stampsMs: number[] = [];
@@ -51,14 +52,17 @@ export function readCsvTable(bytes: Buffer, columns: readonly string[]): Recordi
     if (forms.size > 1)
       throw new Error(`line ${row.line}: ${quoted(time.name)} mixes ${[...forms].join(' and ')}`);
     stampsMs.push(timeMs);
-    recorder.add({
-      arrivalMs: time.role === 'end' ? timeMs - durationMs : timeMs,
-      waitMs: 0,
-      durationMs,
-      server: row.server,
-      wasServed: true,
-      isRepeatable: true,
-    });
+    recorder.add(
+      {
+        arrivalMs: time.role === 'end' ? timeMs - durationMs : timeMs,
+        waitMs: 0,
+        durationMs,
+        server: row.server,
+        wasServed: true,
+        isRepeatable: true,
+      },
+      row.service,
+    );
   }
   recorder.notes.push(`Read ${columnsText(layout)}.`);
   if (layout.isTimeVague)
@@ -120,7 +124,7 @@ function refuse(bytes: Buffer, wishes: Wishes): never {
   );
 }
 
-function rowsOf(bytes: Buffer, layout: Layout, recorder: Recorder): Row[] {
+function rowsOf(bytes: Buffer, layout: Layout, poolIndex: number, recorder: Recorder): Row[] {
   const { delimiter, first, hasHeader, time, size, server } = layout;
   const rows: Row[] = [];
   const take = (cells: string[], line: number): void => {
@@ -139,7 +143,13 @@ function rowsOf(bytes: Buffer, layout: Layout, recorder: Recorder): Row[] {
         `line ${line}: expected a server in ${quoted(server?.name ?? '')}, got ${quoted(name)}`,
       );
     const [timeCell = '', sizeCell = ''] = [cells[time.index], cells[size.index]];
-    rows.push({ line, time: timeCell, size: sizeCell, server: recorder.serverCalled(name) });
+    rows.push({
+      line,
+      time: timeCell,
+      size: sizeCell,
+      server: recorder.serverCalled(name),
+      service: cells[poolIndex],
+    });
   };
   parse(bytes, {
     ...optionsOf(delimiter),

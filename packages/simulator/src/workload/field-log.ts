@@ -1,11 +1,17 @@
 // Reads logs whose lines have named fields, which are chosen as the columns of a table are.
+import { sum } from '../scenario.ts';
 import { dateOf } from './csv-cells.ts';
-import { type Column, columnsOf, columnsText, wishesOf } from './csv-columns.ts';
+import { type Column, columnsOf, columnsText, poolIndexOf, wishesOf } from './csv-columns.ts';
 import { millisecondsOf } from './csv-table.ts';
 import type { LogFormat } from './recording.ts';
 
+export type Fields = Partial<Record<string, string>>;
+
+/** What AWS ALB writes if no server has answered. */
+export const noDuration = '-1';
+
 /** Nested fields have names such as `upstream.address`. */
-export function jsonFieldsOf(text: string): Partial<Record<string, string>> {
+export function jsonFieldsOf(text: string): Fields {
   const entriesOf = (value: object | string | number | null, path: string): [string, string][] =>
     typeof value === 'object'
       ? Object.entries(value ?? {}).flatMap(([key, each]) => entriesOf(each as object, `${path}.${key}`))
@@ -17,6 +23,11 @@ export function jsonFieldsOf(text: string): Partial<Record<string, string>> {
   }
 }
 
+/** @throws Error */
+export function rejectJsonArray(lines: readonly string[]): void {
+  if (/^\s*\[\s*\{/.test(lines.join(''))) throw new Error("expected one object in each line: jq -c '.[]'");
+}
+
 /** The best first. Other programs use `request_time` with other units, so only nginx's names of times vouch for it. */
 const nginxColumns = [
   ['end=msec:s', 'end=time_iso8601', 'end=time_local'],
@@ -24,8 +35,16 @@ const nginxColumns = [
   ['server=upstream_addr'],
 ];
 
-/** nginx writes a value for each attempt, also across internal redirects, and `-` for none. */
-const attemptsOf = (value = ''): string[] => value.split(/, | : /).map((each) => (each === '-' ? '' : each));
+/** nginx separates upstream groups like this, after an internal redirect. */
+const redirect = ' : ';
+
+/** The values of the first upstream group. nginx writes one for each attempt, and `-` for none. */
+function attemptsOf(value = ''): string[] {
+  const [firstGroup = ''] = value.split(redirect, 1);
+  return firstGroup.split(', ').map((each) => (each === '-' ? '' : each));
+}
+
+const lastAttemptOf = (value: string | undefined): string => attemptsOf(value).at(-1) ?? '';
 
 /** @returns undefined unless the fields have a time and a duration @throws Error */
 export function fieldFormat(
@@ -41,28 +60,40 @@ export function fieldFormat(
   const { time, size, server } = columns;
   const statusName = wishes.get('status')?.name ?? names.find((name) => /(^|\.)status(_?code)?$/i.test(name));
   const methodName = names.find((name) => /method$/i.test(name)) ?? 'request';
+  const serviceName = names[poolIndexOf(names, wishes, columns)] ?? '';
   const read: LogFormat['read'] = (text, line) => {
     const fields = fieldsOf(text);
     const cell = ({ index }: Column): string => fields[names[index] ?? ''] ?? '';
-    const status = parseInt(attemptsOf(fields[statusName ?? '']).at(-1) ?? '');
-    const [durations, address] = [attemptsOf(cell(size)), server && attemptsOf(cell(server)).at(-1)];
+    const isRedirected = [size, server].some((column) => column && cell(column).includes(redirect));
+    // After a redirect, $status and $proxy_host describe the last group.
+    const firstStatus = isRedirected ? fields['upstream_status'] : undefined;
+    const status = parseInt(lastAttemptOf(firstStatus ?? fields[statusName ?? '']));
+    const pool = fields['proxy_upstream_name'] ?? fields['proxy_host'] ?? '';
+    const [durations, address] = [attemptsOf(cell(size)), server && lastAttemptOf(cell(server))];
     if (cell(time) === '' || (cell(size) === '' && (!status || address))) return undefined;
     if (durations.join('') === '' || (address === '' && !(status >= 500))) return 'local';
     const stampMs = dateOf(cell(time))?.ms ?? millisecondsOf(line, cell(time), time, '.');
     if (stampMs > 1e13) throw new Error(`line ${line}: the time is centuries away, so its unit is wrong`);
-    const attemptsMs = durations.map((each) => (each ? millisecondsOf(line, each, size, '.') : 0));
-    const totalMs = attemptsMs.reduce((sum, each) => sum + each);
+    const msOf = (each: string): number =>
+      each === '' || each === noDuration ? 0 : millisecondsOf(line, each, size, '.');
+    const attemptsMs = durations.map(msOf);
+    const totalMs = sum(attemptsMs);
+    const laterGroupsMs = sum(cell(size).split(redirect).slice(1).flatMap(attemptsOf).map(msOf));
     const hasBoth = size.name === 'upstream_response_time';
-    const withClientMs = (hasBoth && 1_000 * Number(fields['request_time'])) || totalMs;
-    const connectMs = 1_000 * Number(attemptsOf(fields['upstream_connect_time']).at(-1)) || 0;
+    const requestMs = hasBoth ? 1_000 * Number(fields['request_time']) : NaN;
+    const withClientMs = requestMs > 0 ? requestMs : totalMs + laterGroupsMs;
+    const connectMs = Math.max(0, 1_000 * Number(lastAttemptOf(fields['upstream_connect_time']))) || 0;
     // While all its servers are down, nginx writes the name of their group, which has no port.
-    const isNone = address === '' || (status === 502 && address?.includes(':') === false);
+    const isNone = address === '' || ((status === 502 || isRedirected) && address?.includes(':') === false);
     return {
       stampMs,
       totalMs,
       status,
+      isRedirected,
+      outcome: isNone || cell(size) === noDuration ? 'failed' : undefined,
       server: isNone ? undefined : address,
-      pool: fields['proxy_upstream_name'] ?? fields['proxy_host'] ?? '',
+      pool: isRedirected || wishes.has('pool') ? undefined : pool,
+      service: fields[serviceName],
       arrivalMs: time.role === 'end' ? stampMs - withClientMs : stampMs,
       waitMs: totalMs - (attemptsMs.at(-1) ?? 0) + (hasBoth ? connectMs : 0),
       method: fields[methodName]?.split(' ', 1)[0] ?? 'GET',

@@ -1,8 +1,9 @@
 // Reads nginx's access log, by its `log_format`.
-import { fieldFormat } from './field-log.ts';
-import type { LogFormat } from './recording.ts';
+import { fieldFormat, noDuration } from './field-log.ts';
+import { recipeNames } from './log-recipes.ts';
+import { type LogFormat, logsPage } from './recording.ts';
 
-export const nginxAdvice = `for nginx, add "$msec $request_time $upstream_addr $upstream_response_time" to its log_format, and give that as --log-format`;
+export const nginxAdvice = `for nginx, add "$msec $request_time $upstream_addr $upstream_response_time" to its log_format, and give that as --log-format. That option also takes the names ${recipeNames} (${logsPage})`;
 
 /** @param directive as in nginx.conf, or only its string @throws Error */
 export function nginxFormat(directive: string, columns: readonly string[]): LogFormat {
@@ -26,10 +27,11 @@ export function nginxFormat(directive: string, columns: readonly string[]): LogF
 
 /** @param next the character that follows the variable */
 function patternOf(name: string, next = ' '): string {
-  if (name === 'msec' || name === 'request_time') return `\\d{${name === 'msec' ? 10 : '1,6'}}\\.\\d{3}`;
+  if (name === 'msec') return '\\d{10}\\.\\d{3}';
+  if (name === 'request_time') return `\\d{1,6}\\.\\d{3}|${noDuration}`;
   if (name === 'status') return '\\d{3}';
   if (name === 'time_local') return '\\S+ \\S{5}';
-  const one = name.endsWith('_time') ? '(?:\\d+\\.\\d{3}|-)?' : '[^\\s,]*?';
+  const one = name.endsWith('_time') ? `(?:\\d+\\.\\d{3}|${noDuration}|-)?` : '[^\\s,]*?';
   if (/^upstream_(addr|status|\w+_(time|length)|bytes_\w+)$/.test(name)) return `${one}(?:(?:, | : )${one})*`;
   const mayHaveNext = next !== '"' && /^request$|uri$|_(user|user_agent|referer|forwarded_for)$/.test(name);
   return mayHaveNext ? '.*?' : `(?:\\\\.|[^\\\\${next.replace(/\W/, '\\$&')}])*`;

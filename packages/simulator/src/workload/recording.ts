@@ -1,4 +1,7 @@
 import { RandomStream } from '@rserpool/world';
+import { ServiceCounts } from './services.ts';
+
+export const logsPage = 'docs/simulator.md#logs';
 
 /** This many requests take up to a gigabyte of memory in each thread. */
 export const mostRequests = 2_000_000;
@@ -25,6 +28,10 @@ export interface Recording {
   readonly requests: readonly RecordedRequest[];
   /** Their names, sorted. Empty unless the durations were measured at these servers, and so include their speed and their other requests. */
   readonly servers: readonly string[];
+  /** The file has measured durations, and not sizes. */
+  readonly isMeasured: boolean;
+  /** What the file itself says about the services to which its servers belong. */
+  readonly services: 'one' | 'several' | 'unknown';
   /** The file has whole seconds, so it does not tell which requests overlapped. */
   readonly isSpread?: boolean;
   /** For people: how the file was read. */
@@ -39,9 +46,14 @@ export interface LogEntry {
   /** The time as it was written, if it may be in whole seconds. */
   readonly stampMs?: number;
   readonly totalMs: number;
-  readonly pool?: string;
+  /** The proxy's own name for its group of servers. A log with two is rejected. */
+  readonly pool?: string | undefined;
+  /** A name that may or may not have servers of its own, such as a host name. */
+  readonly service?: string | undefined;
+  /** nginx passed the request on to another upstream group. The entry describes only the first. */
+  readonly isRedirected?: boolean;
   readonly mode?: string;
-  readonly outcome?: string;
+  readonly outcome?: string | undefined;
   readonly server?: string | undefined;
   readonly method?: string;
   readonly status?: number;
@@ -51,6 +63,8 @@ export interface LogEntry {
 
 export interface LogFormat {
   title(pool: string): string;
+  /** What to do if no request can be read. */
+  readonly advice?: string;
   /** Of a log whose fields the user has chosen. */
   readonly columns?: Readonly<Record<'time' | 'size', { readonly role: string }>>;
   /** @returns 'local' for a request that was not meant for a server, and undefined for any other line */
@@ -63,7 +77,13 @@ export class Recorder {
   readonly warnings: string[] = [];
   readonly requests: RecordedRequest[] = [];
   readonly #servers = new Map<string, number>();
+  readonly #services = new ServiceCounts();
+  readonly #isMeasured: boolean;
   #isSpread = false;
+
+  constructor(isMeasured: boolean) {
+    this.#isMeasured = isMeasured;
+  }
 
   /** @returns the value for {@link RecordedRequest.server} */
   serverCalled(name: string | undefined): number {
@@ -73,7 +93,8 @@ export class Recorder {
   }
 
   /** @throws Error */
-  add(request: RecordedRequest): void {
+  add(request: RecordedRequest, service: string | undefined): void {
+    if (service && service !== '-' && request.wasServed) this.#services.add(service, request.server);
     checkCount(this.requests.push(request));
   }
 
@@ -91,15 +112,14 @@ export class Recorder {
       for (const [index, request] of requests.entries()) request.arrivalMs += offsetsMs[index] ?? 0;
     }
     this.warnings.push(
-      `the times are whole seconds, so each second's requests are spread over it, and short bursts and waits are blurred: log milliseconds, in nginx with $msec`,
+      `the times are whole seconds, so each second's requests are spread over it, and short bursts and waits are blurred: log milliseconds, in nginx with $msec, and in Traefik as JSON`,
     );
     return (this.#isSpread = true);
   }
 
-  /** @throws Error */
-  finish(): Recording {
+  /** @param pool its name, if the file has one for all servers @throws Error */
+  finish(pool = ''): Recording {
     const { requests, notes, warnings } = this;
-    if (!requests.some(({ wasServed }) => wasServed)) throw new Error('no request in it was served');
     const servers = [...this.#servers.keys()].sort(new Intl.Collator('en', { numeric: true }).compare);
     if (servers.length > 10_000) throw new Error(`expected at most 10000 servers, got ${servers.length}`);
     const places = [...this.#servers.keys()].map((name) => servers.indexOf(name));
@@ -114,8 +134,24 @@ export class Recorder {
       throw new Error(
         `expected at most 366 days of traffic, got ${Math.round(days)}: look for a wrong time or unit`,
       );
-    return { requests, servers: servers.map(quoted), isSpread: this.#isSpread, notes, warnings };
+    const separate = this.#services.ifSeparate();
+    if (separate.length > 0) warnings.unshift(servicesWarning(separate));
+    return {
+      requests,
+      servers: servers.map(quoted),
+      services: separate.length > 0 ? 'several' : pool === '' ? 'unknown' : 'one',
+      isMeasured: this.#isMeasured,
+      isSpread: this.#isSpread,
+      notes,
+      warnings,
+    };
   }
+}
+
+function servicesWarning(services: ReturnType<ServiceCounts['ifSeparate']>): string {
+  // Long names, such as those of AWS, differ at their ends.
+  const named = services.slice(0, 5).map(({ name, requests }) => `${quoted(name.slice(-60))} ${requests}`);
+  return `the file has ${services.length} services, but the replay sends every request to any server, so its predictions are wrong. Select one service's lines, for example with grep. Served requests: ${named.join(', ')}${services.length > 5 ? ', …' : ''}`;
 }
 
 /** @throws Error */

@@ -2,11 +2,12 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import type { Workload } from '../scenario.ts';
-import { formatOf, isLog, readAccessLog } from './access-log.ts';
+import { formatOf, isLog, readAccessLog, sampleOf } from './access-log.ts';
 import { wishesOf } from './csv-columns.ts';
 import { layoutOf, readCsvTable } from './csv-table.ts';
+import { recipeAdvice, recipeFormat } from './log-recipes.ts';
 import { nginxFormat } from './nginx-log.ts';
-import type { Recording } from './recording.ts';
+import type { LogFormat, Recording } from './recording.ts';
 
 const mostBytes = 2 ** 30;
 
@@ -14,9 +15,9 @@ const mostBytes = 2 ** 30;
 let last: { readonly key: string; readonly recording: Recording } | undefined;
 
 /**
- * Reads a file of recorded requests, for {@link Scenario.workload}: a CSV table, lines of JSON, or the log of HAProxy, nginx or `rserpool proxy`.
+ * Reads a file of recorded requests, for {@link Scenario.workload}: a CSV table, lines of JSON, or a proxy's access log.
  * @param columns of a table or of JSON, where their names do not say them: `arrival=ts:s`
- * @param logFormat the `log_format` with which nginx has written the file
+ * @param logFormat `envoy`, `traefik`, `caddy`, `alb`, or the `log_format` with which nginx has written the file
  * @throws RangeError that names the file and what is wrong with it
  */
 export function openWorkload(path: string, columns: readonly string[] = [], logFormat?: string): Workload {
@@ -67,13 +68,29 @@ function bytesOf(path: string): Buffer {
 function read(file: WorkloadFile, bytes: Buffer): Recording {
   const text = asUtf8(bytes);
   const { columns, logFormat } = file;
+  try {
+    const format = logFormatOf(text, file);
+    if (format && !format.columns && columns.length > 0)
+      throw new Error('--column is for tables, and this is a log');
+    last = {
+      key: keyOf(file),
+      recording: format ? readAccessLog(text, format) : readCsvTable(text, columns),
+    };
+    return last.recording;
+  } catch (cause) {
+    const advice = recipeAdvice(sampleOf(text), logFormat);
+    if (advice === undefined || !(cause instanceof Error)) throw cause;
+    const hasOptions = columns.length > 0 || logFormat !== undefined;
+    throw new Error(hasOptions ? `${advice}. With the given options: ${cause.message}` : advice, { cause });
+  }
+}
+
+/** @returns undefined for a table */
+function logFormatOf(text: Buffer, { columns, logFormat }: WorkloadFile): LogFormat | undefined {
+  if (logFormat) return recipeFormat(logFormat, sampleOf(text), columns) ?? nginxFormat(logFormat, columns);
   // A table may quote a log in one of its columns.
   const isTable = !isLog(text) && layoutOf(text, wishesOf(columns)) !== undefined;
-  const format = logFormat ? nginxFormat(logFormat, columns) : isTable ? undefined : formatOf(text, columns);
-  if (format && !format.columns && columns.length > 0)
-    throw new Error('--column is for tables, and this is a log');
-  last = { key: keyOf(file), recording: format ? readAccessLog(text, format) : readCsvTable(text, columns) };
-  return last.recording;
+  return isTable ? undefined : formatOf(text, columns);
 }
 
 function asUtf8(bytes: Buffer): Buffer {

@@ -1,0 +1,137 @@
+// The logs that `--log-format` knows by name. The fields of a text log get the names that its proxy uses in JSON.
+import { wishesOf } from './csv-columns.ts';
+import { type Fields, fieldFormat, jsonFieldsOf, noDuration, rejectJsonArray } from './field-log.ts';
+import { type LogFormat, logsPage } from './recording.ts';
+
+interface Recipe {
+  /** The value of `--log-format`. */
+  readonly name: string;
+  readonly proxy: string;
+  /** Recognises a line of this proxy, even one that the recipe cannot read. */
+  readonly signature: RegExp;
+  /** Completes "The log needs …". */
+  readonly needs: string;
+  /** As for `--column`. */
+  readonly columns: readonly string[];
+  readonly fieldsOf: (text: string) => Fields;
+}
+
+const spaced = (...parts: RegExp[]): RegExp => new RegExp(parts.map(({ source }) => source).join(' '));
+
+const envoyStart =
+  /\[(?<start_time>\d{4}-[\d-]+T[\d:.]+Z)\] "(?<method>\S+) \S+ \S+" (?<response_code>\d+) \S+/;
+/** Bytes received and sent, two durations, and headers. Envoy does not escape quotes in a user agent. */
+const envoyEnd =
+  /\d+ \d+ (?<duration>\d+) (?:\d+|-) ".*" "(?<authority>[^"]*)" "(?<upstream_host>-|[^"]*[:/][^"]*)"/;
+const envoyLine = new RegExp(String.raw`${spaced(envoyStart, envoyEnd).source}\s*$`);
+/** Istio adds three fields about failures, and the cluster. */
+const istioLine = spaced(envoyStart, /\S+ \S+ "[^"]*"/, envoyEnd, /(?<upstream_cluster>[^\s"]+) /);
+
+/** The duration keeps its unit, since JSON has nanoseconds instead. */
+const traefikLine = spaced(
+  /\[(?<StartUTC>\d\d\/\w{3}\/[\d:]+ \S{5})\] "(?<RequestMethod>\S+) \S+ \S+" (?<DownstreamStatus>\d+|-) \S+/,
+  /".*" \d+ "(?<RouterName>[^"]*)" "(?<ServiceAddr>[^"]*)" (?<Duration>\d+ms)\s*$/,
+);
+
+/** AWS appends new fields from time to time, so the end is open. */
+const albLine = spaced(
+  /(?<time>\d{4}-[\d-]+T[\d:.]+Z) app\/\S+ \S+ (?<target>\S+)/,
+  /\S+ (?<target_processing_time>-1|[\d.]+) \S+ (?<elb_status_code>\d+|-) \S+ \d+ \d+/,
+  /"(?<method>[^\s"]+) .*?" \S+ \S+ (?:-|arn:\S+:(?<target_group_arn>\S+))/,
+  /"[^"]*"(?: "[^"]*" "[^"]*" \S+ (?<request_creation_time>\S+Z))?/,
+);
+
+function albFieldsOf(text: string): Fields {
+  const fields: Fields = { ...albLine.exec(text)?.groups };
+  // Without a duration, the end does not tell when a request arrived. A timeout is logged a minute later.
+  if (fields['target_processing_time'] === noDuration)
+    fields['time'] = fields['request_creation_time'] ?? fields['time'];
+  return fields;
+}
+
+function caddyFieldsOf(text: string): Fields {
+  const fields = jsonFieldsOf(text);
+  // The error log repeats each failed request, with the same fields.
+  if (fields['logger']?.startsWith('http.log.access') === false) return {};
+  fields['upstream'] ??= fields['resp_headers.X-Upstream.0'];
+  return fields;
+}
+
+function traefikFieldsOf(text: string): Fields {
+  const fields: Fields = traefikLine.exec(text)?.groups ?? jsonFieldsOf(text);
+  fields['StartUTC'] ??= fields['StartLocal']; // dropping StartUTC is how Traefik is told to log local times
+  return fields;
+}
+
+const recipes: readonly Recipe[] = [
+  {
+    name: 'envoy',
+    proxy: 'Envoy',
+    signature: new RegExp(
+      `${envoyStart.source}|"upstream_cluster" ?:|^(?=.*"response_code" ?:).*"upstream_host"`,
+    ),
+    needs:
+      'the default format of Envoy or Istio, or JSON with start_time, duration, upstream_host and response_code',
+    columns: ['arrival=start_time', 'duration=duration:ms', 'server=upstream_host', 'status=response_code'],
+    fieldsOf: (text) => (envoyLine.exec(text) ?? istioLine.exec(text))?.groups ?? jsonFieldsOf(text),
+  },
+  {
+    name: 'traefik',
+    proxy: 'Traefik',
+    signature: new RegExp(`${traefikLine.source}|"DownstreamStatus" ?:`),
+    needs:
+      'the fields StartUTC, Duration, ServiceAddr and DownstreamStatus, best with --accesslog.format=json',
+    columns: ['arrival=StartUTC', 'duration=Duration:ns', 'server=ServiceAddr', 'status=DownstreamStatus'],
+    fieldsOf: traefikFieldsOf,
+  },
+  {
+    name: 'caddy',
+    proxy: 'Caddy',
+    signature: /http\.log\.access|"resp_headers" ?:/,
+    needs: '"format json" and, to name the servers, "log_append upstream {upstream_hostport}"',
+    columns: ['end=ts:s', 'duration=duration:s', 'server=upstream', 'status=status'],
+    fieldsOf: caddyFieldsOf,
+  },
+  {
+    name: 'alb',
+    proxy: 'AWS ALB',
+    signature: /T[\d:.]+Z app\/\S+ \S+:\d+ /,
+    needs: 'the lines as AWS writes them, with targets that are not Lambda functions',
+    columns: ['end=time', 'duration=target_processing_time:s', 'server=target', 'status=elb_status_code'],
+    fieldsOf: albFieldsOf,
+  },
+];
+
+export const recipeNames = recipes.map(({ name }) => name).join(', ');
+
+/**
+ * @param sample the first lines of the log
+ * @param given values of `--column`, which replace the recipe's
+ * @returns undefined if no recipe has this name
+ * @throws Error
+ */
+export function recipeFormat(
+  name: string,
+  sample: readonly string[],
+  given: readonly string[],
+): LogFormat | undefined {
+  const recipe = recipes.find((each) => each.name === name);
+  if (recipe === undefined) return undefined;
+  rejectJsonArray(sample);
+  const required = [...wishesOf(recipe.columns).values()].map((column) => column.name);
+  const names = new Set([...required, ...sample.flatMap((text) => Object.keys(recipe.fieldsOf(text)))]);
+  const format = fieldFormat([...names], [...recipe.columns, ...given], recipe.fieldsOf);
+  if (format === undefined) throw new Error(`--column: the log lacks a field of ${given.join(', ')}`);
+  return {
+    ...format,
+    title: () => `the log of ${recipe.proxy}`,
+    advice: `The log needs ${recipe.needs} (${logsPage})`,
+  };
+}
+
+/** Names the recipe for a log that could not be read, unless that recipe has been tried. */
+export function recipeAdvice(sample: readonly string[], tried: string | undefined): string | undefined {
+  const recipe = recipes.find(({ signature }) => sample.some((text) => signature.test(text)));
+  if (recipe === undefined || recipe.name === tried) return undefined;
+  return `this looks like the log of ${recipe.proxy}: give --log-format ${recipe.name} (${logsPage})`;
+}
