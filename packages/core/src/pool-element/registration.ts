@@ -117,7 +117,9 @@ export class Registration {
     this.#registered = false;
     this.#isOut = false;
     this.#homeSelectsDrained = false;
-    if (this.#phase !== 'rejected' || this.#hasMoved()) this.#send();
+    // The registrar that rejected a custom policy may have been started without its module.
+    const mayKnowPolicy = this.#policy.name === 'other' && this.#grantedTransport !== undefined;
+    if (this.#phase !== 'rejected' || this.#hasMoved() || mayKnowPolicy) this.#send();
   }
 
   onHomeLost(): void {
