@@ -52,7 +52,7 @@ export const sections: readonly Section[] = [
       'Both `serve` and `PoolElement.register` take these options, and [`probes`](#probes-and-metrics).',
     types: servers,
     first:
-      'listen healthy labels policy timeoutMs maxSessions allowDrain startDrained advertise asapListen asapIn maxBlockedMs',
+      'listen healthy labels policy policyModule capacity timeoutMs maxSessions allowDrain startDrained advertise asapListen asapIn maxBlockedMs',
   },
   {
     heading: '### `advertise` of a server',

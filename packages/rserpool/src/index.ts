@@ -89,6 +89,7 @@ export type {
   StateRefusal,
   Timer,
 } from '@rserpool/core';
+export type { ElementStatus, PolicyModule } from './policies/policy-module.ts';
 export type { TlsTransportOptions, TransportTiming } from '@rserpool/transport';
 export type {
   DccpTransport,

@@ -9,7 +9,14 @@ export {
   variableName,
 } from './options/variables.ts';
 export { type HostAndPort, hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
-export { callPolicy, describeThrown, policyFailureLog, redactCredentials, wrongResult } from '@rserpool/core';
+export { describeThrown, redactCredentials } from '@rserpool/core';
+export {
+  assertPolicyModule,
+  isPolicyDefinition,
+  policiesCheck,
+  policyExportsOf,
+} from './policies/policy-module.ts';
+export { PolicyReporter, reportedPolicy, statusWithoutSessions } from './policies/policy-reporter.ts';
 export { AsyncContext, onAbort } from '@rserpool/transport';
 export { consoleLog } from './log.ts';
 export { describeText, describeType, looksSecret } from './options/describe-value.ts';

@@ -53,7 +53,8 @@ export async function testPool<H extends object, Options = unknown, Schemas = un
   // Of the environment only the switch counts: a test must give a program the meaning that it has in production.
   const compatibility = compatibilityOf(given);
   const shared = { environment: false, compatibility, transport: given.transport, log: given.log };
-  const registrar = await Registrar.start({ ...shared, asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+  const policies = given.policyModule && [given.policyModule];
+  const registrar = await Registrar.start({ ...shared, policies, asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
   const registrars = [registrar.asapAddress];
   const key = randomBytes(32).toString('hex');
   const options = {

@@ -1,16 +1,13 @@
-import type { PoolElementOptions } from 'rserpool';
-import { type Log, NodeHost, PoolElement, type Policy, type ServedSession } from 'rserpool';
-import { consoleLog, policyFailureLog } from 'rserpool/internal';
-import { type PolicyModule, reportedPolicy } from './policy-module.ts';
+import type { PolicyModule, PoolElementOptions } from 'rserpool';
+import { type Log, PoolElement, type Policy, type ServedSession } from 'rserpool';
+import { consoleLog, PolicyReporter } from 'rserpool/internal';
 
 /** Options of every service. */
-export type ServiceOptions = Omit<PoolElementOptions, 'pool' | 'serve' | 'maxSessions'> & {
+export type ServiceOptions = Omit<PoolElementOptions, 'pool' | 'serve' | 'maxSessions' | 'capacity'> & {
   /** Default: the pool that RSPLIB uses for this service. */
   readonly pool?: string;
   /** Maximum number of sessions. Further clients go to other elements. With a least-used policy, the load is sessions / maxSessions. Default 100. */
   readonly maxSessions?: number;
-  /** A custom policy, instead of `policy`. The registrars need it, too. */
-  readonly policyModule?: PolicyModule;
 };
 
 /**
@@ -54,19 +51,18 @@ interface LoadListener {
 
 /** Reports the number of sessions divided by the maximum as the load of an element, if its policy has a load. */
 export class SessionLoad {
-  readonly #policy: Policy | PolicyModule;
+  readonly #policy: Policy | PolicyReporter;
   readonly #capacity: number;
   readonly #maxSessions: number;
-  readonly #logFailure: (error: unknown, method: string) => void;
-  #reported: Policy | undefined;
+  readonly #dependsOnSessions: boolean;
   #listener: LoadListener | undefined;
   #sessions = 0;
 
   /** @param policy its load is ignored */
   constructor(policy: Policy | PolicyModule, maxSessions: number, capacity = 1, log: Log = consoleLog) {
-    this.#logFailure = policyFailureLog(policy.name, new NodeHost(log));
+    this.#dependsOnSessions = 'load' in policy || 'report' in policy;
     this.#capacity = capacity;
-    this.#policy = policy;
+    this.#policy = 'createOrder' in policy ? new PolicyReporter(policy, log) : policy;
     this.#maxSessions = maxSessions;
   }
 
@@ -76,19 +72,15 @@ export class SessionLoad {
 
   /**
    * The policy with the current load. While a custom policy fails, its last report stands, and sessions go on.
-   * @throws Error if its first report fails
+   * @throws RSerPoolError invalid-argument if its first report fails
    */
   get policy(): Policy {
-    if ('createOrder' in this.#policy) {
-      const status = { sessions: this.#sessions, maxSessions: this.#maxSessions, capacity: this.#capacity };
-      const onError = (error: unknown): Policy | undefined => {
-        this.#logFailure(error, 'report');
-        return this.#reported;
-      };
-      this.#reported = reportedPolicy(this.#policy, status, onError);
-      if (this.#reported !== undefined) return this.#reported;
-      throw new Error(`policy ${this.#policy.name}: its first report() has failed`);
-    }
+    if (this.#policy instanceof PolicyReporter)
+      return this.#policy.report({
+        sessions: this.#sessions,
+        maxSessions: this.#maxSessions,
+        capacity: this.#capacity,
+      });
     if (!('load' in this.#policy)) return this.#policy;
     return { ...this.#policy, load: Math.min(this.#sessions / this.#maxSessions, 1) };
   }
@@ -110,6 +102,6 @@ export class SessionLoad {
   }
 
   #update(): void {
-    if ('load' in this.#policy || 'report' in this.#policy) this.#listener?.updatePolicy(this.policy);
+    if (this.#dependsOnSessions) this.#listener?.updatePolicy(this.policy);
   }
 }

@@ -14,6 +14,8 @@ const files = {
   'plain.mjs': `export default { name: 'plain', ${rest} };`,
   'made.mjs': `${declared} export default ({ choices, isSticky, mode }) => ({ name: JSON.stringify([choices, isSticky, mode]), ${rest} });`,
   'undeclared.mjs': `export default ({ choices }) => ({ name: 'undeclared', ${rest} });`,
+  'named.mjs': `export const { name, type, accepts, createOrder } = { name: 'named', ${rest} };`,
+  'compiled.cjs': `exports.__esModule = true; exports.parameters = { n: 1 }; exports.default = ({ n }) => ({ name: 'n' + n, ${rest} });`,
   'common.cjs': `module.exports = Object.assign(({ n }) => ({ name: 'n' + n, ${rest} }), { parameters: { n: 1 } });`,
 };
 for (const [name, code] of Object.entries(files)) writeFileSync(join(folder, name), code);
@@ -22,6 +24,8 @@ test.each([
   ['plain.mjs', 'plain'],
   ['made.mjs', '[2,false,"a"]'],
   ['made.mjs:mode=7:choices=1e1:isSticky=true', '[10,true,"7"]'],
+  ['named.mjs', 'named'],
+  ['compiled.cjs:n=2', 'n2'],
   ['common.cjs:n=3', 'n3'],
 ])('%s gets its parameters in the types of their defaults', async (source, name) => {
   expect((await loadPolicyModule(join(folder, source))).name).toBe(name);

@@ -32,7 +32,6 @@ import {
   milliseconds,
   number,
   pick,
-  policies,
   poolName,
 } from '../options/check-options.ts';
 import type { Checks, Given, OrUndefined } from '../options/check-options.ts';
@@ -61,6 +60,7 @@ import { Session } from './session.ts';
 import { sessionChecks } from './session-options.ts';
 import type { SessionOptions } from './session-options.ts';
 import { chooseTransport } from '../network/transport-choice.ts';
+import { policiesCheck } from '../policies/policy-module.ts';
 
 /** Options of a pool user; all are optional. */
 export interface PoolUserOptions
@@ -87,8 +87,8 @@ export interface PoolUserOptions
    */
   readonly preferLabels?: Labels | undefined;
   /**
-   * The definitions of your own policies, the same as at the registrars. The client needs them to select servers from its cache. Default:
-   * only the standard policies.
+   * The definitions of your own policies, the same as at the registrars. With them, the client selects servers from its cache; without
+   * them, it asks a registrar for each selection. Default: only the standard policies.
    */
   readonly policies?: readonly PolicyDefinition[] | undefined;
   /** Stands in for `staleCacheMs`, but never at the cost of a pool's policy. @internal */
@@ -114,7 +114,7 @@ export const poolUserChecks: Checks<PoolUserOptions> = {
   withLabels: flag,
   requestTimeoutMs: milliseconds,
   maxRequestRetransmissions: integer(0),
-  policies,
+  policies: policiesCheck,
 };
 const resolveChecks: Checks<ResolveOptions> = { timeoutMs: milliseconds, signal: abortSignal };
 

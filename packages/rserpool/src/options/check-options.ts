@@ -135,9 +135,6 @@ export function listOf(items: string, each: Check): Check {
   };
 }
 
-/** Custom policies. */
-export const policies = listOf('policy definitions', check('a policy definition', isRecord));
-
 export const address: Check = (value, what) => {
   if (typeof value !== 'string') throw wrongArgument(what, "an address like '10.0.0.1:3863'", value);
   parseAddress(value, what);
@@ -157,6 +154,6 @@ function unknownOption(owner: string, name: string, known: readonly string[]): v
   throw new RSerPoolError(ErrorCode.invalidArgument, text);
 }
 
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

@@ -1,8 +1,19 @@
 import { policyValues } from '@rserpool/wire';
 import type { Policy, PoolElementParameter } from '@rserpool/wire';
-import { check, checkOptions, integer, oneOf, pick, uint32, wrongArgument } from './check-options.ts';
+import {
+  check,
+  checkOptions,
+  integer,
+  isRecord,
+  oneOf,
+  pick,
+  uint32,
+  wrongArgument,
+} from './check-options.ts';
 import type { Check } from './check-options.ts';
 import { asFraction } from '../compatibility/deprecations.ts';
+import { isPolicyDefinition, policyExportsOf } from '../policies/policy-module.ts';
+import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 export { isSamePolicy } from '@rserpool/core';
 
@@ -28,6 +39,13 @@ const policyName = oneOf([...fieldsByName.keys()].map(String));
 
 /** Accepts a policy that has the values that it needs. */
 export const policy: Check = (value, what) => {
+  const exported = policyExportsOf(value).policy;
+  const hasKnownName = isRecord(value) && fieldsByName.has(value['name']);
+  if (!hasKnownName && (isPolicyDefinition(exported) || typeof exported === 'function'))
+    throw new RSerPoolError(
+      ErrorCode.invalidArgument,
+      `${what}: pass a custom policy as the option 'policyModule'`,
+    );
   if (typeof value !== 'object' || value === null)
     throw wrongArgument(what, "a policy like { name: 'random' }", value);
   const name = 'name' in value ? value.name : undefined;

@@ -30,7 +30,6 @@ import {
   numbersLike,
   optionSet,
   pick,
-  policies,
   text,
   wrongConstructor,
 } from '../options/check-options.ts';
@@ -54,6 +53,7 @@ import type { RegisteredServer, RegistrarState } from './registrar-state.ts';
 import type { Security } from '../security/security.ts';
 import { invalidityText } from '../security/validity.ts';
 import { udpPortOf } from '../network/transports.ts';
+import { policiesCheck } from '../policies/policy-module.ts';
 
 /** Options of a registrar; all are optional. */
 export interface RegistrarOptions
@@ -120,7 +120,7 @@ export const registrarChecks: Checks<RegistrarOptions> = {
   probes: probesCheck,
   httpNames: listOf('host names', text),
   announce,
-  policies,
+  policies: policiesCheck,
   timers: numbersLike(defaultTimers),
   limits: numbersLike(defaultRegistrarLimits),
   checkAddresses: flag,

@@ -9,7 +9,7 @@ import {
 } from '@rserpool/core';
 import type { Place, PoolElementState } from '@rserpool/core';
 import { CauseCode, decodeTransports, poolHandle } from '@rserpool/wire';
-import type { ErrorCause, IpAddress, MessageTransport } from '@rserpool/wire';
+import type { ErrorCause, IpAddress, MessageTransport, Transport } from '@rserpool/wire';
 import { poolRulesOf } from '../compatibility/pool-rules.ts';
 import type { SwitchOptions } from '../compatibility/switch.ts';
 import { addressText, lookUpHost, parseAddress } from '../network/address.ts';
@@ -19,6 +19,9 @@ import type { Network } from '../network/network.ts';
 import { ErrorCode } from '../rserpool-error.ts';
 import type { Obstacle } from '../waiting.ts';
 import { denied } from '../waiting.ts';
+import type { Given } from '../options/check-options.ts';
+import { fixedPort } from '../options/environment.ts';
+import type { PoolElementOptions } from './pool-element-options.ts';
 
 /** An endpoint of this machine that has not answered after this time counts as closed. */
 const localAnswerMs = 1_000;
@@ -117,6 +120,25 @@ export async function asapAddresses(
   return registrars.some((place) => typeof place === 'string') ? ['0.0.0.0', '::'] : [needed];
 }
 
+/** Where a server listens for clients. @internal */
+export async function listenTransportOf(
+  options: Given<PoolElementOptions>,
+  registrars: readonly Place[],
+  network: Network,
+): Promise<MessageTransport> {
+  if (options.listen !== undefined) return network.resolve(options.listen, 'listen', 'any port');
+  const address = await listenAddressOf(options, registrars, network);
+  return network.transportAt([address], fixedPort('listen-port', options));
+}
+
+/** The address at which clients reach a server, with its scheme. @internal */
+export function userAddressText(transport: Transport, network: Network): string {
+  // Our TLS does not cover a server that was already there.
+  if (transport.protocol === 'tcp' && transport.use === 'data') return `tcp://${addressText(transport)}`;
+  if (transport.protocol === 'sctp' || transport.protocol === 'tcp') return network.addressOf(transport);
+  return transport.protocol === 'udp' ? `udp://${addressText(transport)}` : '';
+}
+
 /** Explains the causes that users can do something about. The registrar's log has the others. */
 const explanations: Readonly<Partial<Record<number, string>>> = {
   [CauseCode.inconsistentPolicy]: 'the pool has another policy, and all servers of a pool must name the same',
@@ -134,7 +156,7 @@ export function refusal(causes: readonly ErrorCause[], state: PoolElementState, 
     const text = name ?? `cause 0x${code.toString(16)}`;
     const explanation =
       code === CauseCode.invalidValues
-        ? (aboutName(pool) ?? aboutAddresses(state, data))
+        ? (aboutName(pool) ?? aboutPolicy(state, data) ?? aboutAddresses(state, data))
         : explanations[code];
     return explanation === undefined ? text : `${explanation} (${text})`;
   });
@@ -143,6 +165,15 @@ export function refusal(causes: readonly ErrorCause[], state: PoolElementState, 
     event: 'the registrar refused',
     text: texts.join(', ') || 'no cause given',
   };
+}
+
+/** @param data of the error cause: the rejected parameter */
+function aboutPolicy({ policy }: PoolElementState, data: Uint8Array): string | undefined {
+  if (policy.name !== 'other' || decodeTransports(data).length > 0) return undefined;
+  return (
+    `the registrar lacks the custom policy 0x${policy.type.toString(16)}, or its copy does not accept this server's report; ` +
+    "give every registrar the same file and parameters, with --policy-module or the option 'policies'"
+  );
 }
 
 function aboutName(pool: string): string | undefined {

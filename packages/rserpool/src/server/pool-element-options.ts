@@ -28,6 +28,9 @@ import { nodeCookieCrypto } from './node-cookie-crypto.ts';
 import { policy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import type { ServedSession } from './served-session.ts';
+import { ignoreSpare } from '../compatibility/deprecations.ts';
+import { policyModuleCheck } from '../policies/policy-module.ts';
+import type { PolicyModule } from '../policies/policy-module.ts';
 
 /** Keys that protect state cookies. All elements of a pool need the same keys. */
 export type CookieKeys = Pick<SealedCookiesOptions, 'keys' | 'sealingKeyId' | 'encrypt' | 'maxAgeMs'>;
@@ -69,6 +72,13 @@ export interface PoolElementOptions
    * 'randomized-least-used' with an object; for `PoolElement.register`, 'round-robin'.
    */
   readonly policy?: Policy | undefined;
+  /**
+   * In place of `policy`: your own policy, as imported from its file. The server calls the policy's `report` function whenever a session
+   * begins or ends; `serve` with an object counts calls instead. All registrars need the same policy in their `policies`. Default: none.
+   */
+  readonly policyModule?: PolicyModule | undefined;
+  /** This server's speed, in a unit that all servers of the pool share. Only the `report` function of `policyModule` reads it. Default: 1. */
+  readonly capacity?: number | undefined;
   /**
    * Names and texts that operators see, and by which clients can select servers: `{ zone: 'a', version: '1.4' }`, at most 512 bytes in all.
    * Unless you set them, the label `host` is the host's name, and `version` is the version of this library. Default: RSERPOOL_LABEL.
@@ -183,6 +193,8 @@ export const poolElementChecks: Checks<PoolElementOptions> = {
   pool: poolName,
   timeoutMs: milliseconds,
   policy,
+  policyModule: policyModuleCheck,
+  capacity: check('a number above 0', (value) => Number.isFinite(value) && Number(value) > 0),
   elementId: identifier,
   labels: checkLabels,
   allowDrain: flag,
@@ -248,6 +260,14 @@ export function checkServing(options: PoolElementOptions): void {
       `nothing, since 'service' names a server that is already there`,
       options[useless],
     );
+}
+
+/** @throws RSerPoolError invalid-argument if the options name two policies */
+export function checkPolicyOptions(options: PoolElementOptions): void {
+  if (options.policyModule !== undefined && options.policy !== undefined)
+    throw wrongArgument('policy', "nothing, since 'policyModule' is the pool's policy", options.policy);
+  if (options.policyModule === undefined && options.capacity !== undefined)
+    ignoreSpare("A server without 'policyModule'", 'capacity');
 }
 
 const cookieKeys = optionSet<CookieKeys>(

@@ -12,7 +12,6 @@ import type {
 import { AsyncContext, EventDispatcher, sleep } from '@rserpool/transport';
 import { poolHandle, reasonText, serverStatus } from '@rserpool/wire';
 import type { ElementDescription, Policy, ServerStatus } from '@rserpool/wire';
-import { addressText } from '../network/address.ts';
 import {
   checkOptions,
   milliseconds,
@@ -25,10 +24,10 @@ import { registrarPlaces } from '../options/client-options.ts';
 import { isListenerArgument } from '../compatibility/deprecations.ts';
 import { poolRulesOf, timeoutMsBeside } from '../compatibility/pool-rules.ts';
 import type { PoolRules } from '../compatibility/pool-rules.ts';
-import { asapAddresses, listenAddressOf } from './element-addresses.ts';
+import { asapAddresses, listenTransportOf, userAddressText } from './element-addresses.ts';
 import { elementSeal } from './element-seal.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
-import { elementVariables, fixedPort, withClientEnvironment } from '../options/environment.ts';
+import { elementVariables, withClientEnvironment } from '../options/environment.ts';
 import { ExistingServer } from './existing-server.ts';
 import type { ServerCheck } from './existing-server.ts';
 import { Network, boundAt } from '../network/network.ts';
@@ -39,8 +38,14 @@ import type { HttpServer } from '../http/http-server.ts';
 import { openProbes } from '../http/probe-endpoint.ts';
 import { fromWirePolicy, isSamePolicy, policy as policyCheck } from '../options/policy.ts';
 import type { PoolElementEvents } from './pool-element-events.ts';
-import { checkServing, defaultMaxSessions, poolElementChecks } from './pool-element-options.ts';
+import {
+  checkPolicyOptions,
+  checkServing,
+  defaultMaxSessions,
+  poolElementChecks,
+} from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
+import { PolicyUpdates } from './policy-updates.ts';
 import { Recommendations } from './recommendations.ts';
 import { Registration } from './registration.ts';
 import type { Whereabouts } from './registration.ts';
@@ -90,6 +95,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /** What the last event 'health' has said. */
   #isHealthy = true;
   #probes: HttpServer | undefined;
+  /** Defined with the option `policyModule`. @internal */
+  policyUpdates: PolicyUpdates | undefined;
   /** One connection of `serve` carries many sessions. @internal */
   countSessions = (connections: number): number => connections;
   /** A handler of `serve` can outlive its connection. @internal */
@@ -159,12 +166,15 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);
+    checkPolicyOptions(options);
+    const updates = options.policyModule && new PolicyUpdates(options.policyModule, options);
     const network = await Network.open(options, {
       limits: { maxAssociationsPerEndpoint: (options.maxSessions ?? defaultMaxSessions) + roomForRejections },
       ...udpPortOf(asapIn === 'main' ? { listen, asapListen } : { listen }),
     });
     network.logChoice('pool element');
-    const element = new PoolElement(options, network);
+    const element = new PoolElement({ ...options, ...(updates && { policy: updates.initial }) }, network);
+    element.policyUpdates = updates;
     const registrars = registrarPlaces(options, network);
     let hasJoined = false;
     try {
@@ -193,6 +203,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       throw RSerPoolError.from(thrown);
     }
     hasJoined = true;
+    updates?.start(element.#registration);
     return element;
   }
 
@@ -203,13 +214,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /** The registered address at which clients reach the server, for example `sctp://10.0.0.7:40123`. */
   get address(): string {
-    const { userTransport } = this.state;
-    // Our TLS does not cover a server that was already there.
-    if (userTransport.protocol === 'tcp' && userTransport.use === 'data')
-      return `tcp://${addressText(userTransport)}`;
-    if (userTransport.protocol === 'sctp' || userTransport.protocol === 'tcp')
-      return this.#network.addressOf(userTransport);
-    return userTransport.protocol === 'udp' ? `udp://${addressText(userTransport)}` : '';
+    return userAddressText(this.state.userTransport, this.#network);
   }
 
   /** The address at which the option `probes` listens, for example `[::]:9090`. */
@@ -417,14 +422,8 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   async #listen(registrars: readonly Place[], guard: ListenGuard): Promise<Whereabouts> {
     const network = this.#network;
-    const { listen, advertise } = this.#options;
-    const asked =
-      listen === undefined
-        ? network.transportAt(
-            [await listenAddressOf(this.#options, registrars, network)],
-            fixedPort('listen-port', this.#options),
-          )
-        : await network.resolve(listen, 'listen', 'any port');
+    const { advertise } = this.#options;
+    const asked = await listenTransportOf(this.#options, registrars, network);
     guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
     const need = { role: 'use', pool: this.#sessionOptions.poolHandle } as const;
     this.#endpoint = await network.listen(asked, (association) => this.#accept(association), need);
@@ -457,6 +456,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       const onError = (thrown: unknown): void => this.#emitServeError(thrown, session);
       const served = session.start(() => this.#serve(session), onError);
       void this.#finishing.follow(session, served);
+      void this.policyUpdates?.follow(session);
     } else {
       const fields = { text: refusal, pool: this.#options.pool, user: session.peer };
       this.#network.host.log('info', 'session rejected', fields);

@@ -1,7 +1,8 @@
 // What the simulator shares with the service on real sockets.
-export { loadPolicyModule, reportedPolicy } from '../policy-module.ts';
+export { reportedPolicy } from 'rserpool/internal';
+export { loadPolicyModule } from '../policy-module.ts';
 export { readPolicySource } from '../policy-parameters.ts';
-export type { ElementStatus, PolicyModule } from '../policy-module.ts';
+export type { ElementStatus, PolicyModule } from 'rserpool';
 export type { Job, JobMessageType } from './job.ts';
 export { arrivalsOf, JobQueue } from './job-queue.ts';
 export type { Arrival, QueuedJob } from './job-queue.ts';

@@ -65,6 +65,9 @@ export interface HeldSession {
 export class CallScheduler {
   readonly limits: CallLimits;
   readonly stalls: StallWatch;
+  /** Called in the middle of a change of {@link activeCalls}, so the listener must read that number later. */
+  onCallsChange: (() => void) | undefined;
+  onSessionsChange: (() => void) | undefined;
   readonly #host: Host;
   readonly #sessions = new BusyMap<HeldSession, HeldSession>();
   #streams = 0;
@@ -92,6 +95,11 @@ export class CallScheduler {
     return this.#queue.size;
   }
 
+  /** Calls that are running, queued or streaming. */
+  get activeCalls(): number {
+    return this.#running + this.#queue.size + this.#streams;
+  }
+
   /** Oldest first. */
   get sessions(): BusyValues<HeldSession> {
     return this.#sessions;
@@ -99,21 +107,25 @@ export class CallScheduler {
 
   addSession(session: HeldSession): void {
     this.#sessions.set(session, session);
+    this.onSessionsChange?.();
   }
 
   removeSession(session: HeldSession): void {
     this.#sessions.delete(session);
+    this.onSessionsChange?.();
   }
 
   /** @returns false if there is no room for it */
   addStream(): boolean {
     if (this.#streams >= this.limits.maxStreams) return false;
     this.#streams++;
+    this.onCallsChange?.();
     return true;
   }
 
   removeStream(): void {
     this.#streams--;
+    this.onCallsChange?.();
   }
 
   /** @returns whether there is room for one more session */
@@ -135,6 +147,7 @@ export class CallScheduler {
     else if (this.#queue.size === 0 && this.#hasRoom && !this.#isStarting) this.#startNext(call);
     else {
       this.#queue.set(call, call);
+      this.onCallsChange?.();
       this.#startNext();
     }
   }
@@ -142,6 +155,7 @@ export class CallScheduler {
   /** Forgets a call that has not started. */
   remove(call: ScheduledCall): void {
     this.#queue.delete(call);
+    this.onCallsChange?.();
   }
 
   /** A handler needs its room no longer. @param allowedMs how long its caller was willing to wait */
@@ -165,6 +179,7 @@ export class CallScheduler {
   #free({ load }: Room): void {
     load.running--;
     this.#running--;
+    this.onCallsChange?.();
     if (this.#queue.size > 0) this.#startNext();
   }
 
@@ -202,6 +217,7 @@ export class CallScheduler {
   }
 
   #giveTurn(call: ScheduledCall): void {
+    this.onCallsChange?.();
     const nowMs = this.#host.nowMs();
     if (call.defer?.(nowMs) === true) return;
     let load = this.#loads.get(call.method);

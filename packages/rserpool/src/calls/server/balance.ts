@@ -4,6 +4,7 @@ import type { Log } from '../../log.ts';
 import type { PoolElement } from '../../server/pool-element.ts';
 import type { PoolUser } from '../../client/pool-user.ts';
 import { spread } from '../../waiting.ts';
+import type { PolicyUpdates } from '../../server/policy-updates.ts';
 
 const measureIntervalMs = 1_000;
 /** Sessions that a server hands over before it looks again. */
@@ -71,6 +72,17 @@ export async function reportLoad({ element, busy, scheduler, hasState }: Balance
       load: now.busy,
       ...('degradation' in policy ? { degradation } : {}),
     });
+  }
+}
+
+/** Lets a custom policy count what it selects servers for: the sessions of a class, or the calls of an object. */
+export function reportToPolicy(updates: PolicyUpdates, scheduler: CallScheduler, hasState: boolean): void {
+  if (hasState) {
+    updates.countSessions = () => scheduler.sessions.size;
+    scheduler.onSessionsChange = () => updates.schedule();
+  } else {
+    updates.countSessions = () => scheduler.activeCalls;
+    scheduler.onCallsChange = () => updates.schedule();
   }
 }
 

@@ -1,7 +1,7 @@
 import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
 import type { CallServerOptions } from '@rserpool/core';
 import { AsyncContext } from '@rserpool/transport';
-import { checkOptions, pick, poolName } from '../../options/check-options.ts';
+import { checkOptions, pick, poolName, wrongArgument } from '../../options/check-options.ts';
 import type { Given } from '../../options/check-options.ts';
 import { elementVariables, withClientEnvironment } from '../../options/environment.ts';
 import { serverLabels } from '../../options/labels.ts';
@@ -16,7 +16,7 @@ import { poolElementChecks } from '../../server/pool-element-options.ts';
 import type { PoolElementOptions } from '../../server/pool-element-options.ts';
 import { userOfEquals } from '../../server/recommendations.ts';
 import type { ServedSession } from '../../server/served-session.ts';
-import { busyMeter, reportLoad, shareSessions } from './balance.ts';
+import { busyMeter, reportLoad, reportToPolicy, shareSessions } from './balance.ts';
 import { originOf } from '../../compatibility/call-origin.ts';
 import type { Origin } from '../../compatibility/call-origin.ts';
 import { strictRules } from '../call-rules.ts';
@@ -108,9 +108,9 @@ export async function startServer(
     meter.addTo(registry, scheduler);
     abortStartupOn(drainSignals, waiting, started.signal);
   };
-  const invitesComparison = options.policy === undefined && options.load === undefined;
+  const invitesComparison = !namesPolicy(options) && options.load === undefined;
   const elementOptions: PoolElementOptions = {
-    policy: hasState ? policies.sessions : policies.calls,
+    policy: defaultPolicy(options, hasState),
     ...pick(options, Object.keys(poolElementChecks) as (keyof ServeOptions & keyof PoolElementOptions)[]),
     pool,
     log,
@@ -133,6 +133,20 @@ export async function startServer(
   balance(element, elementOptions, options, { scheduler, hasState, log });
   for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
   return element;
+}
+
+function namesPolicy({ policy, policyModule }: Given<ServeOptions<object, unknown>>): boolean {
+  return policy !== undefined || policyModule !== undefined;
+}
+
+/** @throws RSerPoolError invalid-argument for a `load` that no policy would get */
+function defaultPolicy(
+  { policyModule, load }: Given<ServeOptions<object, unknown>>,
+  hasState: boolean,
+): PoolElementOptions['policy'] {
+  if (policyModule === undefined) return hasState ? policies.sessions : policies.calls;
+  if (load === undefined) return undefined;
+  throw wrongArgument('load', "nothing, since the report() of 'policyModule' replaces it", load);
 }
 
 /** With probes, a server waits for its registrar without limit, and the first process of a container ignores unhandled signals. */
@@ -177,8 +191,9 @@ function balance(
 ): void {
   const { load, rebalanceIntervalMs: intervalMs = 10_000 } = options;
   const { pool } = elementOptions;
+  if (element.policyUpdates !== undefined) reportToPolicy(element.policyUpdates, scheduler, hasState);
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
-  if (load !== undefined || options.policy === undefined)
+  if (load !== undefined || !namesPolicy(options))
     void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler, hasState });
   if (hasState && intervalMs < Infinity && 'load' in element.state.policy)
     void shareSessions({
