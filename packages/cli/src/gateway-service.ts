@@ -17,6 +17,7 @@ import type { CommandContext } from './program/define-command.ts';
 import { workerRole } from './reloading.ts';
 import { flag, integer, parsed, type SettingValues, withDefault } from './settings/setting.ts';
 import { clientOptions, clientSettings, serviceSettings } from './settings/shared-settings.ts';
+import { clientPolicySettings, loadPolicies } from './settings/policy-settings.ts';
 
 /** Reads `host:port`, or a port of 127.0.0.1. */
 export function parsePort(text: string): HostAndPort {
@@ -38,6 +39,7 @@ export const gatewaySettings = {
   metrics: metricsSetting,
   json: flag('print the addresses as JSON when ready'),
   ...clientSettings,
+  ...clientPolicySettings,
   ...serviceSettings,
 };
 
@@ -60,6 +62,8 @@ interface GatewayService {
   readonly title: string;
   readonly following?: FollowOptions;
   readonly balance?: Balance;
+  /** What to log if a pool has a custom policy that `--policy-module` has not loaded. */
+  readonly missingPolicyText?: string;
   /** @param poolOf follows a pool until the command ends */
   start(poolOf: (name: string) => FollowedPool, options: Omit<ListenOptions, 'listen'>): Promise<Listener>;
 }
@@ -71,11 +75,15 @@ export async function runGateway(
   service: GatewayService,
 ): Promise<number> {
   if (values.untilStdinEnds) interruption.followStandardInput();
-  const options = { log, ...clientOptions(values, 'connects'), ...service.following };
+  const policies = await loadPolicies(values);
+  const options = { log, policies, ...clientOptions(values, 'connects'), ...service.following };
   const pools: FollowedPool[] = [];
   const poolOf = (name: string): FollowedPool => {
-    const pool = pools.find((each) => each.name === name) ?? new FollowedPool(name, options, service.balance);
-    if (!pools.includes(pool)) pools.push(pool);
+    const known = pools.find((each) => each.name === name);
+    if (known !== undefined) return known;
+    const pool = new FollowedPool(name, options, service.balance);
+    if (service.missingPolicyText !== undefined) pool.warnOfMissingPolicy(service.missingPolicyText);
+    pools.push(pool);
     return pool;
   };
   const metrics = new GatewayMetrics(pools);

@@ -16,6 +16,6 @@ export { startTcpProxy } from './proxy/tcp-proxy.ts';
 export { startUdpProxy } from './proxy/udp-proxy.ts';
 export { httpCheck } from './register/http-check.ts';
 export { keepRegistered } from './register/keep-registered.ts';
-export { commandLoad, machineLoad } from './register/load.ts';
+export { commandLoad, commandSessions, machineLoad } from './register/load.ts';
 export { checkTimeoutsMs, serverCheck } from './register/server-check.ts';
-export { ServerMonitor } from './register/server-monitor.ts';
+export { type CustomPolicy, ServerMonitor } from './register/server-monitor.ts';

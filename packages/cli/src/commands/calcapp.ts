@@ -11,6 +11,7 @@ import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, inGroup, integer, text, withDefault } from '../settings/setting.ts';
 import type { SettingValues } from '../settings/setting.ts';
 import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
+import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
 
 /** Options of `rserpool serve calcapp`. */
 export const calcAppSettings = inGroup('CalcApp', {
@@ -32,6 +33,7 @@ export function calcAppService(
 
 const settings = {
   ...clientSettings,
+  ...clientPolicySettings,
   pool: withDefault(text('<handle>', 'pool handle'), calcAppPool),
   count: integer('<n>', 'number of jobs (default: until Ctrl-C)', { min: 1 }),
   size: withDefault(integer('<n>', 'mean calculations of a job', { min: 1, max: 1e14 }), 5e6),
@@ -55,7 +57,8 @@ export const calcAppCommand = defineCommand({
     ['calcapp --count 1 --size 6e7 --constant', 'one long job: kill its server, and another one continues'],
   ],
   async run({ log, output, interruption }, values) {
-    const user = new PoolUser({ log, ...clientOptions(values, 'connects') });
+    const policies = await loadPolicies(values);
+    const user = new PoolUser({ log, policies, ...clientOptions(values, 'connects') });
     const signal = AbortSignal.any([interruption.signal, output.closed]);
     const total = { jobs: 0, calculations: 0, handlingMs: 0, failovers: 0 };
     try {

@@ -3,6 +3,7 @@ import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
+import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
 
 /** A class with whatever methods the pool has. */
 type AnyClass = new () => Readonly<Record<string, (input?: unknown) => AsyncIterable<unknown>>>;
@@ -22,6 +23,7 @@ export const callCommand = defineCommand({
       10_000,
     ),
     ...clientSettings,
+    ...clientPolicySettings,
   },
   logLevel: 'warn',
   examples: [
@@ -35,7 +37,8 @@ export const callCommand = defineCommand({
     const timeout = new AbortController();
     const timer = setTimeout(() => timeout.abort(), values.timeout);
     const signal = AbortSignal.any([interruption.signal, output.closed, timeout.signal]);
-    const service = connect<AnyClass>(pool, { log, ...clientOptions(values, 'connects') });
+    const policies = await loadPolicies(values);
+    const service = connect<AnyClass>(pool, { log, policies, ...clientOptions(values, 'connects') });
     try {
       for await (const item of service.session()[method]?.(inputOf(input), { signal }) ?? []) {
         clearTimeout(timer);

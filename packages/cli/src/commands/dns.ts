@@ -50,6 +50,7 @@ export const dnsCommand = defineCommand({
   run: (context, values, operands) =>
     runGateway(context, values, {
       title: `DNS server for zone ${values.zone}`,
+      missingPolicyText: 'answers list the servers in turn; add --policy-module',
       start(poolOf, common) {
         const pools = operands.map((operand) => {
           const [, label = operand, name = operand] = /^(.*?)=(.*)$/.exec(operand) ?? [];

@@ -8,6 +8,7 @@ import { defineCommand } from '../program/define-command.ts';
 import { deadlineSetting, patience } from '../settings/deadline-setting.ts';
 import { duration, integer, parsed, text, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings, statusReportSettings } from '../settings/shared-settings.ts';
+import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
 
 const { c1Real, c1Imaginary, c2Real, c2Imaginary } = mandelbrotSet;
 /** Points on one side of a picture of `rserpool fractal`. */
@@ -34,6 +35,7 @@ export const fractalCommand = defineCommand({
     ),
     region: parsed('<re,im,re,im>', 'two opposite corners (default: the whole Mandelbrot set)', corners),
     ...clientSettings,
+    ...clientPolicySettings,
     ...statusReportSettings,
     pool: withDefault(text('<handle>', 'pool handle'), fractalPool),
     silence: withDefault(
@@ -54,7 +56,8 @@ export const fractalCommand = defineCommand({
     ['fractal --region 1.25,0.02,1.26,0.03', 'look closer'],
   ],
   async run({ log, interruption, output }, values) {
-    const user = new PoolUser({ log, ...clientOptions(values, 'connects') });
+    const policies = await loadPolicies(values);
+    const user = new PoolUser({ log, policies, ...clientOptions(values, 'connects') });
     const reporter = reportUserStatus(user, fractalPpid, values, log);
     const [real, imaginary, real2, imaginary2] = values.region ?? [c1Real, c1Imaginary, c2Real, c2Imaginary];
     const parameters = {

@@ -58,6 +58,7 @@ export const gatewayCommand = defineCommand({
     try {
       return await runGateway(context, values, {
         title: 'HTTP API',
+        missingPolicyText: '/select returns the servers in turn; add --policy-module',
         following: { withLabels: true },
         start: (poolOf, common) =>
           startHttpApi([...new Set(names)].map(poolOf), {

@@ -14,6 +14,7 @@ import {
   statusReportSettings,
   untilStdinEnds,
 } from '../settings/shared-settings.ts';
+import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
 
 /** `rserpool ping`: a ping-pong client. */
 export const pingCommand = defineCommand({
@@ -22,6 +23,7 @@ export const pingCommand = defineCommand({
   arguments: [],
   settings: {
     ...clientSettings,
+    ...clientPolicySettings,
     ...statusReportSettings,
     pool: withDefault(text('<handle>', 'pool handle'), pingPongPool),
     count: integer('<n>', 'number of pings (default: until Ctrl-C)', { min: 1 }),
@@ -49,7 +51,8 @@ export const pingCommand = defineCommand({
   ],
   async run(context, settings) {
     const { log, interruption } = context;
-    const user = new PoolUser({ log, ...clientOptions(settings, 'connects') });
+    const policies = await loadPolicies(settings);
+    const user = new PoolUser({ log, policies, ...clientOptions(settings, 'connects') });
     const reporter = reportUserStatus(user, pingPongPpid, settings, log);
     const client = new PingPongClient({
       user,

@@ -17,6 +17,7 @@ import { shutDownWithin } from '../interruption.ts';
 import { membershipPrinter } from '../output/membership.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { wrongOption } from '../settings/option-file.ts';
+import { customPolicyOf, customPolicySettings } from '../settings/register-policy.ts';
 import { choice, duration, flag, integer, parsed, text, withDefault } from '../settings/setting.ts';
 import {
   addressNotes,
@@ -76,6 +77,7 @@ export const registerCommand = defineCommand({
       'how clients choose among the servers of the pool (default: round-robin; with a load, randomized-least-used, since least-used sends all clients to one server between two reports)',
       (name) => fromWirePolicy(parsePolicy(name)),
     ),
+    ...customPolicySettings,
     metrics: metricsSetting,
     json: flag('print one JSON object for each change'),
     ...elementSettings,
@@ -115,6 +117,7 @@ export const registerCommand = defineCommand({
           : httpCheck(service, checkHttp, checkTimeout),
       load: loadCommand === undefined ? load && machineLoad(load) : commandLoad(loadCommand),
       policy: values.policy,
+      customPolicy: await customPolicyOf(values, log),
       log,
     });
     const options = {

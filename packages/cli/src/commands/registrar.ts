@@ -15,7 +15,7 @@ import { shutDownWithin } from '../interruption.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';
 import { retiredRegistrarSettings } from '../compatibility.ts';
 import { eventSentence, firstSteps } from '../output/registrar-events.ts';
-import { policyModuleAt } from '../settings/policy-settings.ts';
+import { loadPolicies } from '../settings/policy-settings.ts';
 import {
   identifier,
   duration,
@@ -148,7 +148,7 @@ export const registrarCommand = defineCommand({
   notes: addressNotes,
   async run(context, values) {
     const { log, interruption } = context;
-    const policies = await Promise.all(values.policyModule.map(policyModuleAt));
+    const policies = await loadPolicies(values);
     const registrar = await Registrar.start({ ...registrarOptions(values, log), policies });
     const shutdownSteps: (() => Promise<void>)[] = [() => registrar.stop()];
     try {

@@ -4,6 +4,7 @@ import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
+import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
 
 /** `rserpool resolve`: for clients that know nothing of RSerPool. */
 export const resolveCommand = defineCommand({
@@ -15,6 +16,7 @@ export const resolveCommand = defineCommand({
     timeout: withDefault(duration('<ms>', 'how long to wait for a registrar', { minMs: 1 }), 5_000),
     json: flag('print one JSON object for each server, with its protocol'),
     ...clientSettings,
+    ...clientPolicySettings,
   },
   logLevel: 'warn',
   examples: [
@@ -23,7 +25,8 @@ export const resolveCommand = defineCommand({
   ],
   notes: ['Servers join a pool with rserpool serve, rserpool register or the library.'],
   async run({ output, log, interruption }, values, [pool = '']) {
-    const user = new PoolUser({ log, ...clientOptions(values, 'connects') });
+    const policies = await loadPolicies(values);
+    const user = new PoolUser({ log, policies, ...clientOptions(values, 'connects') });
     try {
       const found = await user.resolve(pool, { timeoutMs: values.timeout, signal: interruption.signal });
       for (const { elementId, userTransport } of values.all ? found : found.slice(0, 1)) {

@@ -185,7 +185,7 @@ export const serveCommand = defineCommand({
         ...given({
           pool: values.pool,
           policy: values.policy,
-          policyModule: await servedPolicyModule(service, values),
+          policyModule: await servedPolicyModule(service, values, log),
           listen: values.listen,
           advertise: values.advertise === undefined ? undefined : { users: values.advertise },
           elementId: values.id,

@@ -10,6 +10,7 @@ import { type CommandContext, defineCommand } from '../program/define-command.ts
 import { deadlineSetting, patience } from '../settings/deadline-setting.ts';
 import { duration, flag, text, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings, statusReportSettings } from '../settings/shared-settings.ts';
+import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
 
 /** `rserpool terminal`: sends lines from standard input to a pool, and prints the replies. */
 export const terminalCommand = defineCommand({
@@ -18,6 +19,7 @@ export const terminalCommand = defineCommand({
   arguments: [],
   settings: {
     ...clientSettings,
+    ...clientPolicySettings,
     ...statusReportSettings,
     pool: withDefault(text('<handle>', 'pool handle'), echoPool),
     deadline: deadlineSetting,
@@ -37,7 +39,8 @@ export const terminalCommand = defineCommand({
   async run(context, settings) {
     const { log, interruption, output } = context;
     const signal = AbortSignal.any([interruption.signal, output.closed]);
-    const user = new PoolUser({ log, ...clientOptions(settings, 'connects') });
+    const policies = await loadPolicies(settings);
+    const user = new PoolUser({ log, policies, ...clientOptions(settings, 'connects') });
     const reporter = reportUserStatus(user, PayloadProtocol.unspecified, settings, log);
     try {
       const session = await user.openSession(settings.pool, {

@@ -23,6 +23,7 @@ import type { SettingValues } from '../settings/setting.ts';
 import { clientOptions, clientSettings, given, untilStdinEnds } from '../settings/shared-settings.ts';
 import { defaultHttp } from './dispatcher-state.ts';
 import { watchedCertificate } from './sip-certificate.ts';
+import { clientPolicySettings } from '../settings/policy-settings.ts';
 
 const sipPort = 5060;
 const partnerPort = 7060;
@@ -198,6 +199,7 @@ export const settings = {
     ),
   }),
   ...clientSettings,
+  ...clientPolicySettings,
 };
 
 /** @throws CommandError usage for options that do not belong together, or that this system cannot follow */

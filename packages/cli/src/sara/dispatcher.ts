@@ -7,6 +7,7 @@ import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { wrongOption } from '../settings/option-file.ts';
 import { dispatcherOptions, settings } from './dispatcher-settings.ts';
+import { loadPolicies } from '../settings/policy-settings.ts';
 
 /** `rserpool sara dispatcher`: runs until it is stopped. */
 export const dispatcherCommand = defineCommand({
@@ -53,7 +54,8 @@ export const dispatcherCommand = defineCommand({
   async run({ output, log, interruption }, values) {
     if (values.untilStdinEnds) interruption.followStandardInput();
     const options = dispatcherOptions(values, log);
-    const dispatcher = new SaraDispatcher(options);
+    const policies = await loadPolicies(values);
+    const dispatcher = new SaraDispatcher({ ...options, user: { ...options.user, policies } });
     const closeRecords =
       values.callRecords === undefined ? undefined : writeRecords(dispatcher, values.callRecords, log);
     const tell = (event: string, text: string, fields: object): void => {

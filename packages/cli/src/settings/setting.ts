@@ -98,6 +98,16 @@ export function integer(
   };
 }
 
+export function positiveNumber(argument: string, description: string): Setting<number, undefined> {
+  return {
+    argument,
+    description,
+    schema: unquoted(z.number().refine((value) => value > 0, 'expected a number above 0')),
+    fromText: (given) => numberFrom(last(given)),
+    initial: undefined,
+  };
+}
+
 const unitsMs = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
 
 /**

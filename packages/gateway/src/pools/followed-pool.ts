@@ -1,10 +1,10 @@
 import type { Socket } from 'node:net';
 import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
-import type { PoolMember } from '@rserpool/core';
+import type { PolicyDefinition, PoolMember } from '@rserpool/core';
 import type { Labels } from '@rserpool/wire';
 import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
 import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
-import { AsyncContext, onAbort } from 'rserpool/internal';
+import { AsyncContext, onAbort, policiesCheck } from 'rserpool/internal';
 import { gatewayRulesOf } from '../compatibility.ts';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';
@@ -90,7 +90,8 @@ export class FollowedPool {
     this.user = new PoolUser({ ...userOptions, subscribe: true, items: Infinity });
     const rules = gatewayRulesOf(options);
     this.#asksForUnknownPolicy = rules.asksForUnknownPolicy;
-    const policies = new PolicyRegistry([...policyDefinitions, ...(options.policies ?? [])]);
+    const custom = policiesCheck(options.policies ?? [], 'policies') as PolicyDefinition[];
+    const policies = new PolicyRegistry([...policyDefinitions, ...custom]);
     this.balancer = new Balancer(new NodeHost(this.log), policies, drainMs ?? rules.drainMs, balance);
     this.user.on('event', (event) => this.#onEvent(event));
     this.#unsubscribe = onAbort(options.signal, () => void this.close());
@@ -122,6 +123,15 @@ export class FollowedPool {
   onRefresh(listener: () => void): () => void {
     this.#refreshListeners.add(listener);
     return () => void this.#refreshListeners.delete(listener);
+  }
+
+  /** For users of the balancer that cannot ask a registrar for each selection: warns once if the pool's custom policy is not loaded. */
+  warnOfMissingPolicy(text: string): void {
+    const stop = this.onRefresh(() => {
+      if (!this.balancer.lacksPolicy) return;
+      this.log('warn', 'custom policy not loaded', { text, pool: this.name });
+      stop();
+    });
   }
 
   /**

@@ -37,12 +37,23 @@ function cpuTimes(): { readonly busyMs: number; readonly allMs: number } {
 
 /** The load that a shell command prints. */
 export function commandLoad(command: string): LoadSource {
+  return async () => parseLoad(await outputOf(command));
+}
+
+/** The number of sessions that a shell command prints. */
+export function commandSessions(command: string): () => Promise<number> {
   return async () => {
-    const output = await runCommand(command, commandTimeoutMs).catch((cause: unknown) => {
-      throw new Error(`the command ${messageOf(cause)}`, { cause });
-    });
-    return parseLoad(output.slice(0, maxOutputLength));
+    const text = (await outputOf(command)).trim();
+    if (/^\d{1,15}$/.test(text)) return Number(text);
+    throw new Error(`expected a whole number of sessions, got ${JSON.stringify(text)}`);
   };
+}
+
+async function outputOf(command: string): Promise<string> {
+  const output = await runCommand(command, commandTimeoutMs).catch((cause: unknown) => {
+    throw new Error(`the command ${messageOf(cause)}`, { cause });
+  });
+  return output.slice(0, maxOutputLength);
 }
 
 /** Reads `0.25`, `25%` or `5/20`. A bare 25 is refused: if it meant percent, 1 would be ambiguous. */

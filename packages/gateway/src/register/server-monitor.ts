@@ -1,14 +1,25 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { Log, Policy, PoolElement } from 'rserpool';
+import { type PolicyReporter, statusWithoutSessions } from 'rserpool/internal';
 import { invalid, messageOf } from '../gateway-error.ts';
 import type { LoadSource } from './load.ts';
+
+/** A policy module, and the sources of what its `report` function reads. */
+export interface CustomPolicy {
+  readonly reporter: PolicyReporter;
+  readonly countSessions: (() => Promise<number>) | undefined;
+  readonly maxSessions: number;
+  readonly capacity: number;
+}
 
 export interface ServerMonitorOptions<Server = void> {
   /** Whether the server works; may reject to say why it does not. */
   readonly check: (server: Server) => Promise<boolean>;
   readonly load: LoadSource | undefined;
   readonly policy: Policy | undefined;
+  /** In place of `policy` and `load`. */
+  readonly customPolicy?: CustomPolicy | undefined;
   readonly log: Log;
 }
 
@@ -48,7 +59,8 @@ export class ServerMonitor<Server = void> {
 
   /** The policy with the present load. @throws RSerPoolError invalid-argument */
   async policy(): Promise<Policy | undefined> {
-    const { load: measure, policy = defaultLoadPolicy } = this.#options;
+    const { load: measure, policy = defaultLoadPolicy, customPolicy } = this.#options;
+    if (customPolicy !== undefined) return this.#customReport(customPolicy);
     if (measure === undefined) return this.#options.policy;
     if (!('load' in policy)) throw invalid(`policy ${policy.name} ignores the load: choose a least-used one`);
     let problem: string | undefined;
@@ -63,12 +75,28 @@ export class ServerMonitor<Server = void> {
 
   /** Reports the load until the element leaves for good. Each report also resets its degradation. */
   async report(element: PoolElement, intervalMs: number): Promise<void> {
-    if (this.#options.load === undefined) return;
+    if (this.#options.load === undefined && this.#options.customPolicy === undefined) return;
     const { signal } = element;
     while (await sleep(intervalMs, true, { signal }).catch(() => false)) {
       const policy = await this.policy();
       if (policy !== undefined && !signal.aborted) element.updatePolicy(policy);
     }
+  }
+
+  async #customReport({ reporter, countSessions, maxSessions, capacity }: CustomPolicy): Promise<Policy> {
+    if (countSessions === undefined) {
+      const advice =
+        'register cannot count the sessions of another program. Add a --sessions-command that prints their number';
+      return reporter.report(statusWithoutSessions({ maxSessions, capacity }, advice));
+    }
+    let problem: string | undefined;
+    const sessions = await countSessions().catch((thrown: unknown) => {
+      problem = `${messageOf(thrown)}; reporting ${maxSessions} sessions`;
+      return maxSessions;
+    });
+    this.#note('load unknown', problem);
+    this.#load.set(Math.min(1, sessions / maxSessions));
+    return reporter.report({ sessions, maxSessions, capacity });
   }
 
   /** Logs a problem when it begins or changes. */
