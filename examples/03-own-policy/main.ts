@@ -1,46 +1,28 @@
-// A custom selection policy, which prefers the newest version of a service. Run it with `npx tsx examples/03-own-policy/main.ts`.
-import { PoolElement, PoolUser, Registrar } from 'rserpool';
-import type { PolicyDefinition, PolicyMember, PolicyOrder } from 'rserpool';
+// One policy file from simulation to deployment: predicts how it compares with least-used, then measures both on real processes.
+// Run it with `npx tsx examples/03-own-policy/main.ts`. It takes about a minute.
+import type { PolicyModule } from 'rserpool';
+import { measure } from './measure.ts';
+import { predict } from './predict.ts';
+import { durationMs, requests, speeds } from './workload.ts';
 
-const newestFirst: PolicyDefinition = {
-  name: 'newest-first',
-  type: 0x80000001, // private use (RFC 5356 section 7.1)
-  accepts: (policy) => policy.name === 'other' && policy.data.length === 1,
-  createOrder: <M extends PolicyMember>(): PolicyOrder<M> => {
-    const members = new Set<M>();
-    const version = ({ policy }: M): number => (policy.name === 'other' ? (policy.data[0] ?? 0) : 0);
-    return {
-      add: (member) => void members.add(member),
-      update: () => undefined, // nothing is precomputed
-      remove: (member) => void members.delete(member),
-      select: (items) => [...members].sort((a, b) => version(b) - version(a)).slice(0, items),
-    };
-  },
-};
+const file = new URL('shortest-delay.mjs', import.meta.url);
+const { default: shortestDelay } = (await import(file.href)) as { default: PolicyModule };
+const names = ['least-used', shortestDelay.name];
 
-const registrar = await Registrar.start({
-  asap: '127.0.0.1:0',
-  enrp: '127.0.0.1:0',
-  policies: [newestFirst],
-});
-const registrars = [registrar.asapAddress];
-const elements = await Promise.all(
-  [1, 3, 2].map((version) =>
-    PoolElement.register({
-      registrars,
-      pool: 'Service',
-      elementId: version,
-      policy: { name: 'other', type: newestFirst.type, data: Uint8Array.of(version) },
-      serve: () => undefined,
-    }),
-  ),
-);
+console.log(`Simulating ${requests.length} requests on servers of the speeds ${speeds.join(', ')}.`);
+const predictedMs = [predict('least-used'), predict(shortestDelay)];
 
-const user = new PoolUser({ registrars, policies: [newestFirst] });
-const order = await user.resolve('Service');
-console.log(order.map(({ elementId }) => `version ${elementId}`).join(', '));
-const session = await user.openSession('Service'); // the client selects with the same policy
-console.log(`the session is with version ${session.state.element?.elementId}`);
-await session.close();
-await Promise.all([user.close(), ...elements.map((element) => element.deregister())]);
-await registrar.stop();
+console.log(`Sending the same requests to ${speeds.length} server processes for ${durationMs / 1_000} s.\n`);
+const measuredMs = await measure(names, shortestDelay);
+
+printRow('policy', 'predicted', 'measured', 'error');
+for (const [index, name] of names.entries()) {
+  const predicted = predictedMs[index] ?? NaN;
+  const measured = measuredMs[index] ?? NaN;
+  const errorPercent = (100 * (predicted - measured)) / measured;
+  printRow(name, `${predicted.toFixed(0)} ms`, `${measured.toFixed(0)} ms`, `${errorPercent.toFixed(1)} %`);
+}
+
+function printRow(name: string, ...cells: string[]): void {
+  console.log(name.padEnd(16) + cells.map((cell) => cell.padStart(11)).join(''));
+}

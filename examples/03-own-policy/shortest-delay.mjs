@@ -1,4 +1,4 @@
-// A custom policy in a file, for `rserpool sim` and for `--policy-module`: it selects the server at which a new request would be done first.
+// A custom policy for the simulator, registrars, servers and clients: it selects the server at which a new request would be done first.
 
 const delayOf = ({ policy: { data } }) => new DataView(data.buffer, data.byteOffset).getFloat64(0);
 
