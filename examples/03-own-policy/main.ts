@@ -5,6 +5,7 @@ import { measure } from './measure.ts';
 import { predict } from './predict.ts';
 import { durationMs, requests, speeds } from './workload.ts';
 
+const tolerancePercent = 15;
 const file = new URL('shortest-delay.mjs', import.meta.url);
 const { default: shortestDelay } = (await import(file.href)) as { default: PolicyModule };
 const names = ['least-used', shortestDelay.name];
@@ -21,6 +22,9 @@ for (const [index, name] of names.entries()) {
   const measured = measuredMs[index] ?? NaN;
   const errorPercent = (100 * (predicted - measured)) / measured;
   printRow(name, `${predicted.toFixed(0)} ms`, `${measured.toFixed(0)} ms`, `${errorPercent.toFixed(1)} %`);
+  if (Math.abs(errorPercent) <= tolerancePercent) continue;
+  console.error(`The prediction for ${name} is off by over ${tolerancePercent} %. Is this machine busy?`);
+  process.exitCode = 1;
 }
 
 function printRow(name: string, ...cells: string[]): void {
