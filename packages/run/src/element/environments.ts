@@ -117,6 +117,7 @@ export class Environments {
         {
           folder,
           signal,
+          tell: (text) => (output = Buffer.concat([output, Buffer.from(`the set-up ${text}\n`)])),
           onOutput: async (_, stream) => {
             for await (const part of stream)
               output = Buffer.concat([output, part as Buffer]).subarray(-maxSetupOutputBytes); // there is no encoding

@@ -16,6 +16,7 @@ import {
   stateOf,
   usesMoreThan,
 } from './process-table.ts';
+import { StartCheck } from './start-check.ts';
 
 const defaultLimits = {
   /** Of one job. With more it is killed, because a program that starts itself again and again would take the whole machine. */
@@ -67,6 +68,7 @@ export class JobProcesses {
   readonly #mark = `${marker}=${randomBytes(12).toString('hex')}`;
   readonly #jobs = new Map<string, RunningJob>();
   readonly #launch: ReturnType<typeof newLauncher>;
+  readonly #startCheck: StartCheck;
   readonly #ofMachine = { TMPDIR: tmpdir(), ...machineVariables(process.env) }; // GNU parallel always sets it
   readonly #keeper: ReturnType<typeof startKeeper>;
   /** The mark of each process that was seen. For others, how often none was found: during `exec` the environment is empty. */
@@ -78,18 +80,38 @@ export class JobProcesses {
   constructor(folder: string, limits: Partial<typeof defaultLimits> = {}) {
     this.#folder = folder;
     this.#launch = newLauncher(folder);
+    this.#startCheck = new StartCheck(folder);
     this.#limits = { ...defaultLimits, ...limits };
     this.#keeper = startKeeper(this.#mark, folder);
   }
 
   /** Runs a command in a shell. @throws if the element's disk was full meanwhile */
   run(request: ProcessRequest, surroundings: Surroundings): Promise<ProcessEnd> {
-    return withRoom(this.#folder, () => this.#run(request, surroundings));
+    return withRoom(this.#folder, () =>
+      this.#startCheck.run({
+        run: (reportPath) => this.#run(request, surroundings, reportPath),
+        probe: (reportPath) => this.#probe(request, surroundings, reportPath),
+        hasOwnStartUp: 'BASH_ENV' in request.variables,
+        tell: (text) => surroundings.tell?.(text),
+      }),
+    );
+  }
+
+  /** Whether a shell with the job's variables and folder gets as far as its command. */
+  async #probe(request: ProcessRequest, { folder, signal }: Surroundings, reportPath: string): Promise<boolean> {
+    const word = 'rserpool-started';
+    let hasStarted = false;
+    const onOutput = async (_: unknown, output: Readable): Promise<void> => {
+      for await (const part of output) hasStarted ||= String(part).includes(word);
+    };
+    await this.#run({ ...request, command: `echo ${word}` }, { folder, signal, onOutput }, reportPath);
+    return hasStarted;
   }
 
   async #run(
     request: ProcessRequest,
     { folder, signal, stdin = '/dev/null', onOutput, tell = () => undefined }: Surroundings,
+    reportPath: string,
   ): Promise<ProcessEnd> {
     const { command, timeMs = Infinity, memoryBytes = Infinity, killsAtOnce = false } = request;
     const mark = `${this.#mark}.${++this.#count}`;
@@ -114,6 +136,7 @@ export class JobProcesses {
         stdin,
         variables,
         inherits,
+        reportPath,
       });
       job.group = pid;
       this.#seen.set(pid, mark);

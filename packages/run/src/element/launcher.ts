@@ -21,6 +21,8 @@ export interface Launch {
   readonly variables: Readonly<Record<string, string>>;
   /** The job also has the variables of this process. */
   readonly inherits: boolean;
+  /** Where the shell records which start-up file it is reading. */
+  readonly reportPath: string;
 }
 
 interface Exit {
@@ -46,7 +48,8 @@ export function newLauncher(folder: string): Launcher {
   const hasPerl = hasProcessTable && spawnSync('perl', ['-e', '1']).status === 0;
   const idle = new Set<Launcher>();
   return (given) => {
-    const launch = { ...given, variables: withStartUp(given.variables, given.inherits ? env : {}, folder) };
+    const variables = withStartUp(given.variables, given.inherits ? env : {}, folder, given.reportPath);
+    const launch = { ...given, variables };
     if (!hasPerl) return launchInShell(launch, env);
     const [launcher = perlLauncher(env, idle)] = idle;
     idle.delete(launcher);

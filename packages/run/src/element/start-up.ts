@@ -6,30 +6,54 @@ import { shellQuoted } from '../jobs/command-template.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** It has no values, and neither has the command line: they can be secrets. */
-const script = `unset BASH_ENV; eval "unset RSERPOOL_START; $RSERPOOL_START"
+/** Defines the `_rsp` variables. The script has no values, and neither has the command line: they can be secrets. */
+const readSettings = `unset BASH_ENV; eval "unset RSERPOOL_START; $RSERPOOL_START"`;
+
+/** The report gets a line with the name of each file before that is read, and an empty line at the end. See start-check.ts. */
+const report = (word: string): string => `builtin printf '%s\\n' ${word} >>"$_rsp_report" || exit 126`;
+
+/** The machine's traps must change neither a job's output nor its exit code. An EXIT trap may have to clean up, so it runs in a subshell. */
+const containTraps = `trap - ERR DEBUG RETURN INT TERM
+eval "_rsp_trap=($(trap -p EXIT))"
+[ -z "\${_rsp_trap[2]-}" ] || trap "(eval $(printf %q "\${_rsp_trap[2]}")) </dev/null >/dev/null 2>&1 || :" EXIT`;
+
+const readMachineFiles = `{
 _rsp_folder=$PWD _rsp_options=$SHELLOPTS _rsp_values=() _rsp_code=\${_rsp_functions:+$(declare -f $_rsp_functions)}
 for _rsp in $_rsp_names; do _rsp_values+=(\${!_rsp+"$_rsp=\${!_rsp}"}); done
-for _rsp in "\${_rsp_files[@]}"; do [ ! -r "$_rsp" ] || . "$_rsp" || :; done </dev/null >/dev/null 2>&1
+for _rsp in "\${_rsp_files[@]}"; do [ ! -r "$_rsp" ] || { ${report('"$_rsp"')}; . "$_rsp" || :; }; done
+${containTraps}
 IFS=$' \\t\\n'
 [ "$SHELLOPTS" = "$_rsp_options" ] || set +o \${SHELLOPTS//:/ +o } -o \${_rsp_options//:/ -o }
+${report("''")}
+} </dev/null >/dev/null 2>&1
 [ "$PWD" = "$_rsp_folder" ] || builtin cd "$_rsp_folder" || exit 126
 [ -z "$_rsp_code" ] || { unalias $_rsp_functions 2>/dev/null || :; eval "$_rsp_code"; export -f $_rsp_functions; }
-export "\${_rsp_values[@]}"
-[ ! -r "$_rsp_last" ] || . "$_rsp_last"
-unset \${!_rsp*}
+export "\${_rsp_values[@]}"`;
+
+/** Reads the BASH_ENV that the run has sent, as bash would: without a search in PATH, and, thanks to `builtin`, with a working `set -e`. */
+const readSentFile = `case $_rsp_last in '~/'*) _rsp_last=~/\${_rsp_last#*/};; */*|'') ;; *) _rsp_last=./$_rsp_last;; esac
+[ ! -r "$_rsp_last" ] || { ${report('"$_rsp_last"')}; builtin . "$_rsp_last" || :; }`;
+
+/** One compound command, so that bash has parsed all of it before a start-up file can define aliases. */
+const script = `{
+${readSettings}
+if [ -n "\${_rsp_files-}" ]; then ${readMachineFiles}; fi
+${readSentFile}
+{ ${report("''")}; unset "\${!_rsp@}"; } >/dev/null 2>&1
+}
 `;
 
 /**
  * @param folder where the script is kept
+ * @param reportPath where the script records its progress
  * @returns the variables with which bash has to start, beside the inherited ones
  */
-export function withStartUp(promised: Variables, inherited: NodeJS.ProcessEnv, folder: string): Variables {
+export function withStartUp(promised: Variables, inherited: NodeJS.ProcessEnv, folder: string, reportPath: string): Variables {
   const [client, level, own] = ['SSH_CLIENT', 'SHLVL', 'BASH_ENV'].map(
     (key) => promised[key] ?? inherited[key],
   );
   const readsBashrc = client !== undefined && !(Number(level) >= 1);
-  if (!readsBashrc && (own === undefined || 'BASH_ENV' in promised)) return promised;
+  if (!readsBashrc && own === undefined) return promised;
   const path = join(folder, 'start-up');
   if (statSync(path, { throwIfNoEntry: false })?.size !== script.length) writeFileSync(path, script);
   const names = (pattern: RegExp): string =>
@@ -39,10 +63,12 @@ export function withStartUp(promised: Variables, inherited: NodeJS.ProcessEnv, f
         .join(' '),
     );
   const expanded = `"${own?.replaceAll('"', '\\"') ?? ''}"`; // as bash treats BASH_ENV
+  const [sentFile, inheritedFile] = 'BASH_ENV' in promised ? [expanded, ''] : ['', expanded];
   const settings = [
     own === undefined ? '' : `export BASH_ENV=${shellQuoted(own)}`,
-    `_rsp_files=(${readsBashrc ? '/etc/bash.bashrc ~/.bashrc' : expanded})`,
-    `_rsp_last=${'BASH_ENV' in promised ? expanded : ''}`,
+    `_rsp_files=(${readsBashrc ? '/etc/bash.bashrc ~/.bashrc' : inheritedFile})`,
+    `_rsp_last=${sentFile}`,
+    `_rsp_report=${shellQuoted(reportPath)}`,
     `_rsp_names=${names(/^(?!(?:_|SHELLOPTS|BASHOPTS|E?UID|PPID)$)([A-Za-z_]\w*)$/)}`,
     `_rsp_functions=${names(/^BASH_FUNC_(.+)%%$/)}`,
   ];
