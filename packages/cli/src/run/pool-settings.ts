@@ -34,7 +34,7 @@ export const poolSettings = {
     ssh: text('<command>', 'use this instead of ssh (default: $PARALLEL_SSH, or ssh)'),
     sshNode: text(
       '<path>',
-      'where the hosts have Node.js (default: the first that is new enough in their PATH, nvm or conda; a host without any gets this one, in ~/.cache/rserpool)',
+      'where the hosts have Node.js (default: the first that is new enough in their PATH, nvm or conda; a host without any gets this one, in ~/.cache/rserpool or else in its temporary folder)',
     ),
     sshdelay: duration('<seconds>', 'least time between two logins', { minMs: 0, usualMs: 1_000 }),
   }),

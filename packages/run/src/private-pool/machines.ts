@@ -28,7 +28,7 @@ export interface SlurmWorkers {
 /** Where a run gets machines of its own. Without these options, it uses those that the registrars know. */
 export interface MachineOptions {
   readonly ssh?: SshOptions | undefined;
-  /** Where these machines keep the folders of jobs. */
+  /** Where these machines keep the folders of jobs, and our Node if their cache cannot. */
   readonly tmpdir?: string | undefined;
   /** With `command`, the machines join the registrars' pool. */
   readonly slurm?:
@@ -54,6 +54,7 @@ export function poolUserOf(settings: Settings, client: PoolUserOptions): PoolUse
   const {
     ssh,
     slurm,
+    tmpdir,
     maxJobs,
     jobsPerMachine = (cpus: number) => cpus,
     cpus: slotsOfJob = 1,
@@ -65,7 +66,7 @@ export function poolUserOf(settings: Settings, client: PoolUserOptions): PoolUse
     maxJobs === undefined
       ? Math.max(1, jobsPerMachine(cpus))
       : slotsOfJob * (maxJobs === Infinity ? maxSlots : maxJobs);
-  if (ssh !== undefined) pool.source = new SshHosts(pool, ssh, slotsOf, tell);
+  if (ssh !== undefined) pool.source = new SshHosts(pool, { ...ssh, tmpdir }, slotsOf, tell);
   return pool;
 }
 

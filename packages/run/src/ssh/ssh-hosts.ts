@@ -11,6 +11,7 @@ import { Link } from '../private-pool/link.ts';
 import type { MachineSource, PrivatePool } from '../private-pool/private-pool.ts';
 import { isThisMachine } from './logins.ts';
 import type { Login } from './logins.ts';
+import { NodeUploads } from './node-upload.ts';
 import { WorkerStart } from './worker-start.ts';
 import type { Failure, StartOptions } from './worker-start.ts';
 
@@ -39,6 +40,8 @@ export interface SshOptions {
   readonly onQuestion?: ((login: Promise<unknown>) => void) | undefined;
 }
 
+type HostOptions = SshOptions & Pick<StartOptions, 'tmpdir'>;
+
 interface Host {
   readonly login: Login;
   /** `starting` only during the first login. */
@@ -58,7 +61,7 @@ const failureOf = (thrown: unknown): Failure => ({
 /** Keeps a worker on each host, and starts it again when the host comes back. */
 export class SshHosts implements MachineSource {
   readonly #pool: PrivatePool;
-  readonly #options: SshOptions;
+  readonly #options: HostOptions;
   readonly #slotsOf: (cpus: number) => number;
   readonly #tell: (text: string) => void;
   readonly #hosts: readonly Host[];
@@ -71,7 +74,7 @@ export class SshHosts implements MachineSource {
 
   constructor(
     pool: PrivatePool,
-    options: SshOptions,
+    options: HostOptions,
     slotsOf: (cpus: number) => number,
     tell: (text: string) => void,
   ) {
@@ -98,9 +101,9 @@ export class SshHosts implements MachineSource {
 
   start(): void {
     if (this.#ended !== undefined || this.#closing.signal.aborted) return;
-    const { worker, command = 'ssh', node } = this.#options;
+    const { worker, command = 'ssh', node, tmpdir } = this.#options;
     const packedWorker = gzipSync(readFileSync(worker), { level: 1 });
-    const options = { packedWorker, command, node, uploads: new Turns() };
+    const options = { packedWorker, command, node, tmpdir, uploads: new NodeUploads() };
     this.#ended = Promise.all(this.#hosts.map((host) => this.#keep(host, options)));
   }
 

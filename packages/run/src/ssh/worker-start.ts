@@ -2,13 +2,14 @@ import { spawn } from 'node:child_process';
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { printable } from '@rserpool/wire';
-import type { Turns } from '../client/turns.ts';
 import { Wakeup } from '../client/wakeup.ts';
 import { environmentOf, kill, processIds, stateOf } from '../element/process-table.ts';
 import { Link } from '../private-pool/link.ts';
-import { findScript, isOurSystem, lackOfNode, ownNode } from './host-node.ts';
+import { findScript, isOurSystem, lackOfNode } from './host-node.ts';
 import { isThisMachine } from './logins.ts';
 import type { Login } from './logins.ts';
+import { destinations, storeScript, uploadAdvice } from './node-upload.ts';
+import type { NodeUploads } from './node-upload.ts';
 
 /*
  * The login shell only has to understand `exec sh`, so it may be any. That sh reads a line that finds Node, and Node reads the worker, all from
@@ -38,8 +39,9 @@ export interface StartOptions {
   /** Shell code, for logins without a command of their own. */
   readonly command: string;
   readonly node: string | undefined;
-  /** Hosts may share their home folder, so one at a time gets our Node. */
-  readonly uploads: Turns;
+  /** Keeps our Node if the host's cache cannot. */
+  readonly tmpdir: string | undefined;
+  readonly uploads: NodeUploads;
 }
 
 /** One ssh, from the login to the end of its worker. */
@@ -52,6 +54,8 @@ export class WorkerStart {
   readonly #options: StartOptions;
   readonly #mark = `rserpool-${randomBytes(6).toString('hex')}`;
   readonly #change = new Wakeup();
+  /** Why our Node is unusable, for each destination that was tried. */
+  readonly #uploadProblems: string[] = [];
   #link: Link | undefined;
   #printed = '';
   #errors = '';
@@ -93,12 +97,13 @@ export class WorkerStart {
 
   /** @returns the link, on which the worker speaks first, or why there is none */
   async connect(tell: (text: string) => void): Promise<Link | Failure> {
-    const { node, packedWorker, uploads } = this.#options;
-    const find = findScript(this.#mark, node, loaderOf(this.#mark, packedWorker.length));
+    const { node, tmpdir, packedWorker, uploads } = this.#options;
+    const find = findScript(this.#mark, node, tmpdir, loaderOf(this.#mark, packedWorker.length));
     let answer = (await this.loggedIn) ? '' : await this.#ask(find);
-    if (node === undefined && isOurSystem(answer)) answer = await uploads.take(() => this.#bring(find, tell));
+    if (node === undefined && isOurSystem(answer)) answer = await uploads.turns.take(() => this.#bring(find, tell));
     if (answer.startsWith('lacks')) {
-      const more = this.#isOver ? `, and cannot use ours (${this.#said()})` : '';
+      const problems = this.#uploadProblems.join(' or ');
+      const more = problems && `, and cannot use ours ${problems}. ${uploadAdvice()}`;
       this.stop();
       return { text: lackOfNode(answer, node, more), isLasting: true };
     }
@@ -122,10 +127,21 @@ export class WorkerStart {
   async #bring(find: string, tell: (text: string) => void): Promise<string> {
     const answer = await this.#ask(find);
     if (!answer.startsWith('lacks')) return answer;
-    const { packed, script } = await ownNode(this.#mark);
-    tell(`has no Node.js that is new enough, and gets ours for its cache (${packed.length >> 20} MiB)`);
-    if ((await this.#ask(script)) && (await this.#ask(packed))) return this.#ask(find);
-    return [null, 255].includes(this.#child.exitCode) ? '' : answer; // the connection may be better next time
+    const node = await this.#options.uploads.packed();
+    const sizeMib = Math.ceil(node.gzipped.length / 2 ** 20);
+    for (const destination of destinations(this.#mark, this.#options.tmpdir)) {
+      let reply = await this.#ask(storeScript(this.#mark, destination, node));
+      if (reply === 'send') {
+        tell(`has no Node.js that is new enough, and gets ours for ${destination.name} (${sizeMib} MiB)`);
+        reply = await this.#ask(node.gzipped);
+      }
+      if (reply === '') return ''; // ssh has ended
+      if (reply === 'stored') return this.#ask(find);
+      // The name of the partial file means nothing to the user.
+      const problem = reply.replace(/^failed (.*\/part-[\w-]+'?: )?/, '');
+      this.#uploadProblems.push(`in ${destination.name} (${printable(problem)})`);
+    }
+    return answer;
   }
 
   /** @param input a script, which becomes one line, or data @returns what follows the next mark; nothing if ssh ends first */
@@ -162,6 +178,10 @@ export class WorkerStart {
   #explain(exitCode: number | null): Failure {
     if (this.#link !== undefined) return lost(this.#said() || 'its connection has ended');
     const said = this.#said() || `exit code ${exitCode ?? 'none'}`;
+    if (exitCode === 0) {
+      const text = `has not started the worker: ${said}. Check whether a start-up file there, such as ~/.bashrc, calls exit or exec`;
+      return { text, isLasting: true, kind: 'question' };
+    }
     // All failures of ssh itself have this exit code. One that is mute dies at a question, and a wrapper may fail without a terminal.
     if (exitCode !== 255)
       return { text: `has not started the worker: ${said}`, isLasting: exitCode !== null, kind: 'question' };

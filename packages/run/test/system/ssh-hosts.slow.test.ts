@@ -1,12 +1,13 @@
 // What a run meets at a host: its start-up file, its Node, its disks, and the questions of its login.
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, chownSync, mkdirSync, readFileSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { missingSshd } from '@rserpool/testkit/sshd';
 import { until } from '@rserpool/testkit/until';
 import { afterEach, describe, expect, test } from 'vitest';
+import { findScript } from '../../src/ssh/host-node.ts';
 import { host, path, read, run, runWith, useLab } from './ssh-lab.ts';
 
 useLab();
@@ -71,8 +72,60 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     const server = await host('a', { node: 'hidden' });
     script(`${server.home}/conda/bin/gzip`, gzip);
     const { code, stderr } = await run('-S', 'a', 'echo', ':::', '1').end();
-    expect(stderr).toMatch(/cannot use ours \((its checksum is wrong|Disk quota exceeded)\)/);
+    expect(stderr).toMatch(/cannot use ours in its cache \((its checksum is wrong|Disk quota exceeded)\)/);
     expect([code, server.scratchFiles]).toEqual([5, []]);
+  });
+
+  test('with a full home keeps our Node below --tmpdir, for later runs too', async () => {
+    mkdirSync(path('small'));
+    await host('a', {
+      node: 'hidden',
+      within: ['unshare', '-m', 'sh', '-c', 'mount -t tmpfs -o size=1m tmpfs "$0" && exec "$@"', path('small')],
+      variables: { XDG_CACHE_HOME: path('small') },
+    });
+    const ended = (...options: string[]) => run('-S', 'a', '--wd', '...', ...options, 'echo', ':::', '1').end();
+    expect((await ended()).stderr).toMatch(/in its cache \(less than \d+ MiB are free\) or in its temporary folder .* --tmpdir/);
+    const first = await ended('--tmpdir', 'large disk');
+    expect(first.stdout, first.stderr).toBe('1');
+    expect(first.stderr.match(/gets ours for .* \(/g)).toEqual(['gets ours for large disk (']);
+    expect(await ended('--tmpdir', '~/large disk')).toEqual({ code: 0, stdout: '1', stderr: '' });
+  });
+
+  test('uses --tmpdir when a quota ends the first upload', async () => {
+    const { home } = await host('a', { node: 'hidden' });
+    script(`${home}/conda/bin/gzip`, 'rm "$0"; echo Disk quota exceeded >&2; exit 1');
+    const { stdout, stderr } = await run('-S', 'a', '--tmpdir', '~/large', 'echo', ':::', '1').end();
+    expect(stdout, stderr).toBe('1');
+    expect(stderr).toMatch(/gets ours for its cache .*\n.*gets ours for ~\/large/);
+  });
+
+  test('explains that a dynamically linked Node cannot be copied', async () => {
+    await host('a', { node: 'hidden', variables: { XDG_CACHE_HOME: '/dev/null/missing' } });
+    script(path('node'), 'echo "$0: error while loading shared libraries: libnode.so.127" >&2; exit 127');
+    writeFileSync(
+      path('conda.cjs'),
+      `process.execPath = '${path('node')}';
+      Object.defineProperty(process, 'config', { value: { variables: { node_shared: true } } });`,
+    );
+    const options = ['-S', 'a', '--tmpdir', '~/large', 'echo', ':::', '1'];
+    const { code, stderr } = await runWith(['NODE_OPTIONS=--require ./conda.cjs'], ...options).end();
+    expect(stderr).toMatch(/in ~\/large \(error while loading .* dynamically linked.* official build/);
+    expect(code).toBe(5);
+  });
+
+  test('runs no Node from a temporary folder that another account could have changed', () => {
+    const folder = path('node-for-test');
+    mkdirSync(folder, { mode: 0o700 });
+    script(`${folder}/node-v99`, 'echo v99.0.0');
+    const candidates = (): string =>
+      execFileSync('sh', ['-c', `${findScript('mark', '/missing', path(''), '')} >/dev/null; echo "$@"`], { encoding: 'utf8' }).trim();
+    symlinkSync(folder, path('node-for-link'));
+    expect(candidates()).toBe(`${folder}/node-v99`);
+    chmodSync(folder, 0o770);
+    expect(candidates()).toBe('');
+    chmodSync(folder, 0o700);
+    chownSync(folder, 65_534, 65_534);
+    expect(candidates()).toBe('');
   });
 
   test('runs scripts in its cache or in --tmpdir, whichever is usable', async () => {
