@@ -8,7 +8,7 @@ import { main } from '../src/main.ts';
  */
 export async function runHere(args: readonly string[]): Promise<CliEnd> {
   const forgetListeners = [
-    ...[remembered(process, 'SIGINT'), remembered(process, 'SIGTERM')],
+    ...[remembered(process, 'SIGINT'), remembered(process, 'SIGTERM'), remembered(process, 'SIGHUP')],
     ...[remembered(process.stdout, 'error'), remembered(process.stderr, 'error')],
   ];
   const spies = [vi.spyOn(process.stdout, 'write'), vi.spyOn(process.stderr, 'write')] as const;

@@ -6,6 +6,7 @@ import { ExitCode } from '../exit-code.ts';
 import { RunTerminal } from '../output/run-progress.ts';
 import { type CommandMaker, defineCommand } from '../program/define-command.ts';
 import { compatibleValues } from '../run/compatibility.ts';
+import { handleHangUp } from '../run/hang-up.ts';
 import { withParallelAliases } from '../run/parallel-aliases.ts';
 import { withParallelRefusals } from '../run/parallel-refusals.ts';
 import { adviceOnSpace, noticesFor } from '../run/run-notices.ts';
@@ -70,6 +71,7 @@ const command = defineCommand({
     checkOptions(values, words);
     checkStandardInput(values, words);
     const options = runOptionsOf(values);
+    handleHangUp(output.closed);
     const terminal = new RunTerminal(values);
     const line = commandLineOf(values, words);
     for (const notice of noticesFor(values, options)) terminal.tell(notice);

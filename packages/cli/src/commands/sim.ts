@@ -1,4 +1,5 @@
 import { type CommandMaker, defineCommand } from '../program/define-command.ts';
+import { respectNohup } from '../run/hang-up.ts';
 import { simSettings } from '../sim/sim-settings.ts';
 
 const command = defineCommand({
@@ -30,6 +31,7 @@ const command = defineCommand({
     'The exit code is 1 if a run fails or completes no request, and for "sim check" if a statement is false without an explanation that fits.',
   ],
   async run(context, values, operands) {
+    respectNohup();
     const { runAction } = await import('../sim/sim-actions.ts'); // no other command waits for the simulator to load
     return runAction(context, values, operands);
   },

@@ -1,8 +1,9 @@
 // BatchMode reaches neither a jump host nor a wrapper, and an ssh that only lacks its terminal tries empty passwords, which locks accounts.
 // So ssh gets a program for its questions that ends the whole login.
-import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { usableTmpdir } from '@rserpool/run';
+import { hasControllingTerminal } from './controlling-terminal.ts';
 
 let program: string | undefined;
 
@@ -10,9 +11,8 @@ let program: string | undefined;
 export function muteVariables(): NodeJS.ProcessEnv | undefined {
   // Before version 8.4, ssh calls the program only with a display. It forwards none with this name.
   const { DISPLAY = '!', SSH_ASKPASS_REQUIRE } = process.env;
-  if (SSH_ASKPASS_REQUIRE === 'force') return undefined;
+  if (SSH_ASKPASS_REQUIRE === 'force' || !hasControllingTerminal()) return undefined;
   try {
-    closeSync(openSync('/dev/tty', 'r'));
     return { SSH_ASKPASS: (program ??= newProgram()), SSH_ASKPASS_REQUIRE: 'force', DISPLAY };
   } catch {
     return undefined;

@@ -7,6 +7,7 @@ import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
 import { duration, inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';
 import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
+import { isUnderNohup } from './hang-up.ts';
 import { muteVariables } from './mute-ssh.ts';
 
 /** Written by bundle.js. The path is the same from the source, from the bundle, and in the installed package. */
@@ -93,7 +94,7 @@ function sshOf({ sshlogin, sshloginfile, ssh, sshNode, sshdelay, slurm }: PoolVa
   if (slurm !== undefined) throw wrongOption('--slurm', 'cannot be used with -S or --sshloginfile');
   const command = [ssh, process.env['PARALLEL_SSH']].find(Boolean);
   const logins = readLogins(sshlogin, sshloginfile);
-  return { logins, worker: workerPath(), command, node: sshNode, delayMs: sshdelay, mute: muteVariables };
+  return { logins, worker: workerPath(), command, node: sshNode, delayMs: sshdelay, mute: muteVariables, ignoresHangUp: isUnderNohup() };
 }
 
 function slurmOf(values: PoolValues, pool: string): RunJobsOptions['slurm'] {

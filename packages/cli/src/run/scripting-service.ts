@@ -2,6 +2,7 @@ import { serveScripting } from '@rserpool/run';
 import type { ServiceOptions } from '@rserpool/services';
 import type { PoolElement } from 'rserpool';
 import { flag, inGroup, integer, type SettingValues, text } from '../settings/setting.ts';
+import { respectNohup } from './hang-up.ts';
 
 /** Options of `rserpool serve scripting`. */
 export const scriptingSettings = inGroup('Scripting', {
@@ -22,6 +23,7 @@ export function scriptingService(
   options: ServiceOptions,
   { allow, allowLocal, allowUnsigned, jobs }: SettingValues<typeof scriptingSettings>,
 ): Promise<PoolElement> {
+  respectNohup();
   // Its limit is the number of jobs.
   return serveScripting({ ...options, maxSessions: undefined, allow, allowLocal, allowUnsigned, jobs });
 }

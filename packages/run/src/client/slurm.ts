@@ -159,9 +159,10 @@ class Allocations {
     this.#mostWanted = Math.max(this.#mostWanted, this.#tasks.present);
     for (let left = count; left > 0; left -= maxArrayTasks) {
       const defaults = `--parsable${asksAsGiven ? '' : ' --nodes=1'} --array=1-${Math.min(left, maxArrayTasks)} --job-name=${this.#name} --output=/dev/null --signal=B:TERM@${leaveBeforeEndSeconds}`;
+      // If a closing terminal ended sbatch, its job could exist without the run knowing the identifier.
       const printed = this.#run(
         'sh',
-        ['-c', `touch ${log} 2>/dev/null; exec sbatch ${defaults} ${options}`],
+        ['-c', `trap '' HUP; touch ${log} 2>/dev/null; exec sbatch ${defaults} ${options}`],
         input,
       );
       const [, id, cluster] = /^(?:Submitted batch job )?(\d+)(?:;(\S+))?$/m.exec(printed) ?? [];

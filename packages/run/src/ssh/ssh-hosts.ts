@@ -36,6 +36,8 @@ export interface SshOptions {
   readonly delayMs?: number | undefined;
   /** If ssh could ask at a terminal: variables with which it dies instead. Such a login is then repeated alone. */
   readonly mute?: (() => NodeJS.ProcessEnv | undefined) | undefined;
+  /** The run survives SIGHUP, so its ssh must too. */
+  readonly ignoresHangUp?: boolean | undefined;
   /** Has to keep all output off the terminal until the login is over. */
   readonly onQuestion?: ((login: Promise<unknown>) => void) | undefined;
 }
@@ -69,6 +71,8 @@ export class SshHosts implements MachineSource {
   readonly #turns = { logins: new Turns(crowd.atOnce), terminal: new Turns() };
   /** Logins that have the terminal, or wait for it. */
   asking = 0;
+  /** Still used when the terminal is gone: ssh would then try empty passwords, which locks accounts. */
+  #lastMute: NodeJS.ProcessEnv | undefined;
   #nextLoginAtMs = 0;
   #ended: Promise<unknown> | undefined;
 
@@ -101,9 +105,9 @@ export class SshHosts implements MachineSource {
 
   start(): void {
     if (this.#ended !== undefined || this.#closing.signal.aborted) return;
-    const { worker, command = 'ssh', node, tmpdir } = this.#options;
+    const { worker, command = 'ssh', node, tmpdir, ignoresHangUp = false } = this.#options;
     const packedWorker = gzipSync(readFileSync(worker), { level: 1 });
-    const options = { packedWorker, command, node, tmpdir, uploads: new NodeUploads() };
+    const options = { packedWorker, command, node, tmpdir, ignoresHangUp, uploads: new NodeUploads() };
     this.#ended = Promise.all(this.#hosts.map((host) => this.#keep(host, options)));
   }
 
@@ -146,6 +150,10 @@ export class SshHosts implements MachineSource {
       return begun;
     });
     const start = await login;
+    const hasLostTerminal = this.#lastMute !== undefined && this.#options.mute?.() === undefined;
+    const failure = await start.loggedIn;
+    if (hasLostTerminal && failure?.kind === 'question')
+      return { text: `${failure.text}. If its login needs a password, the run has no terminal left to ask for it`, isLasting: true };
     const link = await start.connect((text) => this.#say(host, text));
     if (!(link instanceof Link)) return link;
     this.#admit(host, link, start);
@@ -159,7 +167,8 @@ export class SshHosts implements MachineSource {
   /** Resolves when ssh has no more questions. */
   async #logIn(host: Host, options: StartOptions): Promise<WorkerStart> {
     const mute = isThisMachine(host.login) ? undefined : this.#options.mute?.();
-    const first = this.#start(host, options, mute);
+    this.#lastMute = mute ?? this.#lastMute;
+    const first = this.#start(host, options, this.#lastMute);
     const slow = setTimeout(
       () => host.state === 'starting' && this.#say(host, 'has not answered yet'),
       slowLoginMs,

@@ -42,6 +42,7 @@ export interface StartOptions {
   /** Keeps our Node if the host's cache cannot. */
   readonly tmpdir: string | undefined;
   readonly uploads: NodeUploads;
+  readonly ignoresHangUp: boolean;
 }
 
 /** One ssh, from the login to the end of its worker. */
@@ -66,9 +67,12 @@ export class WorkerStart {
   constructor(login: Login, options: StartOptions, mute?: NodeJS.ProcessEnv) {
     const isHere = isThisMachine(login);
     const env = { ...process.env, ...mute, RSERPOOL_LOGIN: this.#mark };
+    const detached = mute !== undefined;
+    // Only where needed, because ssh also uses SIGHUP to end its ProxyCommand.
+    const ignoredSignals = options.ignoresHangUp && !detached ? 'INT HUP' : 'INT';
     const child = isHere
       ? spawn('/bin/sh', { detached: true }) // the worker must not get Ctrl+C before its run
-      : spawn(sshCommand(login, options.command), { shell: true, env, detached: mute !== undefined });
+      : spawn(sshCommand(login, options.command, ignoredSignals), { shell: true, env, detached });
     this.#child = child;
     this.#options = isHere ? { ...options, node: process.execPath } : options;
     child.on('error', ({ message }) => (this.#errors += `\n${message}`));
@@ -80,7 +84,7 @@ export class WorkerStart {
       this.#printed = (this.#printed + chunk.toString()).slice(-maxKeptCharacters);
       this.#change.wake();
     });
-    const group = mute === undefined ? stateOf(process.pid).group : child.pid;
+    const group = detached ? child.pid : stateOf(process.pid).group;
     child.once('exit', () => {
       this.#endJumps(group);
       // The master of a shared connection may keep the pipes for longer.
@@ -197,12 +201,12 @@ export class WorkerStart {
 const lost = (why: string): Failure => ({ text: `is lost: ${why}`, isLasting: false });
 
 /** With the words that GNU parallel gives it, so that wrappers for that work too. */
-function sshCommand({ command: own, words }: Login, usual: string): string {
+function sshCommand({ command: own, words }: Login, usual: string, ignoredSignals: string): string {
   const command = own ?? usual;
   // A terminal would change the bytes, and the user's configuration may ask for one.
   const noTerminal = /^(\S*\/)?ssh( |$)/.test(command) ? ['-T'] : [];
   // Ctrl+C would end ssh before the run knows of it, and look like a lost host.
-  const exec = process.platform === 'win32' ? [] : ["trap '' INT; exec env"];
+  const exec = process.platform === 'win32' ? [] : [`trap '' ${ignoredSignals}; exec env`];
   return [...exec, command, ...noTerminal, ...words, '-- exec sh'].join(' ');
 }
 
