@@ -9,7 +9,7 @@ import { compatibleValues } from '../run/compatibility.ts';
 import { handleHangUp } from '../run/hang-up.ts';
 import { withParallelAliases } from '../run/parallel-aliases.ts';
 import { withParallelRefusals } from '../run/parallel-refusals.ts';
-import { adviceOnSpace, noticesFor } from '../run/run-notices.ts';
+import { adviceOnRegistrar, adviceOnSpace, noticesFor } from '../run/run-notices.ts';
 import { checkOptions, commandLineOf, runOptionsOf } from '../run/run-options.ts';
 import { runSettings, type RunValues } from '../run/run-settings.ts';
 import { wrongOption } from '../settings/option-file.ts';
@@ -75,8 +75,10 @@ const command = defineCommand({
     const terminal = new RunTerminal(values);
     const line = commandLineOf(values, words);
     for (const notice of noticesFor(values, options)) terminal.tell(notice);
+    const onNoRegistrar = adviceOnRegistrar(values, (text) => terminal.tell(text));
     const logAbove: Log = (...entry) => {
       const [, event] = entry;
+      if (event === 'no registrar answers') onNoRegistrar();
       // The run says in plain words why it waits, except with --on-all, which does not wait.
       if (event === 'no registrar answers' && !values.json && !values.onAll) return;
       terminal.hide();

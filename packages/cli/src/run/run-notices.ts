@@ -1,4 +1,5 @@
 import { hasOnlyPrivateMachines, hasOnlyThisMachine, isExported, type RunJobsOptions } from '@rserpool/run';
+import { bringsMachines } from './pool-settings.ts';
 import { envNames, namesFiles, rulesFor } from './run-options.ts';
 import type { RunValues } from './run-settings.ts';
 
@@ -20,6 +21,16 @@ export function* noticesFor(values: RunValues, options: RunJobsOptions): Generat
     yield "each job starts in a new folder on its host, which is removed afterwards; --wd '~' starts it in the home folder, and --wd ... ends this notice";
   if (workdir !== undefined && hasFiles && !onAll)
     yield `the files of jobs stay in ${workdir} on the hosts, also with --cleanup`;
+}
+
+/** Suggests `-S` once, to a user who has named neither machines nor a registrar. The run keeps waiting, since a registrar may be starting. */
+export function adviceOnRegistrar(values: RunValues, tell: (text: string) => void): () => void {
+  let isDue = !bringsMachines(values) && values.registrar.length === 0 && !values.announce;
+  return () => {
+    if (!isDue) return;
+    isDue = false;
+    tell("found no registrar on this computer. Put '-S :' before the command to run the jobs here, or '-S host1,host2' to run them through ssh");
+  };
 }
 
 /** Names the remedy once, when a job has met a full disk. */
