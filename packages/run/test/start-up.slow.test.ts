@@ -42,16 +42,19 @@ describe.skipIf(isSkipped).each(['with', 'without'])('%s Perl', (perl) => {
     return { ...seen, exitCode, home };
   }
 
-  test.each(['exec sh', 'exit', 'trap "exit 0" EXIT; exit 1', 'set -n', '[ -e once ] || { touch once; exit; }'])(
-    'a job fails after `%s`, and the file is named',
-    async (bashrc) => {
-      for (const variables of [ofSsh, sent]) {
-        const { told, home, ...end } = await runAfter(bashrc, 'echo job', variables);
-        expect(end).toEqual({ exitCode: 126, output: '' });
-        expect(told).toContain(`${home}/.bashrc ends or replaces the shell`);
-      }
-    },
-  );
+  test.each([
+    'exec sh',
+    'exit',
+    'trap "exit 0" EXIT; exit 1',
+    'set -n',
+    '[ -e once ] || { touch once; exit; }',
+  ])('a job fails after `%s`, and the file is named', async (bashrc) => {
+    for (const variables of [ofSsh, sent]) {
+      const { told, home, ...end } = await runAfter(bashrc, 'echo job', variables);
+      expect(end).toEqual({ exitCode: 126, output: '' });
+      expect(told).toContain(`${home}/.bashrc ends or replaces the shell`);
+    }
+  });
 
   test.each([
     'return 1; exit',

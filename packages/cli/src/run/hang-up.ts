@@ -1,12 +1,14 @@
 // `nohup` makes a program ignore SIGHUP, but Node resets that before any script runs. So commands recognize nohup by its other effects.
 import { addAbortListener } from 'node:events';
 import { fstatSync } from 'node:fs';
+import { constants } from 'node:os';
 import { basename } from 'node:path';
 import { isatty } from 'node:tty';
 import { hasControllingTerminal } from './controlling-terminal.ts';
 
 /** When one SIGHUP reaches a whole pipeline, the end of the input can be seen just before the signal. */
 const signalLagMs = 100;
+const ending = 'received SIGHUP, so the run and its jobs end';
 
 /**
  * True if the process belongs to a terminal, but no standard stream is one. Ask at the start, while the terminal still exists.
@@ -29,30 +31,31 @@ export function respectNohup(): void {
 export function handleHangUp(outputClosed: AbortSignal): void {
   if (process.platform === 'win32') return; // it ends the process with its console anyway
   if (!isUnderNohup()) {
-    process.once('SIGHUP', () => endRun('To keep a run going without its terminal, start it with nohup'));
+    process.once('SIGHUP', () => {
+      tell(`${ending}. To keep a run going without its terminal, start it with nohup`);
+      // Raised again, so that the parent sees the usual status, and the handler for Slurm gives its machines back.
+      process.kill(process.pid, 'SIGHUP');
+    });
     return;
   }
   // In a pipeline, nohup does not protect the programs before and after the run.
   const isReadingPipe = watchInputPipe();
-  const ignore = (): void => undefined;
-  process.on('SIGHUP', ignore).once('SIGHUP', () => {
+  respectNohup();
+  process.once('SIGHUP', () => {
     if (isReadingPipe())
-      tell('received SIGHUP; the run continues, but its input is incomplete unless the program that writes it also runs under nohup');
+      tell(
+        'received SIGHUP; the run continues, but its input is incomplete unless the program that writes it also runs under nohup',
+      );
     addAbortListener(outputClosed, () => {
-      process.off('SIGHUP', ignore);
-      endRun('The program that read its output has ended; redirect the output to a file instead');
+      tell(`${ending}. The program that read its output has ended; redirect the output to a file instead`);
+      process.exit(128 + constants.signals.SIGHUP);
     });
   });
 }
 
-/** Raises the signal again, so that the parent sees the usual status, and the handler for Slurm can give its machines back. */
-function endRun(advice: string): void {
-  tell(`received SIGHUP, so the run and its jobs end. ${advice}`);
-  process.kill(process.pid, 'SIGHUP');
-}
-
+/** Only on Linux: `process.stdin` makes the pipe non-blocking, which elsewhere also affects readers of /dev/stdin. */
 function watchInputPipe(): () => boolean {
-  if (!fstatSync(0).isFIFO()) return () => false;
+  if (process.platform !== 'linux' || !fstatSync(0).isFIFO()) return () => false;
   let endedAtMs = Infinity;
   process.stdin.once('end', () => (endedAtMs = performance.now()));
   return () => process.stdin.readableDidRead && performance.now() < endedAtMs + signalLagMs;

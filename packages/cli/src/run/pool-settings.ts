@@ -94,7 +94,15 @@ function sshOf({ sshlogin, sshloginfile, ssh, sshNode, sshdelay, slurm }: PoolVa
   if (slurm !== undefined) throw wrongOption('--slurm', 'cannot be used with -S or --sshloginfile');
   const command = [ssh, process.env['PARALLEL_SSH']].find(Boolean);
   const logins = readLogins(sshlogin, sshloginfile);
-  return { logins, worker: workerPath(), command, node: sshNode, delayMs: sshdelay, mute: muteVariables, ignoresHangUp: isUnderNohup() };
+  return {
+    logins,
+    worker: workerPath(),
+    command,
+    node: sshNode,
+    delayMs: sshdelay,
+    mute: muteVariables,
+    ignoresHangUp: isUnderNohup(),
+  };
 }
 
 function slurmOf(values: PoolValues, pool: string): RunJobsOptions['slurm'] {

@@ -29,7 +29,9 @@ export function adviceOnRegistrar(values: RunValues, tell: (text: string) => voi
   return () => {
     if (!isDue) return;
     isDue = false;
-    tell("found no registrar on this computer. Put '-S :' before the command to run the jobs here, or '-S host1,host2' to run them through ssh");
+    tell(
+      "found no registrar on this computer. Put '-S :' before the command to run the jobs here, or '-S host1,host2' to run them through ssh",
+    );
   };
 }
 

@@ -98,7 +98,11 @@ export class JobProcesses {
   }
 
   /** Whether a shell with the job's variables and folder gets as far as its command. */
-  async #probe(request: ProcessRequest, { folder, signal }: Surroundings, reportPath: string): Promise<boolean> {
+  async #probe(
+    request: ProcessRequest,
+    { folder, signal }: Surroundings,
+    reportPath: string,
+  ): Promise<boolean> {
     const word = 'rserpool-started';
     let hasStarted = false;
     const onOutput = async (_: unknown, output: Readable): Promise<void> => {

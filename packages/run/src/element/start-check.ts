@@ -75,7 +75,9 @@ export class StartCheck {
   #warnOnce(file: string | undefined, tell: (text: string) => void): void {
     if (file === undefined || this.#warnedFiles.has(file)) return;
     this.#warnedFiles.add(file);
-    tell(`has not reached the end of ${file} on ${hostname()}. Check that file for errors and for commands that wait`);
+    tell(
+      `has not reached the end of ${file} on ${hostname()}. Check that file for errors and for commands that wait`,
+    );
   }
 }
 

@@ -21,9 +21,9 @@ const readMachineFiles = `{
 _rsp_folder=$PWD _rsp_options=$SHELLOPTS _rsp_values=() _rsp_code=\${_rsp_functions:+$(declare -f $_rsp_functions)}
 for _rsp in $_rsp_names; do _rsp_values+=(\${!_rsp+"$_rsp=\${!_rsp}"}); done
 for _rsp in "\${_rsp_files[@]}"; do [ ! -r "$_rsp" ] || { ${report('"$_rsp"')}; . "$_rsp" || :; }; done
-${containTraps}
 IFS=$' \\t\\n'
 [ "$SHELLOPTS" = "$_rsp_options" ] || set +o \${SHELLOPTS//:/ +o } -o \${_rsp_options//:/ -o }
+${containTraps}
 ${report("''")}
 } </dev/null >/dev/null 2>&1
 [ "$PWD" = "$_rsp_folder" ] || builtin cd "$_rsp_folder" || exit 126
@@ -48,7 +48,12 @@ ${readSentFile}
  * @param reportPath where the script records its progress
  * @returns the variables with which bash has to start, beside the inherited ones
  */
-export function withStartUp(promised: Variables, inherited: NodeJS.ProcessEnv, folder: string, reportPath: string): Variables {
+export function withStartUp(
+  promised: Variables,
+  inherited: NodeJS.ProcessEnv,
+  folder: string,
+  reportPath: string,
+): Variables {
   const [client, level, own] = ['SSH_CLIENT', 'SHLVL', 'BASH_ENV'].map(
     (key) => promised[key] ?? inherited[key],
   );

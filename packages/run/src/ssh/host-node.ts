@@ -36,7 +36,12 @@ const usualPlaces = (): readonly string[] => [
 ];
 
 /** Runs `code` in the first Node that is new enough, or answers `lacks`, with the system and the version of an old one. */
-export const findScript = (mark: string, path: string | undefined, tmpdir: string | undefined, code: string): string =>
+export const findScript = (
+  mark: string,
+  path: string | undefined,
+  tmpdir: string | undefined,
+  code: string,
+): string =>
   `${listTemporaryCopies(tmpdir)};
   old=; for node in ${path === undefined ? `${usualPlaces().join(' ')} "$@"` : word(path)}; do
     version=$("$node" --version </dev/null 2>/dev/null) || continue; export RSERPOOL_WORKER_NODE="$node";

@@ -153,7 +153,10 @@ export class SshHosts implements MachineSource {
     const hasLostTerminal = this.#lastMute !== undefined && this.#options.mute?.() === undefined;
     const failure = await start.loggedIn;
     if (hasLostTerminal && failure?.kind === 'question')
-      return { text: `${failure.text}. If its login needs a password, the run has no terminal left to ask for it`, isLasting: true };
+      return {
+        text: `${failure.text}. If its login needs a password, the run has no terminal left to ask for it`,
+        isLasting: true,
+      };
     const link = await start.connect((text) => this.#say(host, text));
     if (!(link instanceof Link)) return link;
     this.#admit(host, link, start);

@@ -104,7 +104,8 @@ export class WorkerStart {
     const { node, tmpdir, packedWorker, uploads } = this.#options;
     const find = findScript(this.#mark, node, tmpdir, loaderOf(this.#mark, packedWorker.length));
     let answer = (await this.loggedIn) ? '' : await this.#ask(find);
-    if (node === undefined && isOurSystem(answer)) answer = await uploads.turns.take(() => this.#bring(find, tell));
+    if (node === undefined && isOurSystem(answer))
+      answer = await uploads.turns.take(() => this.#bring(find, tell));
     if (answer.startsWith('lacks')) {
       const problems = this.#uploadProblems.join(' or ');
       const more = problems && `, and cannot use ours ${problems}. ${uploadAdvice()}`;

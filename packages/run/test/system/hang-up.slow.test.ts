@@ -38,81 +38,96 @@ async function expectEachJobOnce(): Promise<void> {
   expect(read('starts')).toBe('a\nb\n');
 }
 
-describe.skipIf(lacks(missingSshd(), missingProgram('tmux')))('a closed terminal', { timeout: 120_000 }, () => {
-  beforeEach(() => {
-    mkdirSync(path('node_modules/.bin'), { recursive: true });
-    symlinkSync(launcher, path('node_modules/.bin/rserpool'));
-    const variables = [mark(), 'HISTFILE=/dev/null', `PATH=${path('node_modules/.bin')}:${process.env['PATH'] ?? ''}`];
-    tmux('new-session', '-d', '-x', '200', '-c', path(''), 'env', ...variables, 'bash', '--norc');
-  });
-  afterEach(async () => {
-    spawnSync('tmux', ['-S', path('tmux'), 'kill-server']);
-    for (const pid of started()) kill(pid, 'SIGTERM');
-    await until(() => expect(started()).toEqual([]));
-  });
-
-  test('does not end local jobs under nohup and npx', async () => {
-    type(`nohup npx --offline --no-update-notifier rserpool run -S : ${jobs} >out 2>errors &`);
-    await closeDuringFirstJob();
-    await expectEachJobOnce();
-    await until(() => expect(started()).toEqual([]));
-  });
-
-  test('does not end an ssh that has asked there, and later logins ask nothing', async () => {
-    const server = await host('a', { passphrase: 'sesame' });
-    type(`nohup rserpool run --ssh 'ssh -F config' -S a --here -j1 '[ {} != c ] || sleep 600; ${job}' ::: a b c >out 2>errors`);
-    await until(() => expect(tmux('capture-pane', '-p')).toContain('Enter passphrase'));
-    type('sesame');
-    await closeDuringFirstJob();
-    await expectEachJobOnce();
-    server.signalLogins('SIGKILL');
-    await until(() => expect(read('errors')).toContain('no terminal left'));
-  });
-
-  test('ends neither the run nor the machine of a standing pool', async () => {
-    const { asap } = await startRegistrar();
-    type(`export RSERPOOL_REGISTRAR=${asap}; nohup rserpool serve scripting & nohup rserpool run ${jobs} >out 2>errors &`);
-    await closeDuringFirstJob();
-    await expectEachJobOnce();
-  });
-
-  describe('with Slurm', () => {
-    const line = `rserpool run --slurm 1 --slurm-listen 127.0.0.1:0 ${jobs} >out 2>errors &`;
+describe.skipIf(lacks(missingSshd(), missingProgram('tmux')))(
+  'a closed terminal',
+  { timeout: 120_000 },
+  () => {
     beforeEach(() => {
-      install('sbatch', 'cat >batch; setsid sh batch >/dev/null 2>&1 & echo 7');
-      install('squeue', 'echo 7 1 RUNNING None');
-      install('scancel', 'echo "$@" >>cancelled');
+      mkdirSync(path('node_modules/.bin'), { recursive: true });
+      symlinkSync(launcher, path('node_modules/.bin/rserpool'));
+      const variables = [
+        mark(),
+        'HISTFILE=/dev/null',
+        `PATH=${path('node_modules/.bin')}:${process.env['PATH'] ?? ''}`,
+      ];
+      tmux('new-session', '-d', '-x', '200', '-c', path(''), 'env', ...variables, 'bash', '--norc');
+    });
+    afterEach(async () => {
+      spawnSync('tmux', ['-S', path('tmux'), 'kill-server']);
+      for (const pid of started()) kill(pid, 'SIGTERM');
+      await until(() => expect(started()).toEqual([]));
     });
 
-    test('keeps the machines under nohup', async () => {
-      type(`nohup ${line}`);
+    test('does not end local jobs under nohup and npx', async () => {
+      type(`nohup npx --offline --no-update-notifier rserpool run -S : ${jobs} >out 2>errors &`);
       await closeDuringFirstJob();
       await expectEachJobOnce();
-      await until(() => expect(read('cancelled')).toBe('--quiet 7\n'));
-    });
-
-    test('otherwise ends the run, which says so and gives the machines back', async () => {
-      type(line);
-      await closeDuringFirstJob();
       await until(() => expect(started()).toEqual([]));
-      expect(read('errors')).toMatch(/received SIGHUP, so the run and its jobs end.* nohup/);
-      expect(read('cancelled')).toBe('--quiet 7\n');
     });
-  });
 
-  test('is reported if it ends the other programs of a pipeline', async () => {
-    type(`(seq 5; sleep 600) | nohup rserpool run -S : -j1 '${job}' 2>errors | cat &`);
-    await closeDuringFirstJob();
-    await until(() => expect(read('errors')).toContain('its input is incomplete'));
-    writeFileSync(path('go'), '');
-    await until(() => expect(read('errors')).toContain('The program that read its output has ended'));
-  });
-});
+    test('does not end an ssh that has asked there, and later logins ask nothing', async () => {
+      const server = await host('a', { passphrase: 'sesame' });
+      type(
+        `nohup rserpool run --ssh 'ssh -F config' -S a --here -j1 '[ {} != c ] || sleep 600; ${job}' ::: a b c >out 2>errors`,
+      );
+      await until(() => expect(tmux('capture-pane', '-p')).toContain('Enter passphrase'));
+      type('sesame');
+      await closeDuringFirstJob();
+      await expectEachJobOnce();
+      server.signalLogins('SIGKILL');
+      await until(() => expect(read('errors')).toContain('no terminal left'));
+    });
 
-test.skipIf(lacks(missingProgram('setsid')))('a supervisor without a terminal can stop a run by SIGHUP', async () => {
-  const client = run('-S', ':', job, ':::', 'a');
-  await until(() => existsSync(path('starts')));
-  client.kill('SIGHUP');
-  expect((await client.end()).stderr).toContain('received SIGHUP');
-  expect(client.signal).toBe('SIGHUP');
-});
+    test('ends neither the run nor the machine of a standing pool', async () => {
+      const { asap } = await startRegistrar();
+      type(
+        `export RSERPOOL_REGISTRAR=${asap}; nohup rserpool serve scripting & nohup rserpool run ${jobs} >out 2>errors &`,
+      );
+      await closeDuringFirstJob();
+      await expectEachJobOnce();
+    });
+
+    describe('with Slurm', () => {
+      const line = `rserpool run --slurm 1 --slurm-listen 127.0.0.1:0 ${jobs} >out 2>errors &`;
+      beforeEach(() => {
+        install('sbatch', 'cat >batch; setsid sh batch >/dev/null 2>&1 & echo 7');
+        install('squeue', 'echo 7 1 RUNNING None');
+        install('scancel', 'echo "$@" >>cancelled');
+      });
+
+      test('keeps the machines under nohup', async () => {
+        type(`nohup ${line}`);
+        await closeDuringFirstJob();
+        await expectEachJobOnce();
+        await until(() => expect(read('cancelled')).toBe('--quiet 7\n'));
+      });
+
+      test('otherwise ends the run, which says so and gives the machines back', async () => {
+        type(line);
+        await closeDuringFirstJob();
+        await until(() => expect(started()).toEqual([]));
+        expect(read('errors')).toMatch(/received SIGHUP, so the run and its jobs end.* nohup/);
+        expect(read('cancelled')).toBe('--quiet 7\n');
+      });
+    });
+
+    test('is reported if it ends the other programs of a pipeline', async () => {
+      type(`(seq 5; sleep 600) | nohup rserpool run -S : -j1 '${job}' 2>errors | cat &`);
+      await closeDuringFirstJob();
+      await until(() => expect(read('errors')).toContain('its input is incomplete'));
+      writeFileSync(path('go'), '');
+      await until(() => expect(read('errors')).toContain('The program that read its output has ended'));
+    });
+  },
+);
+
+test.skipIf(lacks(missingProgram('setsid')))(
+  'a supervisor without a terminal can stop a run by SIGHUP',
+  async () => {
+    const client = run('-S', ':', job, ':::', 'a');
+    await until(() => existsSync(path('starts')));
+    client.kill('SIGHUP');
+    expect((await client.end()).stderr).toContain('received SIGHUP');
+    expect(client.signal).toBe('SIGHUP');
+  },
+);

@@ -195,3 +195,14 @@ test('progress counts what an earlier run has done, but takes the time left from
     '69/150 done, 4 running on 3 machines, 1 failed, 2 repeated, 40 s left',
   );
 });
+
+test('a run without a registrar suggests -S, and still waits for one', async () => {
+  const client = new CliProcess(['run', 'echo', ':::', 'a']);
+  await client.line("Put '-S :' before the command", 'stderr');
+  const registrar = new CliProcess(['registrar']);
+  onTestFinished(() => registrar.kill('SIGKILL'));
+  await registrar.line('ready');
+  const element = await serveScripting({ registrars: ['127.0.0.1'] });
+  onTestFinished(() => element.abort());
+  expect(await client.end()).toMatchObject({ code: ExitCode.ok, stdout: 'a' });
+});

@@ -1,8 +1,18 @@
 // What a run meets at a host: its start-up file, its Node, its disks, and the questions of its login.
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, chmodSync, chownSync, mkdirSync, readFileSync, statSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { CliProcess } from '@rserpool/testkit/cli-process';
+import { type CliEnd, CliProcess } from '@rserpool/testkit/cli-process';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { missingSshd } from '@rserpool/testkit/sshd';
 import { until } from '@rserpool/testkit/until';
@@ -14,6 +24,26 @@ useLab();
 const isLacking = lacks(missingSshd(), missingProgram('tmux'));
 const script = (place: string, code: string): void =>
   writeFileSync(place, `#!/bin/sh\n${code}\n`, { mode: 0o755 });
+
+/** Runs a job on host `a`. The run takes a script of 5 MB for its own Node, because compressing the real one costs seconds. */
+function runWithSmallNode(...options: string[]): Promise<CliEnd> {
+  writeFileSync(
+    path('node'),
+    '#!/bin/sh\n[ "$1" = -p ] || exec ~/hidden "$@"; sha256sum <"$0" | cut -c 1-64; exit\n',
+  );
+  appendFileSync(path('node'), '#'.repeat(5_000_000));
+  writeFileSync(path('small.cjs'), `process.execPath = '${path('node')}';`);
+  return runWith(
+    ['NODE_OPTIONS=--require ./small.cjs'],
+    '--here',
+    '-S',
+    'a',
+    ...options,
+    'echo',
+    ':::',
+    '1',
+  ).end();
+}
 
 describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
   test('simulates with the Node that the run has found', async () => {
@@ -80,21 +110,29 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     mkdirSync(path('small'));
     await host('a', {
       node: 'hidden',
-      within: ['unshare', '-m', 'sh', '-c', 'mount -t tmpfs -o size=1m tmpfs "$0" && exec "$@"', path('small')],
+      within: [
+        'unshare',
+        '-m',
+        'sh',
+        '-c',
+        'mount -t tmpfs -o size=1m tmpfs "$0" && exec "$@"',
+        path('small'),
+      ],
       variables: { XDG_CACHE_HOME: path('small') },
     });
-    const ended = (...options: string[]) => run('-S', 'a', '--wd', '...', ...options, 'echo', ':::', '1').end();
-    expect((await ended()).stderr).toMatch(/in its cache \(less than \d+ MiB are free\) or in its temporary folder .* --tmpdir/);
-    const first = await ended('--tmpdir', 'large disk');
+    expect((await runWithSmallNode()).stderr).toMatch(
+      /in its cache \(less than \d+ MiB are free\) or in its temporary folder .* --tmpdir/,
+    );
+    const first = await runWithSmallNode('--tmpdir', 'large disk');
     expect(first.stdout, first.stderr).toBe('1');
     expect(first.stderr.match(/gets ours for .* \(/g)).toEqual(['gets ours for large disk (']);
-    expect(await ended('--tmpdir', '~/large disk')).toEqual({ code: 0, stdout: '1', stderr: '' });
+    expect(await runWithSmallNode('--tmpdir', '~/large disk')).toEqual({ code: 0, stdout: '1', stderr: '' });
   });
 
   test('uses --tmpdir when a quota ends the first upload', async () => {
     const { home } = await host('a', { node: 'hidden' });
     script(`${home}/conda/bin/gzip`, 'rm "$0"; echo Disk quota exceeded >&2; exit 1');
-    const { stdout, stderr } = await run('-S', 'a', '--tmpdir', '~/large', 'echo', ':::', '1').end();
+    const { stdout, stderr } = await runWithSmallNode('--tmpdir', '~/large');
     expect(stdout, stderr).toBe('1');
     expect(stderr).toMatch(/gets ours for its cache .*\n.*gets ours for ~\/large/);
   });
@@ -118,7 +156,9 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     mkdirSync(folder, { mode: 0o700 });
     script(`${folder}/node-v99`, 'echo v99.0.0');
     const candidates = (): string =>
-      execFileSync('sh', ['-c', `${findScript('mark', '/missing', path(''), '')} >/dev/null; echo "$@"`], { encoding: 'utf8' }).trim();
+      execFileSync('sh', ['-c', `${findScript('mark', '/missing', path(''), '')} >/dev/null; echo "$@"`], {
+        encoding: 'utf8',
+      }).trim();
     symlinkSync(folder, path('node-for-link'));
     expect(candidates()).toBe(`${folder}/node-v99`);
     chmodSync(folder, 0o770);
