@@ -61,7 +61,7 @@ async function start(transport: Transport) {
     await once(socket, 'open');
     return socket;
   };
-  return { seen, refusals, dial, upgrade };
+  return { seen, connections, listener, refusals, dial, upgrade };
 }
 
 test.each([
@@ -124,6 +124,41 @@ test('a WebSocket carries text, other bytes and keep-alives, but no message over
   socket.send('x'.repeat(65_537));
   expect((await once(socket, 'close'))[0]).toBe(1009);
   await until(() => expect(seen.errors).toEqual(['Max payload size exceeded']));
+});
+
+test('a WebSocket is pinged every 20 s, and closed when it stops answering', async () => {
+  const { seen, upgrade } = await start('ws');
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const socket = await upgrade();
+  for (let round = 0; round < 4; round++) {
+    vi.advanceTimersByTime(20_000);
+    await once(socket, 'ping');
+    socket.ping(); // its answer shows that the pong before it has been read
+    await once(socket, 'pong');
+  }
+  expect(seen.errors).toEqual([]);
+  vi.advanceTimersByTime(40_000);
+  await once(socket, 'close');
+  expect([seen.errors, vi.getTimerCount()]).toEqual([['no answer to a WebSocket ping'], 0]);
+});
+
+test('a WebSocket that is closed on purpose gets a Close frame', async () => {
+  const { connections, listener, upgrade } = await start('ws');
+  const socket = await upgrade();
+  connections.close();
+  listener.close();
+  expect((await once(socket, 'close'))[0]).toBe(1001);
+});
+
+test('a client with another version of WebSocket learns which ones work (RFC 6455 section 4.4)', async () => {
+  const { seen, dial } = await start('ws');
+  const client = dial();
+  client.write('GET / HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: websocket\r\n');
+  client.write(`Sec-WebSocket-Key: ${Buffer.alloc(16).toString('base64')}\r\n`);
+  client.write('Sec-WebSocket-Protocol: sip\r\nSec-WebSocket-Version: 25\r\n\r\n');
+  expect(await text(client)).toContain('\r\nSec-WebSocket-Version: 13');
+  await until(() => expect(seen.errors).toEqual(['Missing or invalid Sec-WebSocket-Version header']));
 });
 
 test('what is no SIP over WebSocket is refused, and logged', async () => {

@@ -8,7 +8,7 @@ import { isSecure, isWebSocket } from '../../sessions/address.ts';
 import type { SipAddress, Transport } from '../../sessions/address.ts';
 import { Flows, listenerOf } from '../../sessions/sip/flows.ts';
 import type { Flow } from '../../sessions/sip/flows.ts';
-import { type Carrier, frameByLength, frameByWebSocket } from './framing.ts';
+import { type Carrier, type Framing, frameByLength, frameByWebSocket } from './framing.ts';
 import { collectEarly, lanes, paced } from './pacing.ts';
 import { maxConnections, peerOf } from './tcp-listener.ts';
 
@@ -30,9 +30,8 @@ interface SipConnectionOptions {
   readonly isInUse?: (connection: string) => boolean;
 }
 
-interface Connection extends Flow {
+interface Connection extends Flow, Framing {
   readonly stream: Duplex;
-  readonly send: Carrier;
   wasOpen: boolean;
 }
 
@@ -86,8 +85,9 @@ export class SipConnections {
     if (own !== connection && own?.stream.readableEnded === true) own.send(data);
   }
 
-  /** Ends the connections that it has opened. The others belong to their listener. */
+  /** Ends the connections that it has opened. The others belong to their listener, so it only announces their end. */
   close(): void {
+    for (const { announceClose } of this.#connections.values()) announceClose?.();
     for (const socket of this.#opened) socket.destroy();
   }
 
@@ -148,8 +148,8 @@ export class SipConnections {
     const id = randomBytes(8).toString('hex');
     const peer = { ...address, connection: id };
     const onSip: Carrier = (data) => this.#onSip(data, peer);
-    const send = (isWebSocket(peer) ? frameByWebSocket : frameByLength)(stream, onSip, onUpgrade);
-    const connection = { peer, stream, send, isOpened, wasOpen: !isOpened };
+    const framing = (isWebSocket(peer) ? frameByWebSocket : frameByLength)(stream, onSip, onUpgrade);
+    const connection = { ...framing, peer, stream, isOpened, wasOpen: !isOpened };
     const { onError, onEnd, isInUse } = this.#options;
     const end = (): void => {
       this.#flows.delete(connection);

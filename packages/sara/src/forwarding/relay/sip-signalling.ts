@@ -82,8 +82,8 @@ export class SipSignalling implements Signalling {
 
   close(): void {
     this.stopListening();
-    for (const listener of this.#listeners) listener.close();
     for (const face of Object.values(this.#faces)) face.connections.close();
+    for (const listener of this.#listeners) listener.close();
   }
 
   #face(address: Address, side: Side | undefined): Face {
