@@ -145,7 +145,7 @@ export const saraMutations: readonly Mutation[] = [
   {
     name: 'end-not-owed',
     broken: 'a phone that reconnects does not learn what the dispatcher has ended meanwhile',
-    file: 'sessions/sip/phones.ts',
+    file: 'sessions/sip/owed-messages.ts',
     from: 'leg.isByeOwed === true || isGivenUp(leg)',
     to: 'leg.isByeOwed === true',
   },
@@ -159,14 +159,14 @@ export const saraMutations: readonly Mutation[] = [
   {
     name: 'refusal-not-owed',
     broken: 'a caller who reconnects does not get the refusal that it has missed',
-    file: 'sessions/sip/phones.ts',
+    file: 'sessions/sip/owed-messages.ts',
     from: 'for (const response of owed)',
     to: 'for (const response of owed.slice(0, 0))',
   },
   {
     name: 'sent-refusal-forgotten',
     broken: 'a refusal is lost with a connection that seemed open',
-    file: 'sessions/sip/phones.ts',
+    file: 'sessions/sip/owed-messages.ts',
     from: '!isRefusal && protocol.host',
     to: 'protocol.host',
   },

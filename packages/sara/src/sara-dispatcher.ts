@@ -146,6 +146,7 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
       registrations: counts.total('registration'),
       registrationsByServer: registrationsByServer(counts),
       subscriptions: counts.total('subscription'),
+      abandonedCalls: counts.total('abandoned'),
       refused: refusals.counts,
       dropped: refusals.dropped,
       ended: this.#ended,
@@ -245,7 +246,11 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     this.#partnership?.onListening();
     this.#measureLoad();
     const { counts } = this.#plane.protocol.calls;
-    this.emit('active', reason, counts.total('ringing') + counts.total('talking'));
+    this.emit(
+      'active',
+      reason,
+      counts.total('ringing') + counts.total('talking') + counts.total('abandoned'),
+    );
   }
 
   /** Keeps connections, and the address that their end is told from, until their clients can connect to the successor. */
@@ -299,11 +304,14 @@ export class SaraDispatcher extends EventEmitter<SaraDispatcherEvents> {
     const { protocol, blindMs } = this.#plane;
     const { elementId } = probe.server;
     const isNews = !this.#lost.has(probe);
-    if (!isNews && protocol.calls.countOf(elementId) === 0) return;
+    const { calls } = protocol;
+    const hasCalls = (): boolean =>
+      calls.countOf(elementId) + (calls.counts.of(elementId)?.abandoned ?? 0) > 0;
+    if (!isNews && !hasCalls()) return;
     this.#lost.add(probe);
     if (isNews) this.#servers.pool.reportFailure(elementId);
     protocol.onServerLost(elementId, probe.state.flowTest(protocol.host.nowMs(), blindMs), (ended) => {
-      if (ended > 0 || protocol.calls.countOf(elementId) === 0) this.emit('server-lost', elementId, ended);
+      if (ended > 0 || !hasCalls()) this.emit('server-lost', elementId, ended);
     });
   }
 

@@ -42,6 +42,8 @@ export const statusSchema = z.object({
   /** By `host:port`, also of servers that have left the pool. Missing before release 0.3. */
   registrationsByServer: counts.optional(),
   subscriptions: z.number().optional(),
+  /** Answered calls whose phone has gone. They are not among those of `servers`. Missing before release 0.5. */
+  abandonedCalls: z.number().optional(),
   /** Since the start, by reason: calls that were refused, messages that went no further, and calls that have ended. */
   refused: z.object({
     'no-server': z.number(),

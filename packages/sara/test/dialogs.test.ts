@@ -132,8 +132,8 @@ test('a BYE that finds no connection ends the call, and reaches the phone when i
   scene.askBack('BYE');
   scene.wait(600_000);
   expect(scene.records).toMatchObject([{ reason: 'server-bye' }]);
-  scene.ask('REGISTER', { from: { ...from, port: 7_000 }, callId: 'r' });
-  expect(linesOf(scene.sent)).toEqual(['BYE to 10.0.1.7:7000', 'REGISTER to 10.0.0.1:5060']);
+  scene.reply(scene.ask('REGISTER', { from: { ...from, port: 7_000 }, callId: 'r' }), 200);
+  expect(linesOf(scene.sent)).toEqual(['BYE to 10.0.1.7:7000', '200 to 10.0.1.7:7000']);
 });
 
 const notice = (number: number, state: string) => ({

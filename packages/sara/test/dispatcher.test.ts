@@ -237,7 +237,8 @@ test('a client with TCP calls a server with UDP, and connects again after its di
   expect(headerOf(bye?.message ?? invite.message, 'Via')).toContain('SIP/2.0/TCP 10.0.0.100:5060;');
   // It is enough to register again.
   const register = request({ method: 'REGISTER', from: { ...tcp, port: 5062 }, callId: 'register' });
-  standby.take(register, { ...tcp, port: 35_000 });
+  for (const sent of standby.take(register, { ...tcp, port: 35_000 }))
+    standby.take(response(sent, '200 OK', 'ben'), sent.to);
   expect(standby.dispatcher.calls.get('call-1')?.client.port).toBe(35_000);
   // A request whose answer would go elsewhere is dropped.
   expect(standby.take(register, { host: '10.0.1.7', port: 35_000 })).toEqual([]);

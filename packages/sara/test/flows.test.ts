@@ -60,8 +60,8 @@ test.each(['its connection ends', 'its dispatcher dies'])('a phone rings, and %s
   expect(scene.dispatcher.calls.countOf(one.elementId)).toBe(0);
   // It comes back, and stops ringing, or has been picked up meanwhile.
   const again = scene.connect({ ...outside, port: 61_001 });
-  scene.ask('REGISTER', { from: behindNat, callId: 'again' }, again);
-  expect(linesOf(scene.sent)).toEqual(['CANCEL to 198.51.100.7:61001', 'REGISTER to 10.0.0.1:5060']);
+  scene.reply(scene.ask('REGISTER', { from: behindNat, callId: 'again' }, again), 200);
+  expect(linesOf(scene.sent)).toEqual(['CANCEL to 198.51.100.7:61001', '200 to 198.51.100.7:61001']);
   scene.reply({ ...invite, to: again }, 200);
   expect(linesOf(scene.sent)).toEqual(['ACK to 198.51.100.7:61001', 'BYE to 198.51.100.7:61001']);
 });
@@ -128,7 +128,7 @@ test('in a call without a connection, an offer changes nothing, and a BYE ends i
   expect(scene.askBack('BYE', { number: 2 }).message.status).toBe(430);
   expect(scene.records).toMatchObject([{ reason: 'server-bye' }]);
   const again = scene.connect(outside);
-  const bye = scene.ask('REGISTER', { from: behindNat, callId: 'r' }, again);
+  const bye = scene.reply(scene.ask('REGISTER', { from: behindNat, callId: 'r' }, again), 200);
   expect([bye.message.method, bye.to]).toEqual(['BYE', again]);
 });
 

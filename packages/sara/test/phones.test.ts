@@ -10,8 +10,11 @@ const from = { ...inside, transport: 'tcp' } as const;
 /** The phone registers over a new connection. @returns what it gets there */
 function comeBack(scene: ConnectedScene): readonly Sent[] {
   const flow = scene.connect(outside);
-  scene.ask('REGISTER', { from, callId: flow.connection ?? '' }, flow);
-  return scene.sent.filter(({ to }) => to.connection === flow.connection);
+  const text = request({ method: 'REGISTER', from, callId: flow.connection ?? '' });
+  scene.reply(first(scene.take(text.replace('<sip:ben', '<sip:anna'), flow)), 200);
+  return scene.sent.filter(
+    ({ to, message }) => to.connection === flow.connection && message.method !== 'REGISTER',
+  );
 }
 
 test.each([true, false])('a refusal is owed until its ACK (its connection had ended: %s)', (hasEnded) => {
@@ -78,7 +81,7 @@ test("a dead server's BYE waits until its phone has answered it", () => {
   const bye = first(comeBack(scene));
   scene.take(response(bye, '200 OK', 'anna'), bye.to);
   scene.wait(40_000);
-  expect([bye.message.method, scene.dispatcher.calls.size]).toEqual(['BYE', 0]);
+  expect([bye.message.method, scene.dispatcher.calls.legs('call-1')]).toEqual(['BYE', []]);
 });
 
 test('both ends get a BYE when the ports of a silent call close', () => {

@@ -76,7 +76,7 @@ test.each(['a NOTIFY', 'the end of its server'])(
     else active.dispatcher.endSubscriptions(one.elementId);
     const scene = active.successor();
     scene.wait(600_000);
-    scene.ask('REGISTER', { from, callId: 'r' }, scene.connect(outside));
+    scene.reply(scene.ask('REGISTER', { from, callId: 'r' }, scene.connect(outside)), 200);
     expect(deactivated(scene.sent)).toEqual(['dialog']);
   },
 );
@@ -97,3 +97,35 @@ test.each([
     expect(headerOf(message, 'Route')).toBe('<sip:10.0.0.1;lr>');
   },
 );
+
+test.each([
+  ['NOTIFY', 481, 0],
+  ['NOTIFY', 489, 0],
+  ['NOTIFY', 500, 1],
+  ['SUBSCRIBE', 481, 0],
+  ['SUBSCRIBE', 407, 1],
+])(
+  'a %s that gets %i leaves %i subscriptions (RFC 6665 sections 4.1.2.2 and 4.2.2)',
+  (method, status, left) => {
+    const scene = new Scene();
+    scene.reply(scene.ask('SUBSCRIBE', lamp), 200, granted);
+    const refresh = { ...lamp, toTag: 'ben', number: 2 };
+    scene.reply(method === 'NOTIFY' ? scene.askBack(method, notice(1)) : scene.ask(method, refresh), status);
+    expect(scene.dispatcher.calls.counts.total('subscription')).toBe(left);
+  },
+);
+
+test('a 481 ends only the subscription of its NOTIFY, also at a successor', () => {
+  const scene = new ConnectedScene();
+  scene.reply(scene.ask('SUBSCRIBE', lamp), 200, granted);
+  const [ofDialog, ofPresence] = [
+    scene.askBack('NOTIFY', notice(1)),
+    scene.askBack('NOTIFY', notice(2, 'presence')),
+  ];
+  scene.reply(ofDialog, 481);
+  scene.reply(ofDialog, 481); // UDP may deliver it twice
+  const next = scene.successor();
+  expect(next.dispatcher.calls.counts.total('subscription')).toBe(1);
+  next.reply(ofPresence, 481);
+  expect(next.dispatcher.calls.counts.total('subscription')).toBe(0);
+});

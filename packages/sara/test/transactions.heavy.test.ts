@@ -149,3 +149,27 @@ test('above the limit of memory, the oldest transactions are forgotten with thei
   expect(requests.findIndex((copy) => transactions.absorbs(copy))).toBe(9);
   expect(clock.pendingTimers).toBe(31);
 });
+
+test('a CANCEL also cancels the copy of an INVITE that is deferred after a takeover', () => {
+  const active = new ConnectedScene();
+  active.ask('INVITE');
+  const scene = active.successor();
+  expect(scene.take(request({ method: 'INVITE', from: phone }), phone)).toEqual([]);
+  scene.ask('CANCEL');
+  expect(linesOf(scene.sent)).toEqual([
+    '200 to 10.0.1.7:5062',
+    '487 to 10.0.1.7:5062',
+    'CANCEL to 10.0.0.1:5060',
+  ]);
+  expect(linesOf(scene.wait(5_000))).not.toContain('INVITE to 10.0.0.1:5060');
+  expect(scene.records).toMatchObject([{ reason: 'cancelled', status: 487 }]);
+});
+
+test('after a CANCEL whose INVITE the server never got, a copy of that INVITE does not ring', () => {
+  const scene = new Scene();
+  scene.ask('INVITE');
+  scene.reply(scene.ask('CANCEL'), 481);
+  scene.wait(1_500);
+  expect(scene.ask('INVITE').message.status).toBe(487);
+  expect(scene.dispatcher.calls.countOf(one.elementId)).toBe(0);
+});

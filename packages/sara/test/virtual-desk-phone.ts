@@ -13,6 +13,7 @@ import type { VirtualServer } from './virtual-server.ts';
 const [busyMs, lifeMs] = [20_000, 70_000];
 /** A SUBSCRIBE without a NOTIFY has failed (RFC 6665 section 4.1.2.4, timer N). */
 const timerNMs = 5_000;
+const registerAgainMs = 5_000;
 const place = '192.168.1.9:5060';
 
 /** A subscription in the database of a server's host, which survives a restart. */
@@ -38,6 +39,10 @@ export class DeskPhone implements ConnectionEnd, Receiver {
   readonly #transport: 'TCP' | 'UDP';
   readonly #startMs: number;
   #connection: VirtualConnection | undefined;
+  /** When it repeats a REGISTER that no server has accepted. */
+  #registerAtMs = Infinity;
+  /** When it last had to register while no server took requests. */
+  #strandedAtMs = -Infinity;
   #requests = 0;
   /** What the lamp should show. */
   #truth = 0;
@@ -67,6 +72,7 @@ export class DeskPhone implements ConnectionEnd, Receiver {
   onData(data: Uint8Array): void {
     const message = parseSip(data);
     if (message?.method === 'NOTIFY') this.#onNotify(message);
+    if (message?.method === 'REGISTER' && message.status === 200) this.#registerAtMs = Infinity;
     if (message?.method !== 'INVITE') return;
     const { callId, status = 0 } = message;
     if (status >= 300) {
@@ -102,6 +108,8 @@ export class DeskPhone implements ConnectionEnd, Receiver {
   #live(): void {
     const { clock, random, serving } = this.#world;
     const ageMs = clock.nowMs - this.#startMs;
+    const isPoolEmpty = this.#world.servers.every(({ node, isDraining }) => !node.alive || isDraining);
+    if (isPoolEmpty && this.#registerAtMs < Infinity) this.#strandedAtMs = clock.nowMs;
     if (ageMs > lifeMs) {
       this.#judge();
       this.#connection?.end();
@@ -110,6 +118,7 @@ export class DeskPhone implements ConnectionEnd, Receiver {
     for (const watcher of this.#watchers.values()) this.#notify(watcher);
     const event = ageMs < busyMs ? random.nextUint32() % 5 : -1;
     if (event === 0 || this.#connection?.dispatcher !== serving) this.#connection?.end();
+    if (clock.nowMs > this.#registerAtMs) this.#register();
     if (event === 1) this.#truth++;
     const { lamp, sinceMs = -Infinity } = this.#subscription ?? {};
     if (this.#transport === 'TCP' && this.#connection === undefined) {
@@ -121,6 +130,8 @@ export class DeskPhone implements ConnectionEnd, Receiver {
   }
 
   #judge(): void {
+    // A new connection must get nothing until a server has accepted its REGISTER.
+    if (this.#world.clock.nowMs - this.#strandedAtMs < 2 * registerAgainMs) return;
     const { lamp = this.#truth, host } = this.#subscription ?? {};
     if (lamp !== this.#truth) this.#world.violate(this.id, 'its lamp stays wrong');
     if (host !== undefined && this.#world.awayMs(host) > 30_000)
@@ -131,6 +142,11 @@ export class DeskPhone implements ConnectionEnd, Receiver {
   #connect(): void {
     const from = { host: this.node.address, port: 40_000 + this.#requests };
     this.#connection = this.#world.serving?.accept(from, this);
+    this.#register();
+  }
+
+  #register(): void {
+    this.#registerAtMs = this.#world.clock.nowMs + registerAgainMs;
     this.#ask('REGISTER');
   }
 

@@ -77,6 +77,7 @@ function show(
     refused,
     partner,
     isStandbyReady,
+    abandonedCalls = 0,
     dropped = {},
     registrationsByServer = {},
   }: DispatcherStatus,
@@ -95,6 +96,8 @@ function show(
         ? 'the standby is ready'
         : `no standby is ready: the other dispatcher is ${partner.state}`,
     );
+  if (abandonedCalls > 0)
+    output.line(`calls that do not count, since their phone has gone: ${abandonedCalls}`);
   const registered = Object.entries(registrationsByServer).map(([server, count]) => `${count} at ${server}`);
   if (registered.length > 0) output.line(`registrations: ${registered.join(', ')}`);
   const drops = Object.entries(dropped).map(([reason, count]) => `${count} ${reason}`);

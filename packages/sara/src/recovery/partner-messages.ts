@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { isSecure, isWebSocket } from '../sessions/address.ts';
 import type { SipAddress } from '../sessions/address.ts';
-import { callKey, callerOf, endReasons, sides } from '../sessions/call.ts';
+import { callKey, callerOf, endReasons, presences, sides } from '../sessions/call.ts';
 import type { Call, SipServer } from '../sessions/call.ts';
 import { retransmissionMs } from '../sessions/call-table.ts';
 import { firstRequestOf } from '../sessions/sip/call-state.ts';
@@ -74,6 +74,9 @@ const call: z.ZodType<Call> = z.object({
   dialogs: list(dialog).exactOptional(),
   tried: list(server).exactOptional(),
   isFlow: z.boolean().exactOptional(),
+  presence: z.enum(presences).exactOptional(),
+  missedAtMs: maybeNumber,
+  twinConnections: list(z.string()).exactOptional(),
   isByeOwed: z.boolean().exactOptional(),
   hasMissedNotify: z.boolean().exactOptional(),
   owed: list(z.object({ start: z.string(), headers, body: z.string() })).exactOptional(),

@@ -34,6 +34,8 @@ export interface Activity {
   signalledAtMs: number;
   /** A side has left a dialog, and the other one has not agreed yet. */
   closing: { readonly side: Side; readonly tag: string; readonly atMs: number } | undefined;
+  /** The events of the latest SUBSCRIBEs and NOTIFYs that have not been accepted. */
+  pendingEvents: readonly { readonly request: string; readonly event: string }[];
   /** Counts the lists of the other dispatcher: the latest that has had this call. */
   listed: number;
 }
@@ -132,7 +134,7 @@ export class CallTable {
     return this.#topics.get(topic).map(({ call }) => call);
   }
 
-  /** Calls of a server that have not ended. */
+  /** Calls of a server that have neither ended nor been abandoned. */
   countOf(elementId: number): number {
     const counts = this.counts.of(elementId);
     return counts === undefined ? 0 : counts.ringing + counts.talking;
@@ -148,6 +150,16 @@ export class CallTable {
     const revision = (this.get(callKey(call))?.revision ?? 0) + 1;
     // Another call may get the ports of this one while it is still remembered.
     this.copy({ ...call, revision, streams: isOver(call) ? [] : call.streams });
+  }
+
+  /** Changes a call although none of its ends has sent anything, so its silence and its time until expiry run on. */
+  amend(call: Call): void {
+    const key = callKey(call);
+    const entry = this.#entries.get(key);
+    if (entry === undefined) return;
+    const { signalledAtMs, expiresAtMs } = entry;
+    this.put(expiresAtMs === Infinity ? call : { ...call, keptMs: Math.ceil(this.leftMs(key)) });
+    entry.signalledAtMs = signalledAtMs;
   }
 
   /** Takes a call as the other dispatcher has it. */
@@ -269,6 +281,7 @@ export class CallTable {
       mediaAtMs: call.kind === 'registration' ? noMedia.mediaAtMs : { client: -Infinity, server: -Infinity },
       signalledAtMs: this.#host.nowMs(),
       closing: undefined,
+      pendingEvents: none,
     };
     this.#entries.set(key, entry);
     if (call.kind !== 'registration') this.#legs.add(call.id, entry);

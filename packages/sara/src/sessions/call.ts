@@ -53,6 +53,16 @@ export const endReasons = [
 export type EndReason = (typeof endReasons)[number];
 
 /**
+ * Whether the phone of an answered call is still there:
+ * - 'reconnecting': it has no connection and sends no media, but may be back in a moment;
+ * - 'disconnected': it has not come back in time;
+ * - 'dialog-unknown': it is back, but says that it has no such call;
+ * - 'peer-gone': it is there, but the phone on the call's other leg is not.
+ */
+export const presences = ['present', 'reconnecting', 'disconnected', 'dialog-unknown', 'peer-gone'] as const;
+export type Presence = (typeof presences)[number];
+
+/**
  * A session between one client and one server, with all its flows: a connection, or all that one initial SIP request has
  * made on one pass through the dispatcher. It is plain data, since the standby gets a copy of each.
  */
@@ -88,6 +98,12 @@ export interface Call {
   readonly tried?: readonly SipServer[];
   /** The client is a phone, which is reached the way it came, whatever its Contact says. */
   readonly isFlow?: boolean;
+  /** Default 'present'. */
+  readonly presence?: Presence;
+  /** When the presence last became 'reconnecting', in milliseconds since 1970. */
+  readonly missedAtMs?: number;
+  /** Connections of the phone's twins: other devices that were registered with its identity when the leg began. */
+  readonly twinConnections?: readonly string[];
   /** The client never got the BYE, since it had no connection. */
   readonly isByeOwed?: boolean;
   /** A NOTIFY has not reached the client, which has to subscribe again when it is back. */
@@ -103,7 +119,7 @@ export interface Call {
   /** Milliseconds since 1970. */
   readonly startedAtMs?: number;
   readonly answeredAtMs?: number;
-  /** Of a call that the dispatcher has hung up for its silence: when it was last heard. */
+  /** Of a call that the dispatcher has ended in place of a phone. After a media timeout, it is when the call was last heard. */
   readonly endedAtMs?: number;
   /** Of the final response to the first request. */
   readonly status?: number;
@@ -122,6 +138,11 @@ export function isOver({ state }: Call): boolean {
 /** Whether it is a call that rings or talks. */
 export function isLiveCall(call: Call): boolean {
   return call.kind === undefined && !isOver(call);
+}
+
+/** Whether a call's phone has gone without a BYE. Such a call is still routed, but does not count for admission and drains. */
+export function isAbandoned({ presence = 'present' }: Call): boolean {
+  return presence !== 'present' && presence !== 'reconnecting';
 }
 
 /** Whether the dispatcher itself has ended a call or a subscription, and told its ends. */

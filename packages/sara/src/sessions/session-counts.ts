@@ -1,5 +1,5 @@
 import { isSameAddress } from './address.ts';
-import { isOver } from './call.ts';
+import { isAbandoned, isOver } from './call.ts';
 import type { Call, SipServer } from './call.ts';
 
 /** The sessions of a server that are not over. */
@@ -7,7 +7,7 @@ export interface ServerCounts extends Readonly<Record<Counted, number>> {
   readonly server: SipServer;
 }
 
-type Counted = 'ringing' | 'talking' | 'streams' | NonNullable<Call['kind']>;
+type Counted = 'ringing' | 'talking' | 'abandoned' | 'streams' | NonNullable<Call['kind']>;
 
 /** Counts sessions as they change, so that nobody has to look at all of them for a number. */
 export class SessionCounts {
@@ -35,7 +35,8 @@ export class SessionCounts {
     if (isOver(call)) return;
     const { server, kind, state, streams } = call;
     const counts = this.#servers.get(server.elementId) ?? { ...none, server };
-    counts[kind ?? (state === 'established' ? 'talking' : 'ringing')] += change;
+    const answered = isAbandoned(call) ? 'abandoned' : 'talking';
+    counts[kind ?? (state === 'established' ? answered : 'ringing')] += change;
     counts.streams += change * streams.length;
     counts.all += change;
     if (change > 0 && !isSameAddress(counts.server, server)) counts.server = server;
@@ -44,4 +45,13 @@ export class SessionCounts {
   }
 }
 
-const none = { all: 0, ringing: 0, talking: 0, streams: 0, registration: 0, subscription: 0, request: 0 };
+const none = {
+  all: 0,
+  ringing: 0,
+  talking: 0,
+  abandoned: 0,
+  streams: 0,
+  registration: 0,
+  subscription: 0,
+  request: 0,
+};

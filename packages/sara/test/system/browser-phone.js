@@ -18,11 +18,14 @@ const phone = (globalThis.phone = {
   },
 });
 
-let lastSent = '';
+let lastRegister = '';
 const send = socket.send.bind(socket);
-socket.send = (text) => send((lastSent = text));
+socket.send = (text) => {
+  if (text.startsWith('REGISTER')) lastRegister = text;
+  return send(text);
+};
 agent.on('registered', () =>
-  phone.events.push(/^Authorization: Digest/m.test(lastSent) ? 'registered with digest' : 'registered'),
+  phone.events.push(/^Authorization: Digest/m.test(lastRegister) ? 'registered with digest' : 'registered'),
 );
 agent.on('registrationFailed', ({ cause }) => phone.events.push(`not registered: ${cause}`));
 agent.on('newRTCSession', ({ session, originator }) => {

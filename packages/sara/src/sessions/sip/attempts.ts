@@ -84,6 +84,7 @@ export class Attempts {
   }
 }
 
-function isUnanswered(call: Call | undefined): boolean {
+/** Whether the callee has sent no response to the first request, other than 100. */
+export function isUnanswered(call: Call | undefined): boolean {
   return call?.state === 'open' && dialogsOf(call).length === 0;
 }

@@ -1,14 +1,15 @@
 import { callerOf, isGivenUp, isLiveCall, isOver, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
-import { headerOf, trimmed } from '../text-message.ts';
+import { headerOf } from '../text-message.ts';
 import { dialogFor, dialogsOf, maxDialogs, mediaDialog, newDialog, partyOf } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
 import { afterAnswer, afterFirstAnswer, afterOffer } from './offer-answer.ts';
 import type { Description } from './offer-answer.ts';
 import type { OwnAddresses } from './own-addresses.ts';
-import { expiresMs, parameterReader, uriOf } from './sip-fields.ts';
+import { uriOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
+import { afterNotify, afterRejection, afterSubscribe } from './subscriptions.ts';
 
 /** A message within a call, and what the dispatcher has found out about it. */
 export interface Passing {
@@ -16,15 +17,16 @@ export interface Passing {
   /** Who made the request, or the request of a response. */
   readonly asker: Side;
   readonly description: Description | undefined;
+  /** Of the SUBSCRIBE or NOTIFY that a response answers, if known. */
+  readonly event: string | undefined;
   readonly own: OwnAddresses;
   readonly dateMs: number;
 }
 
-/** Of a subscription that does not say how long it lasts. */
-const defaultSubscriptionMs = 3_600_000;
 /** How long a BYE waits for a client that has no connection. */
 export const owedByeMs = 3_600_000;
-const idIn = parameterReader('id');
+/** Responses which say that the receiver of a BYE cannot be reached. Proxies turn 430 into 480. */
+const unreachableStatuses = new Set([408, 430, 480]);
 
 /** Number and method of the request that began a call. */
 export function firstRequestOf({ request }: Call): { readonly cseq: number; readonly method: string } {
@@ -69,10 +71,12 @@ export function afterResponse(call: Call, passing: Passing): Call {
   const isSuccess = status >= 200 && status < 300;
   // Other failures, such as a demand for a password, end only the transaction (RFC 5057 section 5.1).
   if (method === 'BYE')
-    return isSuccess || status === 481 || status === 408 ? afterBye(call, known, asker) : call;
+    return isSuccess || status === 481 || unreachableStatuses.has(status)
+      ? afterBye(call, known, asker)
+      : call;
   let dialog = isSuccess
     ? afterSubscribe(withTarget(call, known, otherSide(asker), passing), message)
-    : known;
+    : afterRejection(known, message, passing.event);
   const media = afterAnswer(dialog.media, message, asker, description);
   if (media !== dialog.media) dialog = { ...dialog, media };
   return dialog === known ? call : withDialog(call, dialog);
@@ -122,26 +126,6 @@ function withTarget(call: Call, dialog: Dialog, side: Side, { message, own }: Pa
   const uri = uriOf(headerOf(message, 'Contact'));
   if (uri === '' || uri === dialog[side].uri) return dialog;
   return { ...dialog, [side]: partyOf(call, side, uri, dialog[side].routes, own) };
-}
-
-/** A response names no event, so an accepted subscription has none until its first NOTIFY. */
-function afterSubscribe(dialog: Dialog, response: SipMessage): Dialog {
-  if (response.method !== 'SUBSCRIBE' && response.method !== 'REFER') return dialog;
-  const others = dialog.subscriptions.filter(([event]) => event !== '');
-  return { ...dialog, subscriptions: [...others, ['', expiresMs(response, '') ?? 0]] };
-}
-
-/** RFC 6665 section 4.1.3. */
-function afterNotify(dialog: Dialog, notify: SipMessage): Dialog {
-  const state = headerOf(notify, 'Subscription-State');
-  const field = headerOf(notify, 'Event');
-  const event = `${trimmed(field.split(';', 1)[0] ?? '')};${idIn(field) ?? ''}`;
-  const isSame = ([name]: Dialog['subscriptions'][number]): boolean => name === event || name === '';
-  const others = dialog.subscriptions.filter((known) => !isSame(known)).slice(1 - maxDialogs);
-  if (/^terminated/i.test(state)) return { ...dialog, subscriptions: others };
-  const grantedMs = dialog.subscriptions.findLast(isSame)?.[1] ?? 0;
-  const lastsMs = expiresMs(notify, state) ?? Math.max(grantedMs, defaultSubscriptionMs);
-  return { ...dialog, subscriptions: [...others, [event, lastsMs]] };
 }
 
 /** The call with a new or changed dialog, and all that follows from its dialogs. */

@@ -7,34 +7,28 @@ import { retransmissionMs } from '../call-table.ts';
 import type { CallTableEvents } from '../call-table.ts';
 import type { DispatcherHost, DispatcherOptions } from '../protocol.ts';
 import { inSlices } from '../slices.ts';
-import { headerOf, withHeader } from '../text-message.ts';
-import { Attempts } from './attempts.ts';
+import { headerOf } from '../text-message.ts';
+import { Attempts, isUnanswered } from './attempts.ts';
 import { isWebRtc } from './call-media.ts';
 import { afterBye, isDone, isOfFirstRequest } from './call-state.ts';
 import { dialogFor, hopTo } from './dialog.ts';
 import { Failures } from './failures.ts';
 import { wayTo } from './flows.ts';
-import { isHostOf, kindFor, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
+import { forwardedHeaders } from './forwarded-headers.ts';
+import { isHostOf, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
 import type { Match, Sender } from './legs.ts';
+import { noteResponse, onEndConfirmed } from './owed-messages.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
-import { isOwnCseq, ownTag, statusLine, unavailable } from './own-messages.ts';
-import { findPhone, followClient, movePhone, onEndConfirmed, noteResponse, withPhone } from './phones.ts';
+import { isOwnCseq, ownTag, probeCseq, statusLine, unavailable } from './own-messages.ts';
+import { Phones } from './phones.ts';
+import { checkPresence, onProbeResponse } from './presence.ts';
 import { registrationOf } from './registrations.ts';
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 import { SipProtocol } from './sip-protocol.ts';
-import { registeredContact, senderAddress, withSourceHeader } from './sources.ts';
+import { senderAddress, withSourceHeader } from './sources.ts';
 import { bindingResponse } from './stun.ts';
-import {
-  attemptIn,
-  branchFrom,
-  branchOf,
-  sentBy,
-  topVia,
-  viaAddress,
-  withSource,
-  withTopVia,
-} from './via.ts';
+import { attemptIn, branchOf, sentBy, topVia, viaAddress, withSource, withTopVia } from './via.ts';
 
 /**
  * A server that has answered an INVITE may take a copy for a new call, or give up the old one (RFC 6026). Its answer may wait in our
@@ -49,6 +43,7 @@ const unacknowledged = 'unacknowledged';
  * dispatcher. Clients and servers send again what is lost, so the table of calls is all that a standby needs to go on.
  */
 export class Dispatcher extends SipProtocol {
+  readonly #phones = new Phones(this);
   readonly #attempts = new Attempts(this, (call, request) => this.#forwardFirst(call, request));
   readonly #failures = new Failures(this, this.#attempts, (call, response, side) =>
     this.#respond(call, response, side, true),
@@ -103,6 +98,7 @@ export class Dispatcher extends SipProtocol {
 
   /** A connection brings nothing more. @param wasOpen whether anything may have been delivered */
   onConnectionEnded(connection: string, wasOpen: boolean): void {
+    this.#phones.onConnectionEnded(connection);
     this.outbox.transactions.onTransportError(connection, wasOpen ? 'broken' : 'unreachable');
   }
 
@@ -113,6 +109,10 @@ export class Dispatcher extends SipProtocol {
 
   protected override onStillRinging(call: Call): void {
     if (call.client.connection !== undefined) this.#failures.check(call);
+  }
+
+  protected override onStillTalking(call: Call): void {
+    checkPresence(this, call);
   }
 
   protected override endOrphan(call: Call): void {
@@ -131,7 +131,7 @@ export class Dispatcher extends SipProtocol {
     if (isUnsent && admission.choose([call.server], (id) => calls.countOf(id) - 1) === 'servers-full')
       calls.remove(callKey(call));
     else this.#resume(call);
-    if (call.client.transport !== undefined) findPhone(this, call);
+    this.#phones.onAdopted(call);
   }
 
   /** Does for a call what only the other dispatcher's transactions would have done. */
@@ -170,14 +170,8 @@ export class Dispatcher extends SipProtocol {
     else if (server === undefined && at === 'server') this.reject(request, sender, 'source-not-allowed');
     else if (!this.mayBegin(request, sender)) return;
     else if (server !== undefined) this.#callOut(request, sender, server, flow);
-    else if (method === 'REGISTER' || from.transport === undefined) {
-      if (from.transport !== undefined) movePhone(this, uriOf(headerOf(request, 'Contact')), from, true);
-      this.admit(request, from, (call) => this.#forwardFirst(call, request));
-    } else {
-      // A MESSAGE has no Contact.
-      const contact = uriOf(headerOf(request, 'Contact')) || registeredContact(this.calls, request, from);
-      this.admit(request, from, (call) => this.#forwardFirst(withPhone(call, contact ?? ''), request));
-    }
+    else if (method === 'REGISTER') this.admit(request, from, (call) => this.#forwardFirst(call, request));
+    else this.admit(request, from, (call) => this.#forwardFirst(this.#phones.identify(call), request));
   }
 
   /** The leg whose first request this one repeats, cancels or acknowledges, with what that changes. */
@@ -189,7 +183,7 @@ export class Dispatcher extends SipProtocol {
       this.calls.put({ ...known, topics: known.topics.filter((topic) => topic !== unacknowledged) });
     else if (server === undefined && from.transport !== undefined) {
       if (request.method === 'ACK') onEndConfirmed(this, known);
-      else followClient(this, known, from);
+      else this.#phones.follow(known, from);
     }
     return this.calls.get(callKey(known));
   }
@@ -213,7 +207,14 @@ export class Dispatcher extends SipProtocol {
     const callee = call[otherSide(caller)];
     if (method === 'CANCEL') this.#attempts.end(call);
     if (method === 'CANCEL' && isOver(call)) this.outbox.answer(request, '200 OK', caller);
-    else if (method === 'CANCEL' || method === 'ACK') this.#forward(call, request, caller, callee);
+    else if (
+      method === 'CANCEL' &&
+      isUnanswered(call) &&
+      this.outbox.transactions.hasDeferredCopy({ headers: call.request })
+    ) {
+      this.outbox.answer(request, '200 OK', caller);
+      this.#failures.cancel(call);
+    } else if (method === 'CANCEL' || method === 'ACK') this.#forward(call, request, caller, callee);
     else if (call.state === 'ended' && call.endReason === 'server-lost' && caller === 'client')
       this.outbox.answer(request, unavailable, caller); // the 200 was lost, so our BYE meant nothing to it
     else if (method === 'INVITE' && call.state === 'ended') this.refusals.drop('late-copy', from, request);
@@ -234,7 +235,7 @@ export class Dispatcher extends SipProtocol {
       asker === 'client' &&
       dialog !== undefined &&
       (dialog.client.hop === undefined || !isHostOf(match.call, asker, sender.from.host));
-    const call = showsClient ? followClient(this, match.call, sender.from) : match.call;
+    const call = showsClient ? this.#phones.follow(match.call, sender.from) : match.call;
     const to = hopTo(call, dialog, otherSide(asker));
     if (method === 'BYE' && isOver(call) && (dialog?.call !== 'confirmed' || isGivenUp(call)))
       this.outbox.answer(request, '200 OK', asker); // the answer was lost, and the other side may be gone by now
@@ -279,10 +280,8 @@ export class Dispatcher extends SipProtocol {
         isFlow: phone !== undefined || this.own.has(client),
         topics: [],
       } as const;
-      this.#forwardFirst(
-        withPhone(newLeg(request, ends, calls.legs(request.callId), host.dateMs()), request.uri),
-        request,
-      );
+      const leg = newLeg(request, ends, calls.legs(request.callId), host.dateMs());
+      this.#forwardFirst(this.#phones.identify(leg), request);
     };
     const next = parseUri(route === undefined ? request.uri : uriOf(route));
     if (phone !== undefined || next === undefined) begin(phone);
@@ -317,25 +316,8 @@ export class Dispatcher extends SipProtocol {
       return;
     }
     const { method } = request;
-    const added = [this.own.via(call, side, to, branchFrom(request, call.tried?.length ?? 0))];
-    if (request.toTag === '' && kindFor(method) !== 'request') added.push(...this.own.recordRoutes(call));
-    // A NOTIFY may make the dialog, and comes the other way (RFC 6665 section 4.3).
-    if (method === 'NOTIFY' && call.kind === 'subscription')
-      added.push(...this.own.recordRoutes(call).toReversed());
-    if (method === 'REGISTER' && asker === 'client') {
-      added.push(this.own.path(call));
-      // Few phones say so, none needs to do anything for it, and registrars may insist (RFC 3327 section 5.3).
-      if (!valuesOf(request, 'Supported').includes('path')) added.push(['Supported', 'path']);
-    }
-    const hops = headerOf(request, 'Max-Forwards');
-    if (hops === '') added.push(['Max-Forwards', '70']);
-    const headers = added.concat(
-      withHeader(
-        withSourceHeader(request, asker, this.options.sourceHeader),
-        'Max-Forwards',
-        hops === '' ? undefined : String(Number(hops) - 1),
-      ),
-    );
+    const sourced = { ...request, headers: withSourceHeader(request, asker, this.options.sourceHeader) };
+    const headers = forwardedHeaders(this.own, call, sourced, asker, to);
     const message = { start: request.start, headers, body };
     const { transactions } = this.outbox;
     const from = viaAddress(request);
@@ -366,7 +348,10 @@ export class Dispatcher extends SipProtocol {
     const call = named !== undefined && this.own.has(named) ? this.calls.get(key) : undefined;
     if (call === undefined || attempt === undefined) {
       this.outbox.transactions.onResponse(response);
-      if (!isOwnCseq(response)) this.refusals.drop('stray-response', from, response);
+      if (response.method === 'OPTIONS' && response.cseq === probeCseq && call !== undefined) {
+        if (from.connection === call.client.connection)
+          onProbeResponse(this, call, response, this.#phones.isAtOriginalDevice(call));
+      } else if (!isOwnCseq(response)) this.refusals.drop('stray-response', from, response);
       else if (call?.client.host === from.host && outwardIn(via) !== undefined) onEndConfirmed(this, call);
       return;
     }
@@ -434,6 +419,8 @@ export class Dispatcher extends SipProtocol {
     const settles = isFirst && isLiveCall(call) && status >= 200;
     const awaitsAck = settles && status >= 300 && isOnce && to.transport === undefined;
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
+    if (response.method === 'REGISTER' && isFirst && asker === 'client')
+      this.#phones.onRegisterResponse(call, response);
     const body = this.pass(known, response, asker, asker);
     if (body === undefined) {
       this.refusals.drop('no-port', call[side], response); // it will be sent again
@@ -444,5 +431,6 @@ export class Dispatcher extends SipProtocol {
     if (asker === 'client') noteResponse(this, callKey(call), onward, way);
     const duty = isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined;
     this.outbox.transactions.respond(onward, way, asker, duty);
+    if (response.method === 'CANCEL' && status === 481) this.#failures.onCancelUnmatched(call, response);
   }
 }

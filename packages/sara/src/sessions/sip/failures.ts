@@ -2,15 +2,17 @@ import type { SipAddress } from '../address.ts';
 import { callKey, callerOf, isGivenUp, isLiveCall, otherSide } from '../call.ts';
 import type { Call, Side } from '../call.ts';
 import { headerOf, withHeader } from '../text-message.ts';
+import { isUnanswered } from './attempts.ts';
 import type { Attempts } from './attempts.ts';
 import { afterLostBye, isOfFirstRequest } from './call-state.ts';
 import { dialogFor } from './dialog.ts';
 import { wayTo } from './flows.ts';
 import { answerTo, statusLine } from './own-messages.ts';
-import { contactOf } from './phones.ts';
+import { contactOf } from './phone-identity.ts';
 import type { SipMessage } from './sip-message.ts';
 import type { SipProtocol } from './sip-protocol.ts';
 import type { Failure } from './transactions.ts';
+import { branchOf } from './via.ts';
 
 /** A caller whose connection has ended has this long to get a new one. Then the callee stops ringing. */
 const reconnectMs = 3_000;
@@ -82,6 +84,18 @@ export class Failures {
         if (later !== undefined) this.#giveUp(later, statusFor(later, 'client', failure), false);
       });
     }
+  }
+
+  /** Ends a cancelled call in place of a callee that may never have got the INVITE. No later copy of that INVITE goes on. */
+  cancel(call: Call, told?: readonly Side[]): void {
+    const { host, outbox } = this.#protocol;
+    outbox.end({ ...call, endedAtMs: host.dateMs() }, 'cancelled', 487, told);
+  }
+
+  /** The callee has responded to a CANCEL with 481. If the INVITE was lost, its next copy would ring with nobody left to cancel it. */
+  onCancelUnmatched(call: Call, response: SipMessage): void {
+    const isOfInvite = branchOf(response) === branchOf({ headers: [this.#protocol.outbox.firstVia(call)] });
+    if (isOfInvite && isLiveCall(call) && isUnanswered(call)) this.cancel(call, [callerOf(call)]);
   }
 
   /** The call as it is now, unless it is gone, or another dispatcher looks after it. */

@@ -1,3 +1,4 @@
+import { isWebSocket } from '../address.ts';
 import type { SipAddress } from '../address.ts';
 import { callerOf, otherSide, sides } from '../call.ts';
 import type { Call, EndReason, Side } from '../call.ts';
@@ -10,7 +11,14 @@ import { callerTag, dialogsOf, hopTo, newDialog } from './dialog.ts';
 import type { Dialog } from './dialog.ts';
 import { wayTo, withoutListener } from './flows.ts';
 import type { OwnAddresses } from './own-addresses.ts';
-import { answerTo, deactivations, dialogRequest, statusLine, transactionRequest } from './own-messages.ts';
+import {
+  answerTo,
+  deactivations,
+  dialogRequest,
+  probeCseq,
+  statusLine,
+  transactionRequest,
+} from './own-messages.ts';
 import type { SipMessage } from './sip-message.ts';
 import { Transactions, timerCMs } from './transactions.ts';
 import { branchFrom, viaAddress } from './via.ts';
@@ -37,7 +45,12 @@ export class Outbox {
   /** Where a response goes: as its Via says, unless a new connection has replaced that one since. */
   wayBack(via: SipAddress, call: Call, asker: Side): SipAddress {
     const known = call[asker];
-    if (via.transport === undefined || via.host !== known.host || this.#host.isConnected(via)) return via;
+    if (via.transport === undefined) return via;
+    // After a change of networks, the old connection may still seem open. Behind a web proxy, even the address stays the same.
+    const mayHaveMoved =
+      asker === 'client' && call.isFlow === true && (via.host !== known.host || isWebSocket(via));
+    if (mayHaveMoved && this.#host.isConnected(known)) return known;
+    if (via.host !== known.host || this.#host.isConnected(via)) return via;
     if (via.listeningPort !== undefined) return asker === 'client' ? known : via;
     // Behind NAT, the listening port that an older release has noted may be a neighbour's.
     const isOlder = known.connection === undefined && known.listeningPort !== undefined;
@@ -65,6 +78,11 @@ export class Outbox {
   sendBye(call: Call, dialog: Dialog, side: Side): void {
     const bye = dialogRequest('BYE', call, dialog, side, this.#own);
     this.#request(bye, hopTo(call, dialog, side), side);
+  }
+
+  /** Asks the client whether it still has a dialog. */
+  sendProbe(call: Call, dialog: Dialog): void {
+    this.send(dialogRequest('OPTIONS', call, dialog, 'client', this.#own, probeCseq), call.client, 'client');
   }
 
   /**

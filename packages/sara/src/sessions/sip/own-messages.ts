@@ -14,6 +14,11 @@ import type { SipMessage } from './sip-message.ts';
 /** Above all that a side has sent. */
 const lastCseq = 2_000_000_000;
 export const isOwnCseq = ({ cseq }: SipMessage): boolean => cseq >= lastCseq && cseq <= lastCseq + maxDialogs;
+/**
+ * Of the OPTIONS that asks a phone whether it has a dialog. After a higher number, the phone would reject its peer's next request.
+ * It may reject this one with 500, but only if it has the dialog (RFC 3261 section 12.2.2).
+ */
+export const probeCseq = 0;
 /** In responses that the dispatcher makes up. */
 export const ownTag = 'sara';
 
@@ -48,7 +53,7 @@ export function answerTo(request: Pick<TextMessage, 'headers'>, status: string):
 
 /** A request to one side of a dialog, in the name of the other (RFC 3261 section 12.2.1.1). */
 export function dialogRequest(
-  method: 'ACK' | 'BYE' | 'NOTIFY',
+  method: 'ACK' | 'BYE' | 'NOTIFY' | 'OPTIONS',
   call: Call,
   dialog: Dialog,
   side: Side,

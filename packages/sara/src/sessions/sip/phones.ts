@@ -1,98 +1,225 @@
-// Each phone's present connection, and what the phone is owed. A phone's record is the set of legs under its topic, since legs
-// are what a standby of any release copies. They move together, whatever their kind and state, and only here.
-import { transportName } from '../address.ts';
+import { isSameAddress, isSecure } from '../address.ts';
 import type { SipAddress } from '../address.ts';
-import { callKey, callerOf, isGivenUp, isOver } from '../call.ts';
+import { callKey } from '../call.ts';
 import type { Call } from '../call.ts';
-import { retransmissionMs } from '../call-table.ts';
+import { Index } from '../session-index.ts';
 import { inSlices } from '../slices.ts';
-import { headerOf } from '../text-message.ts';
-import type { TextMessage } from '../text-message.ts';
-import { dialogsOf, mediaDialog } from './dialog.ts';
-import { isSameFlow } from './flows.ts';
-import { userTopic } from './registrations.ts';
-import { parseUri, uriOf } from './sip-fields.ts';
+import { isSameFlow, listenerOf, withoutListener } from './flows.ts';
+import { moveLeg, withPendingBye } from './owed-messages.ts';
+import {
+  claimTopic,
+  claimedAddress,
+  contactOf,
+  identityOf,
+  isAmbiguous,
+  phoneOf,
+  sourceTopic,
+  topicsOf,
+  userAtHost,
+  withIdentity,
+} from './phone-identity.ts';
+import type { Phone } from './phone-identity.ts';
+import { probeDialog } from './presence.ts';
+import { acceptedContacts, contactTopic, isSameContact, registrationsOfUser } from './registrations.ts';
 import type { SipMessage } from './sip-message.ts';
 import type { SipProtocol } from './sip-protocol.ts';
-import { timerCMs } from './transactions.ts';
 
-/** Of one leg. With more, the oldest is forgotten. */
-const maxOwedResponses = 4;
+/** A proxy may register any number over one connection. Beyond this, the oldest count as unregistered when they begin a leg. */
+const maxPhonesPerConnection = 64;
 
-/** A phone is at this connection now. @param replaces whether its last connection is over even if that still seems open */
-export function movePhone(protocol: SipProtocol, contact: string, from: SipAddress, replaces = false): void {
-  const { calls, host } = protocol;
-  inSlices(host, calls.about(phoneTopic(from, contact)).map(callKey), (key) => {
-    const leg = host.isActive() ? calls.get(key) : undefined;
-    if (leg === undefined || isSameFlow(leg.client, from)) return;
-    // Its Contact may name the port of the new connection. But of two phones of one user, each keeps its legs.
-    if ((replaces && contactOf(leg) === contact) || !host.isConnected(leg.client))
-      moveLeg(protocol, leg, from);
-  });
+/**
+ * Keeps each phone's legs on its present flow. A leg gets the identity of the phone that has registered over its flow, and moves
+ * when a server accepts a REGISTER with that identity from another flow. Only the server can check a password, so the REGISTER
+ * itself moves nothing. The standby needs only the legs, since connections end with their dispatcher.
+ */
+export class Phones {
+  readonly #protocol: SipProtocol;
+  /** The phones that have registered over connections that are still open. */
+  readonly #byConnection = new Index<Phone>();
+  readonly #byTopic = new Index<Phone>();
+
+  constructor(protocol: SipProtocol) {
+    this.#protocol = protocol;
+  }
+
+  /** A new leg, with the topics by which its phone finds it again. */
+  identify(leg: Call): Call {
+    const contact = contactOf(leg);
+    const { client, topics = [] } = leg;
+    if (client.transport === undefined) {
+      const registration = this.#protocol.calls
+        .about(contactTopic(contact))
+        .find((known) => isSameAddress(known.client, client));
+      const identity = registration && identityOf(registration);
+      return identity === undefined ? leg : { ...leg, topics: [...topics, identity] };
+    }
+    const phone = this.#registeredFor(leg, contact);
+    const known = contact === '' ? topics : [...topics, sourceTopic(client, contact)];
+    if (phone === undefined) return { ...leg, topics: [...known, claimTopic(claimedAddress(leg), contact)] };
+    // One instance may keep several flows (RFC 5626 section 4.2).
+    const isItself = (other: Phone): boolean =>
+      other === phone || (phone.hasInstance && isSameContact(other.contact, phone.contact));
+    const twinConnections = this.#byTopic
+      .get(phone.identity)
+      .filter((other) => !isItself(other))
+      .flatMap(({ flow }) => flow.connection ?? []);
+    return {
+      ...withIdentity({ ...leg, topics: known }, phone),
+      ...(twinConnections.length > 0 && { twinConnections }),
+    };
+  }
+
+  /** A server has responded to a REGISTER. Call this while the table still has the phone's earlier registration. */
+  onRegisterResponse(register: Call, response: SipMessage): void {
+    const { calls, host } = this.#protocol;
+    const { status = 0 } = response;
+    if (status < 200 || status >= 300 || register.state !== 'open') return;
+    for (const field of acceptedContacts(register, response)) {
+      const phone = phoneOf(register, field);
+      if (phone.flow.transport === undefined) {
+        // Without a connection that ends, only an instance tells a phone that has moved from a second phone.
+        if (phone.hasInstance) this.#collectLegs(phone);
+        continue;
+      }
+      if (host.isConnected(withoutListener(phone.flow))) this.#remember(phone);
+      else if (listenerOf(phone.flow) === undefined) continue;
+      const earlierFlows = registrationsOfUser(calls, register)
+        .filter(({ uri = '' }) => userAtHost(uri) === userAtHost(phone.contact))
+        .map(({ client }) => client);
+      this.#collectLegs(phone, earlierFlows);
+    }
+  }
+
+  /** The other dispatcher may bring a leg after its phone has registered here. */
+  onAdopted({ topics = [] }: Call): void {
+    for (const phone of new Set(topics.flatMap((topic) => this.#byTopic.get(topic))))
+      this.#collectLegs(phone);
+  }
+
+  /** Legs that stayed on a connection only because it seemed open now follow their phone. */
+  onConnectionEnded(connection: string): void {
+    for (const phone of this.#byConnection.get(connection)) {
+      this.#forget(phone);
+      const successor = this.#byTopic
+        .get(phone.identity)
+        .findLast(({ contact }) => phone.hasInstance || isSameContact(contact, phone.contact));
+      // An earlier connection may be one that the phone has left, and that only seems open.
+      if (successor === undefined || successor.sentAtMs < phone.sentAtMs) continue;
+      this.#visitLegs([phone.identity], (leg) => {
+        if (leg.client.connection === connection && mayCarry(successor.flow, leg))
+          this.#move(withIdentity(leg, successor), successor.flow);
+      });
+    }
+  }
+
+  /** A client has sent a request within a leg, maybe over a new flow. @returns the leg after that */
+  follow(leg: Call, from: SipAddress): Call {
+    const { calls, host } = this.#protocol;
+    if (isSameFlow(leg.client, from)) return leg;
+    moveLeg(this.#protocol, leg, from);
+    // No server has checked this request, so other legs follow only from the same lost connection, and to the same IP address.
+    if (from.transport !== undefined && !host.isConnected(leg.client))
+      this.#visitLegs([sourceTopic(from, contactOf(leg))], (other) => {
+        if (isSameFlow(other.client, leg.client)) this.#move(other, from);
+      });
+    return calls.get(callKey(leg)) ?? leg;
+  }
+
+  /** Whether the phone on a leg's connection is certainly the device that began the leg, and not its twin. */
+  isAtOriginalDevice(leg: Call): boolean {
+    return this.#on(leg.client).some(
+      (phone) => !isAmbiguous(phone) && isSameContact(phone.contact, contactOf(leg)),
+    );
+  }
+
+  #on({ connection = '' }: SipAddress): readonly Phone[] {
+    return this.#byConnection.get(connection);
+  }
+
+  /** Which of the phones on its connection a new leg belongs to. */
+  #registeredFor(leg: Call, contact: string): Phone | undefined {
+    const phones = this.#on(leg.client);
+    const address = claimedAddress(leg);
+    const hasAddress = ({ addressOfRecord }: Phone): boolean => addressOfRecord === address;
+    const withContact = phones.filter((phone) => isSameContact(phone.contact, contact));
+    if (withContact.length > 0 || leg.isFlow !== true) return withContact.find(hasAddress) ?? withContact[0];
+    // A MESSAGE has no Contact, and an anonymous call has neither the registered Contact nor the address.
+    return phones.length === 1 ? phones[0] : phones.find(hasAddress);
+  }
+
+  #remember(given: Phone): void {
+    const phone = structuredClone(given); // in V8, a part of a message keeps the whole message in memory
+    const others = this.#on(phone.flow);
+    const replaced =
+      others.find(({ identity }) => identity === phone.identity) ?? others.at(-maxPhonesPerConnection);
+    if (replaced !== undefined) this.#forget(replaced);
+    this.#byConnection.add(phone.flow.connection ?? '', phone);
+    for (const topic of topicsOf(phone)) this.#byTopic.add(topic, phone);
+  }
+
+  #forget(phone: Phone): void {
+    this.#byConnection.delete(phone.flow.connection ?? '', phone);
+    for (const topic of topicsOf(phone)) this.#byTopic.delete(topic, phone);
+  }
+
+  /** Brings a phone's legs to its flow. @param earlierFlows over which it was registered until now */
+  #collectLegs(phone: Phone, earlierFlows: readonly SipAddress[] = []): void {
+    const topics = [...topicsOf(phone), ...earlierFlows.map((flow) => sourceTopic(flow, phone.contact))];
+    this.#visitLegs(topics, (leg) => {
+      if (!belongsTo(leg, phone, earlierFlows)) return;
+      if (isSameFlow(leg.client, phone.flow)) {
+        if (identityOf(leg) === undefined) this.#protocol.calls.amend(withIdentity(leg, phone));
+      } else if (mayCarry(phone.flow, leg) && this.#hasLeftFlow(phone, leg))
+        this.#move(withIdentity(leg, phone), phone.flow);
+    });
+  }
+
+  /** Whether a phone no longer uses the flow of its leg. After a change of networks, the old connection still seems open. */
+  #hasLeftFlow(phone: Phone, leg: Call): boolean {
+    if (!this.#protocol.host.isConnected(leg.client)) return true;
+    const before = this.#on(leg.client).find(({ identity }) => identity === phone.identity);
+    if (before !== undefined && before.sentAtMs > phone.sentAtMs) return false; // a late response to an earlier REGISTER
+    if (before?.callId === phone.callId) return true;
+    const hasSameContact = [contactOf(leg), before?.contact ?? ''].some((contact) =>
+      isSameContact(contact, phone.contact),
+    );
+    // Two tabs of one browser may share an instance, but each has its own Contact.
+    if (!hasSameContact) return phone.hasInstance && phone.flow.host !== leg.client.host;
+    return !isAmbiguous(phone) || isAtSource(leg, phone);
+  }
+
+  #move(leg: Call, to: SipAddress): void {
+    const moved = moveLeg(this.#protocol, withPendingBye(this.#protocol, leg), to);
+    probeDialog(this.#protocol, moved);
+  }
+
+  #visitLegs(topics: readonly string[], visit: (leg: Call) => void): void {
+    const { calls, host } = this.#protocol;
+    const keys = new Set(topics.flatMap((topic) => calls.about(topic).map(callKey)));
+    inSlices(host, keys, (key) => {
+      const leg = host.isActive() ? calls.get(key) : undefined;
+      if (leg !== undefined && leg.kind !== 'registration') visit(leg);
+    });
+  }
 }
 
-/** The other dispatcher may bring a leg after its phone has registered here. */
-export function findPhone(protocol: SipProtocol, leg: Call): void {
-  const user = uriOf(headerOf({ headers: leg.request }, callerOf(leg) === 'client' ? 'From' : 'To'));
-  for (const { kind, uri = '', client } of protocol.calls.about(userTopic(user)))
-    if (kind === 'registration' && protocol.host.isConnected(client)) movePhone(protocol, uri, client);
+/** @param leg has the phone's identity or its Contact */
+function belongsTo(leg: Call, phone: Phone, earlierFlows: readonly SipAddress[]): boolean {
+  const identity = identityOf(leg);
+  if (identity !== undefined) return identity === phone.identity;
+  if ([phone.flow, ...earlierFlows].some((flow) => isSameFlow(leg.client, flow))) return true;
+  const address = claimedAddress(leg);
+  return address === phone.addressOfRecord || (address === phone.sender && isAtSource(leg, phone));
 }
 
-/** A client has sent a request within a leg, maybe from a new address. @returns the leg after that */
-export function followClient(protocol: SipProtocol, leg: Call, from: SipAddress): Call {
-  if (isSameFlow(leg.client, from)) return leg;
-  moveLeg(protocol, leg, from);
-  if (!protocol.host.isConnected(leg.client)) movePhone(protocol, contactOf(leg), from);
-  return protocol.calls.get(callKey(leg)) ?? leg;
+/** Whether a leg has been at the phone's IP address, with its Contact. */
+function isAtSource({ topics = [] }: Call, { flow, contact }: Phone): boolean {
+  return topics.includes(sourceTopic(flow, contact));
 }
 
-/** Keeps a final response that finds no connection. A refusal is kept until its ACK, since a connection may end at any time. */
-export function noteResponse(protocol: SipProtocol, key: string, response: SipMessage, to: SipAddress): void {
-  const { start, headers, body, method, status = 0 } = response;
-  const leg = to.transport === undefined ? undefined : protocol.calls.get(key);
-  // The other dispatcher may have brought legs of this phone while its REGISTER was under way.
-  if (leg && method === 'REGISTER' && protocol.host.isConnected(to)) movePhone(protocol, contactOf(leg), to);
-  // A callee repeats its 200 over any transport (RFC 3261 section 13.3.1.4).
-  if (leg === undefined || method === 'REGISTER' || status < (method === 'INVITE' ? 300 : 200)) return;
-  const isRefusal = method === 'INVITE' && leg.state === 'refused';
-  if (!isRefusal && protocol.host.isConnected(to)) return;
-  const isOther = (kept: TextMessage): boolean => headerOf(kept, 'CSeq') !== headerOf(response, 'CSeq');
-  const owed = [...(leg.owed ?? []).filter(isOther), { start, headers, body }].slice(-maxOwedResponses);
-  const hasRung = isRefusal && dialogsOf(leg).length > 0; // its caller has no timer any more
-  protocol.calls.put({ ...leg, owed, ...(hasRung && { keptMs: timerCMs }) });
-}
-
-/** A client has confirmed the end of a leg, by an ACK or a response. */
-export function onEndConfirmed(protocol: SipProtocol, leg: Call): void {
-  if (isOver(leg) && leg.client.transport !== undefined)
-    protocol.calls.put({ ...leg, owed: [], isByeOwed: false, keptMs: retransmissionMs });
-}
-
-function moveLeg({ calls, outbox }: SipProtocol, leg: Call, client: SipAddress): void {
-  const { owed = [] } = leg;
-  // A phone that reconnects again and again must not keep its ended legs for ever.
-  const left = isOver(leg) && { keptMs: Math.ceil(calls.leftMs(callKey(leg))) };
-  const moved = { ...leg, ...left, client, owed: leg.state === 'refused' ? owed : [] };
-  calls.put(moved);
-  for (const response of owed) outbox.transactions.respond(response, client, 'client');
-  if (leg.isByeOwed === true || isGivenUp(leg)) outbox.tellEnd(moved, ['client']);
-  else if (leg.hasMissedNotify === true) outbox.end(moved, 'no-answer');
-}
-
-/** A new leg as part of its phone's record. */
-export function withPhone(leg: Call, contact: string): Call {
-  if (leg.client.transport === undefined || contact === '') return leg;
-  return { ...leg, topics: [...(leg.topics ?? []), phoneTopic(leg.client, contact)] };
-}
-
-/** The Contact of a leg's client. */
-export function contactOf(leg: Call): string {
-  const dialog = mediaDialog(leg) ?? dialogsOf(leg).at(-1);
-  if (dialog !== undefined) return dialog.client.uri;
-  return callerOf(leg) === 'client' ? uriOf(headerOf({ headers: leg.request }, 'Contact')) : (leg.uri ?? '');
-}
-
-function phoneTopic(client: SipAddress, contact: string): string {
-  const uri = parseUri(contact);
-  return `${transportName(client)} ${client.host} ${uri?.user ?? ''}@${uri?.host ?? ''}`;
+/** A leg never moves to a twin of its phone, out of TLS, or between UDP and a connection. */
+function mayCarry(flow: SipAddress, { client, twinConnections = [] }: Call): boolean {
+  if (twinConnections.includes(flow.connection ?? '')) return false;
+  if (isSecure(client)) return isSecure(flow);
+  return (client.transport === undefined) === (flow.transport === undefined);
 }

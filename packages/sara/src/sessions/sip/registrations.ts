@@ -3,6 +3,7 @@ import { plainSession } from '../call.ts';
 import type { Call } from '../call.ts';
 import type { CallTable } from '../call-table.ts';
 import { headerOf } from '../text-message.ts';
+import { phoneOf } from './phone-identity.ts';
 import { expiresMs, parseUri, uriAddress, uriOf, userOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 
@@ -13,9 +14,36 @@ export function userTopic(uri: string): string {
   return `user ${userOf(uri)}`;
 }
 
-function contactTopic(uri: string): string {
+export function contactTopic(uri: string): string {
   const parsed = parseUri(uri);
   return `contact ${parsed === undefined ? uri : `${parsed.user}@${addressText(uriAddress(parsed))}`}`;
+}
+
+/** Whether two URIs have the same user, host and port. A phone adds parameters such as `ob` only to some of its requests. */
+export function isSameContact(one: string, other: string): boolean {
+  return contactTopic(one) === contactTopic(other);
+}
+
+/** The Contact fields of a REGISTER that its 200 binds, without those that it removes. */
+export function acceptedContacts(register: Call, response: SipMessage): readonly string[] {
+  return valuesOf({ headers: register.request }, 'Contact').filter(
+    (field) => field !== '*' && grantedMs(register, field, response) > 0,
+  );
+}
+
+function grantedMs(register: Call, field: string, response: SipMessage): number {
+  const askedMs = expiresMs({ headers: register.request }, field);
+  if (askedMs === 0) return 0;
+  const answer = valuesOf(response, 'Contact').find((each) => isSameContact(uriOf(each), uriOf(field))) ?? '';
+  return expiresMs(response, answer) ?? askedMs ?? defaultExpiresMs;
+}
+
+/** The registrations for the address of record of a REGISTER. */
+export function registrationsOfUser(calls: CallTable, register: Call): readonly Call[] {
+  const addressOfRecord = uriOf(headerOf({ headers: register.request }, 'To'));
+  return calls
+    .about(userTopic(addressOfRecord))
+    .filter(({ kind, id }) => kind === 'registration' && id.startsWith(`${addressOfRecord}\n`));
 }
 
 /**
@@ -31,21 +59,21 @@ export function noteRegistration(
   const request = { headers: register.request };
   const addressOfRecord = uriOf(headerOf(request, 'To'));
   const user = detached(userTopic(addressOfRecord));
-  const granted = valuesOf(response, 'Contact');
   for (const field of valuesOf(request, 'Contact')) {
     if (field === '*') {
-      for (const { id } of calls.about(user)) if (id.startsWith(`${addressOfRecord}\n`)) calls.remove(id);
+      for (const { id } of registrationsOfUser(calls, register)) calls.remove(id);
       return;
     }
     const uri = detached(uriOf(field));
     const contact = detached(contactTopic(uri));
     const id = detached(`${addressOfRecord}\n${contact}`);
-    const askedMs = expiresMs(request, field);
-    const answer = granted.find((each) => contactTopic(uriOf(each)) === contact) ?? '';
-    const keptMs = expiresMs(response, answer) ?? askedMs ?? defaultExpiresMs;
+    const keptMs = grantedMs(register, field, response);
+    // A flow over UDP outlasts its dispatcher, so the standby must know whose it is.
+    const phone = register.client.transport === undefined ? phoneOf(register, field) : undefined;
+    const topics = phone?.hasInstance === true ? [user, contact, detached(phone.identity)] : [user, contact];
     const session = plainSession(id, register.client, register.server, dateMs);
-    if (askedMs === 0 || keptMs === 0) calls.remove(id);
-    else calls.put({ ...session, kind: 'registration', uri, topics: [user, contact], keptMs });
+    if (keptMs === 0) calls.remove(id);
+    else calls.put({ ...session, kind: 'registration', uri, topics, keptMs });
   }
 }
 

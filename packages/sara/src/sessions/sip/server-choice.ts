@@ -2,7 +2,7 @@ import type { RefusalReason } from '../../admission/admission-control.ts';
 import { orderedFor } from '../../selection/affinity.ts';
 import type { Affinity } from '../../selection/affinity.ts';
 import { isSameAddress } from '../address.ts';
-import { callerOf, isLiveCall, isOver } from '../call.ts';
+import { callerOf, isAbandoned, isLiveCall, isOver } from '../call.ts';
 import type { Call, SipServer } from '../call.ts';
 import type { CallTable } from '../call-table.ts';
 import type { Protocol } from '../protocol.ts';
@@ -56,7 +56,9 @@ export function chooseServer(
 
   const topic = affinityTopic(request, options.affinity);
   const related =
-    topic === undefined ? [] : calls.about(topic).filter((call) => !isOver(call) && isUsable(call.server));
+    topic === undefined
+      ? []
+      : calls.about(topic).filter((call) => !isOver(call) && !isAbandoned(call) && isUsable(call.server));
   const registration = latestRegistration(related, affinityUri(request, options.affinity));
 
   const named = namedCall(calls, request);

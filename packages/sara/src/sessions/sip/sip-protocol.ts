@@ -24,6 +24,7 @@ import { userOf, valuesOf } from './sip-fields.ts';
 import { parseSip } from './sip-message.ts';
 import type { SipMessage } from './sip-message.ts';
 import { registeredContact } from './sources.ts';
+import { trackEvent } from './subscriptions.ts';
 import { timerCMs } from './transactions.ts';
 
 const sweepIntervalMs = 10_000;
@@ -106,6 +107,9 @@ export abstract class SipProtocol extends Protocol {
 
   /** Called now and then for each call that rings. */
   protected onStillRinging?(call: Call): void;
+
+  /** Called now and then for each answered call. */
+  protected onStillTalking?(call: Call): void;
 
   /** @returns undefined for a keep-alive, and for what is broken */
   protected read(data: Uint8Array, from: SipAddress): SipMessage | undefined {
@@ -252,7 +256,8 @@ export abstract class SipProtocol extends Protocol {
       if (method === 'BYE' && (status === 401 || status === 403 || status === 407))
         activity.closing = undefined;
     }
-    const passing = { message, asker, description, own, dateMs: host.dateMs() };
+    const event = activity && trackEvent(activity, message);
+    const passing = { message, asker, description, event, own, dateMs: host.dateMs() };
     if (status !== undefined) {
       if (method === 'REGISTER' && asker === 'client' && status >= 200 && status < 300)
         noteRegistration(calls, call, message, passing.dateMs);
@@ -295,7 +300,7 @@ export abstract class SipProtocol extends Protocol {
       // Media that does not pass the dispatcher may well flow on.
       if (call.streams.length > 0) this.outbox.end({ ...call, endedAtMs: this.host.dateMs() }, 'silence');
       else this.calls.put({ ...call, state: 'ended', endReason: 'silence' });
-    }
+    } else this.onStillTalking?.(call);
   }
 }
 

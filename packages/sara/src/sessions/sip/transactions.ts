@@ -109,6 +109,11 @@ export class Transactions {
     return this.#entries.get(keyOf('server', cancel, 'INVITE'))?.transaction.state === 'trying';
   }
 
+  /** Whether a copy of a request waits to go on. Any response to the request discards that copy. */
+  hasDeferredCopy(request: Headers): boolean {
+    return this.#entryOf('server', request)?.decideCopy !== undefined;
+  }
+
   /**
    * Whether a request is a copy. If so, it has got the last response again. An ACK ends timer G, and goes on.
    * @param decideCopy called later if the copy was only deferred
