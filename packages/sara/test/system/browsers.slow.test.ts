@@ -1,81 +1,28 @@
-import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
 import { createServer } from 'node:http';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '@rserpool/testkit';
-import { CliProcess, endAll, startRegistrar } from '@rserpool/testkit/cli-process';
+import { endAll } from '@rserpool/testkit/cli-process';
 import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { until } from '@rserpool/testkit/until';
 import { buildSync } from 'esbuild';
 import { chromium } from 'playwright-core';
 import type { Page } from 'playwright-core';
-import { afterEach, describe, expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { host, startKamailioPool } from './kamailio-pool.ts';
 
 afterEach(endAll);
 
-const host = '127.0.0.1';
-const kamailioConfiguration = (port: number): string => `listen=udp:${host}:${port}
-children=1
-auto_aliases=no
-${['tm', 'sl', 'rr', 'pv', 'siputils', 'usrloc', 'registrar', 'auth'].map((name) => `loadmodule "${name}"`).join('\n')}
-modparam("registrar", "use_path", 1)
-modparam("registrar", "path_mode", 0)
-modparam("registrar", "gruu_enabled", 0)
-request_route {
-  if (has_totag() || method == "CANCEL") {
-    if (loose_route() || t_check_trans()) t_relay();
-    exit;
-  }
-  if (method == "OPTIONS") { sl_send_reply("200", "OK"); exit; }
-  if (!pv_auth_check("$fd", "secret", "0", "0")) { auth_challenge("$fd", "1"); exit; }
-  if (method == "REGISTER") { save("location"); exit; }
-  if (!lookup("location")) { sl_send_reply("404", "Not Found"); exit; }
-  record_route();
-  t_relay();
-}
-`;
-
 /** Kamailio behind two dispatchers, and two browsers that have registered there: Ann's over TLS, and Ben's without. */
 async function start(...options: readonly string[]) {
-  const [sip, tls, ws, wss, server = 0, web, ...partners] = await freePorts(8);
-  const folder = mkdtempSync(join(tmpdir(), 'rserpool-browsers-'));
-  const [pem, configuration] = [join(folder, 'sara.pem'), join(folder, 'kamailio.cfg')];
-  const request = `req -x509 -nodes -newkey rsa:2048 -subj /CN=${host} -keyout -`;
-  writeFileSync(pem, execFileSync('openssl', request.split(' '), { stdio: 'pipe' }));
-  writeFileSync(configuration, kamailioConfiguration(server));
-  const kamailio = spawn('kamailio', ['-DD', '-E', '-f', configuration, '-Y', folder], { stdio: 'ignore' });
+  const { active, ws, wss } = await startKamailioPool(options);
+  const [web] = await freePorts(1);
   const entryPoints = [fileURLToPath(new URL('browser-phone.js', import.meta.url))];
   const script = buildSync({ entryPoints, bundle: true, write: false }).outputFiles[0]?.text;
   const site = createServer(({ url }, response) =>
     response.end(url === '/phone.js' ? script : '<!doctype html><script src="/phone.js"></script>'),
   ).listen(web, host);
-  onTestFinished(() => {
-    kamailio.kill();
-    site.close();
-    rmSync(folder, { recursive: true });
-  });
-
-  const shared = ['--registrar', (await startRegistrar()).asap, '--json'];
-  await new CliProcess(['register', 'SipServers', `udp:${host}:${server}`, ...shared]).event('registered');
-  const startDispatcher = (index: number): CliProcess => {
-    const line = `sara dispatcher --address ${host}:${sip} --admission calls --takeover-after 3
-      --sip-tls-port ${tls} --sip-ws-port ${ws} --sip-wss-port ${wss}
-      --id ${1 + index} --listen ${host}:${partners[index]} --partner ${host}:${partners[1 - index]}`;
-    const started = new CliProcess([
-      ...line.split(/\s+/),
-      '--sip-tls-certificate',
-      pem,
-      ...shared,
-      ...options,
-    ]);
-    onTestFailed(() => console.log(started.stdout, started.stderr));
-    return started;
-  };
-  const active = startDispatcher(0);
-  await active.event('active');
-  await startDispatcher(1).event('standby-ready');
+  onTestFinished(() => void site.close());
 
   const browser = await chromium.launch({
     executablePath: String(execFileSync('which', ['chromium'])).trim(),
@@ -90,8 +37,8 @@ async function start(...options: readonly string[]) {
   };
   return {
     active,
-    ann: await open('ann', `wss://${host}:${wss}`),
-    ben: await open('ben', `ws://${host}:${ws}`),
+    ann: await open('ann', wss),
+    ben: await open('ben', ws),
   };
 }
 
