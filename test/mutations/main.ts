@@ -1,6 +1,6 @@
 import { integerFrom, readOptions, refuse } from '../../scripts/command-line.ts';
 import { runSuite } from './run-suite.ts';
-import { callSuite, poolSuite, saraSuite, sctpSuite, stepSuite } from './suites.ts';
+import { callSuite, poolSuite, roamingSuite, saraSuite, sctpSuite, stepSuite } from './suites.ts';
 
 const help = `Proves that the invariants of the virtual worlds can fail: it breaks the engines on purpose.
 
@@ -31,9 +31,14 @@ const { save, only, workers, sctp, calls, steps, sara } = readOptions(help, {
   steps: { type: 'boolean', default: false },
   sara: { type: 'boolean', default: false },
 });
-const suite = sctp ? sctpSuite : calls ? callSuite : steps ? stepSuite : sara ? saraSuite : poolSuite;
-const unknown = only.filter((name) => !suite.mutations.some((mutation) => mutation.name === name));
+const suites = sara
+  ? [saraSuite, roamingSuite]
+  : [sctp ? sctpSuite : calls ? callSuite : steps ? stepSuite : poolSuite];
+const names = suites.flatMap(({ mutations }) => mutations.map(({ name }) => name));
+const unknown = only.filter((name) => !names.includes(name));
 if (unknown.length > 0) refuse(`--only: no mutation is called ${unknown.join(', ')}; see test/mutations`);
-const problems = await runSuite(suite, { save, only, workers: integerFrom(1, 'workers', workers) });
+const run = { save, only, workers: integerFrom(1, 'workers', workers) };
+const problems: string[] = [];
+for (const suite of suites) problems.push(...(await runSuite(suite, run)));
 for (const problem of problems) console.error(problem);
 if (problems.length > 0) process.exitCode = 1;

@@ -4,6 +4,7 @@ import { clientMutations } from './client-mutations.ts';
 import { handlespaceMutations } from './handlespace-mutations.ts';
 import type { Mutation } from './mutation.ts';
 import { registrarMutations } from './registrar-mutations.ts';
+import { roamingMutations } from './roaming-mutations.ts';
 import { saraMutations } from './sara-mutations.ts';
 import { sctpAssociationMutations } from './sctp-association-mutations.ts';
 import { sctpDataMutations } from './sctp-data-mutations.ts';
@@ -18,7 +19,7 @@ export interface MutationSuite {
   readonly package: string;
   readonly mutations: readonly Mutation[];
   /** Which worlds try-mutation.mjs runs. */
-  readonly worlds: 'mixed' | 'sctp' | 'calls' | 'steps' | 'sara';
+  readonly worlds: 'mixed' | 'sctp' | 'calls' | 'steps' | 'sara' | 'roaming';
   /** Of a world: virtual minutes with faults of a mixed world, seconds of a world of calls or steps, faults of a world of SARA; for SCTP, a factor. */
   readonly length: number;
   /** Worlds that a mutation may survive before it counts as not caught. */
@@ -60,6 +61,14 @@ export const stepSuite: MutationSuite = {
   worlds: 'steps',
   length: 3,
   seeds: 500,
+};
+
+export const roamingSuite: MutationSuite = {
+  package: 'sara',
+  mutations: roamingMutations,
+  worlds: 'roaming',
+  length: 6,
+  seeds: 100,
 };
 
 export const saraSuite: MutationSuite = {

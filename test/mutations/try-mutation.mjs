@@ -12,6 +12,8 @@ const runWorld = {
   calls: (seed) => runCallWorld(seed, { seconds: length }),
   steps: async (seed) => (await import('../worlds/step-world/run-step-world.ts')).runStepWorld(seed, length),
   sara: async (seed) => (await import('../../packages/sara/test/call-world.ts')).runCallWorld(seed, length),
+  roaming: async (seed) =>
+    (await import('../../packages/sara/test/roaming-world.ts')).runRoamingWorld(seed, length),
 }[worlds];
 
 for (const seed of seeds) {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { runCallWorld } from './call-world.ts';
+import { runRoamingWorld } from './roaming-world.ts';
 
 /** `SARA_WORLDS=1000 npx vitest run packages/sara/test/call-world` looks for more. */
 const worlds = Number(process.env['SARA_WORLDS'] ?? 4);
@@ -33,6 +34,17 @@ test(
       'told on TCP',
       'told on UDP',
     ]);
+  },
+  120_000 + 3_000 * worlds,
+);
+
+test(
+  'phones that roam get their own messages, and only calls that go on count',
+  async () => {
+    const states = new Set<string>();
+    for (let seed = firstSeed; seed < firstSeed + Math.ceil(worlds / 4); seed++)
+      for (const { state } of (await runRoamingWorld(seed)).roamingPhones.values()) states.add(state);
+    expect([...states].sort()).toEqual(['call discarded', 'got BYE', 'idle', 'tab closed', 'talking']);
   },
   120_000 + 3_000 * worlds,
 );

@@ -14,6 +14,7 @@ import { Partnership } from '../src/recovery/partnership.ts';
 import type { Address, SipAddress } from '../src/sessions/address.ts';
 import { callKey } from '../src/sessions/call.ts';
 import type { SipServer } from '../src/sessions/call.ts';
+import type { DispatcherOptions } from '../src/sessions/protocol.ts';
 import { Dispatcher } from '../src/sessions/sip/dispatcher.ts';
 import { Flows } from '../src/sessions/sip/flows.ts';
 import { VirtualCaller } from './virtual-caller.ts';
@@ -22,6 +23,7 @@ import type { ConnectionEnd } from './virtual-connection.ts';
 import { VirtualConversation } from './virtual-conversation.ts';
 import { DeskPhone } from './virtual-desk-phone.ts';
 import { OfficePhone } from './virtual-office.ts';
+import type { RoamingPhone } from './virtual-roaming-phone.ts';
 import { VirtualServer, callsPerServer, shared } from './virtual-server.ts';
 import { testHost } from './test-host.ts';
 
@@ -31,6 +33,12 @@ const probeIntervalMs = 200;
 const deadAfterMs = 8_000;
 /** Two dispatchers may both believe for this long that they serve. */
 const twoServeMs = 150;
+
+interface WorldSettings {
+  readonly servers: number;
+  readonly loss: number;
+  readonly options?: Partial<DispatcherOptions>;
+}
 
 /** What takes datagrams at an address. */
 export interface Receiver {
@@ -89,6 +97,9 @@ export class CallWorld {
   readonly deskPhones = new Map<string, DeskPhone>();
   /** What has happened to those. */
   readonly deskEvents = new Set<string>();
+  readonly roamingPhones = new Map<string, RoamingPhone>();
+  /** Of both dispatchers. */
+  readonly options: Partial<DispatcherOptions>;
   connectionCount = 0;
   /** The dispatcher that has the shared address. */
   serving: VirtualDispatcher | undefined;
@@ -103,7 +114,8 @@ export class CallWorld {
   readonly #receivers = new Map<string, Receiver>();
   #twoServeSinceMs = Infinity;
 
-  constructor(seed: number, { servers, loss }: { readonly servers: number; readonly loss: number }) {
+  constructor(seed: number, { servers, loss, options }: WorldSettings) {
+    this.options = options ?? { silentCallMs: 30_000, callsPerServer };
     this.clock = new VirtualClock(seed);
     this.random = this.clock.randomStream('world');
     this.network = new VirtualNetwork(this.clock);
@@ -243,7 +255,7 @@ export class VirtualDispatcher implements Receiver, ConnectionEnd {
     });
     this.dispatcher = new Dispatcher(
       host,
-      { address: shared, wsPort: 80, wssPort: 443, silentCallMs: 30_000, callsPerServer },
+      { address: shared, wsPort: 80, wssPort: 443, ...world.options },
       {
         onCall: (call) => {
           this.#partnership.replication.onCall(call);

@@ -98,7 +98,8 @@ export class VirtualServer implements Receiver {
     const message = port === this.port ? parseSip(data) : undefined;
     const [id = ''] = (message?.callId ?? Buffer.from(data).toString()).split(/[ /]/);
     const conversation = this.#world.conversations.get(id);
-    const phone = this.#world.phones.get(id) ?? this.#world.deskPhones.get(id);
+    const phone =
+      this.#world.phones.get(id) ?? this.#world.deskPhones.get(id) ?? this.#world.roamingPhones.get(id);
     if (conversation !== undefined) conversation.receive('server', data, port, this);
     else if (phone !== undefined && message !== undefined) phone.atServer(message, this);
     else if (port !== this.port) this.#onAudio(data, port, from);
