@@ -69,8 +69,11 @@ export async function runCallWorld(seed: number, faults = 25): Promise<CallWorld
     world.dispatchers.some(
       ({ node, dispatcher, ports }) => node.alive && dispatcher.calls.size + ports.size > 0,
     );
+  await world.runFor(80_000);
+  // Desk phones that could not register are judged only after a server has come.
+  if (world.isPoolEmpty) world.servers.push(world.newServer('10.0.1.99'));
   // By then, every phone and server has noticed what it misses. Only the dispatchers wait for longer.
-  await world.runFor(110_000);
+  await world.runFor(30_000);
   for (let waitedMs = 0; waitedMs < 160_000 && isAnythingLeft(); waitedMs += 10_000)
     await world.runFor(10_000);
   if (isAnythingLeft()) world.violations.push('something is left of the calls');
@@ -124,6 +127,10 @@ export class CallWorld {
     this.network.setLink(...dispatcherHosts, { loss: 0 });
     this.servers = Array.from({ length: servers }, (_, index) => this.newServer(`10.0.1.${index + 1}`));
     this.dispatchers = [this.newDispatcher(0), this.newDispatcher(1)];
+  }
+
+  get isPoolEmpty(): boolean {
+    return this.servers.every(({ node, isDraining }) => !node.alive || isDraining);
   }
 
   newServer(host: string): VirtualServer {

@@ -32,6 +32,16 @@ test.each([true, false])('a refusal is owed until its ACK (its connection had en
   expect(comeBack(scene)).toEqual([]);
 });
 
+test('a standby never learns of a refusal without the response that the phone is owed', () => {
+  const scene = new ConnectedScene();
+  const invite = scene.ask('INVITE', { from }, scene.connect(outside));
+  scene.reply(invite, 180);
+  const copies: unknown[] = [];
+  scene.onCall = ({ state, owed }) => copies.push([state, owed?.length]);
+  scene.reply(invite, 486);
+  expect(copies).toEqual([['refused', 1]]);
+});
+
 test('the response to a MESSAGE without a Contact is delivered once', () => {
   const scene = new ConnectedScene();
   const flow = scene.connect(outside);

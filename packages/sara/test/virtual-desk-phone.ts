@@ -108,9 +108,9 @@ export class DeskPhone implements ConnectionEnd, Receiver {
   #live(): void {
     const { clock, random, serving } = this.#world;
     const ageMs = clock.nowMs - this.#startMs;
-    const isPoolEmpty = this.#world.servers.every(({ node, isDraining }) => !node.alive || isDraining);
-    if (isPoolEmpty && this.#registerAtMs < Infinity) this.#strandedAtMs = clock.nowMs;
-    if (ageMs > lifeMs) {
+    if (this.#world.isPoolEmpty && this.#registerAtMs < Infinity) this.#strandedAtMs = clock.nowMs;
+    // A new connection must get nothing until a server has accepted its REGISTER, so the verdict waits until one could.
+    if (ageMs > lifeMs && clock.nowMs - this.#strandedAtMs >= 2 * registerAgainMs) {
       this.#judge();
       this.#connection?.end();
       return;
@@ -130,8 +130,6 @@ export class DeskPhone implements ConnectionEnd, Receiver {
   }
 
   #judge(): void {
-    // A new connection must get nothing until a server has accepted its REGISTER.
-    if (this.#world.clock.nowMs - this.#strandedAtMs < 2 * registerAgainMs) return;
     const { lamp = this.#truth, host } = this.#subscription ?? {};
     if (lamp !== this.#truth) this.#world.violate(this.id, 'its lamp stays wrong');
     if (host !== undefined && this.#world.awayMs(host) > 30_000)

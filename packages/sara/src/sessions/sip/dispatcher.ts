@@ -17,7 +17,7 @@ import { wayTo } from './flows.ts';
 import { forwardedHeaders } from './forwarded-headers.ts';
 import { isHostOf, legOfDialog, legOfTransaction, legsBegunBy, newLeg } from './legs.ts';
 import type { Match, Sender } from './legs.ts';
-import { noteResponse, onEndConfirmed } from './owed-messages.ts';
+import { onEndConfirmed, withOwedResponse } from './owed-messages.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
 import { isOwnCseq, ownTag, probeCseq, statusLine, unavailable } from './own-messages.ts';
 import { Phones } from './phones.ts';
@@ -421,14 +421,15 @@ export class Dispatcher extends SipProtocol {
     const known = awaitsAck ? { ...call, topics: [...(call.topics ?? []), unacknowledged] } : call;
     if (response.method === 'REGISTER' && isFirst && asker === 'client')
       this.#phones.onRegisterResponse(call, response);
-    const body = this.pass(known, response, asker, asker);
+    const way = this.outbox.wayBack(to, call, asker);
+    const body = this.pass(known, response, asker, asker, (leg, sent) =>
+      asker === 'client' ? withOwedResponse(this, leg, { ...response, headers, body: sent }, way) : leg,
+    );
     if (body === undefined) {
       this.refusals.drop('no-port', call[side], response); // it will be sent again
       return;
     }
     const onward = { ...response, headers, body };
-    const way = this.outbox.wayBack(to, call, asker);
-    if (asker === 'client') noteResponse(this, callKey(call), onward, way);
     const duty = isOnce ? 'repeat' : settles && status < 300 ? 'keep' : undefined;
     this.outbox.transactions.respond(onward, way, asker, duty);
     if (response.method === 'CANCEL' && status === 481) this.#failures.onCancelUnmatched(call, response);

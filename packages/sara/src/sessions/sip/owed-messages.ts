@@ -15,17 +15,22 @@ import { timerCMs } from './transactions.ts';
 const maxOwedResponses = 4;
 
 /** Keeps a final response that finds no connection. A refusal is kept until its ACK, since a connection may end at any time. */
-export function noteResponse(protocol: SipProtocol, key: string, response: SipMessage, to: SipAddress): void {
+export function withOwedResponse(
+  protocol: SipProtocol,
+  leg: Call,
+  response: SipMessage,
+  to: SipAddress,
+): Call {
   const { start, headers, body, method, status = 0 } = response;
-  const leg = to.transport === undefined ? undefined : protocol.calls.get(key);
   // A callee repeats its 200 over any transport (RFC 3261 section 13.3.1.4).
-  if (leg === undefined || method === 'REGISTER' || status < (method === 'INVITE' ? 300 : 200)) return;
+  if (to.transport === undefined || method === 'REGISTER' || status < (method === 'INVITE' ? 300 : 200))
+    return leg;
   const isRefusal = method === 'INVITE' && leg.state === 'refused';
-  if (!isRefusal && protocol.host.isConnected(to)) return;
+  if (!isRefusal && protocol.host.isConnected(to)) return leg;
   const isOther = (kept: TextMessage): boolean => headerOf(kept, 'CSeq') !== headerOf(response, 'CSeq');
   const owed = [...(leg.owed ?? []).filter(isOther), { start, headers, body }].slice(-maxOwedResponses);
   const hasRung = isRefusal && dialogsOf(leg).length > 0; // its caller has no timer any more
-  protocol.calls.put({ ...leg, owed, ...(hasRung && { keptMs: timerCMs }) });
+  return { ...leg, owed, ...(hasRung && { keptMs: timerCMs }) };
 }
 
 /** A client has confirmed the end of a leg, by an ACK or a response. */

@@ -27,6 +27,9 @@ import { registeredContact } from './sources.ts';
 import { trackEvent } from './subscriptions.ts';
 import { timerCMs } from './transactions.ts';
 
+/** Adds to the change that a message makes to its call, so that a standby gets both or neither. @param body as it is forwarded */
+type Amendment = (call: Call, body: string) => Call;
+
 const sweepIntervalMs = 10_000;
 /** Many NATs forget after 30 s. */
 const keepAliveIntervalMs = 20_000;
@@ -216,13 +219,19 @@ export abstract class SipProtocol extends Protocol {
    * Notes what a message does to its call. The standby learns that before the message goes on.
    * @returns the body for the receiver; undefined if there is no port for a stream
    */
-  protected pass(known: Call, message: SipMessage, asker: Side, receiver: Side): string | undefined {
+  protected pass(
+    known: Call,
+    message: SipMessage,
+    asker: Side,
+    receiver: Side,
+    amend: Amendment = (call) => call,
+  ): string | undefined {
     const { calls, host, options } = this;
     const sdp = isLiveCall(known) ? sdpOf(message) : undefined;
     if (sdp !== undefined && this.bypasses(known)) {
       // Without a promise of audio, a successor's media timeout spares the call.
       const description = sdp.description.map((stream) => ({ ...stream, isTwoWayAudio: false }));
-      calls.put({ ...this.after(known, message, asker, description), isBypassed: true });
+      calls.put(amend({ ...this.after(known, message, asker, description), isBypassed: true }, message.body));
       return message.body;
     }
     if (sdp !== undefined && isWebRtc(message) && this.#relayedWebRtc++ === 0)
@@ -235,10 +244,13 @@ export abstract class SipProtocol extends Protocol {
       (port) => this.#events.onPortsFree(port),
     );
     if (call === undefined) return undefined;
-    if (call !== calls.get(callKey(call))) calls.put(withNegotiatedMedia(call, options));
-    return sdp === undefined
-      ? message.body
-      : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
+    const body =
+      sdp === undefined
+        ? message.body
+        : relayedBody(message.body, sdp, call, receiver, hostFor(receiver, options));
+    const amended = amend(call, body);
+    if (amended !== calls.get(callKey(call))) calls.put(withNegotiatedMedia(amended, options));
+    return body;
   }
 
   /** The call after a message, of which the table does not know yet. */
