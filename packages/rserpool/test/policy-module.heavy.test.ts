@@ -170,6 +170,17 @@ test.each<[string, object]>([
   await expect(startElement([registrar], { ...server, log: silent, ...options })).rejects.toThrow(text);
 });
 
+test("a large report names the registrar's limit, and works once that is raised", async () => {
+  const policyModule = { ...shortestDelay, accepts: () => true, report: () => new Uint8Array(600) };
+  const registrar = await startRegistrar({ policies: [policyModule], limits: { maxElementBytes: 1_024 } });
+  const log = vi.fn<Log>();
+  await startElement([registrar], { ...server, policyModule, log });
+  expect(reportsAt(registrar)[0]).toHaveLength(600);
+  expect(log.mock.calls.filter(([, event]) => event === 'large policy report')).toMatchObject([
+    ['warn', 'large policy report', { text: expect.stringMatching(/600 bytes.*maxElementBytes/) }],
+  ]);
+});
+
 test('a later report that fails is logged, and the session goes on', async () => {
   const registrar = await startRegistrar({ policies });
   const log = vi.fn<Log>();

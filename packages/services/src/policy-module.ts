@@ -25,8 +25,14 @@ export async function loadPolicyModule(source: string): Promise<PolicyModule> {
     assertPolicyModule(module);
     return module;
   } catch (cause) {
-    // Node does not tell an importer the line of a syntax error.
-    const advice = cause instanceof SyntaxError ? `; 'node ${path}' shows the line` : '';
-    throw new RangeError(`${path}: ${describeThrown(cause).message}${advice}`, { cause });
+    throw new RangeError(`${path}: ${describeThrown(cause).message}${adviceOn(cause, path)}`, { cause });
   }
+}
+
+function adviceOn(cause: unknown, path: string): string {
+  // Node does not tell an importer the line of a syntax error.
+  if (cause instanceof SyntaxError) return `; 'node ${path}' shows the line`;
+  const isUnknownType =
+    cause instanceof Error && 'code' in cause && cause.code === 'ERR_UNKNOWN_FILE_EXTENSION';
+  return isUnknownType ? '; compile it to JavaScript for this version of Node' : '';
 }

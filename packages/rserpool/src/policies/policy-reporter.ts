@@ -8,6 +8,8 @@ import type { ElementStatus, PolicyModule } from './policy-module.ts';
 
 /** An ASAP message has at most 65,535 bytes, and a registration also carries addresses and labels. */
 const maxReportBytes = 64_000;
+/** About what a registrar's default `maxElementBytes` leaves for a report. */
+const usualReportBytes = 400;
 
 /**
  * The policy that an element registers, or what `onError` returns.
@@ -17,11 +19,12 @@ export function reportedPolicy<Fallback>(
   module: PolicyModule,
   status: ElementStatus,
   onError: (error: unknown) => Fallback,
+  maxBytes = Infinity,
 ): Policy | Fallback {
   const check = (data: unknown): Policy | Fallback => {
     if (!(data instanceof Uint8Array)) throw wrongResult('a Uint8Array', 'report', data);
-    if (data.length > maxReportBytes)
-      throw new TypeError(`expected at most ${maxReportBytes} bytes from report(), got ${data.length}`);
+    if (data.length > maxBytes)
+      throw new TypeError(`expected at most ${maxBytes} bytes from report(), got ${data.length}`);
     // A copy, as the network makes one: the module may reuse its buffer.
     const policy = { name: 'other', type: module.type, data: new Uint8Array(data) } as const;
     const checkVerdict = (isAccepted: unknown): Policy => {
@@ -58,24 +61,42 @@ export function statusWithoutSessions(known: Omit<ElementStatus, 'sessions'>, ad
 export class PolicyReporter {
   readonly #module: PolicyModule;
   readonly #logFailure: PolicyFailureHandler;
+  readonly #log: Log;
   #last: Policy | undefined;
+  #hasWarnedOfSize = false;
 
   constructor(module: PolicyModule, log: Log) {
     this.#module = module;
+    this.#log = log;
     this.#logFailure = policyFailureLog(module.name, new NodeHost(log));
   }
 
   /** @throws RSerPoolError invalid-argument if the first report fails */
   report(status: ElementStatus): Policy {
     let cause: unknown;
-    this.#last = reportedPolicy(this.#module, status, (error) => {
-      cause = error;
-      const isUsageError = error instanceof UnknownSessionsError && this.#last === undefined;
-      if (!isUsageError) this.#logFailure(error, 'report');
-      return this.#last;
-    });
+    this.#last = reportedPolicy(
+      this.#module,
+      status,
+      (error) => {
+        cause = error;
+        const isUsageError = error instanceof UnknownSessionsError && this.#last === undefined;
+        if (!isUsageError) this.#logFailure(error, 'report');
+        return this.#last;
+      },
+      maxReportBytes,
+    );
+    if (this.#last?.name === 'other') this.#warnIfLarge(this.#last.data.length);
     if (this.#last !== undefined) return this.#last;
     const text = `policy ${this.#module.name}: its first report() has failed: ${describeThrown(cause).message}`;
     throw new RSerPoolError(ErrorCode.invalidArgument, text, { cause });
+  }
+
+  /** A registrar's rejection does not tell the server which limit it has exceeded. */
+  #warnIfLarge(sizeBytes: number): void {
+    if (sizeBytes <= usualReportBytes || this.#hasWarnedOfSize) return;
+    this.#hasWarnedOfSize = true;
+    this.#log('warn', 'large policy report', {
+      text: `report() of ${this.#module.name} returned ${sizeBytes} bytes. Registrars reject more than about ${usualReportBytes} unless you raise their limit maxElementBytes`,
+    });
   }
 }

@@ -1,5 +1,4 @@
 // What the simulator shares with the service on real sockets.
-export { reportedPolicy } from 'rserpool/internal';
 export { loadPolicyModule } from '../policy-module.ts';
 export { readPolicySource } from '../policy-parameters.ts';
 export type { ElementStatus, PolicyModule } from 'rserpool';

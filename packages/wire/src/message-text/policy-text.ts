@@ -17,6 +17,8 @@ export function policySyntax(): readonly string[] {
  */
 export function parsePolicy(text: string): Policy {
   const [name = '', ...values] = text.trim().split(':');
+  if (/\.[cm]?[jt]s$/.test(name))
+    throw new Error(`expected a policy's name, got '${text}'; pass a file with --policy-module`);
   if (!isKnown(name)) throw new Error(`expected a policy (${suggestions(name).join(', ')}), got '${text}'`);
   const fields = writtenFields(name);
   if (values.length !== fields.length) throw new Error(`expected ${formText(name)}, got '${text}'`);
