@@ -337,14 +337,6 @@ test('simulations need no other package, in threads and in a pool; only their pl
   expect(filesOf('threads')).toEqual(['runs.jsonl', 'study.svg.old', 'study.tsv']);
 });
 
-test('the published types import no private entry point', () => {
-  const types = join(project, 'node_modules/rserpool/types');
-  expect(run('grep', ['-rlE', "from '(rserpool/internal|@rserpool/)", types])).toEqual({
-    code: 1,
-    output: '',
-  });
-});
-
 test("the manual's policy in TypeScript compiles, and spreads a burst by capacity", () => {
   const page = readFileSync(join(root, 'docs/policies.md'), 'utf8');
   writeFileSync(

@@ -68,7 +68,7 @@ describe('behind a load balancer', () => {
       let frozenCalls = 0;
       const reached = deferred();
       const fetch: Send = (to, init) => {
-        const isCall = 'id' in JSON.parse(init?.body as string);
+        const isCall = 'id' in JSON.parse(init.body as string);
         if (rotation[requests++ % rotation.length] === 'F') {
           if (isCall && ++frozenCalls === 200) reached.resolve();
           return new Promise(() => undefined);

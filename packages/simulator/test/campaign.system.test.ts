@@ -36,7 +36,7 @@ async function eventsOf(experiments: Experiment[], options: RunOptions, stopAt?:
     },
   })
     .run()
-    .catch((error) => expect(error).toBe(stop));
+    .catch((error: unknown) => expect(error).toBe(stop));
   return events;
 }
 
