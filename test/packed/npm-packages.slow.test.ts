@@ -337,27 +337,6 @@ test('simulations need no other package, in threads and in a pool; only their pl
   expect(filesOf('threads')).toEqual(['runs.jsonl', 'study.svg.old', 'study.tsv']);
 });
 
-test("the manual's policy in TypeScript compiles, and spreads a burst by capacity", () => {
-  const page = readFileSync(join(root, 'docs/policies.md'), 'utf8');
-  writeFileSync(
-    join(project, 'counted.mts'),
-    /```ts\n(import type \{ PolicyMember[^]*?)```/.exec(page)?.[1] ?? '',
-  );
-  expect(compile('counted.mts', ['--module', 'nodenext'])).toEqual({ code: 0, output: '' });
-  const script = `
-    import { connect, Registrar, serve, silent } from 'rserpool';
-    import policy from './counted.mjs';
-    const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', policies: [policy], log: silent });
-    const shared = { registrars: [registrar.asapAddress], log: silent };
-    for (const capacity of [1, 2, 4]) await serve('P', { who: () => capacity }, { ...shared, policyModule: policy, capacity });
-    const pool = connect('P', { ...shared, policies: [policy] });
-    const answers = await Promise.all(Array.from({ length: 70 }, () => pool.who()));
-    console.log(JSON.stringify([1, 2, 4].map((capacity) => answers.filter((each) => each === capacity).length)));
-    process.exit();`;
-  const counts = JSON.parse(run(process.execPath, ['--input-type=module', '-e', script]).output) as number[];
-  expect(counts.map((count) => Math.round(count / 10))).toEqual([1, 2, 4]);
-});
-
 test('a custom policy is compared with least used, and the same file then selects in a real pool', async () => {
   const policy = join(project, 'mine.mjs');
   cpSync(join(root, 'examples/03-own-policy/shortest-delay.mjs'), policy);

@@ -177,7 +177,7 @@ test("a large report names the registrar's limit, and works once that is raised"
   await startElement([registrar], { ...server, policyModule, log });
   expect(reportsAt(registrar)[0]).toHaveLength(600);
   expect(log.mock.calls.filter(([, event]) => event === 'large policy report')).toMatchObject([
-    ['warn', 'large policy report', { text: expect.stringMatching(/600 bytes.*maxElementBytes/) }],
+    ['warn', 'large policy report', { text: expect.stringMatching(/600 bytes.*maxElementBytes/) as unknown }],
   ]);
 });
 

@@ -111,7 +111,10 @@ test('five kills and a lost machine give the same data rows as a local run', asy
 function shortAndEndless(folder: string): string[] {
   const files = Object.entries({ short: 60_000, endless: 1e10 }).map(([name, measuredMs]) => {
     const file = join(root, `${name}.mjs`);
-    writeFileSync(file, `export default { scenario: { measuredMs: ${measuredMs} }, vary: { users: [10] } };`);
+    writeFileSync(
+      file,
+      `export default { scenario: { measuredMs: ${measuredMs} }, vary: { lanDelayMs: [1] } };`,
+    );
     return file;
   });
   return ['sim', 'run', ...files, '--quick', '--workers', '1', '--output', join(root, folder)];
