@@ -100,7 +100,20 @@ test('after an internal redirect, the last attempt of the first upstream group c
     '600 0 0 -1 false true',
   ]);
   expect(recording.servers).toEqual(["'a:80'", "'b:80'"]);
-  expect(recording.warnings).toEqual([expect.stringContaining('redirected 3 of 4 requests')]);
+  expect(recording.warnings).toEqual([]);
+  expect(recording.notes).toContainEqual(expect.stringContaining('redirected 3 of 4 requests'));
+});
+
+test("a redirect to one of the pool's servers is a further request", () => {
+  const log =
+    '1772359200.500 200 a:80 : f:80 : a:80, b:80 0.100 : 0.200 : 0.050, 0.150\n1772359200.700 200 b:80 0.100';
+  const recording = read(log, '$msec $status $upstream_addr $upstream_response_time');
+  expect(rowsOf(recording)).toEqual([
+    '0 0 100 0 true true',
+    '300 50 150 1 true true',
+    '600 0 100 1 true true',
+  ]);
+  expect(recording.warnings).toEqual([expect.stringContaining('add $upstream_status to')]);
 });
 
 test.each(proxyLines)('$title is read by its recipe, which the errors name', ({ recipe, lineOf }) => {

@@ -21,7 +21,7 @@ const envoyText: LineOf = ({ atMs, ms, method, status, service, server = '-' }) 
   `[${iso(atMs)}] "${method} /a HTTP/2" ${status} - 7 9 ${ms} - "10.9.9.9, 10.8.8.8" "${agent}" "id" "${service}" "${server}"`;
 
 const istioText: LineOf = ({ atMs, ms, method, status, service, server = '-' }) =>
-  `[${iso(atMs)}] "${method} /a HTTP/1.1" ${status} - via_upstream - "-" 7 9 ${ms} 3 "-" "${agent}" "id" "shop:80" "${server}" outbound|80||${service} 10.1.1.1:5000 10.2.2.2:80 10.1.1.1:5001 - default`;
+  `[${iso(atMs)}] "${method} /a HTTP/1.1" ${status} - via_upstream - "-" 7 9 ${ms} ${ms} "-" "${agent}" "id" "shop:80" "${server}" outbound|80||${service} 10.1.1.1:5000 10.2.2.2:80 10.1.1.1:5001 - default`;
 
 const envoyJson: LineOf = ({ atMs, ms, method, status, service, server }) => {
   const operators: Record<string, unknown> = {

@@ -5,6 +5,7 @@ import { haproxyFormat } from './haproxy-log.ts';
 import { nginxAdvice } from './nginx-log.ts';
 import { Recorder, logsPage, quoted } from './recording.ts';
 import type { LogEntry, LogFormat, Recording } from './recording.ts';
+import { redirectsIntoPool } from './redirects.ts';
 
 const ownFormat: LogFormat = { title: (pool) => `the access log of pool ${pool}`, read: ownEntryOf };
 
@@ -55,28 +56,25 @@ export function sampleOf(bytes: Buffer): string[] {
 /** @throws Error */
 export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
   const recorder = new Recorder(format.columns?.size.role !== 'size');
-  const skipped = { 'other or damaged lines': 0, 'requests that the proxy refused': 0, WebSockets: 0 };
+  const skipped = {
+    'other or damaged lines': 0,
+    'requests that the proxy refused': 0,
+    WebSockets: 0,
+    'event streams': 0,
+  };
   const stampsMs: number[] = [];
-  let [atServersMs, inBodiesMs, lines, locals, redirects] = [0, 0, 0, 0, 0];
+  let [atServersMs, inBodiesMs, lines, locals] = [0, 0, 0, 0];
+  const redirects: (readonly LogEntry[])[] = [];
   let first: LogEntry | undefined;
   let [isSuppressed, hasStatus] = [false, false];
-  for (const text of linesOf(bytes)) {
-    const line = format.read(text, ++lines);
-    if (typeof line !== 'object') {
-      if (line === 'local') locals++;
-      else if (text.trim() !== '') skipped['other or damaged lines']++;
-      isSuppressed ||= /Suppressed \d+ messages from/.test(text);
-      continue;
-    }
-    if (first?.pool === undefined) first = line;
-    if (line.pool !== undefined) checkSameProxy(first, line);
-    if (line.isRedirected) redirects++;
+  const add = (line: LogEntry): void => {
     const { arrivalMs, mode, totalMs, server, method = '', status = 0, waitMs = 0, serverMs } = line;
     // nginx writes the status 499 if the client has left, and Envoy 0.
     const { outcome = status === 499 || line.status === 0 ? 'client-left' : 'ok' } = line;
     hasStatus ||= status > 0;
     if (outcome === 'refused') skipped['requests that the proxy refused']++;
     else if (status === 101) skipped.WebSockets++;
+    else if (line.isEventStream) skipped['event streams']++;
     else {
       // A server that fails fast must not look fast. A connection is used up when its client resets it.
       const isAnswered = outcome === 'ok' || (mode === 'tcp' && outcome === 'client-left');
@@ -88,20 +86,31 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
         { arrivalMs, waitMs, durationMs, server: recorder.serverCalled(server), wasServed, isRepeatable },
         line.service,
       );
+      if (wasServed && server !== undefined) recorder.addLabels(line, recorder.serverCalled(server));
       if (line.stampMs !== undefined) stampsMs.push(line.stampMs);
       if (wasServed) atServersMs += durationMs;
       if (wasServed) inBodiesMs += durationMs - (serverMs ?? durationMs);
     }
+  };
+  for (const text of linesOf(bytes)) {
+    const line = format.read(text, ++lines);
+    if (typeof line !== 'object') {
+      if (line === 'local') locals++;
+      else if (text.trim() !== '') skipped['other or damaged lines']++;
+      isSuppressed ||= /Suppressed \d+ messages from/.test(text);
+      continue;
+    }
+    if (first?.pool === undefined) first = line;
+    if (line.pool !== undefined) checkSameProxy(first, line, format);
+    if (line.redirects) redirects.push(line.redirects);
+    add(line);
   }
   const { requests, warnings } = recorder;
   const advice = format.advice === undefined ? '' : `. ${format.advice}`;
   if (first === undefined) throw new Error(`no line both fits the format and has reached a server${advice}`);
-  if (!requests.some(({ wasServed }) => wasServed)) throw new Error(`no request in it was served${advice}`);
-  if (redirects > 0)
-    warnings.push(
-      `nginx redirected ${redirects} of ${requests.length} requests to another upstream group, as for X-Accel-Redirect or error_page. Only the first group is replayed: to tell its part, the log needs $upstream_response_time and $upstream_status`,
-    );
   recorder.notes.push(`Read as ${format.title(quoted(first.pool ?? ''))}.`);
+  for (const line of redirectsIntoPool(redirects, recorder, format)) add(line);
+  if (!requests.some(({ wasServed }) => wasServed)) throw new Error(`no request in it was served${advice}`);
   if (locals > 0) recorder.notes.push(`Left out: requests that were for no server: ${locals}.`);
   recorder.spread(stampsMs, format.columns?.time.role === 'end');
   warnOfLackingFields(recorder, format, hasStatus);
@@ -109,20 +118,27 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
     warnings.push('many lines do not fit the format: if they are requests, the replay has too little work');
   for (const [what, count] of Object.entries(skipped))
     if (count > 0) recorder.notes.push(`Left out: ${what}: ${count}.`);
-  if (first.mode === 'tcp')
-    recorder.warnings.push(
-      'each TCP connection counts as one request, and its idle time as work: that is right only for clients that connect for each request',
-    );
-  else if (inBodiesMs > 0.2 * atServersMs)
-    recorder.warnings.push(
-      `${Math.round((100 * inBodiesMs) / atServersMs)} % of the recorded time came after servers had begun to answer: slow clients and quiet streams count as work`,
-    );
+  const hasSlowBodies = warnOfIdleTime(recorder, first.mode, inBodiesMs / atServersMs);
   // By default, journald keeps 10,000 lines of a service in 30 s, so it drops the peaks.
   if (isSuppressed)
     recorder.warnings.push(
       'journald has suppressed messages, so the busiest times lack requests: give --access-log a file',
     );
-  return warnOfTwins(recorder.finish(first.pool), format === ownFormat ? 0.001 : 0.1);
+  return warnOfTwins({ ...recorder.finish(first.pool), hasSlowBodies }, format === ownFormat ? 0.001 : 0.1);
+}
+
+/** @returns whether slow response bodies took much of the time */
+function warnOfIdleTime(recorder: Recorder, mode: string | undefined, shareInBodies: number): boolean {
+  const hasSlowBodies = mode !== 'tcp' && shareInBodies > 0.2;
+  if (mode === 'tcp')
+    recorder.warnings.push(
+      'each TCP connection counts as one request, and its idle time as work: that is right only for clients that connect for each request',
+    );
+  else if (hasSlowBodies)
+    recorder.warnings.push(
+      `${Math.round(100 * shareInBodies)} % of the recorded time came after servers had begun to answer: slow clients and quiet streams count as work`,
+    );
+  return hasSlowBodies;
 }
 
 function warnOfLackingFields({ requests, warnings }: Recorder, format: LogFormat, hasStatus: boolean): void {
@@ -189,11 +205,14 @@ function ownEntryOf(text: string): LogEntry | undefined {
   }
 }
 
-function checkSameProxy(first: LogEntry, line: LogEntry): void {
+function checkSameProxy(first: LogEntry, line: LogEntry, format: LogFormat): void {
+  const byAddress = format.columns
+    ? " for its servers' addresses. Do not grep for its name, which nginx omits or replaces after an internal redirect"
+    : '';
   for (const field of ['pool', 'mode'] as const)
     if (line[field] !== first[field])
       throw new Error(
-        `expected one ${field}, got ${quoted(first[field] ?? '')} and ${quoted(line[field] ?? '')}: select its lines with grep${line.mode ? ` '"${field}":"…"'` : ''}`,
+        `expected one ${field}, got ${quoted(first[field] ?? '')} and ${quoted(line[field] ?? '')}: select its lines with grep${line.mode ? ` '"${field}":"…"'` : byAddress}`,
       );
   if (line.mode === 'udp')
     throw new Error('UDP flows end by a timeout, so the log does not tell how much work they were');

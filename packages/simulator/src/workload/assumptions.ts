@@ -1,11 +1,13 @@
 // Says what a replay rests on, and where the recording speaks against it.
+import { poolElementDefaults } from '@rserpool/core';
 import { pointsOf } from '../experiment.ts';
 import type { Experiment } from '../experiment.ts';
-import { scenarioDefaults, scenarioOf } from '../scenario.ts';
+import { isPolicyFile, scenarioDefaults, scenarioOf } from '../scenario.ts';
 import type { Scenario, Workload } from '../scenario.ts';
 import { concurrencyText } from './concurrency.ts';
 import { misfitOf } from './concurrency-fit.ts';
-import { poolMisfitOf } from './pool-fit.ts';
+import { longRequestsWarning } from './long-requests.ts';
+import { partTimeSharesOf, poolMisfitOf } from './pool-fit.ts';
 import { type RecordedResults, recordedResultsOf, secondsText } from './recorded-results.ts';
 import type { Recording } from './recording.ts';
 import { sizesIn } from './replay.ts';
@@ -29,7 +31,11 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
   const seen = new Set<string>();
   const resultsByFile = new Map<string, RecordedResults | undefined>();
   const given = pointsOf(experiment).map(({ scenario }) => scenario);
-  for (const scenario of given.map(scenarioOf)) {
+  const scenarios = given.map(scenarioOf);
+  const areServersChosen = scenarios.some(
+    ({ workload, elements, speeds }) => speeds !== undefined || elements[0] !== workload?.servers,
+  );
+  for (const scenario of scenarios) {
     const { workload, concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds } = scenario;
     const key = JSON.stringify([workload, concurrency, recordedConcurrency, recordedSpeeds]);
     if (workload === undefined) continue;
@@ -39,7 +45,11 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
     if (seen.has(key)) continue;
     seen.add(key);
     const recording = recordingOf(workload);
-    const measured = recording.servers.length === 0 ? undefined : aboutServers(scenario, workload, recording);
+    const longRequests = longRequestsWarning(recording);
+    if (longRequests !== undefined) warnings.add(longRequests);
+    const mayBeIdle = longRequests !== undefined || recording.hasSlowBodies === true;
+    const measured =
+      recording.servers.length === 0 ? undefined : aboutServers(scenario, workload, recording, mayBeIdle);
     const results = recording.isMeasured ? recordedResultsOf(recording) : undefined;
     resultsByFile.set(JSON.stringify(workload), results);
     for (const note of [
@@ -51,7 +61,14 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
     ])
       notes.add(note);
     for (const warning of [...recording.warnings, ...(measured?.warnings ?? [])]) warnings.add(warning);
+    const partTime = partTimeSharesOf(recording).length;
+    if (partTime > 0) {
+      const finding = `${partTime} of ${workload.servers} servers served for only a part of the recording, but a replay has its servers all the time`;
+      if (areServersChosen) notes.add(`${finding}.`);
+      else warnings.add(`${finding}: choose them with elements or speeds`);
+    }
   }
+  for (const note of scenarios.flatMap(reportNotes)) notes.add(note);
   if (given.some(({ workload, elements, speeds }) => workload?.servers === 0 && !elements && !speeds))
     notes.add(
       `Assumed: ${scenarioDefaults.elements.join()} servers, since the file names none: set elements or speeds.`,
@@ -68,14 +85,30 @@ export function assumptionsOf(experiment: Experiment): Assumptions {
   return { notes: [...notes], warnings: [...warnings], ...(recorded && { recorded }) };
 }
 
+function reportNotes({ workload, policy, loadReportIntervalMs }: Scenario): string[] {
+  const mayReport =
+    typeof policy === 'string'
+      ? isPolicyFile(policy) || policy.includes('least-used')
+      : policy.report !== undefined;
+  if (workload === undefined || !mayReport) return [];
+  return [
+    `Assumed: servers report to the policy every ${loadReportIntervalMs} ms (loadReportIntervalMs). For "rserpool serve" and PoolElement, the value is ${poolElementDefaults.minimumReregistrationIntervalMs}.`,
+  ];
+}
+
 function recordedNote({ handlingTime, p99 }: RecordedResults, { requests }: Recording): string {
   const failed = requests.filter(({ wasServed }) => !wasServed).length;
   return `Recorded: mean ${secondsText(handlingTime)}, 99th percentile ${secondsText(p99)}, ${failed} failed.`;
 }
 
-function aboutServers(scenario: Scenario, workload: Workload, recording: Recording): Assumptions {
+function aboutServers(
+  scenario: Scenario,
+  workload: Workload,
+  recording: Recording,
+  mayBeIdle: boolean,
+): Assumptions {
   const { requests, servers } = recording;
-  const { concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds, measuredMs } = scenario;
+  const { concurrency = 'shared', recordedConcurrency = concurrency, recordedSpeeds } = scenario;
   const { speeds, speedError } = sizesIn(scenario, recording);
   const served = requests.filter(({ wasServed }) => wasServed);
   const failed = requests.length - served.length;
@@ -87,25 +120,19 @@ function aboutServers(scenario: Scenario, workload: Workload, recording: Recordi
   ];
   const groups = byServer(served);
   const rare = servers.filter((_, server) => (groups[server]?.length ?? 0) < fewestForSpeed);
-  const spanMs = (indexes: readonly number[]): number =>
-    (served[indexes.at(-1) ?? 0]?.arrivalMs ?? 0) - (served[indexes[0] ?? 0]?.arrivalMs ?? 0);
-  const brief = groups.filter(
-    (indexes) => indexes.length >= fewestForSpeed && spanMs(indexes) < 0.75 * measuredMs,
-  );
-  const concurrencyMisfit = recording.isSpread ? undefined : misfitOf(requests, recordedConcurrency);
+  const concurrencyMisfit = recording.isSpread
+    ? undefined
+    : misfitOf(requests, recordedConcurrency, mayBeIdle);
   const warnings = [
     concurrencyMisfit ?? poolMisfitOf(scenario, workload),
     recordedSpeeds === undefined && rare.length > 0 && servers.length > 1
       ? `${rare.length} of ${servers.length} servers served fewer than ${fewestForSpeed} requests, so their speed counts as 1: give recordedSpeeds`
       : undefined,
     speedError > 0.15
-      ? `the servers' speeds are known only within ${error}: record more requests, or give recordedSpeeds`
+      ? `the servers' estimated speeds are unreliable, with a margin of error of up to ${Math.ceil(100 * speedError)} %: record more requests, or give recordedSpeeds`
       : undefined,
     failed > 0.01 * requests.length
       ? `${failed} of ${requests.length} recorded requests failed: if they did so because they were large, the replay has too little work`
-      : undefined,
-    brief.length > 0
-      ? `${brief.length} of ${servers.length} servers served for only a part of the recording, but a replay has its servers all the time: choose them with elements or speeds`
       : undefined,
   ];
   return { notes, warnings: warnings.filter((warning) => warning !== undefined) };

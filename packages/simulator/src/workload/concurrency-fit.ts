@@ -23,21 +23,33 @@ interface Fit {
   readonly misfit: number;
 }
 
-/** @returns why the recording speaks against this concurrency, if it does */
-export function misfitOf(requests: readonly RecordedRequest[], concurrency: Concurrency): string | undefined {
+/**
+ * @param mayBeIdle much of the recorded time may be no work, so the value that fits best would be a wrong one
+ * @returns why the recording speaks against this concurrency, if it does
+ */
+export function misfitOf(
+  requests: readonly RecordedRequest[],
+  concurrency: Concurrency,
+  mayBeIdle = false,
+): string | undefined {
   const sample = busiestOf(requests);
   const { ratio, overtaking, misfit } = fitOf(sample, concurrency);
   if (misfit < 1) return undefined;
   const evidence =
     overtaking >= 0.01
-      ? `${Math.round(100 * overtaking)} % of the requests ended before their turn`
+      ? `${Math.round(100 * overtaking)} % of the requests ended while they should still have been waiting for a worker`
       : `requests that met a busy server come out ${ratio.toPrecision(2)} times as large as the others`;
+  const problem = `the recording does not fit concurrency=${concurrency}, so the sizes are probably wrong: ${evidence}`;
+  if (mayBeIdle)
+    return `${problem}. Streams or slow clients may be the cause: remove their lines before you change concurrency`;
   const [best] = candidates
     .map((name) => ({ name, ...fitOf(sample, name) }))
     .sort((one, other) => one.misfit - other.misfit);
   const advice =
-    best !== undefined && best.misfit < 1 ? `concurrency=${best.name} fits` : 'no other value fits either';
-  return `the recording does not fit concurrency=${concurrency}, so the sizes are probably wrong: ${evidence}; ${advice}`;
+    best !== undefined && best.misfit < 1
+      ? `concurrency=${best.name} fits. Set it only if your servers work that way, since streams and slow clients can look the same`
+      : 'no other value fits either';
+  return `${problem}; ${advice}`;
 }
 
 /** The consecutive requests that came in the shortest time. */

@@ -3,7 +3,7 @@ import { sum } from '../scenario.ts';
 import { dateOf } from './csv-cells.ts';
 import { type Column, columnsOf, columnsText, poolIndexOf, wishesOf } from './csv-columns.ts';
 import { millisecondsOf } from './csv-table.ts';
-import type { LogFormat } from './recording.ts';
+import type { LogEntry, LogFormat } from './recording.ts';
 
 export type Fields = Partial<Record<string, string>>;
 
@@ -38,19 +38,43 @@ const nginxColumns = [
 /** nginx separates upstream groups like this, after an internal redirect. */
 const redirect = ' : ';
 
-/** The values of the first upstream group. nginx writes one for each attempt, and `-` for none. */
-function attemptsOf(value = ''): string[] {
-  const [firstGroup = ''] = value.split(redirect, 1);
-  return firstGroup.split(', ').map((each) => (each === '-' ? '' : each));
+/** The values of one upstream group. nginx writes one for each attempt, and `-` for none. */
+function attemptsOf(value = '', group = 0): string[] {
+  return (value.split(redirect)[group] ?? '').split(', ').map((each) => (each === '-' ? '' : each));
 }
 
-const lastAttemptOf = (value: string | undefined): string => attemptsOf(value).at(-1) ?? '';
+const lastAttemptOf = (value: string | undefined, group = 0): string => attemptsOf(value, group).at(-1) ?? '';
+
+/** nginx clears the name when it redirects a request to a local file. */
+function poolOf(fields: Fields): string | undefined {
+  const name = fields['proxy_upstream_name'] ?? fields['proxy_host'];
+  return name === '' || name === '-' ? undefined : name;
+}
+
+/** The upstream requests after the first. @param groupsMs the durations of their attempts */
+function redirectsOf(
+  first: LogEntry,
+  fields: Fields,
+  addresses: string,
+  groupsMs: readonly number[][],
+): LogEntry[] {
+  return groupsMs.map((attemptsMs, index) => ({
+    arrivalMs: first.arrivalMs + first.totalMs + sum(groupsMs.slice(0, index).flat()),
+    stampMs: first.stampMs,
+    totalMs: sum(attemptsMs),
+    waitMs: sum(attemptsMs.slice(0, -1)),
+    server: lastAttemptOf(addresses, index + 1),
+    status: parseInt(lastAttemptOf(fields['upstream_status'], index + 1) || (fields['status'] ?? '')),
+    method: 'GET', // nginx changes the method, except for named locations
+  }));
+}
 
 /** @returns undefined unless the fields have a time and a duration @throws Error */
 export function fieldFormat(
   names: string[],
   given: readonly string[],
   fieldsOf = jsonFieldsOf,
+  detailsOf?: (fields: Fields) => Partial<LogEntry>,
 ): LogFormat | undefined {
   const known = nginxColumns.map((all) => all.find((each) => names.includes(each.split(/[=:]/)[1] ?? '')));
   const isNginx = known[0] !== undefined && !given.some((each) => /^(arrival|size)=/.test(each));
@@ -60,6 +84,7 @@ export function fieldFormat(
   const { time, size, server } = columns;
   const statusName = wishes.get('status')?.name ?? names.find((name) => /(^|\.)status(_?code)?$/i.test(name));
   const methodName = names.find((name) => /method$/i.test(name)) ?? 'request';
+  const pathName = names.find((name) => /^(request[._]?)?(path|ur[il])$/i.test(name)) ?? '';
   const serviceName = names[poolIndexOf(names, wishes, columns)] ?? '';
   const read: LogFormat['read'] = (text, line) => {
     const fields = fieldsOf(text);
@@ -68,7 +93,6 @@ export function fieldFormat(
     // After a redirect, $status and $proxy_host describe the last group.
     const firstStatus = isRedirected ? fields['upstream_status'] : undefined;
     const status = parseInt(lastAttemptOf(firstStatus ?? fields[statusName ?? '']));
-    const pool = fields['proxy_upstream_name'] ?? fields['proxy_host'] ?? '';
     const [durations, address] = [attemptsOf(cell(size)), server && lastAttemptOf(cell(server))];
     if (cell(time) === '' || (cell(size) === '' && (!status || address))) return undefined;
     if (durations.join('') === '' || (address === '' && !(status >= 500))) return 'local';
@@ -78,26 +102,40 @@ export function fieldFormat(
       each === '' || each === noDuration ? 0 : millisecondsOf(line, each, size, '.');
     const attemptsMs = durations.map(msOf);
     const totalMs = sum(attemptsMs);
-    const laterGroupsMs = sum(cell(size).split(redirect).slice(1).flatMap(attemptsOf).map(msOf));
+    const laterGroupsMs = cell(size)
+      .split(redirect)
+      .slice(1)
+      .map((group) => attemptsOf(group).map(msOf));
     const hasBoth = size.name === 'upstream_response_time';
     const requestMs = hasBoth ? 1_000 * Number(fields['request_time']) : NaN;
-    const withClientMs = requestMs > 0 ? requestMs : totalMs + laterGroupsMs;
+    const withClientMs = requestMs > 0 ? requestMs : totalMs + sum(laterGroupsMs.flat());
     const connectMs = Math.max(0, 1_000 * Number(lastAttemptOf(fields['upstream_connect_time']))) || 0;
     // While all its servers are down, nginx writes the name of their group, which has no port.
     const isNone = address === '' || ((status === 502 || isRedirected) && address?.includes(':') === false);
-    return {
+    const entry: LogEntry = {
       stampMs,
       totalMs,
       status,
-      isRedirected,
       outcome: isNone || cell(size) === noDuration ? 'failed' : undefined,
       server: isNone ? undefined : address,
-      pool: isRedirected || wishes.has('pool') ? undefined : pool,
+      pool: isRedirected || wishes.has('pool') ? undefined : poolOf(fields),
       service: fields[serviceName],
       arrivalMs: time.role === 'end' ? stampMs - withClientMs : stampMs,
       waitMs: totalMs - (attemptsMs.at(-1) ?? 0) + (hasBoth ? connectMs : 0),
       method: fields[methodName]?.split(' ', 1)[0] ?? 'GET',
+      path: fields[pathName] ?? fields['request']?.split(' ', 2)[1],
+      ...detailsOf?.(fields),
     };
+    if (!isRedirected) return entry;
+    return { ...entry, redirects: redirectsOf(entry, fields, server ? cell(server) : '', laterGroupsMs) };
   };
-  return { title: () => `the log of one pool, with ${columnsText(columns)}`, columns, read };
+  const lackedByRedirects = ['$upstream_response_time', '$upstream_status'].filter(
+    (variable) => !names.includes(variable.slice(1)),
+  );
+  return {
+    title: () => `the log of one pool, with ${columnsText(columns)}`,
+    columns,
+    lackedByRedirects,
+    read,
+  };
 }

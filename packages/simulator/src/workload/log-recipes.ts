@@ -1,7 +1,7 @@
 // The logs that `--log-format` knows by name. The fields of a text log get the names that its proxy uses in JSON.
 import { wishesOf } from './csv-columns.ts';
 import { type Fields, fieldFormat, jsonFieldsOf, noDuration, rejectJsonArray } from './field-log.ts';
-import { type LogFormat, logsPage } from './recording.ts';
+import { type LogEntry, type LogFormat, logsPage } from './recording.ts';
 
 interface Recipe {
   /** The value of `--log-format`. */
@@ -14,22 +14,26 @@ interface Recipe {
   /** As for `--column`. */
   readonly columns: readonly string[];
   readonly fieldsOf: (text: string) => Fields;
+  /** What only this proxy's fields tell about a request. */
+  readonly detailsOf?: (fields: Fields) => Partial<LogEntry>;
 }
 
 const spaced = (...parts: RegExp[]): RegExp => new RegExp(parts.map(({ source }) => source).join(' '));
 
 const envoyStart =
-  /\[(?<start_time>\d{4}-[\d-]+T[\d:.]+Z)\] "(?<method>\S+) \S+ \S+" (?<response_code>\d+) \S+/;
+  /\[(?<start_time>\d{4}-[\d-]+T[\d:.]+Z)\] "(?<method>\S+) (?<path>\S+) \S+" (?<response_code>\d+) \S+/;
 /** Bytes received and sent, two durations, and headers. Envoy does not escape quotes in a user agent. */
 const envoyEnd =
-  /\d+ \d+ (?<duration>\d+) (?:\d+|-) ".*" "(?<authority>[^"]*)" "(?<upstream_host>-|[^"]*[:/][^"]*)"/;
+  /\d+ \d+ (?<duration>\d+) (?<upstream_service_time>\d+|-) ".*" "(?<authority>[^"]*)" "(?<upstream_host>-|[^"]*[:/][^"]*)"/;
+/** Envoy rounds both durations down, so they can differ by this much without a slow body. */
+const envoyRoundingMs = 1;
 const envoyLine = new RegExp(String.raw`${spaced(envoyStart, envoyEnd).source}\s*$`);
 /** Istio adds three fields about failures, and the cluster. */
 const istioLine = spaced(envoyStart, /\S+ \S+ "[^"]*"/, envoyEnd, /(?<upstream_cluster>[^\s"]+) /);
 
 /** The duration keeps its unit, since JSON has nanoseconds instead. */
 const traefikLine = spaced(
-  /\[(?<StartUTC>\d\d\/\w{3}\/[\d:]+ \S{5})\] "(?<RequestMethod>\S+) \S+ \S+" (?<DownstreamStatus>\d+|-) \S+/,
+  /\[(?<StartUTC>\d\d\/\w{3}\/[\d:]+ \S{5})\] "(?<RequestMethod>\S+) (?<RequestPath>\S+) \S+" (?<DownstreamStatus>\d+|-) \S+/,
   /".*" \d+ "(?<RouterName>[^"]*)" "(?<ServiceAddr>[^"]*)" (?<Duration>\d+ms)\s*$/,
 );
 
@@ -37,7 +41,7 @@ const traefikLine = spaced(
 const albLine = spaced(
   /(?<time>\d{4}-[\d-]+T[\d:.]+Z) app\/\S+ \S+ (?<target>\S+)/,
   /\S+ (?<target_processing_time>-1|[\d.]+) \S+ (?<elb_status_code>\d+|-) \S+ \d+ \d+/,
-  /"(?<method>[^\s"]+) .*?" \S+ \S+ (?:-|arn:\S+:(?<target_group_arn>\S+))/,
+  /"(?<method>[^\s"]+) (?<url>[^\s"]*).*?" \S+ \S+ (?:-|arn:\S+:(?<target_group_arn>\S+))/,
   /"[^"]*"(?: "[^"]*" "[^"]*" \S+ (?<request_creation_time>\S+Z))?/,
 );
 
@@ -74,13 +78,17 @@ const recipes: readonly Recipe[] = [
       'the default format of Envoy or Istio, or JSON with start_time, duration, upstream_host and response_code',
     columns: ['arrival=start_time', 'duration=duration:ms', 'server=upstream_host', 'status=response_code'],
     fieldsOf: (text) => (envoyLine.exec(text) ?? istioLine.exec(text))?.groups ?? jsonFieldsOf(text),
+    detailsOf: (fields) => {
+      const serverMs = parseInt(fields['upstream_service_time'] ?? '');
+      return serverMs >= 0 ? { serverMs: serverMs + envoyRoundingMs } : {};
+    },
   },
   {
     name: 'traefik',
     proxy: 'Traefik',
     signature: new RegExp(`${traefikLine.source}|"DownstreamStatus" ?:`),
     needs:
-      'the fields StartUTC, Duration, ServiceAddr and DownstreamStatus, best with --accesslog.format=json',
+      'the fields StartUTC, Duration, ServiceAddr and DownstreamStatus, preferably from --accesslog.format=json',
     columns: ['arrival=StartUTC', 'duration=Duration:ns', 'server=ServiceAddr', 'status=DownstreamStatus'],
     fieldsOf: traefikFieldsOf,
   },
@@ -91,6 +99,9 @@ const recipes: readonly Recipe[] = [
     needs: '"format json" and, to name the servers, "log_append upstream {upstream_hostport}"',
     columns: ['end=ts:s', 'duration=duration:s', 'server=upstream', 'status=status'],
     fieldsOf: caddyFieldsOf,
+    detailsOf: (fields) => ({
+      isEventStream: /^text\/event-stream/i.test(fields['resp_headers.Content-Type.0'] ?? ''),
+    }),
   },
   {
     name: 'alb',
@@ -120,7 +131,7 @@ export function recipeFormat(
   rejectJsonArray(sample);
   const required = [...wishesOf(recipe.columns).values()].map((column) => column.name);
   const names = new Set([...required, ...sample.flatMap((text) => Object.keys(recipe.fieldsOf(text)))]);
-  const format = fieldFormat([...names], [...recipe.columns, ...given], recipe.fieldsOf);
+  const format = fieldFormat([...names], [...recipe.columns, ...given], recipe.fieldsOf, recipe.detailsOf);
   if (format === undefined) throw new Error(`--column: the log lacks a field of ${given.join(', ')}`);
   return {
     ...format,

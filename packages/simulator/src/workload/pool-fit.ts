@@ -1,12 +1,12 @@
 // Tests the model of a replay against a recording: all servers form one pool, and requests wait only at them.
 // A log does not name its policy, so the recorded servers are replayed with the usual ones until the recorded mean is explained.
-import { scenarioOf } from '../scenario.ts';
+import { scenarioOf, sum } from '../scenario.ts';
 import type { Scenario, Workload } from '../scenario.ts';
 import { recordedResultsOf, secondsText } from './recorded-results.ts';
 import type { Recording } from './recording.ts';
 import { Replay, sizesIn } from './replay.ts';
 import { wasBalanced } from './routing.ts';
-import { byServer } from './sizes.ts';
+import { byServer, fewestForSpeed } from './sizes.ts';
 import { recordingOf } from './workload.ts';
 
 /** With fewer requests, chance decides the mean. */
@@ -39,6 +39,16 @@ export function poolMisfitOf(scenario: Scenario, workload: Workload): string | u
   return speedMisfitOf(scenario, recording) ?? meanMisfitOf(scenario, workload, recording);
 }
 
+/** For each server that served for only a part of the recording, as around a deployment: that part, from 0 to 1. */
+export function partTimeSharesOf({ requests }: Recording): number[] {
+  const served = requests.filter(({ wasServed }) => wasServed);
+  const arrivalOf = (index = 0): number => served[index]?.arrivalMs ?? 0;
+  return byServer(served)
+    .filter(({ length }) => length >= fewestForSpeed)
+    .map((indexes) => (arrivalOf(indexes.at(-1)) - arrivalOf(indexes[0])) / (requests.at(-1)?.arrivalMs ?? 0))
+    .filter((share) => share < 0.75);
+}
+
 function speedMisfitOf(scenario: Scenario, recording: Recording): string | undefined {
   if (scenario.recordedSpeeds !== undefined) return undefined;
   const { speeds, speedError } = sizesIn(scenario, recording);
@@ -55,27 +65,30 @@ function meanMisfitOf(scenario: Scenario, workload: Workload, recording: Recordi
   const isWithin = (means: readonly number[]): boolean =>
     recorded >= Math.min(...means) / tolerance - slackSeconds &&
     recorded <= Math.max(...means) * tolerance + slackSeconds;
-  const roundRobin = replayedSeconds(scenario, workload, 'round-robin');
+  const partTime = partTimeSharesOf(recording);
+  const meanServers = Math.max(1, Math.round(workload.servers - partTime.length + sum(partTime)));
+  const recordedPool = { ...scenario, elements: [meanServers] };
+  const roundRobin = replayedSeconds(recordedPool, workload, 'round-robin');
   if (isWithin([roundRobin])) return undefined;
 
   const misfit = `the log does not fit the model: its mean is ${secondsText(recorded)}, but`;
   const isOnePool = recording.services === 'one' || scenario.recordedSpeeds !== undefined;
-  const underused = isOnePool ? undefined : underusedServersOf(recording);
+  const underused = isOnePool || partTime.length > 0 ? undefined : underusedServersOf(recording);
   if (underused !== undefined)
-    return `${misfit} round robin gives ${secondsText(roundRobin)}. Fewer requests went to ${namesOf(underused, recording)}, whatever the load: ${separateAdvice}`;
+    return `${misfit} round robin gives ${secondsText(roundRobin)}. Fewer requests went to ${namesOf(underused, recording)}, even while they were not busy: ${separateAdvice}`;
 
   const means = [roundRobin];
   for (const [seed, policy] of otherPolicies.entries()) {
-    means.push(replayedSeconds(scenario, workload, policy, seed));
+    means.push(replayedSeconds(recordedPool, workload, policy, seed));
     if (isWithin(means)) return undefined;
   }
-  if (herdingPolicies.some((policy) => isWithin([replayedSeconds(scenario, workload, policy)])))
+  if (herdingPolicies.some((policy) => isWithin([replayedSeconds(recordedPool, workload, policy)])))
     return undefined;
   const range = new Set([Math.min(...means), Math.max(...means)].map(secondsText));
   return `${misfit} the usual policies give ${[...range].join(' to ')} on the same servers. Before you trust the predictions, check concurrency, and look for several services, sticky clients, retries or a queue in the proxy`;
 }
 
-/** The mean handling time on the recorded servers, whatever other servers and events the study tries. */
+/** The mean handling time on `elements` of the recorded servers, whatever other speeds and events the study tries. */
 function replayedSeconds(
   scenario: Scenario,
   workload: Workload,
@@ -86,6 +99,7 @@ function replayedSeconds(
   const asRecorded = scenarioOf({
     workload,
     policy,
+    elements: scenario.elements,
     concurrency: recordedConcurrency,
     ...(recordedSpeeds && { recordedSpeeds }),
   });

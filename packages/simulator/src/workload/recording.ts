@@ -34,6 +34,8 @@ export interface Recording {
   readonly services: 'one' | 'several' | 'unknown';
   /** The file has whole seconds, so it does not tell which requests overlapped. */
   readonly isSpread?: boolean;
+  /** Much of the time passed after responses had begun, so it may be no work. */
+  readonly hasSlowBodies?: boolean;
   /** For people: how the file was read. */
   readonly notes: readonly string[];
   /** For people: why results may mislead. */
@@ -44,14 +46,17 @@ export interface Recording {
 export interface LogEntry {
   readonly arrivalMs: number;
   /** The time as it was written, if it may be in whole seconds. */
-  readonly stampMs?: number;
+  readonly stampMs?: number | undefined;
   readonly totalMs: number;
   /** The proxy's own name for its group of servers. A log with two is rejected. */
   readonly pool?: string | undefined;
   /** A name that may or may not have servers of its own, such as a host name. */
   readonly service?: string | undefined;
-  /** nginx passed the request on to another upstream group. The entry describes only the first. */
-  readonly isRedirected?: boolean;
+  /** The request's path or URL. */
+  readonly path?: string | undefined;
+  readonly isEventStream?: boolean;
+  /** Set if nginx redirected the request internally: the later upstream requests, as far as the log has their times. */
+  readonly redirects?: readonly LogEntry[] | undefined;
   readonly mode?: string;
   readonly outcome?: string | undefined;
   readonly server?: string | undefined;
@@ -65,6 +70,8 @@ export interface LogFormat {
   title(pool: string): string;
   /** What to do if no request can be read. */
   readonly advice?: string;
+  /** The variables of nginx that are missing to read an internal redirect. */
+  readonly lackedByRedirects?: readonly string[];
   /** Of a log whose fields the user has chosen. */
   readonly columns?: Readonly<Record<'time' | 'size', { readonly role: string }>>;
   /** @returns 'local' for a request that was not meant for a server, and undefined for any other line */
@@ -78,6 +85,8 @@ export class Recorder {
   readonly requests: RecordedRequest[] = [];
   readonly #servers = new Map<string, number>();
   readonly #services = new ServiceCounts();
+  readonly #pools = new ServiceCounts();
+  readonly #paths = new ServiceCounts();
   readonly #isMeasured: boolean;
   #isSpread = false;
 
@@ -90,6 +99,17 @@ export class Recorder {
     if (name === undefined) return -1;
     if (!this.#servers.has(name)) this.#servers.set(name, this.#servers.size);
     return this.#servers.get(name) ?? -1;
+  }
+
+  hasServer(name: string): boolean {
+    return this.#servers.has(name);
+  }
+
+  /** Notes what may reveal services that the log does not name. */
+  addLabels({ pool = 'no pool name', path = '' }: LogEntry, server: number): void {
+    this.#pools.addLabel(pool, server);
+    const firstSegment = /^(?:\w+:\/\/[^/]*)?(\/[^/?]*)/.exec(path)?.[1];
+    if (firstSegment !== undefined) this.#paths.addLabel(firstSegment, server);
   }
 
   /** @throws Error */
@@ -135,17 +155,23 @@ export class Recorder {
         `expected at most 366 days of traffic, got ${Math.round(days)}: look for a wrong time or unit`,
       );
     const separate = this.#services.ifSeparate();
-    if (separate.length > 0) warnings.unshift(servicesWarning(separate));
+    const pair = this.#pools.disjointPair() ?? this.#paths.disjointPair();
+    const warning = separate.length > 0 ? servicesWarning(separate) : pair && disjointWarning(pair);
+    if (warning !== undefined) warnings.unshift(warning);
     return {
       requests,
       servers: servers.map(quoted),
-      services: separate.length > 0 ? 'several' : pool === '' ? 'unknown' : 'one',
+      services: warning !== undefined ? 'several' : pool === '' ? 'unknown' : 'one',
       isMeasured: this.#isMeasured,
       isSpread: this.#isSpread,
       notes,
       warnings,
     };
   }
+}
+
+function disjointWarning([one, other]: readonly [string, string]): string {
+  return `requests with ${quoted(one)} and with ${quoted(other)} never went to the same server, so the log seems to have several services. The replay sends every request to any server: select one service's lines, for example with grep for its servers' addresses`;
 }
 
 function servicesWarning(services: ReturnType<ServiceCounts['ifSeparate']>): string {
