@@ -98,3 +98,9 @@ test.each([
   const { notes } = judge((_, at) => nginx(at, 0), undefined, { policy });
   expect(notes.join().includes('every 1000 ms (loadReportIntervalMs)')).toBe(isListed);
 });
+
+test('a tiny request that is logged a millisecond early has not overtaken the queue', () => {
+  const durationsSeconds = [0.15, 0.049, 0.001];
+  const { warnings } = judge((index, at) => nginx(at, 0, {}, durationsSeconds[index % 3]));
+  expect(warnings.join()).not.toContain('waiting for a worker');
+});

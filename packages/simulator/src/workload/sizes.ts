@@ -26,7 +26,7 @@ export interface Sizes {
 
 /** With fewer served requests, a server's speed cannot be told from chance, and counts as 1. */
 export const fewestForSpeed = 30;
-/** Logged arrivals are whole milliseconds, so close ones may have come in the other order. */
+/** Logged times are whole milliseconds, so close ones may have come in the other order. */
 const roundingMs = 2;
 
 /** Follows each server through the recording, and credits the requests in work with their share of its time. */
@@ -69,7 +69,12 @@ export function serviceOf(requests: readonly RecordedRequest[], concurrency: Con
       if (place >= limits.workers) {
         // It had the worker of the request that seemed to have begun last, and that one begins now.
         const passed = present[limits.workers - 1] ?? 0;
-        if (at(startsMs, index) - at(startsMs, passed) > roundingMs) service.overtakers++;
+        const cameLater = at(startsMs, index) - at(startsMs, passed) > roundingMs;
+        // A tiny request ends together with the one for whose worker it has waited.
+        const wereAllBusy = present
+          .slice(0, limits.workers)
+          .every((other) => at(endsMs, other) - nowMs > roundingMs);
+        if (cameLater && wereAllBusy) service.overtakers++;
         begins[index] = Math.max(at(begins, index), at(begins, passed));
       }
       service.aloneMs[index] = progress - at(begins, index);
