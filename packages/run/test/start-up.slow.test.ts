@@ -62,12 +62,30 @@ describe.skipIf(isSkipped).each(['with', 'without'])('%s Perl', (perl) => {
     'set -euxC; false',
     'exec >/dev/null 2>&1',
     'trap "echo bye; exit 0" EXIT',
-    'trap "exit 0" ERR',
-    'set -T; trap "echo step" DEBUG RETURN',
     'printf() { :; }; shopt -s expand_aliases; alias unset=exit',
   ])('`%s` changes neither output nor exit code', async (bashrc) => {
     const end = await runAfter(bashrc, 'false; echo job; exit 3');
     expect(end).toMatchObject({ exitCode: 3, output: 'job\n', told: '' });
+  });
+
+  test('an ERR trap applies to the job', async () => {
+    expect(await runAfter('trap "exit 1" ERR', 'false; echo a')).toMatchObject({ exitCode: 1, output: '' });
+  });
+
+  test('a job counts if the file passes it to another shell', async () => {
+    const { exitCode, home, told } = await runAfter('exec sh -c "$BASH_EXECUTION_STRING"', 'mkdir done');
+    expect([exitCode, await readdir(home)]).toEqual([0, ['.bashrc', 'done']]);
+    expect(told).toContain('lose their output');
+  });
+
+  test.each([
+    ['cd /', 'folder'],
+    ['BETA=host', '$BETA'],
+    ['trap "exit 0" EXIT', 'exit code'],
+  ])('a job fails if bash abandons the file after `%s`', async (line, change) => {
+    const end = await runAfter(`${line}; set -u; echo $MISSING`, 'true', { ...ofSsh, BETA: 'mine' });
+    expect(end.exitCode).toBe(126);
+    expect(end.told).toContain(`with the wrong ${change}, because`);
   });
 
   test('an EXIT trap still cleans up', async () => {

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import type { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JobEnd, JobRequest } from '../conversation.ts';
 import { machineVariables } from '../jobs/job-variables.ts';
@@ -87,29 +88,16 @@ export class JobProcesses {
 
   /** Runs a command in a shell. @throws if the element's disk was full meanwhile */
   run(request: ProcessRequest, surroundings: Surroundings): Promise<ProcessEnd> {
+    const { folder, signal } = surroundings;
     return withRoom(this.#folder, () =>
       this.#startCheck.run({
         run: (reportPath) => this.#run(request, surroundings, reportPath),
-        probe: (reportPath) => this.#probe(request, surroundings, reportPath),
+        probe: (command, reportPath) =>
+          this.#run({ ...request, command }, { folder, signal, onOutput: discardOutput }, reportPath),
         hasOwnStartUp: 'BASH_ENV' in request.variables,
         tell: (text) => surroundings.tell?.(text),
       }),
     );
-  }
-
-  /** Whether a shell with the job's variables and folder gets as far as its command. */
-  async #probe(
-    request: ProcessRequest,
-    { folder, signal }: Surroundings,
-    reportPath: string,
-  ): Promise<boolean> {
-    const word = 'rserpool-started';
-    let hasStarted = false;
-    const onOutput = async (_: unknown, output: Readable): Promise<void> => {
-      for await (const part of output) hasStarted ||= String(part).includes(word);
-    };
-    await this.#run({ ...request, command: `echo ${word}` }, { folder, signal, onOutput }, reportPath);
-    return hasStarted;
   }
 
   async #run(
@@ -268,6 +256,8 @@ export class JobProcesses {
     return environmentOf(pid).find((variable) => variable.startsWith(`${this.#mark}.`));
   }
 }
+
+const discardOutput: Surroundings['onOutput'] = (_, output) => finished(output.resume(), { writable: false });
 
 /** Each process gets the signal once. */
 function signalJob({ group }: RunningJob, pids: readonly number[], signal: NodeJS.Signals): void {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import type { JobEnd } from '../conversation.ts';
 import { removeFile } from './disk-space.ts';
 import { readText } from './process-table.ts';
+import { probeCommand } from './start-up.ts';
 
 /** The shell's exit code for a command that cannot be executed. Clients repeat such a job on another machine. */
 const cannotExecute = 126;
@@ -16,14 +17,14 @@ type ShellEnd = Pick<JobEnd, 'exitCode' | 'signal' | 'exceeded'>;
 /** `reportPath` is where the script of start-up.ts records its progress. */
 interface CheckedJob<End> {
   readonly run: (reportPath: string) => Promise<End>;
-  /** Runs a harmless command in place of the job's own. Resolves to whether its output has arrived. */
-  readonly probe: (reportPath: string) => Promise<boolean>;
+  /** Runs another command with the job's variables and folder. */
+  readonly probe: (command: string, reportPath: string) => Promise<End>;
   /** True if the user has sent a BASH_ENV, whose failure is the job's own. */
   readonly hasOwnStartUp: boolean;
   readonly tell: (text: string) => void;
 }
 
-/** Fails jobs whose command has never started. */
+/** Fails jobs whose command has never started, or has run without its folder and variables. */
 export class StartCheck {
   readonly #folder: string;
   readonly #warnedFiles = new Set<string>();
@@ -34,28 +35,41 @@ export class StartCheck {
     this.#folder = folder;
   }
 
-  async run<End extends ShellEnd>({ run, probe, hasOwnStartUp, tell }: CheckedJob<End>): Promise<End> {
+  async run<End extends ShellEnd>(job: CheckedJob<End>): Promise<End> {
+    const { run, hasOwnStartUp, tell } = job;
     const { result: end, unfinishedFile } = await this.#withReport(run, tell);
     if (unfinishedFile === undefined) return end;
     const wasKilled = end.signal !== 0 || end.exceeded !== undefined;
-    if (wasKilled || (await this.#startsDespite(unfinishedFile, probe, tell))) {
+    const problem = wasKilled ? undefined : await this.#findProblem(unfinishedFile, job);
+    if (problem === undefined) {
       this.#warnOnce(unfinishedFile, tell);
       return end;
     }
-    tell(
-      `did not start on ${hostname()}, because ${unfinishedFile} ends or replaces the shell. Let that file call exit or exec only in interactive shells`,
-    );
+    tell(problem);
     return hasOwnStartUp && end.exitCode !== 0 ? end : { ...end, exitCode: cannotExecute };
   }
 
-  /** After some errors, such as an unset variable under `set -u`, bash abandons all start-up files but still runs the command. */
-  async #startsDespite(
+  /**
+   * A command can run although its start-up file has not finished: the file may pass it to another shell, and after some errors,
+   * such as an unset variable under `set -u`, bash abandons all start-up files. A probe shows what has happened to the job.
+   */
+  async #findProblem(
     file: string,
-    probe: (reportPath: string) => Promise<boolean>,
-    tell: (text: string) => void,
-  ): Promise<boolean> {
-    const { result: hasStarted, unfinishedFile } = await this.#withReport(probe, tell);
-    return hasStarted && unfinishedFile === file; // a probe that stops elsewhere proves nothing about the job
+    { probe, hasOwnStartUp, tell }: CheckedJob<ShellEnd>,
+  ): Promise<string | undefined> {
+    const proofPath = join(this.#folder, `probe-${++this.#count}`);
+    const runProbe = (reportPath: string): Promise<ShellEnd> => probe(probeCommand(proofPath), reportPath);
+    const { result, unfinishedFile } = await this.#withReport(runProbe, tell);
+    const proof = readText(proofPath);
+    if (existsSync(proofPath)) removeFile(proofPath);
+    // A probe that stops elsewhere proves nothing about the job.
+    if (proof === '' || unfinishedFile !== file)
+      return `did not start on ${hostname()}, because ${file} ends or replaces the shell. Let that file call exit or exec only in interactive shells`;
+    const changes = (proof.match(/\w+/g) ?? []).map((name) => (name === 'PWD' ? 'folder' : `$${name}`));
+    const hidesFailures = result.exitCode === 0;
+    if (hidesFailures && !hasOwnStartUp) changes.push('exit code');
+    if (changes.length === 0) return undefined;
+    return `ran on ${hostname()} with the wrong ${changes.join(' and ')}, because ${file} stops early, so it counts as failed. Run that file with bash there to see its error`;
   }
 
   async #withReport<Result>(
@@ -76,7 +90,7 @@ export class StartCheck {
     if (file === undefined || this.#warnedFiles.has(file)) return;
     this.#warnedFiles.add(file);
     tell(
-      `has not reached the end of ${file} on ${hostname()}. Check that file for errors and for commands that wait`,
+      `has not reached the end of ${file} on ${hostname()}, so jobs there may hang, lose their output, or keep that file's folder, variables and shell options. Check it for errors, exec, and commands that wait`,
     );
   }
 }

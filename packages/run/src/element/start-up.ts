@@ -12,18 +12,30 @@ const readSettings = `unset BASH_ENV; eval "unset RSERPOOL_START; $RSERPOOL_STAR
 /** The report gets a line with the name of each file before that is read, and an empty line at the end. See start-check.ts. */
 const report = (word: string): string => `builtin printf '%s\\n' ${word} >>"$_rsp_report" || exit 126`;
 
-/** The machine's traps must change neither a job's output nor its exit code. An EXIT trap may have to clean up, so it runs in a subshell. */
-const containTraps = `trap - ERR DEBUG RETURN INT TERM
-eval "_rsp_trap=($(trap -p EXIT))"
+/** The machine's EXIT trap must change neither a job's output nor its exit code. It may have to clean up, so it runs in a subshell. */
+const containExitTrap = `eval "_rsp_trap=($(trap -p EXIT))"
 [ -z "\${_rsp_trap[2]-}" ] || trap "(eval $(printf %q "\${_rsp_trap[2]}")) </dev/null >/dev/null 2>&1 || :" EXIT`;
 
+/** Prints the names of the promised variables that are not in effect. PWD is one of them. */
+const listChanges = `for _rsp in "\${_rsp_values[@]}"; do
+_rsp_name=\${_rsp%%=*}; [ "$_rsp_name=\${!_rsp_name-}" = "$_rsp" ] || echo "$_rsp_name"
+done
+[ ! -r "$_rsp_last" ] || echo BASH_ENV`;
+
+/** Creates a file and fails, in any shell. If bash has abandoned the machine's files, the file lists the variables that they have left changed. */
+export const probeCommand = (path: string): string => `echo >${shellQuoted(path)}
+eval "$_rsp_list_changes" >>${shellQuoted(path)}
+exit 1`;
+
 const readMachineFiles = `{
+_rsp_list_changes=${shellQuoted(listChanges)}
 _rsp_folder=$PWD _rsp_options=$SHELLOPTS _rsp_values=() _rsp_code=\${_rsp_functions:+$(declare -f $_rsp_functions)}
 for _rsp in $_rsp_names; do _rsp_values+=(\${!_rsp+"$_rsp=\${!_rsp}"}); done
 for _rsp in "\${_rsp_files[@]}"; do [ ! -r "$_rsp" ] || { ${report('"$_rsp"')}; . "$_rsp" || :; }; done
 IFS=$' \\t\\n'
 [ "$SHELLOPTS" = "$_rsp_options" ] || set +o \${SHELLOPTS//:/ +o } -o \${_rsp_options//:/ -o }
-${containTraps}
+${containExitTrap}
+_rsp_list_changes=
 ${report("''")}
 } </dev/null >/dev/null 2>&1
 [ "$PWD" = "$_rsp_folder" ] || builtin cd "$_rsp_folder" || exit 126
