@@ -30,7 +30,7 @@ export function adviceOnRegistrar(values: RunValues, tell: (text: string) => voi
     if (!isDue) return;
     isDue = false;
     tell(
-      "found no registrar on this computer. Put '-S :' before the command to run the jobs here, or '-S host1,host2' to run them through ssh",
+      "found no registrar on this computer, and keeps waiting for one. Put '-S :' before the command to run the jobs here, or '-S host1,host2' to run them through ssh",
     );
   };
 }

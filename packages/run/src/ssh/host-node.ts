@@ -17,11 +17,15 @@ export function temporaryFolder(tmpdir = ''): string {
   return /^~?\//.test(tmpdir) ? word(tmpdir) : `"$PWD"/${word(tmpdir)}`;
 }
 
+/** A condition of sh: the folder's mode lets no other account replace our entries. */
+export const protectsEntries = (folder: string): string =>
+  `[ -n "$(find ${folder}/. -prune '(' -perm -1000 -o ! -perm -020 ! -perm -002 ')')" ]`;
+
 /** Sets "$@" to our copies in the temporary folder. Other accounts may write there, so only folders that they cannot change count. */
 const listTemporaryCopies = (tmpdir: string | undefined): string =>
   `set --; for folder in ${temporaryFolder(tmpdir)}/${temporaryPrefix}*; do
     [ -d "$folder" ] && [ -n "$(find "$folder" -prune -type d -user "$(id -u)" ! -perm -020 ! -perm -002)" ] &&
-    set -- "$@" "$folder"/node-v*;
+    ${protectsEntries(temporaryFolder(tmpdir))} && set -- "$@" "$folder"/node-v*;
   done`;
 
 const usualPlaces = (): readonly string[] => [

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { Turns } from '../client/turns.ts';
-import { cacheFolder, temporaryFolder, temporaryPrefix } from './host-node.ts';
+import { cacheFolder, protectsEntries, temporaryFolder, temporaryPrefix } from './host-node.ts';
 
 interface PackedNode {
   readonly gzipped: Buffer;
@@ -50,7 +50,9 @@ export function destinations(mark: string, tmpdir: string | undefined): readonly
     {
       name: tmpdir ?? 'its temporary folder',
       folder,
-      create: `mkdir -p -m 700 ${parent} && mkdir -m 700 ${folder}`,
+      create: `mkdir -p -m 700 ${parent} &&
+        { ${protectsEntries(parent)} || { echo 'other accounts could replace it there; chmod +t prevents that'; false; }; } &&
+        mkdir -m 700 ${folder}`,
     },
   ];
 }
@@ -64,12 +66,13 @@ export function storeScript(mark: string, { folder, create }: Destination, node:
   const neededKib = Math.ceil(node.sizeBytes / 1_024);
   return `part=${folder}/part-${mark};
     prepare() {
-      ${create} && touch "$part" || return;
+      ${create} && touch "$part" && chmod 700 "$part" || return;
+      if [ ! -x "$part" ]; then echo 'its file system forbids running programs: noexec'; return 1; fi;
       set -- $(df -Pk "$part" | tail -n 1);
       if [ "$2" -gt 0 ] && [ "$4" -lt ${neededKib} ]; then echo "less than ${Math.ceil(neededKib / 1_024)} MiB are free"; return 1; fi;
     };
     store() {
-      head -c ${node.gzipped.length} | { gzip -d >"$part" || { cat >/dev/null; false; }; } && chmod 700 "$part" || return;
+      head -c ${node.gzipped.length} | { gzip -d >"$part" || { cat >/dev/null; false; }; } || return;
       sum=$("$part" -p 'require("crypto").hash("sha256", fs.readFileSync(process.execPath))' </dev/null) || return;
       if [ "$sum" != ${node.sha256} ]; then echo its checksum is wrong; return 1; fi;
       mv -f "$part" ${folder}/node-${process.version}-${process.arch};

@@ -22,6 +22,8 @@ const stepLimitMs = 60_000;
 const partBytes = 262_144;
 /** Of what a login prints. */
 const maxKeptCharacters = 16_384;
+const startUpAdvice =
+  'Check whether a start-up file there, such as ~/.bashrc, calls exit or exec, or waits for input';
 
 /** Why a host gives no worker. */
 export interface Failure {
@@ -137,7 +139,7 @@ export class WorkerStart {
     for (const destination of destinations(this.#mark, this.#options.tmpdir)) {
       let reply = await this.#ask(storeScript(this.#mark, destination, node));
       if (reply === 'send') {
-        tell(`has no Node.js that is new enough, and gets ours for ${destination.name} (${sizeMib} MiB)`);
+        tell(`has no usable Node.js; copying this computer's to ${destination.name} (${sizeMib} MiB)`);
         reply = await this.#ask(node.gzipped);
       }
       if (reply === '') return ''; // ssh has ended
@@ -152,7 +154,8 @@ export class WorkerStart {
   /** @param input a script, which becomes one line, or data @returns what follows the next mark; nothing if ssh ends first */
   async #ask(input: string | Buffer): Promise<string> {
     const data = typeof input === 'string' ? Buffer.from(`${input.replaceAll(/\n */g, ' ')}\n`) : input;
-    const text = `has not answered for ${stepLimitMs / 1_000} seconds`;
+    const silence = `has not answered for ${stepLimitMs / 1_000} seconds`;
+    const text = typeof input === 'string' ? `${silence}. Can ssh reach it? ${startUpAdvice}` : silence;
     const timer = setTimeout(() => this.stop({ text, isLasting: false, kind: 'silence' }), stepLimitMs);
     const answer = (): string => new RegExp(`${this.#mark} (.+)\n`).exec(this.#printed)?.[1] ?? '';
     this.#printed = '';
@@ -183,13 +186,12 @@ export class WorkerStart {
   #explain(exitCode: number | null): Failure {
     if (this.#link !== undefined) return lost(this.#said() || 'its connection has ended');
     const said = this.#said() || `exit code ${exitCode ?? 'none'}`;
-    if (exitCode === 0) {
-      const text = `has not started the worker: ${said}. Check whether a start-up file there, such as ~/.bashrc, calls exit or exec`;
-      return { text, isLasting: true, kind: 'question' };
-    }
     // All failures of ssh itself have this exit code. One that is mute dies at a question, and a wrapper may fail without a terminal.
-    if (exitCode !== 255)
-      return { text: `has not started the worker: ${said}`, isLasting: exitCode !== null, kind: 'question' };
+    if (exitCode !== 255) {
+      const text = `has not started the worker: ${said}`;
+      if (exitCode === null) return { text, isLasting: false, kind: 'question' };
+      return { text: `${text}. ${startUpAdvice}`, isLasting: true, kind: 'question' };
+    }
     const refusal = this.#said(/Permission denied \(|Too many authentication/);
     if (refusal !== '') return { text: `refuses the login: ${refusal}`, isLasting: true };
     if (this.#said(/Host key verification failed/))

@@ -88,7 +88,7 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     const uploads = async (): Promise<number> => {
       const { stderr, ...end } = await run('-S', 'a,b', '--nonall', 'echo 1').end();
       expect(end, stderr).toEqual({ code: 0, stdout: '1\n1' });
-      return stderr.split('gets ours').length - 1;
+      return stderr.split('copying').length - 1;
     };
     expect([await uploads(), await uploads()]).toEqual([1, 0]);
     truncateSync(`${server.home}/.cache/rserpool/node-${process.version}-${process.arch}`, 1_000_000);
@@ -125,7 +125,7 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     );
     const first = await runWithSmallNode('--tmpdir', 'large disk');
     expect(first.stdout, first.stderr).toBe('1');
-    expect(first.stderr.match(/gets ours for .* \(/g)).toEqual(['gets ours for large disk (']);
+    expect(first.stderr.match(/computer's to .* \(/g)).toEqual(["computer's to large disk ("]);
     expect(await runWithSmallNode('--tmpdir', '~/large disk')).toEqual({ code: 0, stdout: '1', stderr: '' });
   });
 
@@ -134,7 +134,7 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
     script(`${home}/conda/bin/gzip`, 'rm "$0"; echo Disk quota exceeded >&2; exit 1');
     const { stdout, stderr } = await runWithSmallNode('--tmpdir', '~/large');
     expect(stdout, stderr).toBe('1');
-    expect(stderr).toMatch(/gets ours for its cache .*\n.*gets ours for ~\/large/);
+    expect(stderr).toMatch(/computer's to its cache .*\n.*computer's to ~\/large/);
   });
 
   test('explains that a dynamically linked Node cannot be copied', async () => {
@@ -160,6 +160,10 @@ describe.skipIf(isLacking)('a host', { timeout: 120_000 }, () => {
         encoding: 'utf8',
       }).trim();
     symlinkSync(folder, path('node-for-link'));
+    expect(candidates()).toBe(`${folder}/node-v99`);
+    chmodSync(path(''), 0o775);
+    expect(candidates()).toBe('');
+    chmodSync(path(''), 0o1777);
     expect(candidates()).toBe(`${folder}/node-v99`);
     chmodSync(folder, 0o770);
     expect(candidates()).toBe('');
