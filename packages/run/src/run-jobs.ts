@@ -14,6 +14,8 @@ import type { ReporterOptions } from './client/job-reporter.ts';
 import { PoolRun } from './client/pool-run.ts';
 import type { RunOptions } from './client/pool-run.ts';
 import { runOnAll } from './client/run-on-all.ts';
+import { openInput } from './client/value-files.ts';
+import type { WrapPipe } from './client/value-files.ts';
 import type { Conventions } from './compatibility/earlier-settings.ts';
 import { meaningOf, rulesOfRun } from './compatibility/meaning.ts';
 import type { RunRules } from './compatibility/run-rules.ts';
@@ -66,6 +68,8 @@ export interface RunJobsOptions
   readonly isDryRun?: boolean | undefined;
   /** Jobs that are read from a stream before their turn. Default 1,000. */
   readonly readAhead?: number | undefined;
+  /** Values and blocks that come from a pipe are read through this function. */
+  readonly wrapPipe?: WrapPipe | undefined;
   /** The jobs begin. @returns called when they are over */
   readonly watch?: ((progress: () => RunProgress, user: PoolUser) => () => Promise<void>) | undefined;
 }
@@ -207,7 +211,8 @@ async function sourceOf(
   let seq = 0;
   const newJob = (stdin?: string): Job => ({ ...jobAt(++seq), stdin });
   if (each === 'machine') return { ...source, newJob };
-  return { ...source, newJob, pipe: { ...each, stream: process.stdin, lines: grouping?.rows, hasHeader } };
+  const stream = openInput('-', settings.wrapPipe);
+  return { ...source, newJob, pipe: { ...each, stream, lines: grouping?.rows, hasHeader } };
 }
 
 /** @param returns with their placeholders */

@@ -71,7 +71,7 @@ const command = defineCommand({
     checkOptions(values, words);
     checkStandardInput(values, words);
     const options = runOptionsOf(values);
-    handleHangUp(output.closed);
+    const { wrapPipe } = handleHangUp(output.closed);
     const terminal = new RunTerminal(values);
     const line = commandLineOf(values, words);
     for (const notice of noticesFor(values, options)) terminal.tell(notice);
@@ -88,6 +88,7 @@ const command = defineCommand({
     try {
       const { exitCode } = await runJobs(line, {
         ...options,
+        wrapPipe,
         client: { ...options.client, log: logAbove },
         ssh: options.ssh && {
           ...options.ssh,

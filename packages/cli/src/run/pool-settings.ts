@@ -7,7 +7,7 @@ import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
 import { duration, inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';
 import { clientOptions, clientSettings, elementSettings } from '../settings/shared-settings.ts';
-import { isUnderNohup } from './hang-up.ts';
+import { isUnderNohup } from './nohup.ts';
 import { muteVariables } from './mute-ssh.ts';
 
 /** Written by bundle.js. The path is the same from the source, from the bundle, and in the installed package. */

@@ -1,10 +1,21 @@
-import { createReadStream, statSync } from 'node:fs';
+import { createReadStream, fstatSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../errors.ts';
 
 /** @param path `-` is standard input */
 export type OpenValues = (path: string) => AsyncIterable<Uint8Array>;
+
+export type WrapPipe = (pipe: Readable) => AsyncIterable<Uint8Array>;
+
+/** @param path `-` is standard input @param wrapPipe applies if another program writes the input */
+export function openInput(path: string, wrapPipe: WrapPipe | undefined): AsyncIterable<Uint8Array> {
+  const open = (): Readable => (path === '-' ? process.stdin : createReadStream(path));
+  if (wrapPipe === undefined) return open();
+  const stats = path === '-' ? fstatSync(0) : statSync(path);
+  return stats.isFIFO() || stats.isSocket() ? wrapPipe(open()) : open();
+}
 
 /** Enough for the jobs that are checked before a run begins. */
 const maxSampleBytes = 4 * 2 ** 20;
@@ -23,12 +34,14 @@ interface Sample {
 export class ValueFiles {
   readonly #directory: string;
   readonly #tell: (text: string) => void;
+  readonly #wrapPipe: WrapPipe | undefined;
   /** What was taken from each pipe, and has to be given again. */
   readonly #samples = new Map<string, Promise<Sample>>();
 
-  constructor(directory: string, tell: (text: string) => void) {
+  constructor(directory: string, tell: (text: string) => void, wrapPipe?: WrapPipe) {
     this.#directory = directory;
     this.#tell = tell;
+    this.#wrapPipe = wrapPipe;
   }
 
   isPipe(path: string): boolean {
@@ -63,7 +76,7 @@ export class ValueFiles {
     if (path === '-' && process.stdin.isTTY)
       this.#tell('reading values from the terminal, until Ctrl+D; see --help');
     try {
-      yield* path === '-' ? process.stdin : createReadStream(resolve(this.#directory, path));
+      yield* openInput(path === '-' ? path : resolve(this.#directory, path), this.#wrapPipe);
     } catch (cause) {
       throw new Error(`cannot read values from ${path}: ${messageOf(cause)}`, { cause });
     }

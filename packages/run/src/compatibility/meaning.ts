@@ -7,6 +7,7 @@ import type { CommandLine, LineJobs } from '../client/command-line.ts';
 import type { HistoryOptions } from '../client/job-history.ts';
 import { hasLines, sentPathOf } from '../client/sent-file.ts';
 import { ValueFiles } from '../client/value-files.ts';
+import type { WrapPipe } from '../client/value-files.ts';
 import { wrongInput } from '../errors.ts';
 import type { HaltRule } from '../jobs/job-queue.ts';
 import { EarlierJobs, hasEarlierMeaning } from './earlier-jobs.ts';
@@ -22,6 +23,7 @@ interface Context extends Omit<Sweep, 'jobLog'>, Pick<SwitchOptions, 'compatibil
   readonly jobLog?: string | undefined;
   readonly halt?: HaltRule | undefined;
   readonly splitsValues?: boolean | undefined;
+  readonly wrapPipe?: WrapPipe | undefined;
   readonly tell: (text: string) => void;
 }
 
@@ -54,7 +56,7 @@ export async function meaningOf(
   { readsEarlierLines: isAsked, guessesOrigin }: RunRules,
 ): Promise<{ readonly jobs: LineJobs; readonly conventions: Conventions }> {
   const { directory, halt, tell } = context;
-  const files = new ValueFiles(directory, tell);
+  const files = new ValueFiles(directory, tell, context.wrapPipe);
   const isPossible = hasEarlierMeaning(line);
   if (isAsked && !isPossible)
     tell(

@@ -59,8 +59,9 @@ describe.skipIf(lacks(missingSshd(), missingProgram('tmux')))(
     });
 
     test('does not end local jobs under nohup and npx', async () => {
-      type(`nohup npx --offline --no-update-notifier rserpool run -S : ${jobs} >out 2>errors &`);
+      type(`nohup npx --offline --no-update-notifier rserpool run -S : ${jobs} </dev/null >out 2>errors &`);
       await closeDuringFirstJob();
+      await until(() => expect(read('errors')).toMatch(/the run continues; 'kill \d+'/));
       await expectEachJobOnce();
       await until(() => expect(started()).toEqual([]));
     });
@@ -111,10 +112,31 @@ describe.skipIf(lacks(missingSshd(), missingProgram('tmux')))(
       });
     });
 
-    test('is reported if it ends the other programs of a pipeline', async () => {
-      type(`(seq 5; sleep 600) | nohup rserpool run -S : -j1 '${job}' 2>errors | cat &`);
+    const producer = '(seq 2; printf 12; sleep 600)';
+    test.each([
+      [`${producer} | rserpool run -S : job`, 'start it with nohup'],
+      [`${producer} | nohup sh -c 'rserpool run -S : job; exit'`, 'may be incomplete'],
+      [`${producer} | nohup rserpool run -S : --pipe -N1 xargs job`, 'may be incomplete'],
+      [`nohup rserpool run -S : job :::: <${producer}`, 'may be incomplete'],
+    ])('ends `%s` without its partial line', async (line, cause) => {
+      install('job', 'echo $1 >>starts');
+      type(`${line} >out 2>errors &`);
       await closeDuringFirstJob();
-      await until(() => expect(read('errors')).toContain('its input is incomplete'));
+      await until(() => expect(started()).toEqual([]));
+      expect(read('errors')).toContain(cause);
+      expect(read('starts')).not.toContain('12');
+    });
+
+    test('leaves a disowned run its exit code', async () => {
+      type(`(rserpool run -S : ${jobs} >out 2>errors; echo $? >code) & disown`);
+      await closeDuringFirstJob();
+      await expectEachJobOnce();
+      await until(() => expect(read('code')).toBe('0\n'));
+    });
+
+    test('is reported if it ends the reader of the output', async () => {
+      type(`nohup rserpool run -S : -j1 '${job}' ::: 1 2 3 4 5 2>errors | cat &`);
+      await closeDuringFirstJob();
       writeFileSync(path('go'), '');
       await until(() => expect(read('errors')).toContain('The program that read its output has ended'));
     });
