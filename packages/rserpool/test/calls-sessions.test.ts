@@ -6,6 +6,7 @@ import { saveSession } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
 import { failureOf, servedPool } from './calls-world.ts';
+import { ignoreStalls } from './world.ts';
 
 class Cart {
   id = randomUUID();
@@ -99,6 +100,7 @@ test('the client warns of tokens that anybody can forge', async () => {
 });
 
 test('sessions that make no call survive the replacement of a key', async () => {
+  ignoreStalls(); // a draining server waits only two seconds for the renewal
   const { pool, replace } = await servedPool(Cart, { key: oldKey });
   const carts = Array.from({ length: 70 }, () => pool.session());
   await Promise.all(carts.map((cart) => cart.add()));

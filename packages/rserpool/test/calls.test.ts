@@ -3,7 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { CallError, connect, serve } from '../src/index.ts';
 import type { Call, ConnectOptions, Pool, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
-import { startRegistrar, timeoutsByHand } from './world.ts';
+import { ignoreStalls, startRegistrar, timeoutsByHand } from './world.ts';
 
 const seconds = (count: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, 1_000 * count));
@@ -138,6 +138,7 @@ test('streams of a session run beside its calls, on the state of the last one', 
 });
 
 test('calls without a state go where the policy says, and bytes travel as they are', async () => {
+  ignoreStalls(); // the client's cache expires after a second
   const registrar = await startRegistrar();
   const server = (name: string) => ({ name: () => name, reverse: (data: Uint8Array) => data.toReversed() });
   for (const name of ['Anna', 'Ben', 'Carla'])

@@ -80,3 +80,9 @@ export function timeoutsByHand(): (delayMs: number) => void {
     for (const [onExpiry] of spy.mock.calls.filter(([, ms]) => ms === delayMs)) onExpiry();
   };
 }
+
+/** Lets the clock advance by at most 1 ms for each turn of the event loop, so that a stalled process reaches no built-in time limit. */
+export function ignoreStalls(): void {
+  vi.useFakeTimers({ shouldAdvanceTime: true, advanceTimeDelta: 1 });
+  onTestFinished(() => void vi.useRealTimers());
+}
