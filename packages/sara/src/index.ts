@@ -1,4 +1,5 @@
 export { admissionKinds } from './admission/admission-control.ts';
+export { isAbandoned } from './sessions/call.ts';
 export type { Call } from './sessions/call.ts';
 export { saraRulesOf } from './compatibility/sara-rules.ts';
 export { AnsweringServer } from './demo/answering-server.ts';

@@ -17,6 +17,7 @@ const callsSchema = z.array(
     client: address,
     server: address,
     streams: z.array(z.object({ port: z.number(), client: sideSchema, server: sideSchema })),
+    isAbandoned: z.boolean().optional(),
   }),
 );
 

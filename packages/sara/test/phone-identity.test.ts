@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { browser, callFrom, elsewhere, home, register, sendRegister } from './browser-scene.ts';
 import { ConnectedScene } from './connected-scene.ts';
-import { inside, linesOf, outside } from './scene.ts';
+import { first, inside, linesOf, outside } from './scene.ts';
+import { response } from './signalling.ts';
 
 const withInstance = { ...browser, instance: '1' };
 const otherContact = { ...browser.from, host: 'other.invalid' };
@@ -154,4 +155,87 @@ test('the call of a closed tab does not fall back to connections that its phone 
   scene.disconnect(register(scene, browser, elsewhere));
   scene.disconnect(flow);
   expect(scene.askBack('BYE').message.status).toBe(430);
+});
+
+/** A device responds to the request that the dispatcher has just sent. */
+function respond(scene: ConnectedScene, method: string, status: number): void {
+  const sent = first(scene.sent);
+  expect(sent.message.method).toBe(method);
+  scene.take(response(sent, `${status} Status`, 'anna'), sent.to);
+}
+
+const secondTab = { ...withInstance, from: otherContact };
+
+test.each([
+  ['Call-ID', browser, browser, nextDoor, { callId: 'twin' }],
+  ['IP address', privateContact, privateContact, elsewhere, {}],
+  ['Contact', withInstance, secondTab, nextDoor, {}],
+])('a twin that returns first after a takeover is known by its %s', (_by, device, twin, source, given) => {
+  const active = new ConnectedScene();
+  register(active, twin, source, given);
+  callFrom(active, device, register(active, device, home));
+  const scene = active.successor();
+  register(scene, twin, source, given);
+  expect(scene.askBack('BYE').message.status).toBe(430);
+  const flow = register(scene, device, home);
+  expect(first(scene.sent)).toMatchObject({ to: flow, message: { method: 'BYE' } });
+});
+
+test('a guessed identity lasts only once its phone has shown that it has the call', () => {
+  const active = new ConnectedScene();
+  callFrom(active, browser, active.connect(home));
+  const scene = active.successor();
+  const idle = { ...browser, instance: '2' };
+  const idleFlow = register(scene, idle, nextDoor);
+  respond(scene, 'OPTIONS', 481);
+  const flow = register(scene, withInstance, home);
+  respond(scene, 'OPTIONS', 200);
+  scene.reply(sendRegister(scene, idle, idleFlow), 200);
+  expect(scene.askBack('BYE').to).toEqual(flow);
+});
+
+test.each(['before', 'after'])('a BYE sent %s a new twin registers stays owed until its 2xx', (when) => {
+  const { scene, flow } = talking();
+  scene.disconnect(flow);
+  if (when === 'before') scene.askBack('BYE');
+  register(scene, browser, nextDoor);
+  if (when === 'after') {
+    respond(scene, 'OPTIONS', 481);
+    scene.askBack('BYE');
+  }
+  respond(scene, 'BYE', 481);
+  scene.wait(60_000);
+  register(scene, browser, home);
+  respond(scene, 'BYE', 200);
+  register(scene, browser, elsewhere);
+  expect(linesOf(scene.sent)).toEqual(['200 to 203.0.113.9:61000']);
+});
+
+test('an unfamiliar device that has disowned a call gets no more of its requests', () => {
+  const { scene, flow } = talking(withInstance);
+  scene.disconnect(flow);
+  const twinFlow = register(scene, secondTab, nextDoor);
+  respond(scene, 'OPTIONS', 481);
+  scene.reply(sendRegister(scene, secondTab, twinFlow), 200);
+  expect(scene.askBack('UPDATE').message.status).toBe(430);
+});
+
+test('a call that a new twin has disowned returns to its connected owner', () => {
+  const { scene, flow } = talking();
+  register(scene, browser, nextDoor);
+  respond(scene, 'OPTIONS', 481);
+  respond(scene, 'OPTIONS', 200);
+  expect(scene.askBack('BYE').to).toEqual(flow);
+});
+
+test.each(['refreshes its binding', 'is new'])('a twin over UDP that %s does not keep a call', (what) => {
+  const scene = new ConnectedScene();
+  const device = { ...withInstance, from: inside };
+  const twin = { ...device, from: { ...inside, host: '192.168.77.7' } };
+  const source = { ...outside, host: elsewhere.host };
+  if (what !== 'is new') register(scene, twin, source);
+  callFrom(scene, device, register(scene, device, outside));
+  register(scene, twin, source);
+  if (what === 'is new') respond(scene, 'OPTIONS', 481);
+  expect(scene.askBack('BYE').to.host).toBe(outside.host);
 });

@@ -73,19 +73,29 @@ test.each([
 });
 
 test.each([
-  [200, 1, []],
-  [500, 1, []],
-  [404, 0, []],
-  [481, 0, ['BYE to 10.0.0.1:5060']],
-])('a phone returns, and responds to OPTIONS in its call with %i', (status, count, lines) => {
+  [200, 1],
+  [500, 1],
+  [404, 0],
+  [481, 0],
+])('a phone returns, and responds to OPTIONS in its call with %i', (status, count) => {
   const scene = disconnected();
   scene.wait(60_000);
   register(scene, browser, elsewhere);
   const probe = first(scene.sent);
   expect(probe.message).toMatchObject({ method: 'OPTIONS', cseq: 0, fromTag: 'ben', toTag: 'anna' });
-  expect(respond(scene, probe, status)).toEqual(lines);
+  expect(respond(scene, probe, status)).toEqual([]);
   scene.wait(60_000);
-  expect([counted(scene), scene.records.length]).toEqual([count, lines.length]);
+  expect([counted(scene), scene.records.length]).toEqual([count, 0]);
+});
+
+test.each(['request', '2xx'])('a call counts again after a %s of a phone that rejected the probe', (sign) => {
+  const scene = disconnected();
+  const flow = register(scene, browser, elsewhere);
+  respond(scene, first(scene.sent), 404);
+  expect(counted(scene)).toBe(0);
+  if (sign === '2xx') respond(scene, scene.askBack('INFO'), 200);
+  else scene.ask('INFO', { from: browser.from, toTag: 'ben', number: 2 }, flow);
+  expect(counted(scene)).toBe(1);
 });
 
 test('a 481 ends no call whose caller may still be waiting for the answer', () => {

@@ -1,3 +1,4 @@
+import { isAbandoned } from '@rserpool/sara';
 import type { DispatcherStatus, SaraDispatcher } from '@rserpool/sara';
 import { Counter, Gauge, Registry } from 'prom-client';
 import {
@@ -42,9 +43,10 @@ export function serveDispatcherHttp(
         '/calls',
         () =>
           json(
-            dispatcher.calls.map(({ id, state, client, server, streams }) => ({
-              ...{ id, state, client, server, streams },
-            })),
+            dispatcher.calls.map((call) => {
+              const { id, state, client, server, streams } = call;
+              return { id, state, client, server, streams, isAbandoned: isAbandoned(call) };
+            }),
           ),
       ],
       ['/records', () => json(dispatcher.records)],

@@ -120,11 +120,13 @@ function show(
   );
   if (calls === undefined) return;
   output.line('');
+  const hasNotes = calls.some(({ isAbandoned }) => isAbandoned === true);
   output.table(
-    ['CALL', 'STATE', 'CLIENT', 'SERVER', 'STREAMS'],
-    calls.map(({ id, state, client, server, streams: flows }) => [
+    ['CALL', 'STATE', 'CLIENT', 'SERVER', 'STREAMS', ...(hasNotes ? ['NOTE'] : [])],
+    calls.map(({ id, state, client, server, streams: flows, isAbandoned }) => [
       ...[id, state, hostAndPortText(client), hostAndPortText(server)],
       flows.map((flow) => `${placeText(flow.client)} - ${placeText(flow.server)}`).join(', '),
+      ...(hasNotes ? [isAbandoned === true ? 'abandoned' : ''] : []),
     ]),
   );
 }

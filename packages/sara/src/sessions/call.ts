@@ -56,7 +56,7 @@ export type EndReason = (typeof endReasons)[number];
  * Whether the phone of an answered call is still there:
  * - 'reconnecting': it has no connection and sends no media, but may be back in a moment;
  * - 'disconnected': it has not come back in time;
- * - 'dialog-unknown': it is back, but says that it has no such call;
+ * - 'dialog-unknown': a device with its identity has registered, but says that it has no such call;
  * - 'peer-gone': it is there, but the phone on the call's other leg is not.
  */
 export const presences = ['present', 'reconnecting', 'disconnected', 'dialog-unknown', 'peer-gone'] as const;
@@ -102,8 +102,14 @@ export interface Call {
   readonly presence?: Presence;
   /** When the presence last became 'reconnecting', in milliseconds since 1970. */
   readonly missedAtMs?: number;
-  /** Connections of the phone's twins: other devices that were registered with its identity when the leg began. */
-  readonly twinConnections?: readonly string[];
+  /** The Call-ID of the phone's REGISTER when the leg began. */
+  readonly registerCallId?: string;
+  /** Other devices with the phone's identity, which never get this leg. See `sip/twins.ts`. */
+  readonly twins?: readonly string[];
+  /** The leg began without an identity, and the phone that it has moved to has not yet shown that it has the dialog. */
+  readonly isIdentityGuessed?: boolean;
+  /** The flow to which the leg returns if the unfamiliar device that it has moved to does not have the dialog. */
+  readonly fallbackClient?: SipAddress;
   /** The client never got the BYE, since it had no connection. */
   readonly isByeOwed?: boolean;
   /** A NOTIFY has not reached the client, which has to subscribe again when it is back. */

@@ -7,6 +7,7 @@ import type { Dialog } from './dialog.ts';
 import { afterAnswer, afterFirstAnswer, afterOffer } from './offer-answer.ts';
 import type { Description } from './offer-answer.ts';
 import type { OwnAddresses } from './own-addresses.ts';
+import { disownsDialog, isUnconfirmed } from './phone-identity.ts';
 import { uriOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
 import { afterNotify, afterRejection, afterSubscribe } from './subscriptions.ts';
@@ -69,6 +70,8 @@ export function afterResponse(call: Call, passing: Passing): Call {
   const known = dialogFor(call, message, asker);
   if (known === undefined) return call;
   const isSuccess = status >= 200 && status < 300;
+  const mayBeFromTwin = asker === 'server' && disownsDialog(status) && isUnconfirmed(call);
+  if (method === 'BYE' && mayBeFromTwin && isLiveCall(call)) return afterLostBye(call, known, asker);
   // Other failures, such as a demand for a password, end only the transaction (RFC 5057 section 5.1).
   if (method === 'BYE')
     return isSuccess || status === 481 || unreachableStatuses.has(status)

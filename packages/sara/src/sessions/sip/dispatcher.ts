@@ -21,7 +21,7 @@ import { onEndConfirmed, withOwedResponse } from './owed-messages.ts';
 import { legIn, outwardIn } from './own-addresses.ts';
 import { isOwnCseq, ownTag, probeCseq, statusLine, unavailable } from './own-messages.ts';
 import { Phones } from './phones.ts';
-import { checkPresence, onProbeResponse } from './presence.ts';
+import { checkPresence } from './presence.ts';
 import { registrationOf } from './registrations.ts';
 import { parseUri, uriAddress, uriOf, valuesOf } from './sip-fields.ts';
 import type { SipMessage } from './sip-message.ts';
@@ -348,11 +348,11 @@ export class Dispatcher extends SipProtocol {
     const call = named !== undefined && this.own.has(named) ? this.calls.get(key) : undefined;
     if (call === undefined || attempt === undefined) {
       this.outbox.transactions.onResponse(response);
-      if (response.method === 'OPTIONS' && response.cseq === probeCseq && call !== undefined) {
-        if (from.connection === call.client.connection)
-          onProbeResponse(this, call, response, this.#phones.isAtOriginalDevice(call));
-      } else if (!isOwnCseq(response)) this.refusals.drop('stray-response', from, response);
-      else if (call?.client.host === from.host && outwardIn(via) !== undefined) onEndConfirmed(this, call);
+      if (response.method === 'OPTIONS' && response.cseq === probeCseq && call !== undefined)
+        this.#phones.onProbeResponse(call, response, from);
+      else if (!isOwnCseq(response)) this.refusals.drop('stray-response', from, response);
+      else if (call?.client.host === from.host && outwardIn(via) !== undefined)
+        this.#phones.onEndResponse(call, response, from);
       return;
     }
     // The tags tell it for a request that an older release has forwarded.
@@ -380,7 +380,13 @@ export class Dispatcher extends SipProtocol {
         if (hasMoved) dismiss();
         else this.#respond(this.calls.get(key) ?? call, response, side, isOnce);
       });
-    else this.#respond(call, response, side, isOnce);
+    else
+      this.#respond(
+        side === 'client' ? this.#phones.onResponse(call, response, from) : call,
+        response,
+        side,
+        isOnce,
+      );
   }
 
   /** Another server than the one that has settled the call. During a takeover, each dispatcher may have chosen one. */

@@ -82,7 +82,11 @@ export class Outbox {
 
   /** Asks the client whether it still has a dialog. */
   sendProbe(call: Call, dialog: Dialog): void {
-    this.send(dialogRequest('OPTIONS', call, dialog, 'client', this.#own, probeCseq), call.client, 'client');
+    this.#request(
+      dialogRequest('OPTIONS', call, dialog, 'client', this.#own, probeCseq),
+      call.client,
+      'client',
+    );
   }
 
   /**

@@ -12,6 +12,8 @@ export interface Phone {
   /** The topic of its legs: its address of record with its instance (RFC 5626 section 4.1), or else with its Contact. */
   readonly identity: string;
   readonly hasInstance: boolean;
+  /** Which of its instance's flows this is (RFC 5626 section 4.2). */
+  readonly regId: string | undefined;
   readonly addressOfRecord: string;
   /** The address in From, which differs if the phone registers for somebody else (RFC 3261 section 10.2). */
   readonly sender: string;
@@ -32,6 +34,7 @@ export function phoneOf(register: Call, contactField: string): Phone {
   return {
     identity: `phone ${addressOfRecord} ${device}`,
     hasInstance: instance !== undefined,
+    regId: /;\s*reg-id\s*=\s*(\d+)/i.exec(contactField)?.[1],
     addressOfRecord,
     sender: addressIn(register, 'From'),
     contact,
@@ -44,6 +47,21 @@ export function phoneOf(register: Call, contactField: string): Phone {
 /** The identity of a session's phone; undefined if the phone had not registered, or a release before 0.5 began the session. */
 export function identityOf({ topics }: Call): string | undefined {
   return topics?.find((topic) => topic.startsWith('phone '));
+}
+
+/** Whether only phones with the leg's present identity may claim it. */
+export function hasCertainIdentity(leg: Call): boolean {
+  return identityOf(leg) !== undefined && leg.isIdentityGuessed !== true;
+}
+
+/** Whether a leg has moved to a device that may not be its own, and has not yet shown that it has the dialog. */
+export function isUnconfirmed({ isIdentityGuessed, fallbackClient, presence }: Call): boolean {
+  return isIdentityGuessed === true || fallbackClient !== undefined || presence === 'dialog-unknown';
+}
+
+/** Whether a response says that its sender has no such dialog. A reloaded page responds to its old Contact with 404. */
+export function disownsDialog(status: number): boolean {
+  return status === 481 || status === 404;
 }
 
 /** Whether two devices may both fit this description, since private addresses repeat in other networks. */
@@ -71,7 +89,7 @@ export function topicsOf({ identity, addressOfRecord, contact, flow }: Phone): r
 export function withIdentity(leg: Call, { identity, flow, contact }: Phone): Call {
   const { topics = [] } = leg;
   const outdated = topics.filter((topic) => /^(?:UDP|TCP|TLS|WSS?) /.test(topic)).slice(1);
-  const kept = topics.filter((topic) => !outdated.includes(topic));
+  const kept = topics.filter((topic) => !outdated.includes(topic) && topic !== identityOf(leg));
   return { ...leg, topics: [...new Set([...kept, identity, sourceTopic(flow, contact)])] };
 }
 

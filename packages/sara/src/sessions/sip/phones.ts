@@ -1,17 +1,20 @@
 import { isSameAddress, isSecure } from '../address.ts';
 import type { SipAddress } from '../address.ts';
-import { callKey } from '../call.ts';
+import { callKey, isLiveCall } from '../call.ts';
 import type { Call } from '../call.ts';
 import { Index } from '../session-index.ts';
 import { inSlices } from '../slices.ts';
 import { isSameFlow, listenerOf, withoutListener } from './flows.ts';
-import { moveLeg, withPendingBye } from './owed-messages.ts';
+import { moveLeg, onEndConfirmed, withPendingBye } from './owed-messages.ts';
 import {
   claimTopic,
   claimedAddress,
   contactOf,
+  disownsDialog,
+  hasCertainIdentity,
   identityOf,
   isAmbiguous,
+  isUnconfirmed,
   phoneOf,
   sourceTopic,
   topicsOf,
@@ -23,6 +26,7 @@ import { probeDialog } from './presence.ts';
 import { acceptedContacts, contactTopic, isSameContact, registrationsOfUser } from './registrations.ts';
 import type { SipMessage } from './sip-message.ts';
 import type { SipProtocol } from './sip-protocol.ts';
+import { isTwin, withTwins, withTwinsOf } from './twins.ts';
 
 /** A proxy may register any number over one connection. Beyond this, the oldest count as unregistered when they begin a leg. */
 const maxPhonesPerConnection = 64;
@@ -31,6 +35,9 @@ const maxPhonesPerConnection = 64;
  * Keeps each phone's legs on its present flow. A leg gets the identity of the phone that has registered over its flow, and moves
  * when a server accepts a REGISTER with that identity from another flow. Only the server can check a password, so the REGISTER
  * itself moves nothing. The standby needs only the legs, since connections end with their dispatcher.
+ *
+ * Devices may share an identity, so a move can be wrong. A device that responds with 481 or 404 has disowned the leg, which ends
+ * nothing: the leg waits for its owner. A request or a 2xx within the dialog confirms the move.
  */
 export class Phones {
   readonly #protocol: SipProtocol;
@@ -56,17 +63,11 @@ export class Phones {
     const phone = this.#registeredFor(leg, contact);
     const known = contact === '' ? topics : [...topics, sourceTopic(client, contact)];
     if (phone === undefined) return { ...leg, topics: [...known, claimTopic(claimedAddress(leg), contact)] };
-    // One instance may keep several flows (RFC 5626 section 4.2).
-    const isItself = (other: Phone): boolean =>
-      other === phone || (phone.hasInstance && isSameContact(other.contact, phone.contact));
-    const twinConnections = this.#byTopic
-      .get(phone.identity)
-      .filter((other) => !isItself(other))
-      .flatMap(({ flow }) => flow.connection ?? []);
-    return {
-      ...withIdentity({ ...leg, topics: known }, phone),
-      ...(twinConnections.length > 0 && { twinConnections }),
-    };
+    return withTwinsOf(
+      withIdentity({ ...leg, topics: known }, phone),
+      phone,
+      this.#byTopic.get(phone.identity),
+    );
   }
 
   /** A server has responded to a REGISTER. Call this while the table still has the phone's earlier registration. */
@@ -78,7 +79,7 @@ export class Phones {
       const phone = phoneOf(register, field);
       if (phone.flow.transport === undefined) {
         // Without a connection that ends, only an instance tells a phone that has moved from a second phone.
-        if (phone.hasInstance) this.#collectLegs(phone);
+        if (phone.hasInstance) this.#collectUdpLegs(phone, registrationsOfUser(calls, register));
         continue;
       }
       if (host.isConnected(withoutListener(phone.flow))) this.#remember(phone);
@@ -106,8 +107,8 @@ export class Phones {
       // An earlier connection may be one that the phone has left, and that only seems open.
       if (successor === undefined || successor.sentAtMs < phone.sentAtMs) continue;
       this.#visitLegs([phone.identity], (leg) => {
-        if (leg.client.connection === connection && mayCarry(successor.flow, leg))
-          this.#move(withIdentity(leg, successor), successor.flow);
+        if (leg.client.connection === connection && mayCarry(successor, leg))
+          this.#moveToPhone(leg, successor);
       });
     }
   }
@@ -115,8 +116,8 @@ export class Phones {
   /** A client has sent a request within a leg, maybe over a new flow. @returns the leg after that */
   follow(leg: Call, from: SipAddress): Call {
     const { calls, host } = this.#protocol;
-    if (isSameFlow(leg.client, from)) return leg;
-    moveLeg(this.#protocol, leg, from);
+    if (isSameFlow(leg.client, from)) return this.#confirm(leg);
+    this.#confirm(moveLeg(this.#protocol, leg, from));
     // No server has checked this request, so other legs follow only from the same lost connection, and to the same IP address.
     if (from.transport !== undefined && !host.isConnected(leg.client))
       this.#visitLegs([sourceTopic(from, contactOf(leg))], (other) => {
@@ -125,10 +126,64 @@ export class Phones {
     return calls.get(callKey(leg)) ?? leg;
   }
 
-  /** Whether the phone on a leg's connection is certainly the device that began the leg, and not its twin. */
-  isAtOriginalDevice(leg: Call): boolean {
-    return this.#on(leg.client).some(
-      (phone) => !isAmbiguous(phone) && isSameContact(phone.contact, contactOf(leg)),
+  /** A client has responded to a request of its peer. @returns the leg after that */
+  onResponse(leg: Call, { status = 0 }: SipMessage, from: SipAddress): Call {
+    return status >= 200 && status < 300 && isFromClient(leg, from) ? this.#confirm(leg) : leg;
+  }
+
+  /** A device has responded to the OPTIONS that asks whether it has a call. */
+  onProbeResponse(call: Call, { status = 0 }: SipMessage, from: SipAddress): void {
+    if (status < 200 || !isLiveCall(call) || call.state !== 'established') return;
+    if (isFromClient(call, from)) {
+      if (disownsDialog(status)) this.#onDisowned(call);
+      else this.#confirm(call);
+    } else if (call.presence === 'dialog-unknown' && !disownsDialog(status)) {
+      const owner = this.#otherCandidates(call).find(({ flow }) => flow.connection === from.connection);
+      if (owner !== undefined) this.#confirm(moveLeg(this.#protocol, withIdentity(call, owner), owner.flow));
+    }
+  }
+
+  /** A client has responded to a request by which the dispatcher ends a leg. A BYE stays owed until it gets a 2xx. */
+  onEndResponse(leg: Call, { method, status = 0 }: SipMessage, from: SipAddress): void {
+    if (method !== 'BYE' || (status >= 200 && status < 300)) onEndConfirmed(this.#protocol, leg);
+    else if (disownsDialog(status) && isFromClient(leg, from)) this.#onDisowned(leg);
+  }
+
+  /** The device on a leg's flow has shown that it has the dialog. @returns the leg after that */
+  #confirm(leg: Call): Call {
+    if (!isUnconfirmed(leg)) return leg;
+    const { calls } = this.#protocol;
+    const isIdentityGuessed = leg.isIdentityGuessed === true && this.#holdersOf(leg).length === 0;
+    calls.amend({ ...withoutFallback(leg), presence: 'present', isIdentityGuessed });
+    return calls.get(callKey(leg)) ?? leg;
+  }
+
+  /** The device on a leg's flow has no such dialog. A familiar device keeps the flow, since some phones reject only the probe. */
+  #onDisowned(leg: Call): void {
+    const { calls } = this.#protocol;
+    const { fallbackClient: client } = leg;
+    const returned =
+      client === undefined ? leg : { ...withoutFallback(withTwins(leg, this.#holdersOf(leg))), client };
+    if (returned.client.transport === undefined) {
+      if (returned !== leg) calls.amend(returned);
+      return;
+    }
+    const disowned: Call = { ...returned, presence: 'dialog-unknown' };
+    calls.amend(disowned);
+    for (const { flow } of this.#otherCandidates(leg))
+      probeDialog(this.#protocol, { ...disowned, client: flow });
+  }
+
+  /** The phones on a leg's connection that have its identity. */
+  #holdersOf(leg: Call): readonly Phone[] {
+    return this.#on(leg.client).filter(({ identity }) => identity === identityOf(leg));
+  }
+
+  /** The phones on other connections that may own a leg. */
+  #otherCandidates(leg: Call): readonly Phone[] {
+    const phones = new Set(leg.topics?.flatMap((topic) => this.#byTopic.get(topic)));
+    return [...phones].filter(
+      (phone) => !isSameFlow(leg.client, phone.flow) && belongsTo(leg, phone, []) && mayCarry(phone, leg),
     );
   }
 
@@ -168,9 +223,20 @@ export class Phones {
     this.#visitLegs(topics, (leg) => {
       if (!belongsTo(leg, phone, earlierFlows)) return;
       if (isSameFlow(leg.client, phone.flow)) {
-        if (identityOf(leg) === undefined) this.#protocol.calls.amend(withIdentity(leg, phone));
-      } else if (mayCarry(phone.flow, leg) && this.#hasLeftFlow(phone, leg))
-        this.#move(withIdentity(leg, phone), phone.flow);
+        if (!hasCertainIdentity(leg) && this.#holdersOf(leg).length === 0)
+          this.#protocol.calls.amend(withIdentity(leg, phone));
+      } else if (mayCarry(phone, leg) && this.#hasLeftFlow(phone, leg)) this.#moveToPhone(leg, phone);
+    });
+  }
+
+  /** The refresh of a binding is no move, unless a phone has returned to the Contact of its leg. */
+  #collectUdpLegs(phone: Phone, bindings: readonly Call[]): void {
+    const isRefresh = bindings.some(
+      ({ client, uri = '' }) => isSameAddress(client, phone.flow) && isSameContact(uri, phone.contact),
+    );
+    this.#visitLegs([phone.identity], (leg) => {
+      if (isSameFlow(leg.client, phone.flow) || !mayCarry(phone, leg)) return;
+      if (!isRefresh || isSameContact(contactOf(leg), phone.contact)) this.#moveToPhone(leg, phone);
     });
   }
 
@@ -179,13 +245,23 @@ export class Phones {
     if (!this.#protocol.host.isConnected(leg.client)) return true;
     const before = this.#on(leg.client).find(({ identity }) => identity === phone.identity);
     if (before !== undefined && before.sentAtMs > phone.sentAtMs) return false; // a late response to an earlier REGISTER
-    if (before?.callId === phone.callId) return true;
+    if ([before?.callId, leg.registerCallId].includes(phone.callId)) return true;
+    if (leg.presence === 'dialog-unknown' || leg.fallbackClient !== undefined) return true;
     const hasSameContact = [contactOf(leg), before?.contact ?? ''].some((contact) =>
       isSameContact(contact, phone.contact),
     );
     // Two tabs of one browser may share an instance, but each has its own Contact.
     if (!hasSameContact) return phone.hasInstance && phone.flow.host !== leg.client.host;
     return !isAmbiguous(phone) || isAtSource(leg, phone);
+  }
+
+  #moveToPhone(leg: Call, phone: Phone): void {
+    const claimed = withIdentity(hasCertainIdentity(leg) ? leg : { ...leg, isIdentityGuessed: true }, phone);
+    const { fallbackClient = leg.client } = leg;
+    this.#move(
+      isFamiliar(phone, leg) ? withoutFallback(claimed) : { ...claimed, fallbackClient },
+      phone.flow,
+    );
   }
 
   #move(leg: Call, to: SipAddress): void {
@@ -205,11 +281,27 @@ export class Phones {
 
 /** @param leg has the phone's identity or its Contact */
 function belongsTo(leg: Call, phone: Phone, earlierFlows: readonly SipAddress[]): boolean {
-  const identity = identityOf(leg);
-  if (identity !== undefined) return identity === phone.identity;
+  if (identityOf(leg) === phone.identity) return true;
+  if (hasCertainIdentity(leg)) return false;
   if ([phone.flow, ...earlierFlows].some((flow) => isSameFlow(leg.client, flow))) return true;
   const address = claimedAddress(leg);
   return address === phone.addressOfRecord || (address === phone.sender && isAtSource(leg, phone));
+}
+
+/** Whether more than its identity suggests that a phone is the device that began a leg. */
+function isFamiliar(phone: Phone, leg: Call): boolean {
+  if (phone.flow.transport === undefined) return false;
+  if (phone.callId === leg.registerCallId) return true;
+  const hasSameContact = userAtHost(phone.contact) === userAtHost(contactOf(leg));
+  return hasSameContact && (!isAmbiguous(phone) || isAtSource(leg, phone));
+}
+
+function withoutFallback({ fallbackClient: _dropped, ...leg }: Call): Call {
+  return leg;
+}
+
+function isFromClient({ client }: Call, from: SipAddress): boolean {
+  return from.host === client.host && from.connection === client.connection;
 }
 
 /** Whether a leg has been at the phone's IP address, with its Contact. */
@@ -218,8 +310,10 @@ function isAtSource({ topics = [] }: Call, { flow, contact }: Phone): boolean {
 }
 
 /** A leg never moves to a twin of its phone, out of TLS, or between UDP and a connection. */
-function mayCarry(flow: SipAddress, { client, twinConnections = [] }: Call): boolean {
-  if (twinConnections.includes(flow.connection ?? '')) return false;
+function mayCarry(phone: Phone, leg: Call): boolean {
+  const { flow } = phone;
+  const { client } = leg;
+  if (isTwin(phone, leg)) return false;
   if (isSecure(client)) return isSecure(flow);
   return (client.transport === undefined) === (flow.transport === undefined);
 }

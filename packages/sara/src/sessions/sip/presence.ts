@@ -1,13 +1,12 @@
 // Finds answered calls whose phone has gone without a BYE, so that they stop counting for admission and drains.
 // A missing connection never ends a call, since audio that bypasses the dispatcher may still flow.
 import { isWebSocket } from '../address.ts';
-import { callKey, callerOf, isLiveCall } from '../call.ts';
+import { callKey, isLiveCall } from '../call.ts';
 import type { Call, Presence } from '../call.ts';
 import { retransmissionMs } from '../call-table.ts';
 import { mediaDialog } from './dialog.ts';
 import { wayTo } from './flows.ts';
-import { contactOf } from './phone-identity.ts';
-import type { SipMessage } from './sip-message.ts';
+import { contactOf, isUnconfirmed } from './phone-identity.ts';
 import type { SipProtocol } from './sip-protocol.ts';
 
 /** Counts from the sweep that first misses the phone. Sweeps are 10 s apart, so a phone has 30 to 40 s in all. */
@@ -18,8 +17,8 @@ const recentMediaMs = 10_000;
 /** Call this at each sweep of an answered call. */
 export function checkPresence(protocol: SipProtocol, call: Call): void {
   const { calls, host } = protocol;
-  if (call.presence === 'dialog-unknown') {
-    // Asks until a response is conclusive; see `onProbeResponse`.
+  if (call.presence === 'dialog-unknown' && !hasRecentMedia(protocol, call)) {
+    // A caller has no dialog until it gets the 200, which its server may still have been repeating.
     if (answeredAgoMs(protocol, call) < 2 * retransmissionMs) probeDialog(protocol, call);
   } else if (!isPhoneMissing(protocol, call))
     setPresence(protocol, call, isPeerGone(protocol, call) ? 'peer-gone' : 'present');
@@ -35,40 +34,26 @@ export function checkPresence(protocol: SipProtocol, call: Call): void {
 /** Asks a phone that has returned whether it still has a call. Some discard their calls when their connection ends. */
 export function probeDialog(protocol: SipProtocol, call: Call): void {
   const dialog = mediaDialog(call);
-  const needsProbe = isWatched(protocol, call) && (call.isBypassed === true || isWebSocket(call.client));
-  if (needsProbe && dialog !== undefined) protocol.outbox.sendProbe(call, dialog);
+  if (dialog === undefined || !isPhoneCall(protocol, call)) return;
+  const mayHaveDiscarded = call.isBypassed === true || isWebSocket(call.client);
+  if (mayHaveDiscarded || isUnconfirmed(call)) protocol.outbox.sendProbe(call, dialog);
 }
 
-/** @param isFromOriginalDevice false if a twin of the phone may have responded, which knows nothing about the call */
-export function onProbeResponse(
-  protocol: SipProtocol,
-  call: Call,
-  { status = 0 }: SipMessage,
-  isFromOriginalDevice: boolean,
-): void {
-  if (status < 200 || !isWatched(protocol, call)) return;
-  // A caller has no dialog until it gets the 200, which its server may still be repeating.
-  const mayAwaitAnswer = callerOf(call) === 'client' && answeredAgoMs(protocol, call) < retransmissionMs;
-  if (status === 481 && isFromOriginalDevice && !mayAwaitAnswer) {
-    const ended = { ...call, endedAtMs: protocol.host.dateMs(), keptMs: retransmissionMs };
-    protocol.outbox.end(ended, 'closed', status, ['server']);
-  } else {
-    // A page that was reloaded has a new Contact, and responds to the old one with 404.
-    setPresence(protocol, call, status === 481 || status === 404 ? 'dialog-unknown' : 'present');
-  }
-}
-
-/** Whether it is an answered call of a phone on a connection. The connection of a proxy or trunk says nothing about its calls. */
-function isWatched({ host, options }: SipProtocol, call: Call): boolean {
+/** Whether it is an answered call of a phone. The connection of a proxy or trunk says nothing about its calls. */
+function isPhoneCall({ host, options }: SipProtocol, call: Call): boolean {
   const { client, isFlow, state } = call;
-  const isPhone = isFlow === true && client.transport !== undefined && !host.isTrunk(client.host);
+  const isPhone = isFlow === true && !host.isTrunk(client.host);
   return isPhone && isLiveCall(call) && state === 'established' && options.reportsLostFlows !== false;
 }
 
 function isPhoneMissing(protocol: SipProtocol, call: Call): boolean {
-  const { calls, host } = protocol;
-  if (!isWatched(protocol, call) || host.isConnected(call.client)) return false;
-  return host.nowMs() - (calls.activity(callKey(call))?.mediaAtMs.client ?? -Infinity) > recentMediaMs;
+  const { host } = protocol;
+  if (call.client.transport === undefined || host.isConnected(call.client)) return false;
+  return isPhoneCall(protocol, call) && !hasRecentMedia(protocol, call);
+}
+
+function hasRecentMedia({ calls, host }: SipProtocol, call: Call): boolean {
+  return host.nowMs() - (calls.activity(callKey(call))?.mediaAtMs.client ?? -Infinity) <= recentMediaMs;
 }
 
 /** A call between two phones passes twice, with the same tags on opposite sides. */
