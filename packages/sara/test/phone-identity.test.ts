@@ -239,3 +239,14 @@ test.each(['refreshes its binding', 'is new'])('a twin over UDP that %s does not
   if (what === 'is new') respond(scene, 'OPTIONS', 481);
   expect(scene.askBack('BYE').to.host).toBe(outside.host);
 });
+
+test("a new twin's 481 to an UPDATE does not end the owner's call", () => {
+  const { scene, flow } = talking();
+  scene.disconnect(flow);
+  register(scene, browser, nextDoor);
+  respond(scene, 'OPTIONS', 481);
+  scene.askBack('UPDATE');
+  respond(scene, 'UPDATE', 481);
+  scene.wait(60_000);
+  expect(scene.records).toEqual([]);
+});

@@ -113,6 +113,8 @@ test('a 481 from another tab with the same instance ends no call', () => {
   register(scene, { ...device, from: { ...device.from, host: 'other.invalid' } }, home);
   expect(respond(scene, first(scene.sent), 481)).toEqual([]);
   const flow = register(scene, device, { ...home, port: 61_001 });
+  expect(counted(scene)).toBe(0);
+  respond(scene, first(scene.sent), 200);
   expect([counted(scene), scene.askBack('BYE').to]).toEqual([1, flow]);
 });
 

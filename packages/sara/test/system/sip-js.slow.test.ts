@@ -76,7 +76,10 @@ describe.skipIf(lacks(missingProgram('nginx') ?? missingProgram('kamailio') ?? m
       await pool.standby.event('active');
       await forgetful.session?.dispose(); // as SimpleUser does when its connection ends
       for (const phone of phones) await phone.register();
-      await itsPeer.untilHungUp();
+      await until(async () =>
+        expect(await pool.standbyStatus()).toMatchObject({ abandonedCalls: 4, servers: [{ talking: 2 }] }),
+      );
+      await itsPeer.session?.bye();
       await ben.session?.bye();
       await ann.untilHungUp();
       await until(async () =>

@@ -57,7 +57,8 @@ export function moveLeg({ calls, outbox }: SipProtocol, leg: Call, client: SipAd
     ...leg,
     ...left,
     client,
-    presence: 'present',
+    // A disowned call counts again only when a device shows that it has the dialog.
+    presence: leg.presence === 'dialog-unknown' ? leg.presence : 'present',
     owed: leg.state === 'refused' ? owed : [],
   };
   calls.put(moved);

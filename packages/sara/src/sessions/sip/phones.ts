@@ -296,8 +296,9 @@ function isFamiliar(phone: Phone, leg: Call): boolean {
   return hasSameContact && (!isAmbiguous(phone) || isAtSource(leg, phone));
 }
 
-function withoutFallback({ fallbackClient: _dropped, ...leg }: Call): Call {
-  return leg;
+function withoutFallback(leg: Call): Call {
+  const { fallbackClient, ...rest } = leg;
+  return fallbackClient === undefined ? leg : rest;
 }
 
 function isFromClient({ client }: Call, from: SipAddress): boolean {

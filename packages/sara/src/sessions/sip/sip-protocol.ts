@@ -18,6 +18,7 @@ import type { Description } from './offer-answer.ts';
 import { Outbox } from './outbox.ts';
 import { OwnAddresses } from './own-addresses.ts';
 import { unavailable } from './own-messages.ts';
+import { isUnconfirmed } from './phone-identity.ts';
 import { needsKeepAlive, noteRegistration } from './registrations.ts';
 import { affinityTopic, chooseServer } from './server-choice.ts';
 import { userOf, valuesOf } from './sip-fields.ts';
@@ -262,7 +263,7 @@ export abstract class SipProtocol extends Protocol {
       const atMs = (activity.signalledAtMs = host.nowMs());
       const tag = asker === callerOf(call) ? toTag : fromTag;
       if (method === 'BYE') activity.closing ??= { side: asker, tag, atMs };
-      else if (status === 481 && (method === 'INVITE' || method === 'UPDATE'))
+      else if (status === 481 && (method === 'INVITE' || method === 'UPDATE') && !isUnconfirmed(call))
         activity.closing ??= { side: otherSide(asker), tag, atMs };
       // A BYE without the password may be anybody's.
       if (method === 'BYE' && (status === 401 || status === 403 || status === 407))
