@@ -10,10 +10,16 @@ import { installRivals } from './rivals.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
+/** A system, or one of ours with the library of release 0.4.0. */
+export type Contender = SystemName | `${SystemName} in 0.4`;
+export const releaseArguments = ['--release=795df2c9'];
+
+const systemOf = (contender: Contender): SystemName => contender.replace(' in 0.4', '') as SystemName;
+
 export interface Comparison {
-  readonly systems: readonly SystemName[];
+  readonly systems: readonly Contender[];
   /** Ratios are to the cheapest of these, or else to the first system. */
-  readonly baselines: readonly SystemName[];
+  readonly baselines: readonly Contender[];
   readonly loads: readonly Omit<Round, 'durationMs'>[];
   /** The client stands for a browser, whose time the operator does not pay. */
   readonly skipsClient?: true;
@@ -37,15 +43,17 @@ interface Subject {
   readonly daemon: Subprocess | undefined;
 }
 
-async function start(name: SystemName, port: number): Promise<Subject> {
+async function start(contender: Contender, port: number): Promise<Subject> {
+  const name = systemOf(contender);
+  const release = name === contender ? [] : releaseArguments;
   const [program, ...args] = systems[name].daemon ?? [];
   const daemon =
     program === undefined
       ? undefined
       : new Subprocess([program, ...args, '--port', String(port)], { stdout: 'ignore', stderr: 'ignore' });
   const party = new URL('party.ts', import.meta.url);
-  const server = new BenchProcess(party, [name, 'server', `127.0.0.1:${port}`]);
-  const client = new BenchProcess(party, [name, 'client', await server.next<string>()]);
+  const server = new BenchProcess(party, [name, 'server', `127.0.0.1:${port}`, ...release]);
+  const client = new BenchProcess(party, [name, 'client', await server.next<string>(), ...release]);
   await client.next();
   return { name, server, client, daemon };
 }
@@ -84,11 +92,7 @@ async function costOfCall(
 }
 
 /** @param costs of each system, in each round */
-function figuresOf(
-  names: readonly SystemName[],
-  baselines: readonly SystemName[],
-  costs: number[][],
-): object {
+function figuresOf(names: readonly Contender[], baselines: readonly Contender[], costs: number[][]): object {
   const ofBaselines = costs.filter((_, index) => baselines.some((name) => name === names[index]));
   const [baseline = costs[0] ?? []] = ofBaselines.sort((one, other) => median(one) - median(other));
   const bySystem = (figureOf: (cost: number[]) => number): object =>
@@ -101,6 +105,14 @@ function figuresOf(
   };
 }
 
+function whyCannotRun(name: SystemName): string | undefined {
+  const { daemon: [program] = [], minNodeMajor = 0 } = systems[name];
+  if (Number.parseInt(process.versions.node) < minNodeMajor)
+    return `${name} needs Node ${minNodeMajor} or newer, and this is ${process.version}`;
+  const isMissing = program !== undefined && spawnSync(program, ['--version']).error !== undefined;
+  return isMissing ? `not installed: ${program}` : undefined;
+}
+
 /** The systems take turns in each round. A ratio is the median of the rounds' ratios, so that a slow spell of the machine cancels out. */
 export async function compareCosts(
   { systems: wanted, baselines, loads, skipsClient, timeFactor = 1, warmUpFactor = 1 }: Comparison,
@@ -108,12 +120,12 @@ export async function compareCosts(
   print: (result: object) => void,
 ): Promise<void> {
   const names = wanted.filter((name) => {
-    const [program] = systems[name].daemon ?? [];
-    const isMissing = program !== undefined && spawnSync(program, ['--version']).error !== undefined;
-    if (isMissing) print({ skipped: `not installed: ${program}` });
-    return !isMissing;
+    const reason = whyCannotRun(systemOf(name));
+    if (reason !== undefined) print({ skipped: reason });
+    return reason === undefined;
   });
-  if (names.some((name) => systems[name].isRival)) installRivals();
+  if (names.length === 0 || loads.length === 0) return;
+  if (names.some((name) => systems[systemOf(name)].isRival)) installRivals();
   const ports = await freePorts(names.length);
   const subjects = await Promise.all(names.map((name, index) => start(name, ports[index] ?? 0)));
   for (const load of loads) {

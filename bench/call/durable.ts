@@ -8,11 +8,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
-import { Registrar, connect, serve } from 'rserpool';
 import type { Call } from 'rserpool';
+import { library } from './library.ts';
 import { loadRival, rivalsFolder } from './rivals.ts';
 import { key } from './shapes.ts';
 import type { System } from './shapes.ts';
+
+const { Registrar, connect, serve } = library;
 
 type RunStep = (name: string, act: () => Promise<unknown>) => Promise<unknown>;
 
@@ -118,6 +120,7 @@ interface RestateClients {
 }
 
 const restate: System = {
+  minNodeMajor: 22, // its SDK calls Promise.withResolvers, and its server retries a handler that throws
   isRival: true,
   async serve() {
     const sdk = (await loadRival('@restatedev/restate-sdk')) as RestateSdk;

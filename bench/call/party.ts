@@ -4,6 +4,8 @@ import type { Call, Shape } from './shapes.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
+const timeoutMs = 120_000;
+
 /** Tells a client to call for a while. */
 export interface Round {
   readonly shape: Shape;
@@ -36,10 +38,19 @@ async function run(call: Call, { shape, atOnce, count = 1, durationMs }: Round):
 
 const [name = '', role = '', needed = ''] = process.argv.slice(2);
 const system = systems[name as SystemName];
-const call = role === 'client' ? await system.connect(needed) : undefined;
+
+/** A system that retries a failing call would otherwise keep the benchmark waiting in silence. */
+async function withTimeout<Result>(task: string, work: Promise<Result>): Promise<Result> {
+  const timer = setTimeout(() => {
+    throw new Error(`The ${role} of '${name}' did not ${task} within ${timeoutMs / 1_000} s.`);
+  }, timeoutMs);
+  return work.finally(() => clearTimeout(timer));
+}
+
+const call = role === 'client' ? await withTimeout('connect', system.connect(needed)) : undefined;
 process.on('message', (request: Round | 'cpu') => {
   if (request === 'cpu' || call === undefined) process.send?.(cpuMs());
-  else void run(call, request).then((result) => process.send?.(result));
+  else void withTimeout('finish a round', run(call, request)).then((result) => process.send?.(result));
 });
 process.on('disconnect', () => void Promise.resolve(system.stop?.()).then(() => process.exit()));
-process.send?.(role === 'client' ? 'ready' : await system.serve(needed));
+process.send?.(role === 'client' ? 'ready' : await withTimeout('start', system.serve(needed)));

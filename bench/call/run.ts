@@ -1,22 +1,25 @@
 // Calls: their CPU time beside other systems, many sessions, and overload.
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
-// The parts are the comparisons below, and `download`, `sessions` and `overload`.
+// The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
-// NATS and Redis need Debian's nats-server and redis-server. Except with --short, releases 0.3 and 0.4 are built from git and measured too,
-// and `web` and `steps` install their peers with npm and micromamba. Those need Node 22.
+// `--against-release` compares each of our systems with itself in release 0.4.0, which is built from git, instead of with the peers.
+// NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
+// and micromamba. Most of those need Node 22.
 import { parseArgs } from 'node:util';
 import { Registrar } from 'rserpool';
 import { compareCosts } from './costs.ts';
 import type { Comparison } from './costs.ts';
-import { download } from './download.ts';
 import { manySessions } from './many-sessions.ts';
 import { overload } from './overload.ts';
 import type { Shape } from './shapes.ts';
+import type { SystemName } from './systems.ts';
+import { compareTransfers } from './transfers.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     short: { type: 'boolean', default: false },
+    'against-release': { type: 'boolean', default: false },
     sessions: { type: 'string' },
     only: { type: 'string' },
     loads: { type: 'string', default: '' },
@@ -33,9 +36,22 @@ const print = (result: object): void => console.log(JSON.stringify({ bench: 'cal
 
 const loadsOf = (shape: Shape, ...atOnce: number[]) => atOnce.map((each) => ({ shape, atOnce: each }));
 const longCallsOf = (shape: Shape) => [1_000, 10_000].map((count) => ({ shape, atOnce: 1, count }));
-const comparisons: Record<string, Comparison> = {
+const webRequests = {
+  loads: loadsOf('cart of 20', 20, 1),
+  skipsClient: true,
+  warmUpFactor: 3,
+  timeFactor: 3,
+} as const;
+
+interface Part extends Omit<Comparison, 'systems'> {
+  readonly ours: readonly SystemName[];
+  readonly peers?: readonly SystemName[];
+}
+
+const comparisons: Record<string, Part> = {
   payloads: {
-    systems: ['default', 'tcp', 'tls', 'release 0.3 on tcp', 'moleculer', 'grpc', 'nats'],
+    ours: ['default', 'tcp', 'tls'],
+    peers: ['moleculer', 'grpc', 'nats'],
     baselines: ['moleculer', 'grpc'],
     loads: [
       ...loadsOf('tiny', 20, 1),
@@ -45,40 +61,41 @@ const comparisons: Record<string, Comparison> = {
       ...loadsOf('cart of 50', 20, 1),
     ],
   },
-  release: {
-    systems: ['default', 'release 0.4', 'tcp', 'release 0.4 on tcp'],
-    baselines: ['release 0.4', 'release 0.4 on tcp'],
-    loads: [...loadsOf('tiny', 20, 1), ...loadsOf('list 2 kB', 20), ...loadsOf('list 100 kB', 4)],
-  },
   state: {
-    systems: ['strict', 'beside 500 kB'],
+    ours: ['strict', 'beside 500 kB'],
     baselines: ['strict'],
     loads: loadsOf('counter', 20, 1),
     warmUpFactor: 4,
   },
   tokens: {
-    systems: ['strict', 'token', 'by hand', 'redis'],
+    ours: ['strict', 'token'],
+    peers: ['by hand', 'redis'],
     baselines: ['by hand'],
     warmUpFactor: 2,
     loads: [...loadsOf('counter', 50, 1), ...loadsOf('cart of 50', 50, 1)],
   },
   web: {
-    systems: ['handler', 'handler with Request', 'iron-session', 'express-session'],
+    ours: ['handler'],
+    peers: ['iron-session', 'express-session'],
     baselines: ['iron-session', 'express-session'],
-    loads: loadsOf('cart of 20', 20, 1),
-    skipsClient: true,
-    warmUpFactor: 3,
-    timeFactor: 3,
+    ...webRequests,
+  },
+  request: {
+    ours: ['handler with Request'],
+    peers: ['express-session with Request'],
+    baselines: ['express-session with Request'],
+    ...webRequests,
   },
   steps: {
-    systems: ['steps', 'restate', 'dbos'],
+    ours: ['steps'],
+    peers: ['restate', 'dbos'],
     baselines: ['restate', 'dbos'],
     loads: loadsOf('steps', 20, 1).map((load) => ({ ...load, count: 5 })),
     timeFactor: 6,
   },
-  growth: { systems: ['steps'], baselines: [], loads: longCallsOf('steps'), timeFactor: 3 },
+  growth: { ours: ['steps'], baselines: [], loads: longCallsOf('steps'), timeFactor: 3 },
   words: {
-    systems: ['recorded', 'plain'],
+    ours: ['recorded', 'plain'],
     baselines: ['plain'],
     loads: [...longCallsOf('words at once'), ...longCallsOf('words one by one')],
   },
@@ -96,11 +113,16 @@ await registrar.stop();
 const timing = isShort
   ? { warmUpMs: 10, rounds: 1, roundMs: 10 }
   : { warmUpMs: 1_500, rounds: Number(values.rounds), roundMs: 350 };
-for (const [part, { systems, loads, ...rest }] of Object.entries(comparisons)) {
-  const chosen = {
-    systems: systems.filter((name) => new RegExp(only).test(name)),
-    loads: loads.filter(({ shape, atOnce }) => new RegExp(values.loads).test(`${shape}, ${atOnce}`)),
-  };
-  if (wants(part)) await compareCosts({ ...chosen, ...rest }, timing, print);
+const isChosen = (name: string): boolean => new RegExp(only).test(name);
+for (const [part, { ours, peers = [], ...rest }] of Object.entries(comparisons)) {
+  if (!wants(part)) continue;
+  const loads = rest.loads.filter(({ shape, atOnce }) =>
+    new RegExp(values.loads).test(`${shape}, ${atOnce}`),
+  );
+  if (values['against-release'])
+    for (const name of ours.filter(isChosen))
+      await compareCosts({ ...rest, loads, systems: [`${name} in 0.4`, name], baselines: [] }, timing, print);
+  else await compareCosts({ ...rest, loads, systems: [...ours, ...peers].filter(isChosen) }, timing, print);
 }
-if (wants('download')) print(await download(timing));
+for (const direction of ['download', 'upload'] as const)
+  if (wants(direction)) print(await compareTransfers(direction, timing));

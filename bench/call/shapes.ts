@@ -88,6 +88,8 @@ export interface System {
   readonly daemon?: readonly string[];
   /** It needs what `installRivals` brings. */
   readonly isRival?: true;
+  /** It is skipped on an older Node. */
+  readonly minNodeMajor?: number;
   /** Ends the processes that `serve` has started. */
   stop?: () => Promise<void>;
   /** @param address of the daemon, or else a free one @returns where clients connect to */

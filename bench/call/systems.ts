@@ -1,17 +1,17 @@
 // The ways to use this library that the benchmark compares, and its peers.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
-import { pathToFileURL } from 'node:url';
-import { builtRelease } from '@rserpool/testkit/releases';
 import { Redis } from 'ioredis';
-import * as current from 'rserpool';
+import type { NetworkOptions, Pool as PoolOf } from 'rserpool';
 import { durable } from './durable.ts';
+import { library } from './library.ts';
 import { peers } from './peers.ts';
 import { answer, change, isState, key, largeStates, redisServer, states } from './shapes.ts';
 import type { Call, Shape, System } from './shapes.ts';
 import { web } from './web.ts';
 
-type Library = typeof current;
-type Network = Pick<current.NetworkOptions, 'transport' | 'tls'>;
+const { Registrar, connect, preSharedKeyTls, serve } = library;
+
+type Network = Pick<NetworkOptions, 'transport' | 'tls'>;
 
 const tcp: Network = { transport: 'tcp' };
 const strict = { strict: true, methods: ['change'], maxStateBytes: 1_000_000 };
@@ -19,7 +19,6 @@ const psk = Buffer.from(key, 'hex');
 
 /** Serves these pools, and one for each state. @returns the registrar's address */
 async function servePools(
-  { Registrar, serve }: Library,
   pools: Record<string, object>,
   network: Network,
   options: object = {},
@@ -40,18 +39,13 @@ async function servePools(
 interface Changing {
   change(input: { readonly shape: Shape; readonly visitor: number }): number | Promise<number>;
 }
-type Pool = current.Pool<new () => Changing>;
+type Pool = PoolOf<new () => Changing>;
 
 /** @param inPool gives the call of a visitor who has a state in that pool */
-function rserpool(
-  network: Network,
-  inPool: (pool: Pool) => Call = inSession,
-  library = (): Promise<Library> => Promise.resolve(current),
-): System {
+function rserpool(network: Network, inPool: (pool: Pool) => Call = inSession): System {
   return {
-    serve: async () => servePools(await library(), { plain: { answer } }, network),
-    async connect(address) {
-      const { connect } = await library();
+    serve: () => servePools({ plain: { answer } }, network),
+    connect(address) {
       const options = { registrars: [address], ...network };
       const plain = connect<{ answer: typeof answer }>('plain', options);
       const stateful = new Map(
@@ -60,18 +54,18 @@ function rserpool(
           return [name, { pool: connect<new () => Changing>(name, options), calls }];
         }),
       );
-      return (shape, visitor) => {
+      return Promise.resolve<Call>((shape, visitor) => {
         const found = stateful.get(shape);
         if (found === undefined) return plain.answer({ shape });
         return (found.calls[visitor] ??= inPool(found.pool))(shape, visitor, 1);
-      };
+      });
     },
   };
 }
 
 const strictly = (pools: Record<string, object>, inPool: (pool: Pool) => Call): System => ({
   ...rserpool(tcp, inPool),
-  serve: () => servePools(current, pools, tcp, strict),
+  serve: () => servePools(pools, tcp, strict),
 });
 
 function inSession(pool: Pool): Call {
@@ -105,10 +99,10 @@ const withRedis = (network: Network): System => ({
         return result;
       },
     };
-    return servePools(current, { plain: stored }, network);
+    return servePools({ plain: stored }, network);
   },
   connect(address) {
-    const pool = current.connect<Changing>('plain', { registrars: [address], ...network });
+    const pool = connect<Changing>('plain', { registrars: [address], ...network });
     return Promise.resolve<Call>((shape, visitor) => pool.change({ shape, visitor }));
   },
 });
@@ -136,9 +130,9 @@ const sealing = {
 };
 
 const byHand: System = {
-  serve: () => servePools(current, { plain: sealing }, tcp),
+  serve: () => servePools({ plain: sealing }, tcp),
   connect(address) {
-    const pool = current.connect<typeof sealing>('plain', { registrars: [address], ...tcp });
+    const pool = connect<typeof sealing>('plain', { registrars: [address], ...tcp });
     const tokens: Record<string, string[]> = {};
     return Promise.resolve<Call>(async (shape, visitor) => {
       const held = (tokens[shape] ??= []);
@@ -147,16 +141,10 @@ const byHand: System = {
   },
 };
 
-const released = (commit: '2e7a7749' | '795df2c9') => async (): Promise<Library> =>
-  (await import(pathToFileURL((await builtRelease(commit)).library).href)) as Library;
-
 const all = {
   default: rserpool({}),
   tcp: rserpool({ transport: 'tcp' }),
-  tls: rserpool({ tls: current.preSharedKeyTls({ identity: 'bench', key: psk, keyOf: () => psk }) }),
-  'release 0.4': rserpool({}, inSession, released('795df2c9')),
-  'release 0.4 on tcp': rserpool({ transport: 'tcp' }, inSession, released('795df2c9')),
-  'release 0.3 on tcp': rserpool({ transport: 'tcp' }, inSession, released('2e7a7749')),
+  tls: rserpool({ tls: preSharedKeyTls({ identity: 'bench', key: psk, keyOf: () => psk }) }),
   strict: strictly(states, inSession),
   'beside 500 kB': strictly(largeStates, inSession),
   token: strictly(states, fromToken),

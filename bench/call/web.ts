@@ -5,11 +5,13 @@ import { createServer } from 'node:http';
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import { connect } from 'rserpool/browser';
-import { handler, nodeListener } from 'rserpool/handler';
+import { browserEntry, handlerEntry } from './library.ts';
 import { loadRival } from './rivals.ts';
 import { key, products, redisServer } from './shapes.ts';
 import type { Call, System } from './shapes.ts';
+
+const { connect } = browserEntry;
+const { handler, nodeListener } = handlerEntry;
 
 class Cart {
   items: { cents: number }[] | undefined;
@@ -66,6 +68,7 @@ const ours = (wrap: (route: Route) => Route): System => ({
 });
 
 const ironSession: System = {
+  minNodeMajor: 22,
   isRival: true,
   async serve() {
     const { getIronSession } = (await loadRival('iron-session')) as {
@@ -82,7 +85,19 @@ const ironSession: System = {
   connect: withCookies,
 };
 
-const expressSession: System = {
+/** Answers a request whose session is loaded. */
+type CartListener = (cart: unknown, request: IncomingMessage, response: ServerResponse) => void;
+
+const directly: CartListener = (cart, request, response) => answer(response, raise(cart, request));
+
+const throughRequest: CartListener = (cart, request, response) => {
+  const route: Route = async (wrapped) =>
+    Response.json(Cart.prototype.raise.call(cart, (await wrapped.json()) as { cents: number }));
+  nodeListener(route)(request, response);
+};
+
+const expressSession = (listener: CartListener): System => ({
+  minNodeMajor: 22, // for connect-redis
   isRival: true,
   daemon: redisServer,
   async serve(address) {
@@ -100,16 +115,17 @@ const expressSession: System = {
     });
     const load = session({ store, secret: key, resave: false, saveUninitialized: false });
     return listen((request, response) =>
-      load(request, response, () => answer(response, raise(Reflect.get(request, 'session'), request))),
+      load(request, response, () => listener(Reflect.get(request, 'session'), request, response)),
     );
   },
   connect: withCookies,
-};
+});
 
 export const web = {
   handler: ours((route) => route),
   // Pays for the `Request` and the `Response` that a framework such as Next.js makes for every route.
   'handler with Request': ours((route) => (request) => route(request)),
   'iron-session': ironSession,
-  'express-session': expressSession,
+  'express-session': expressSession(directly),
+  'express-session with Request': expressSession(throughRequest),
 };
