@@ -1,5 +1,5 @@
 /** The newest version of the format. */
-export const callVersion = 4;
+export const callVersion = 5;
 /** The first version that has each of these. */
 export const versionWith = {
   /** Many sessions on a connection, tokens, uploads, given keys, and values beyond JSON. */
@@ -8,4 +8,6 @@ export const versionWith = {
   checkpoints: 3,
   /** Also the options of a save, and large states. */
   journals: 4,
+  /** Large binary items and parts in messages of their own, and a faster checksum for them. */
+  bulk: 5,
 } as const;

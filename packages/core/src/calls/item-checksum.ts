@@ -1,35 +1,78 @@
-import { canonicalForm } from './values.ts';
+import type { CallHead } from './call-messages.ts';
+import { versionWith } from './call-versions.ts';
+import { canonicalForm, isBulk } from './values.ts';
 import type { EncodedValue } from './values.ts';
+
+/** How large binary items are hashed. `words` is much faster, but needs version 5 on both sides. All other items are hashed alike. */
+export type ChecksumAlgorithm = 'bytes' | 'words';
+
+/** Ends the text of a checksum once it differs from what `bytes` would give. Older servers ignore it in a checkpoint. */
+const wordsTag = '-w';
+
+export function hasWordsTag(checksum: string | undefined): boolean {
+  return checksum?.endsWith(wordsTag) === true;
+}
+
+/**
+ * The algorithm of one run of a stream, which client and server derive from the same head. `words` is only for streams that the client can
+ * replay at an older server. That excludes sessions, whose state depends on where a run starts, and browser clients, whose next relay may be older.
+ */
+export function checksumAlgorithmOf(version: number, head: CallHead): ChecksumAlgorithm {
+  if (version < versionWith.bulk || head.session !== undefined || head.page !== undefined) return 'bytes';
+  return head.received === 0 || hasWordsTag(head.checksum) ? 'words' : 'bytes';
+}
 
 /** Tells whether two runs of a stream have yielded the same items. It has 64 bits, and guards against accidents, not against peers. */
 export class ItemChecksum {
-  count = 0;
-  #high = 1;
-  #low = 1;
+  readonly algorithm: ChecksumAlgorithm;
+  count: number;
+  #high: number;
+  #low: number;
+  #tag: typeof wordsTag | '';
 
-  /** Goes on behind items that another run has yielded. @param text undefined if the caller keeps none */
-  static behind(count: number, text: string | undefined): ItemChecksum {
-    const checksum = new ItemChecksum();
-    const [high = 1, low = 1] = text?.split('-').map((part) => Number.parseInt(part, 16)) ?? [];
-    checksum.count = count;
-    checksum.#high = high;
-    checksum.#low = low;
-    return checksum;
+  /** With `count` and `text`, it resumes after the items of another run. `text` is undefined if the caller keeps no checksum. */
+  constructor(algorithm: ChecksumAlgorithm, count = 0, text?: string) {
+    const [high = 1, low = 1] = text?.split('-', 2).map((part) => Number.parseInt(part, 16)) ?? [];
+    this.algorithm = algorithm;
+    this.count = count;
+    this.#high = high;
+    this.#low = low;
+    this.#tag = algorithm === 'words' && hasWordsTag(text) ? wordsTag : '';
   }
 
   get text(): string {
-    return `${(this.#high >>> 0).toString(16)}-${(this.#low >>> 0).toString(16)}`;
+    return `${(this.#high >>> 0).toString(16)}-${(this.#low >>> 0).toString(16)}${this.#tag}`;
   }
 
   add(item: EncodedValue): void {
     const form = canonicalForm(item) ?? '';
     this.count++;
     this.#mix(typeof form === 'string' ? form.length : ~form.length);
-    if (typeof form !== 'string') this.#mixBytes(form);
-    else for (let at = 0; at < form.length; at++) this.#mix(form.charCodeAt(at));
+    if (typeof form === 'string') for (let at = 0; at < form.length; at++) this.#mix(form.charCodeAt(at));
+    else if (this.algorithm === 'words' && isBulk(form)) this.#mixWords(form);
+    else this.#mixBytes(form);
   }
 
-  /** As `#mix` for each byte. A download spends most of its time here, so the sums stay in registers. */
+  /** Hashes 16 bytes at a time, in four independent lanes that the processor computes in parallel. */
+  #mixWords(bytes: Uint8Array): void {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    const end = bytes.length - (bytes.length % 16);
+    let first = 1;
+    let second = 2;
+    let third = 3;
+    let fourth = 4;
+    for (let at = 0; at < end; at += 16) {
+      first = mixWord(first, view.getInt32(at, true));
+      second = mixWord(second, view.getInt32(at + 4, true));
+      third = mixWord(third, view.getInt32(at + 8, true));
+      fourth = mixWord(fourth, view.getInt32(at + 12, true));
+    }
+    for (const lane of [first, second, third, fourth]) this.#mix(lane);
+    this.#mixBytes(bytes.subarray(end));
+    this.#tag = wordsTag;
+  }
+
+  /** As `#mix` for each byte, with the sums in registers. */
   #mixBytes(bytes: Uint8Array): void {
     let high = this.#high | 0;
     let low = this.#low | 0;
@@ -51,3 +94,9 @@ export class ItemChecksum {
     this.#low = low ^ (low >>> 13);
   }
 }
+
+/** One round of xxHash32. */
+const mixWord = (lane: number, word: number): number => {
+  const sum = (lane + Math.imul(word, 0x85ebca77)) | 0;
+  return Math.imul((sum << 13) | (sum >>> 19), 0x9e3779b1);
+};

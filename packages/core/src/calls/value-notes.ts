@@ -7,6 +7,7 @@ declare function atob(base64: string): string;
 interface BufferClass {
   isBuffer(value: unknown): boolean;
   from(data: Uint8Array): Uint8Array & { toString(encoding: 'base64'): string };
+  from(memory: ArrayBufferLike): Uint8Array;
   from(text: string, encoding: 'base64'): Uint8Array;
 }
 /** Node's; browsers have none. */
@@ -174,6 +175,11 @@ export function isBuffer(value: unknown): value is Uint8Array {
 /** A copy, which is a Buffer where there are such. */
 export function toBuffer(bytes: Uint8Array): Uint8Array {
   return Buffer?.from(bytes) ?? bytes.slice();
+}
+
+/** A view of the whole memory, without a copy. It is a Buffer where there are such. */
+export function bufferOver(memory: ArrayBufferLike): Uint8Array {
+  return Buffer?.from(memory) ?? new Uint8Array(memory);
 }
 
 export function toBase64(bytes: Uint8Array): string {

@@ -38,6 +38,13 @@ export function withinLimit(encoded: EncodedValue, name: string): EncodedValue {
   throw new TransportError('message-size', text);
 }
 
+const minBulkBytes = 8_192;
+
+/** Whether bytes are large enough for the faster paths of version 5. The limit is part of the checksum's format. */
+export function isBulk(bytes: Uint8Array): boolean {
+  return bytes.length >= minBulkBytes;
+}
+
 function copyOf(bytes: Uint8Array): Uint8Array {
   return isBuffer(bytes) ? toBuffer(bytes) : new Uint8Array(bytes);
 }

@@ -6,7 +6,7 @@ const progressOf = (count: number, resume: object): CallProgress =>
   new CallProgress({
     ...{ method: 'words', state: undefined, history: undefined, isTrusted: false },
     placing: 'by-item',
-    delivered: { count, checksum: undefined },
+    delivered: { count, checksum: undefined, algorithm: 'bytes' },
     resume,
   });
 

@@ -368,10 +368,11 @@ export class CallSession implements CallOwner {
     return true;
   }
 
-  #take(answer: Received<Answer>): void {
-    const { head, value, cookie } = answer;
-    const call = this.#calls.withId(head.id);
+  #take(received: Received<Answer>): void {
+    const call = this.#calls.withId(received.head.id);
     if (call === undefined || call.phase === 'queued') return;
+    const answer = call.replay?.translate(received) ?? received;
+    const { head, value, cookie } = answer;
     this.#search = undefined;
     if (head.resume !== undefined) call.onResume(head.resume);
     if (head.history !== undefined) {

@@ -5,9 +5,12 @@ import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-messages.ts';
+import { ItemReplay, handoverOf } from '../compatibility/item-replay.ts';
+import type { Handover } from '../compatibility/item-replay.ts';
 import { hasSameKeyInVersion2 } from '../compatibility/version-2-server.ts';
 import { stepKeyMark } from '../history-name.ts';
-import { ItemChecksum } from '../item-checksum.ts';
+import { ItemChecksum, checksumAlgorithmOf } from '../item-checksum.ts';
+import type { ChecksumAlgorithm } from '../item-checksum.ts';
 import type { KeyOrder } from '../server/key-scheme.ts';
 import { needsNotes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
@@ -98,6 +101,8 @@ export class PendingCall {
   /** Items, and checkpoints or segments of the journal, from the present server. */
   #itemsHere = 0;
   #checkpointsHere = 0;
+  #algorithm: ChecksumAlgorithm = 'bytes';
+  #replay: ItemReplay | undefined;
 
   // What the next server needs to continue it.
   #items: ItemChecksum | undefined;
@@ -223,6 +228,11 @@ export class PendingCall {
     return this.#status;
   }
 
+  /** Defined while an older server sends items again that the reader has. */
+  get replay(): ItemReplay | undefined {
+    return this.#replay;
+  }
+
   /** Servers of an older version would get it wrong. */
   get minVersion(): number {
     const { input, upload } = this.order;
@@ -273,6 +283,7 @@ export class PendingCall {
     if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
     const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
+    this.#replay = undefined;
     this.mustNotFinish = this.journal !== undefined && asked === undefined;
     this.#departure = asked === undefined ? undefined : { items: Math.min(asked, received) };
     if (this.mustNotFinish) this.session.shelve(this);
@@ -357,7 +368,10 @@ export class PendingCall {
       interrupted: page?.isInterrupted,
       ownerKey: page?.ownerKey,
     };
-    link.sendCall(head, input, this, nowMs);
+    const handover = handoverOf(link.version, head);
+    link.sendCall(handover?.head ?? head, input, this, nowMs);
+    this.#algorithm = checksumAlgorithmOf(link.version, head);
+    if (this.#items !== undefined) this.#resumeItems(head, handover);
     this.#phase = 'sent';
     this.#link = link;
     this.#attempts++;
@@ -371,7 +385,7 @@ export class PendingCall {
   /** Its server's answers no longer count. */
   detach(phase: 'queued' | 'ended'): void {
     this.#link?.forgetCall(this.id);
-    this.#link = this.#segmentsSent = undefined;
+    this.#link = this.#segmentsSent = this.#replay = undefined;
     this.#isJournalOpen = false;
     this.#phase = phase;
     if (phase === 'queued') this.#onStatus(noStatus);
@@ -422,7 +436,7 @@ export class PendingCall {
       this.#itemsHere++;
       this.#losses = 0;
       this.#paced = head.paced;
-      (this.#items ??= new ItemChecksum()).add(encoded);
+      (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
       this.observer.onItem?.(value);
       this.giveCredit(this.#taken); // the application may have asked ahead
     } else if (head.type === 'stream' && !wasStreaming) this.observer.onStream?.();
@@ -459,6 +473,20 @@ export class PendingCall {
     return this.#departure !== undefined && this.journal !== undefined;
   }
 
+  /** Switches to the checksum of the server that has just got the call: at once, or after a replay. */
+  #resumeItems(head: CallHead, handover: Handover | undefined): void {
+    if (handover === undefined || handover.type === 'continue')
+      this.#items = new ItemChecksum(this.#algorithm, head.received, head.checksum);
+    else if (handover.type === 'replay')
+      this.#replay = new ItemReplay(head, handover.head, {
+        onCaughtUp: (items) => {
+          this.#items = items;
+          this.#replay = undefined;
+        },
+        onDiverged: () => this.#link?.send({ type: 'cancel', id: this.id }),
+      });
+  }
+
   #onStatus(status: CallStatus): void {
     const wasHeld = this.#status.holdsTimeout;
     this.#status = status;
@@ -491,7 +519,7 @@ export class PendingCall {
     this.#isCancelled = hasLeft;
     this.#departure = hasLeft ? { items } : undefined;
     this.#attempts = attempts;
-    this.#items = items > 0 ? ItemChecksum.behind(items, checksum) : undefined;
+    this.#items = items > 0 ? new ItemChecksum('bytes', items, checksum) : undefined;
     this.#taken = items;
     this.#resume = resume;
     this.#needsVersion3 = hasCheckpoint;

@@ -13,6 +13,7 @@ import { sessionDefaults } from '../../session/session-options.ts';
 import { bulkBytes } from '../../session/silence-watchdog.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
 import type { BusyValues } from '../../structures/busy-map.ts';
+import { BulkReader, sendBulk, travelsAsBulk } from '../bulk-messages.ts';
 import { failureOf } from '../call-failures.ts';
 import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';
 import { callVersion } from '../call-versions.ts';
@@ -24,7 +25,7 @@ import { dialectOf } from './dialect.ts';
 import type { ServerDialect } from './dialect.ts';
 import type { WaitEnd } from './method-latency.ts';
 import { ServerRecord, countsAgainstServer } from './server-record.ts';
-import { Version1Server } from '../compatibility/version-1-server.ts';
+import { version1Server } from '../compatibility/version-1-server.ts';
 
 const longestWorkingMs = 60_000;
 /** A server that has not greeted after this time is overdue. */
@@ -99,6 +100,7 @@ export class ServerLink implements AssociationHandler {
   readonly #sole: SoleSession | undefined;
   readonly #association: Association;
   readonly #control: ControlChannel;
+  readonly #replies = new BulkReader(readReply);
   #phase: 'connecting' | 'greeting' | 'ready' | 'over' = 'connecting';
   #dialect: ServerDialect | undefined;
   #leftFor: FailoverReason | undefined;
@@ -216,6 +218,10 @@ export class ServerLink implements AssociationHandler {
 
   send(request: CallRequest, value?: EncodedValue, cookie?: Uint8Array): void {
     if (request.type === 'cancel') this.#recordCancel(request.id, request.timedOut === true);
+    if (travelsAsBulk(this.version, request, value)) {
+      if (!sendBulk(this.#association, request, value, cookie)) this.#isCongested = true;
+      return;
+    }
     const message = this.#dialect ? this.#dialect.write(request, value, cookie) : callMessage(request);
     if (message !== undefined && !this.#association.send(message)) this.#isCongested = true;
   }
@@ -294,7 +300,8 @@ export class ServerLink implements AssociationHandler {
     if (this.#phase === 'over') return;
     const { host } = this.#options;
     const isControl = message.payloadProtocolId === PayloadProtocol.asap;
-    const reply = isControl ? undefined : readReply(message);
+    const reply = isControl ? undefined : this.#replies.read(message);
+    if (reply === 'incomplete') return;
     // A stalled server says for ever that it is working. Its streams go on only on another connection.
     if (reply?.head.type === 'working' && this.#association.isPeerStalled === true) return;
     this.#heardAtMs = host.nowMs();
@@ -329,9 +336,7 @@ export class ServerLink implements AssociationHandler {
 
   #greeted(welcome: Welcome | undefined): void {
     this.#phase = 'ready';
-    this.#dialect = welcome
-      ? dialectOf(welcome)
-      : new Version1Server((id) => this.send({ type: 'cancel', id }));
+    this.#dialect = welcome ? dialectOf(welcome) : version1Server;
     this.record.onWelcome(welcome?.methods ?? []);
     this.#owner.onReady(this);
     if (!this.#isCongested) this.onWritable();

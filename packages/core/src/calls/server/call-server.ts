@@ -3,6 +3,7 @@ import { runInContext } from '../../port/execution-context.ts';
 import type { Timer } from '../../port/host.ts';
 import type { ServedSession, ServedSessionHandler } from '../../session/served-session.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
+import { BulkReader } from '../bulk-messages.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { headHeapBytesOf, readRequest, sealMethod } from '../call-messages.ts';
@@ -26,6 +27,7 @@ const lingerMs = 2_000;
 export class CallServer implements ServedSessionHandler {
   readonly #connection: ServedSession;
   readonly #options: CallServerOptions;
+  readonly #requests = new BulkReader(readRequest);
   /** Undefined until `hello`. */
   #link: ClientLink | undefined;
   /** Under `undefined`: the calls that name no session. That one goes only when the server leaves. */
@@ -49,7 +51,8 @@ export class CallServer implements ServedSessionHandler {
   }
 
   onMessage(message: Message): void {
-    const request = readRequest(message);
+    const request = this.#requests.read(message);
+    if (request === 'incomplete') return;
     if (request === undefined) {
       this.#options.host.log('warn', 'not a call', {
         peer: this.#connection.remote,

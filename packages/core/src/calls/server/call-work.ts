@@ -2,6 +2,7 @@ import { callFailures, notData } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { AnswerDetails } from '../call-messages.ts';
 import { keepPlace, placeOfRetry } from '../compatibility/retry-places.ts';
+import { checksumAlgorithmOf } from '../item-checksum.ts';
 import type { Fields } from '../state-fields.ts';
 import type { EncodedValue } from '../values.ts';
 import { CallIdentity } from './call-identity.ts';
@@ -298,7 +299,8 @@ export class CallWork {
 
   #trackFromHead(): CallProgress {
     const { received: count, checksum, resume } = this.#call.head;
-    return this.#track({ count, checksum }, resume === undefined ? {} : readResume(resume));
+    const algorithm = checksumAlgorithmOf(this.#link.version, this.#call.head);
+    return this.#track({ count, checksum, algorithm }, resume === undefined ? {} : readResume(resume));
   }
 
   #track(delivered: Delivered, resume: Resume): CallProgress {

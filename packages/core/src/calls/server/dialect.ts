@@ -1,4 +1,5 @@
 import type { ServedSession } from '../../session/served-session.ts';
+import { sendBulk, travelsAsBulk } from '../bulk-messages.ts';
 import { callMessage, probeId } from '../call-messages.ts';
 import type { CallHead, CallReply, CallRequest, Received } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
@@ -45,7 +46,9 @@ export function dialectOf(version: number, connection: ServedSession): ClientDia
     takesAsText: travelsAsText,
     read: (request) => (request.head.type === 'call' && request.head.id === probeId ? undefined : request),
     send: (reply, value, cookie) =>
-      connection.send(shortMessage(version, reply, value, cookie) ?? callMessage(reply, value, cookie)),
+      travelsAsBulk(version, reply, value)
+        ? sendBulk(connection, reply, value, cookie)
+        : connection.send(shortMessage(version, reply, value, cookie) ?? callMessage(reply, value, cookie)),
     adapt: (value) => value,
     finish: () => false,
   };

@@ -1,4 +1,5 @@
 import { ItemChecksum } from '../item-checksum.ts';
+import type { ChecksumAlgorithm } from '../item-checksum.ts';
 import type { EncodedValue } from '../values.ts';
 import type { Placing } from './key-scheme.ts';
 import type { CheckpointPlace } from './open-calls.ts';
@@ -14,6 +15,7 @@ export interface Delivered {
   readonly count: number;
   /** Undefined if its client keeps none. */
   readonly checksum: string | undefined;
+  readonly algorithm: ChecksumAlgorithm;
 }
 
 /**
@@ -57,7 +59,7 @@ export class StreamPosition {
     this.start = checkpoint?.items ?? (beginsAgain ? 0 : delivered.count);
     this.#forgivesFirst = beginsAgain && checkpoint === undefined;
     this.#hasCheckpoint = checkpoint !== undefined;
-    this.#items = ItemChecksum.behind(checkpoint?.items ?? 0, checkpoint?.checksum);
+    this.#items = new ItemChecksum(delivered.algorithm, checkpoint?.items ?? 0, checkpoint?.checksum);
     this.#step = checkpoint?.step ?? retried?.[2] ?? 0;
     this.#offset = checkpoint === undefined ? retried?.[1] : checkpoint.offset;
     this.#prologue = new Set(this.start === 0 ? [] : prologue);
@@ -71,7 +73,9 @@ export class StreamPosition {
 
   /** What the reader has, once the items of this run have arrived. */
   get reached(): Delivered {
-    return this.hasCaughtUp ? { count: this.count, checksum: this.#items.text } : this.delivered;
+    return this.hasCaughtUp
+      ? { ...this.delivered, count: this.count, checksum: this.#items.text }
+      : this.delivered;
   }
 
   get hasCaughtUp(): boolean {
@@ -115,7 +119,7 @@ export class StreamPosition {
     if (this.#offset !== undefined) [this.#offset, this.#step] = [undefined, 0];
     if (this.#hasCheckpoint || this.start === 0) return;
     this.#hasSkipped = true;
-    this.#items = ItemChecksum.behind(this.start, this.delivered.checksum);
+    this.#items = new ItemChecksum(this.delivered.algorithm, this.start, this.delivered.checksum);
   }
 
   add(item: EncodedValue): 'new' | 'repeated' | 'diverged' {
@@ -127,7 +131,7 @@ export class StreamPosition {
     if (this.count < count || checksum === '' || this.#items.text === checksum) return 'repeated';
     if (!this.#forgivesFirst || !this.#isContinuing) return 'diverged';
     this.#hasOtherFirst = true;
-    this.#items = ItemChecksum.behind(count, checksum);
+    this.#items = new ItemChecksum(this.delivered.algorithm, count, checksum);
     return 'repeated';
   }
 

@@ -1,0 +1,159 @@
+// Downloads and uploads of large chunks fail over between this tree and releases, which have another checksum and another form for them.
+import { createHash, hash } from 'node:crypto';
+import { pathToFileURL } from 'node:url';
+import { builtRelease } from '@rserpool/testkit/releases';
+import type { Release } from '@rserpool/testkit/releases';
+import * as today from 'rserpool';
+import type { Call, ServeOptions } from 'rserpool';
+import { describe, expect, onTestFinished, test } from 'vitest';
+
+type Library = typeof today;
+const load = async (release: Release) =>
+  (await import(pathToFileURL((await builtRelease(release)).library).href)) as Library;
+const libraries: Record<string, Library> = {
+  today,
+  '0.4': await load('795df2c9'),
+  '0.2': await load('1cb8fd47'),
+  '0.1': await load('6cb51ea1'),
+};
+
+/** More than the credit of a stream. */
+const itemsPerServer = 70;
+const never = new Promise<never>(() => undefined);
+const chunkOf = (index: number): Buffer => Buffer.alloc(index % 5 === 0 ? 100 : 8_192 + index, `${index},`);
+const digestOf = (bytes: Uint8Array): string => hash('sha256', bytes);
+const digestsUpTo = (count: number) => Array.from({ length: count }, (_, index) => digestOf(chunkOf(index)));
+
+/** Runs one server at a time: each `next` kills the last one. */
+async function startPool<H extends object>(
+  client: string,
+  handlersOf: (turn: number) => H,
+  options: ServeOptions = {},
+) {
+  const common = { log: today.silent, transport: 'tcp' } as const;
+  const registrar = await today.Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...common });
+  const network = { registrars: [registrar.asapAddress], ...common };
+  const pool = libraries[client]!.connect<H>('files', { ...network, timeoutMs: 60_000 });
+  const servers: today.PoolServer[] = [];
+  onTestFinished(async () => {
+    await pool.close();
+    await servers.at(-1)?.abort();
+    await registrar.stop();
+  });
+  async function next(name: string | undefined) {
+    if (name === undefined) return;
+    const settings = { ...network, key: '5e'.repeat(32), ...options };
+    servers.push(await libraries[name]!.serve<object>('files', handlersOf(servers.length), settings));
+    await servers.at(-2)?.abort();
+  }
+  return { pool, next };
+}
+
+type Style = 'restarts' | 'reads call.received' | 'has checkpoints' | 'has steps';
+
+/** Each server but the last hangs after its share, and is killed. The last one can get the end of the previous share wrong. */
+async function download(client: string, route: string, style: Style, fault?: 'other byte' | 'fewer items') {
+  const servers = route.split(' > ');
+  const starts: number[] = [];
+  const steps: number[] = [];
+  const handlersOf = (turn: number) => ({
+    async *read(_: undefined, call: Call) {
+      const isLast = turn === servers.length - 1;
+      const start = style === 'reads call.received' || style === 'has checkpoints' ? call.received : 0;
+      starts.push(start);
+      for (let index = start; index < (turn + 1) * itemsPerServer; index++) {
+        const chunk = chunkOf(index);
+        const faultHere = isLast && index === turn * itemsPerServer - 2 ? fault : undefined;
+        if (faultHere === 'fewer items') return;
+        if (faultHere === 'other byte') chunk[4_000] = 0;
+        yield chunk;
+        if (index % 60 !== 59) continue;
+        if (style === 'has checkpoints') await call.checkpoint();
+        if (style === 'has steps') await call.step(`after ${index}`, () => steps.push(index));
+      }
+      if (!isLast) await never;
+    },
+  });
+  const { pool, next } = await startPool(
+    client,
+    handlersOf,
+    style === 'has steps' ? { strict: true, methods: ['read'] } : {},
+  );
+  const digests: string[] = [];
+  await next(servers[0]);
+  try {
+    for await (const chunk of pool.read()) {
+      digests.push(digestOf(chunk));
+      chunk.fill(0); // the reader owns it
+      if (digests.length % itemsPerServer === 0) await next(servers[digests.length / itemsPerServer]);
+    }
+  } catch (error) {
+    return { digests, code: (error as today.CallError).code };
+  }
+  return { digests, starts, steps };
+}
+
+describe.each([
+  ['today', 'today > today > 0.4'],
+  ['today', 'today > 0.4 > today'],
+  ['today', 'today > 0.4 > 0.4'],
+  ['today', '0.4 > today > 0.4'],
+  ['today', 'today > today > today'],
+  ['0.4', 'today > 0.4 > today'],
+])('a client of %s, with the servers %s', (client, route) => {
+  test.each([
+    ['restarts', [0, 0, 0], []],
+    ['reads call.received', [0, 70, 140], []],
+    ['has checkpoints', [0, 60, 120], []],
+    ['has steps', [0, 0, 0], [59, 119, 179]],
+  ] as const)('gets each item once from a handler that %s', async (style, starts, steps) => {
+    expect(await download(client, route, style)).toEqual({ digests: digestsUpTo(210), starts, steps });
+  });
+
+  test.each([
+    ['restarts', 'other byte'],
+    ['restarts', 'fewer items'],
+    ['has checkpoints', 'other byte'],
+    ['has steps', 'other byte'],
+  ] as const)('notices a difference in a handler that %s: %s', async (style, fault) => {
+    expect(await download(client, route, style, fault)).toEqual({
+      digests: digestsUpTo(140),
+      code: 'stream-diverged',
+    });
+  });
+
+  test('uploads from a reused buffer to a handler that overwrites its parts', async () => {
+    const servers = route.split(' > ');
+    const { pool, next } = await startPool(client, () => ({
+      async write(parts: AsyncIterable<Buffer>) {
+        const sum = createHash('sha256');
+        for await (const part of parts) {
+          sum.update(part);
+          part.fill(0);
+        }
+        return sum.digest('hex');
+      },
+    }));
+    const expected = createHash('sha256');
+    async function* parts() {
+      const buffer = Buffer.alloc(20_000);
+      for (let index = 1; index < 60; index++) {
+        if (index % 20 === 0) await next(servers[index / 20]);
+        expected.update(buffer.fill(index));
+        yield buffer;
+      }
+    }
+    await next(servers[0]);
+    expect(await pool.write(parts())).toBe(expected.digest('hex'));
+  });
+});
+
+test.each(['0.2', '0.1'])('a download continues at a server of %s, and is still compared', async (old) => {
+  expect(await download('today', `today > ${old} > today`, 'restarts')).toMatchObject({
+    digests: digestsUpTo(210),
+  });
+  expect(await download('today', `today > ${old}`, 'restarts', 'other byte')).toEqual({
+    digests: digestsUpTo(70),
+    code: 'stream-diverged',
+  });
+});
