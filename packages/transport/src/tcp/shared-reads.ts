@@ -15,6 +15,9 @@ interface Internals {
 /**
  * Lets a socket read into one buffer of the process instead of emitting 'data', for which Node allocates 64 KiB each time. This is the option
  * `onread` of `net.connect`, which Node does not offer for accepted sockets. Where its fields are not found, 'data' goes on.
+ *
+ * The private fields pay: tiny calls take about 10 % more CPU time with 'data' on both sides, and about 5 % more if only the connecting side
+ * shares the buffer, which is all that `onread` allows (`bench/call/run.ts release --only tcp`, with this function disabled).
  * @param decoder is told to keep its bytes after each chunk, since the next read of any socket overwrites them
  */
 export function shareReads(
