@@ -4,6 +4,7 @@ import { encodeControlFrame, type MessageTransport } from '@rserpool/wire';
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import type { TransportLog } from '../transport-log.ts';
 import type { InboxOptions } from './inbox.ts';
+import type { SharedIntervals } from './shared-intervals.ts';
 
 export interface TcpAssociationOptions {
   readonly socket: Socket;
@@ -11,6 +12,8 @@ export interface TcpAssociationOptions {
   readonly timing: TransportTiming;
   readonly log: TransportLog;
   readonly budgets: InboxOptions['budgets'];
+  /** The transport's timers for heartbeats. Default: the association has its own timer. */
+  readonly intervals?: SharedIntervals;
   /** Accept a peer that uses ASAP without framing. */
   readonly acceptBareAsap: boolean;
   readonly role: ConnectingRole | AcceptingRole;

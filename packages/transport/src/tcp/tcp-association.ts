@@ -44,7 +44,7 @@ export class TcpAssociation implements Association {
   readonly #options: TcpAssociationOptions;
   readonly #socket: Socket;
   readonly #decoder: FrameDecoder;
-  readonly #heartbeat = new Heartbeat();
+  readonly #heartbeat: Heartbeat;
   readonly #receipt: Receipt;
   readonly #inbox: Inbox;
   readonly #sender: Sender;
@@ -82,6 +82,7 @@ export class TcpAssociation implements Association {
       maxMessageBytes: limits.maxMessageBytes,
       acceptBareAsap: options.acceptBareAsap,
     });
+    this.#heartbeat = new Heartbeat(options.intervals);
     this.#receipt = new Receipt(timing.acknowledgeDelayMs, () => this.#sender.schedule());
     const [address = ''] = this.#remoteTransport.addresses;
     this.#inbox = new Inbox({ limits, receipt: this.#receipt, budgets: options.budgets, address });
@@ -282,6 +283,7 @@ export class TcpAssociation implements Association {
         break;
       case 'heartbeat':
         this.#sender.answerHeartbeat(frame.token);
+        this.#heartbeat.receivedHeartbeat();
         this.#acknowledged(frame.count);
         break;
       case 'heartbeat-ack':
@@ -343,6 +345,8 @@ export class TcpAssociation implements Association {
       peerTimeoutMs: hello.heartbeatTimeoutMs,
       // A side that waits for an acknowledgement which it cannot read must not wait for ever.
       isReading: () => !this.#waitsForTurn && (!this.#isFull || this.#owesWritable),
+      // A full side cannot answer the peer's heartbeats, and only an answer from the peer shows that its stall is over.
+      maySkip: () => 'accept' in this.#options.role && !this.#isFull && !this.isPeerStalled,
       sendHeartbeat: (token) => {
         this.#sender.heartbeat(token);
         if (this.#isFull) this.#readOn(); // other associations may have given back some of the budget

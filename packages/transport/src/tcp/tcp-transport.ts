@@ -10,6 +10,7 @@ import { transportErrorOf } from '../transport-error-of.ts';
 import { limitedLog } from '../transport-log.ts';
 import type { TransportLog } from '../transport-log.ts';
 import type { AcceptingRole, ConnectingRole } from './association-options.ts';
+import { SharedIntervals } from './shared-intervals.ts';
 import { tcpTarget, tcpTransportOf } from './tcp-address.ts';
 import { TcpAssociation } from './tcp-association.ts';
 import { TlsLayer } from './tls-layer.ts';
@@ -41,6 +42,7 @@ export class TcpTransport implements TransportPort {
   readonly #tls: TlsLayer | undefined;
   readonly #parts: SharedPlaces;
   readonly #held: SharedPlaces;
+  readonly #intervals = new SharedIntervals();
 
   /** @throws TransportError invalid-argument for limits or timing out of range */
   constructor(options: TcpTransportOptions = {}) {
@@ -146,12 +148,16 @@ export class TcpTransport implements TransportPort {
     socket: Socket,
     role: ConnectingRole | AcceptingRole,
   ): TcpAssociation {
-    const limits = this.#limits;
-    const timing = this.#timing;
-    const log = this.#log;
-    const acceptBareAsap = 'accept' in role && this.#options.acceptBareAsap === true;
-    const budgets = { parts: this.#parts, held: this.#held };
-    const association = new TcpAssociation({ socket, limits, timing, log, budgets, acceptBareAsap, role });
+    const association = new TcpAssociation({
+      socket,
+      role,
+      limits: this.#limits,
+      timing: this.#timing,
+      log: this.#log,
+      budgets: { parts: this.#parts, held: this.#held },
+      intervals: this.#intervals,
+      acceptBareAsap: 'accept' in role && this.#options.acceptBareAsap === true,
+    });
     associations?.add(association);
     socket.once('close', () => associations?.delete(association));
     return association;
