@@ -1,15 +1,10 @@
 // What all processes of the benchmark know.
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { preSharedKeyTls } from 'rserpool';
 import { cpuMs } from '../measures.ts';
 
-const key = Buffer.alloc(32, 1);
-export const networks = {
-  default: {},
-  tls: { tls: preSharedKeyTls({ identity: 'bench', key, keyOf: () => key }) },
-};
-export type NetworkName = keyof typeof networks;
+export const networkNames = ['default', 'tls'] as const;
+export type NetworkName = (typeof networkNames)[number];
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;

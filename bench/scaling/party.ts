@@ -1,10 +1,12 @@
-// Some servers or clients in a process of their own. Arguments: the network, the registrar, the role, and their number.
+// A registrar, or some servers or clients, in a process of their own. Arguments: the library, the network, the role, the number of servers
+// or clients, and their registrar.
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, serve, silent } from 'rserpool';
+import tls from 'node:tls';
+import type * as Library from 'rserpool';
 import type { Pool } from 'rserpool';
-import { networks, usage } from './common.ts';
-import type { NetworkName, Request } from './common.ts';
+import { usage } from './common.ts';
+import type { Request } from './common.ts';
 
 /** On average. */
 const callIntervalMs = 200;
@@ -13,8 +15,16 @@ interface Named {
   name(): string;
 }
 
-const [network, registrar = '', role, count] = process.argv.slice(2);
-const options = { registrars: [registrar], log: silent, ...networks[network as NetworkName] };
+const [library = '', networkName, role, count = 0, registrar = ''] = process.argv.slice(2);
+const { Registrar, connect, preSharedKeyTls, serve, silent } = (await import(library)) as typeof Library;
+// Handshakes are not measured, and the curve that Node 20 chooses for pre-shared keys makes 10,000 of them take minutes.
+tls.DEFAULT_ECDH_CURVE = 'X25519';
+const key = Buffer.alloc(32, 1);
+const network = {
+  log: silent,
+  ...(networkName === 'tls' && { tls: preSharedKeyTls({ identity: 'bench', key, keyOf: () => key }) }),
+};
+const options = { ...network, registrars: [registrar] };
 const clients: Pool<Named>[] = [];
 
 async function slowestCallMs(client: Pool<Named>, durationMs: number): Promise<number> {
@@ -53,4 +63,7 @@ for (let made = 0; made < Number(count); made += 1) {
     );
 }
 process.on('message', (request: Request) => void answer(request).then((result) => process.send?.(result)));
-process.send?.('ready');
+if (role === 'registrar') {
+  const { asapAddress } = await Registrar.start({ ...network, asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
+  process.send?.(asapAddress);
+} else process.send?.('ready');
