@@ -313,7 +313,7 @@ export class TcpAssociation implements Association {
 
   /** @param hello undefined if the peer uses ASAP without framing */
   #opened(hello: HelloFrame | undefined): void {
-    const { limits, role } = this.#options;
+    const { limits, timing, role } = this.#options;
     this.#timeout.stop();
     this.#phase = 'up';
     this.#bare = hello === undefined;
@@ -329,16 +329,13 @@ export class TcpAssociation implements Association {
     if (!this.#acceptsMessages) this.#startClosing();
     // Without framing, the stream must hold back the end of the connection until its last messages are read.
     if (!this.#bare) shareReads(this.#socket, this.#decoder, (chunk) => this.#receive(chunk));
-    this.#startHeartbeat(hello);
+    if (hello === undefined) this.#socket.setKeepAlive(true, timing.heartbeatIntervalMs);
+    else this.#startHeartbeat(hello);
     this.handshakes?.open(hello?.repeatsHandshake === true);
   }
 
-  #startHeartbeat(hello: HelloFrame | undefined): void {
+  #startHeartbeat(hello: HelloFrame): void {
     const { heartbeatIntervalMs, heartbeatTimeoutMs } = this.#options.timing;
-    if (hello === undefined) {
-      this.#socket.setKeepAlive(true, heartbeatIntervalMs);
-      return;
-    }
     this.#heartbeat.start({
       intervalMs: heartbeatIntervalMs,
       timeoutMs: heartbeatTimeoutMs,
