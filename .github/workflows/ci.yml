@@ -3,7 +3,7 @@ name: CI
 on:
   push:
     branches: [main]
-    tags: ['v*']
+  workflow_call: # release.yml runs these checks for a tag
   pull_request:
   workflow_dispatch:
   schedule:

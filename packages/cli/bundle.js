@@ -57,22 +57,29 @@ const worker = await build({
   logLevel: 'warning',
 });
 
-/** Licences want their text beside the code. */
-function licenceText(folder) {
-  const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
-  const text = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry));
-  if (text === undefined) throw new Error(`${name} comes without the text of its licence`);
-  return `${name} ${version}\n\n${readFileSync(join(folder, text), 'utf8').trim()}\n`;
+function packageIn(folder) {
+  const { name, version } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));
+  return { name, version, folder };
 }
 
-const folders = Object.keys(metafile.inputs).map(
+/** Licences want their text beside the code. */
+function licenceText({ name, version, folder }) {
+  const text = readdirSync(join(root, folder)).find((entry) => /^licen[cs]e/i.test(entry));
+  if (text === undefined) throw new Error(`${name} comes without the text of its licence`);
+  return `${name} ${version}\n\n${readFileSync(join(root, folder, text), 'utf8').trim()}\n`;
+}
+
+const folders = Object.keys({ ...metafile.inputs, ...worker.metafile.inputs }).map(
   (path) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(path)?.[0],
 );
 const bundled = new Set(['node_modules/preact', ...folders.filter(Boolean)]); // preact is in the live page
+const packages = [...bundled].sort().map(packageIn);
 const licences = 'third-party-licences.txt';
-const texts = [...bundled].sort().map((folder) => licenceText(join(root, folder)));
+const texts = packages.map(licenceText);
 writeFileSync(join(outdir, licences), texts.join(`\n${'-'.repeat(80)}\n\n`));
+const inventory = 'third-party-packages.json'; // for audits, which cannot look into a bundle
+writeFileSync(join(outdir, inventory), `${JSON.stringify(packages, null, 2)}\n`);
 
 const outputs = Object.keys({ ...metafile.outputs, ...worker.metafile.outputs });
-const written = new Set([licences, ...outputs.map((path) => basename(path))]);
+const written = new Set([licences, inventory, ...outputs.map((path) => basename(path))]);
 for (const name of readdirSync(outdir)) if (!written.has(name)) rmSync(join(outdir, name));

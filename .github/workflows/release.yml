@@ -1,0 +1,70 @@
+name: Release
+
+on:
+  push:
+    tags: ['v*']
+
+permissions:
+  contents: read
+
+jobs:
+  pack:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Check the repository's address and the versions
+        run: node scripts/check-release.js "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - name: Check that the repository is public
+        if: github.event.repository.private
+        run: echo '::error::npm accepts provenance only from a public repository.' && exit 1
+      - run: npm ci --ignore-scripts --no-audit --no-fund
+      - run: npm run pack
+      - uses: actions/upload-artifact@v4
+        with:
+          name: tarballs
+          path: dist/npm/*.tgz
+          if-no-files-found: error
+
+  audit:
+    needs: pack
+    uses: ./.github/workflows/audit.yml
+
+  ci:
+    needs: pack
+    uses: ./.github/workflows/ci.yml
+
+  # Only this job can publish, and it runs no code of the repository or its dependencies.
+  publish:
+    needs: [audit, ci]
+    strategy:
+      max-parallel: 1
+      matrix:
+        package: [rserpool, rserpool-sctp, rserpool-opentelemetry]
+    runs-on: ubuntu-24.04 # provenance needs a runner that GitHub hosts
+    timeout-minutes: 10
+    environment: npm
+    permissions:
+      id-token: write # for provenance and trusted publishing
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: tarballs
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Publish with provenance
+        env:
+          PACKAGE: ${{ matrix.package }}
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }} # needed only until the package has a trusted publisher
+        run: |
+          registry=$(npm config get registry)
+          if [ -n "$NPM_TOKEN" ]; then npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"; fi
+          npm publish "./$PACKAGE-${GITHUB_REF_NAME#v}.tgz" --provenance --access public
