@@ -1,7 +1,6 @@
 // Writes into dist/npm what goes to npm: `rserpool`, the library and the command in one package, `@rserpool/sctp`, and `@rserpool/opentelemetry`.
 // The first two need no other package: ARCHITECTURE.md says why. `npm run pack` builds before, and packs afterwards.
-import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleBrowser, bundleLibrary, bundleSimulator } from './npm-packages/bundles.ts';
@@ -27,11 +26,15 @@ const packages = join(root, 'packages');
 const newFolder = process.argv[2];
 const output = newFolder ?? join(root, 'dist/npm');
 
+/** The owner fills these in: see CONTRIBUTING.md. */
+const { author, repository } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+  readonly author?: unknown;
+  readonly repository?: { readonly url?: string };
+};
 /** The page of the repository. */
-const home = homeOf(
-  spawnSync('git', ['remote', 'get-url', 'origin'], { cwd: root, encoding: 'utf8' }).stdout,
-);
-if (home === undefined) console.log('git has no remote "origin": the packages will name no repository');
+const home = repository?.url?.replace(/^git\+|\.git$/g, '');
+if (home === undefined)
+  console.log('package.json has no repository.url: the packages will not link to the manual');
 
 if (newFolder === undefined) rmSync(output, { recursive: true, force: true });
 await writePackage('sctp');
@@ -65,10 +68,7 @@ await bundleSimulator(join(packages, 'simulator'), join(rserpool, 'dist'), optio
 cpSync(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });
 cpSync(join(packages, 'cli/wireshark'), join(rserpool, 'wireshark'), { recursive: true });
 cpSync(join(packages, 'web/dist/live.html'), join(rserpool, 'dist/live.html'));
-cpSync(join(packages, 'cli/dist/bundle'), join(rserpool, 'dist/bundle'), {
-  recursive: true,
-  filter: (path) => !path.endsWith('.map'),
-});
+copyWithoutMaps(join(packages, 'cli/dist/bundle'), join(rserpool, 'dist/bundle'));
 
 interface Additions {
   readonly manifest?: object;
@@ -96,7 +96,6 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
   }
   const external = Object.keys(others.peerDependencies ?? {});
   await bundleLibrary(entries, additions.threads ?? {}, join(to, 'dist'), external);
-  const about = home && { homepage: home, repository: { type: 'git', url: `git+${home}.git` } };
   Object.assign(published, additions.exports);
   // TypeScript reads `types` and `typesVersions` instead of `exports` if `moduleResolution` is node10, the default for CommonJS.
   const { types, default: main } = published['.'] ?? {};
@@ -108,17 +107,31 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
   const manifest = {
     ...others,
     ...bundled,
-    ...about,
+    author,
+    repository,
+    homepage: home,
     publishConfig,
     main,
     types: types?.default,
     typesVersions: subpaths.length === 0 ? undefined : { '*': Object.fromEntries(subpaths) },
-    exports: published,
+    exports: { ...published, './package.json': './package.json' },
     ...additions.manifest,
   };
   writeFileSync(join(to, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   writeFileSync(join(to, 'README.md'), withWholeLinks(readFileSync(join(from, 'README.md'), 'utf8')));
   cpSync(join(root, 'LICENSE'), join(to, 'LICENSE'));
+  if (existsSync(join(root, 'NOTICE'))) cpSync(join(root, 'NOTICE'), join(to, 'NOTICE'));
+}
+
+/** The command's source maps are larger than all of the library's, and no application's stack passes through the command. */
+function copyWithoutMaps(from: string, to: string): void {
+  mkdirSync(to);
+  for (const name of readdirSync(from).filter((each) => !each.endsWith('.map')))
+    writeFileSync(join(to, name), withoutMapComment(readFileSync(join(from, name), 'utf8')));
+}
+
+function withoutMapComment(code: string): string {
+  return code.replace(/\/\/# sourceMappingURL=.*\n?$/, '');
 }
 
 /** Writes an entry's declarations. They exist once, as CommonJS, so that a program with both kinds of modules has each type once. */
@@ -160,7 +173,7 @@ function copyTypes(file: string, to: string): string {
       return `'${path.startsWith('.') ? path : `./${path}`}'`;
     },
   );
-  writeFileSync(copy, text.replace(/\/\/# sourceMappingURL=.*\n?/, ''));
+  writeFileSync(copy, withoutMapComment(text));
   return copy;
 }
 
@@ -172,12 +185,6 @@ function declarationsOf(target: string, importer: string): string | undefined {
   const [, name, path = ''] = /^@rserpool\/([^/]+)(.*)$/.exec(target) ?? [];
   if (name === undefined) return undefined;
   return join(packages, name, readManifest(name).exports[`.${path}`]?.types ?? '');
-}
-
-/** @param remote any kind of address, perhaps with a password, which must not become public */
-function homeOf(remote: string): string | undefined {
-  const [, host, path] = /^(?:\w+:\/\/)?(?:.*@)?([\w-]+\.[\w.-]+)[:/](.+?)(?:\.git)?\s*$/.exec(remote) ?? [];
-  return host === undefined || path === undefined ? undefined : `https://${host}/${path}`;
 }
 
 /** A package has no other pages, so links into the repository need its address. Without one they become text. */

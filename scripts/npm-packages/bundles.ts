@@ -1,18 +1,45 @@
 // The JavaScript of the packages for npm.
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { build, type BuildOptions } from 'esbuild';
+import { splitBarrels } from './split-barrels.ts';
 
 /** Source files by the name of their bundle. */
 type Entries = Readonly<Record<string, string>>;
 
+const root = fileURLToPath(new URL('../..', import.meta.url));
+
 const common: BuildOptions = {
+  absWorkingDir: root,
   conditions: ['@rserpool/source'],
   bundle: true,
   platform: 'node',
   target: 'node20.19',
   logLevel: 'warning',
 };
+
+const commonJs: BuildOptions = {
+  format: 'cjs',
+  outExtension: { '.js': '.cjs' },
+  sourcesContent: false, // stack traces need no source text, and the maps of the ES modules have it
+};
+
+/**
+ * Writes bundles with their source maps. A map names its sources relative to its own folder. So esbuild is told that the folder is `dist` of
+ * the repository: the sources are then `../packages/NAME/src/...`, wherever the repository and `outdir` are.
+ */
+async function buildWithMaps(outdir: string, options: BuildOptions): Promise<void> {
+  const { outputFiles } = await build({
+    ...common,
+    ...options,
+    outdir: 'dist',
+    sourcemap: true,
+    write: false,
+  });
+  mkdirSync(outdir, { recursive: true });
+  for (const { path, contents } of outputFiles) writeFileSync(join(outdir, basename(path)), contents);
+}
 
 /** Writes NAME.js for each entry and thread, and NAME.cjs for each entry: Jest cannot load ES modules by default. */
 export async function bundleLibrary(
@@ -22,18 +49,18 @@ export async function bundleLibrary(
   external: string[],
 ): Promise<void> {
   const entryPoints = { ...entries, ...threads };
-  await build({ ...common, entryPoints, outdir, external, format: 'esm', splitting: true });
+  const plugins = [splitBarrels(Object.values(entryPoints))];
+  await buildWithMaps(outdir, { entryPoints, external, format: 'esm', splitting: true, plugins });
 
   // esbuild splits only ES modules. The entries share one file, and so their classes. Each runs only when it is required.
   const lines = Object.entries(entries).map(
     ([name, file]) => `exports['${name}'] = () => ({ ...require(${JSON.stringify(file)}) });`,
   );
-  await build({
-    ...common,
-    stdin: { contents: lines.join('\n'), resolveDir: outdir },
-    outfile: join(outdir, 'library.cjs'),
+  await buildWithMaps(outdir, {
+    ...commonJs,
+    stdin: { contents: lines.join('\n'), resolveDir: root, sourcefile: 'entries.cjs' },
+    entryNames: 'library',
     external,
-    format: 'cjs',
     supported: { 'dynamic-import': false },
     define: { 'import.meta.url': 'bundleUrl' },
     banner: { js: "'use strict';\nconst bundleUrl = require('node:url').pathToFileURL(__filename).href;" },
@@ -44,22 +71,15 @@ export async function bundleLibrary(
 
 /** Writes browser.js, which a page can also load without a bundler, and browser.cjs. */
 export async function bundleBrowser(file: string, outdir: string): Promise<void> {
-  const options = {
-    ...common,
-    platform: 'browser',
-    target: 'es2022',
-    entryPoints: [file],
-  } satisfies BuildOptions;
-  await build({
-    ...options,
-    format: 'esm',
-    minify: true,
-    outfile: join(outdir, 'browser.js'),
-  });
-  await build({ ...options, format: 'cjs', outfile: join(outdir, 'browser.cjs') });
+  const options: BuildOptions = { platform: 'browser', target: 'es2022', entryPoints: { browser: file } };
+  await buildWithMaps(outdir, { ...options, format: 'esm', minify: true });
+  await buildWithMaps(outdir, { ...options, ...commonJs });
 }
 
-/** The simulator has dependencies, which an application that imports the library must not load. */
+/**
+ * The simulator has dependencies, which an application that imports the library must not load. It has no source maps, because it tells its
+ * own stack frames from those of a user's policy by the bundle's URL.
+ */
 export async function bundleSimulator(folder: string, outdir: string, external: string[]): Promise<void> {
   await build({
     ...common,

@@ -1,5 +1,6 @@
 // Both ways of installing that the README names, each into an empty project. It needs npm's registry, and installs the last commit and the tarball of `npm run pack`.
 import { execFile } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,27 +16,29 @@ const folder = mkdtempSync(join(tmpdir(), 'rserpool-install-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const nodeLts = process.env['NODE_LTS'] ?? '';
-const typedOrder =
-  /class Order \{[\s\S]*?\n\}/.exec(readFileSync(join(root, 'README.md'), 'utf8'))?.[0] ?? '';
+const guide = readFileSync(join(root, 'docs/guide.md'), 'utf8');
+/** Each program of the guide follows its file's name. */
+const guidePrograms = Object.fromEntries(
+  Array.from(guide.matchAll(/```js\n(.*?)```/gs), ({ 1: code = '', index }) => [
+    guide
+      .slice(0, index)
+      .match(/(?<=`)[\w-]+\.mjs(?=`)/g)
+      ?.at(-1) ?? '',
+    code,
+  ]),
+);
+const typedOrder = `class Order {
+  apples = 0;
+  add({ apples }: { apples: number }) { return (this.apples += apples); }
+}`;
 const order = transformSync(typedOrder, { loader: 'ts' }).code;
 const command = 'node_modules/.bin/rserpool';
 
 const files = {
   'package.json': '{}',
-  'server.mjs': `
-    import { serve } from 'rserpool';
-    ${order}
-    await serve('orders', Order);
-    console.log('ready');`,
-  'client.mjs': `
-    import { createInterface } from 'node:readline';
-    import { connect } from 'rserpool';
-    const order = connect('orders').session();
-    for await (const line of createInterface(process.stdin))
-      console.log(String(await order.add({ apples: Number(line) })));`,
+  ...guidePrograms,
   'typed.mts': `
-    import { connect, type Call } from 'rserpool';
-    declare function charge(cents: number, key: string): Promise<number>;
+    import { connect } from 'rserpool';
     ${typedOrder}
     // @ts-expect-error apples are counted in numbers
     await connect<typeof Order>('orders').session().add({ apples: 'two' });`,
@@ -67,8 +70,8 @@ async function run(cwd: string, program: string, ...args: string[]): Promise<str
 const install = (cwd: string, what: string) =>
   run(cwd, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', what);
 
-/** The README's order in separate processes. Its server is killed after each call. */
-async function totalsOfOrder(cwd: string, node: string): Promise<string[]> {
+/** Starts a registrar. @returns a function that starts programs which use it */
+async function startSite(cwd: string, node: string): Promise<(...args: string[]) => Subprocess> {
   const env: NodeJS.ProcessEnv = { ...process.env, RSERPOOL_LOG_LEVEL: 'warn' };
   const start = (...args: string[]): Subprocess => {
     const child = new Subprocess([node, ...args], { cwd, env, stderr: 'inherit' });
@@ -77,16 +80,28 @@ async function totalsOfOrder(cwd: string, node: string): Promise<string[]> {
   };
   const registrar = start(command, 'registrar', '--asap=127.0.0.1:0', '--enrp=127.0.0.1:0');
   env['RSERPOOL_REGISTRAR'] = /sctp:[/\d.:]+/.exec(await registrar.stdout.take())?.[0];
+  return start;
+}
+
+/** What the guide's client prints, if its server is killed after the first call. */
+async function countApples(cwd: string, node: string): Promise<string[]> {
+  const start = await startSite(cwd, node);
+  const server = start('server.mjs');
+  await server.stdout.take();
   const client = start('client.mjs');
-  const totals = [];
-  for (const apples of [2, 3, 5]) {
-    const server = start('server.mjs');
-    await server.stdout.take();
-    await client.write(`${apples}\n`);
-    totals.push(await client.stdout.take());
-    await server.stop('SIGKILL');
-  }
-  return totals;
+  const lines = [await client.stdout.take()];
+  client.kill('SIGSTOP'); // so that it cannot finish first
+  await start('server.mjs').stdout.take();
+  await server.stop('SIGKILL');
+  client.kill('SIGCONT');
+  while (lines.at(-1) !== '50 apples') lines.push(await client.stdout.take());
+  return lines;
+}
+
+function expectFailover(lines: readonly string[]): void {
+  expect(lines).toContainEqual(expect.stringContaining('continuing at another one'));
+  const counts = lines.filter((line) => line.endsWith(' apples'));
+  expect(counts).toEqual(Array.from({ length: 50 }, (_, index) => `${index + 1} apples`));
 }
 
 beforeAll(async () => {
@@ -105,13 +120,29 @@ describe.each([
     await install(project, source);
   }, 400_000);
 
-  test('an order survives killed servers', async () => {
-    expect(await totalsOfOrder(project, process.execPath)).toEqual(['2', '5', '10']);
+  test("the guide's basket survives a killed server", async () => {
+    expectFailover(await countApples(project, process.execPath));
+  });
+
+  test("the guide's download copies a file", async () => {
+    const bytes = randomBytes(1_000_000);
+    mkdirSync(join(project, 'shared'));
+    writeFileSync(join(project, 'shared/big.bin'), bytes);
+    const start = await startSite(project, process.execPath);
+    await start('file-server.mjs').stdout.take();
+    await start('download.mjs', 'big.bin', 'copy.bin').ended;
+    expect(readFileSync(join(project, 'copy.bin')).equals(bytes)).toBe(true);
+  });
+
+  test('package.json is exported', async () => {
+    expect(await run(project, process.execPath, '-p', "require('rserpool/package.json').name")).toBe(
+      'rserpool\n',
+    );
   });
 
   const noLts = nodeLts === '' ? 'NODE_LTS does not name the program of the current Node LTS' : undefined;
-  test.skipIf(lacks(noLts))('also on the current Node LTS', async () => {
-    expect(await totalsOfOrder(project, nodeLts)).toEqual(['2', '5', '10']);
+  test.skipIf(lacks(noLts))('the basket also survives on the current Node LTS', async () => {
+    expectFailover(await countApples(project, nodeLts));
   });
 
   test('the types know the class', async () => {

@@ -76,7 +76,7 @@ test('it needs no other package, and has no leftovers', () => {
   ]);
   const files = readdirSync(join(project, 'node_modules/rserpool'), { recursive: true }).map(String);
   expect(files).toEqual(expect.arrayContaining(['LICENSE', 'README.md']));
-  expect(files.filter((file) => /tsbuildinfo|\.map$|(?<!\.d)\.ts$/.test(file))).toEqual([]);
+  expect(files.filter((file) => /tsbuildinfo|ts\.map$|bundle.*\.map$|(?<!\.d)\.ts$/.test(file))).toEqual([]);
 });
 
 test.each(['rserpool', 'sctp', 'opentelemetry'])(
