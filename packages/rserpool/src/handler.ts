@@ -1,10 +1,11 @@
 // `rserpool/handler`: serves `rserpool/browser` from a route of the application, without a registrar or a gateway.
+import { NodeHost } from '@rserpool/transport';
 import type { ApiTag } from './calls/api-tag.ts';
 import { backgroundContext } from './calls/background-context.ts';
 import { strictRules } from './calls/call-rules.ts';
 import { guardedLog } from './calls/guarded.ts';
 import { Handlers } from './calls/server/handlers.ts';
-import { schedulerOf } from './calls/server/serve.ts';
+import { schedulerOf } from './calls/server/scheduler-of.ts';
 import { serveChecks } from './calls/server/serve-options.ts';
 import type { ServeOptions } from './calls/server/serve-options.ts';
 import type {
@@ -18,7 +19,6 @@ import { StateKeys, digest } from './calls/server/state-keys.ts';
 import { journalCiphers } from './calls/server/steps/journal-ciphers.ts';
 import { consoleLog } from './log.ts';
 import type { Log } from './log.ts';
-import { NodeHost } from './network/node-host.ts';
 import { check, checkOptions, listOf, pick, poolName, text } from './options/check-options.ts';
 import type { Checks } from './options/check-options.ts';
 import { isEmptyGuard } from './options/variables.ts';

@@ -1,7 +1,7 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { AccessRules } from '@rserpool/core';
 import type { TlsTransportOptions } from '@rserpool/transport';
+import { credentialFiles, credentialStateKey } from './credential-files.ts';
 import { readTextFile, wrongFile } from './text-file.ts';
 import type { ReadFile } from './text-file.ts';
 import { readTlsFiles } from './tls-files.ts';
@@ -26,15 +26,6 @@ export interface SecurityOptions {
    */
   readonly tlsFiles?: TlsFiles;
 }
-
-/** The files of a credential. The first three are named as in a Kubernetes secret of cert-manager. @internal */
-export const credentialFiles = {
-  certificate: 'tls.crt',
-  key: 'tls.key',
-  ca: 'ca.crt',
-  access: 'access.txt',
-  stateKey: 'state.key',
-} as const;
 
 /** What the files of {@link SecurityOptions} say. */
 export interface Secrets {
@@ -62,21 +53,6 @@ export function readSecrets(options: SecurityOptions, read: ReadFile): Secrets {
     rules: access === undefined ? undefined : readAccessFile(access, read),
     stateKey: credentialStateKey(options, read),
   };
-}
-
-/** The keys that protect the state of sessions, written as RSERPOOL_KEY is. Only the credentials of servers have them. */
-export function credentialStateKey(
-  { credential }: { readonly credential?: string | undefined },
-  read = readTextFile,
-): string | undefined {
-  const path = credential && join(credential, credentialFiles.stateKey);
-  if (path === undefined || !existsSync(path)) return undefined;
-  const keys = read('credential', path)
-    .split(/[\s,;'"]+/)
-    .filter(Boolean);
-  if (keys.length === 0 || !keys.every((key) => /^[\da-f]{64}$/i.test(key)))
-    throw wrongFile('credential', `${path}: expected keys of 64 hexadecimal digits`);
-  return keys.join(',');
 }
 
 /** @throws RSerPoolError invalid-argument @internal */

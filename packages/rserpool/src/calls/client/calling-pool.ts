@@ -1,6 +1,13 @@
 import { CallClient } from '@rserpool/core';
 import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
-import { clearTimeout, onAbort, queueMicrotask, setImmediate, setTimeout } from '@rserpool/transport';
+import {
+  clearTimeout,
+  onAbort,
+  queueMicrotask,
+  setImmediate,
+  setTimeout,
+  NodeHost,
+} from '@rserpool/transport';
 import type { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
@@ -8,7 +15,6 @@ import { pick } from '../../options/check-options.ts';
 import type { Given } from '../../options/check-options.ts';
 import type { ElementAttempts } from '../../client/element-attempts.ts';
 import { consoleLog } from '../../log.ts';
-import { NodeHost } from '../../network/node-host.ts';
 import { PoolUser } from '../../client/pool-user.ts';
 import type { PoolUserOptions } from '../../client/pool-user.ts';
 import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';

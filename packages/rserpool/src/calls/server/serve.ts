@@ -1,5 +1,5 @@
-import { CallScheduler, CallServer, callLimitDefaults } from '@rserpool/core';
-import type { CallServerOptions } from '@rserpool/core';
+import { CallServer } from '@rserpool/core';
+import type { CallScheduler, CallServerOptions } from '@rserpool/core';
 import { AsyncContext } from '@rserpool/transport';
 import { checkOptions, pick, poolName, wrongArgument } from '../../options/check-options.ts';
 import type { Given } from '../../options/check-options.ts';
@@ -22,7 +22,7 @@ import type { Origin } from '../../compatibility/call-origin.ts';
 import { strictRules } from '../call-rules.ts';
 import { guarded, guardedLog } from '../guarded.ts';
 import { Handlers } from './handlers.ts';
-import { heapBudgets } from './heap-budgets.ts';
+import { schedulerOf } from './scheduler-of.ts';
 import { replacingReloaded } from '../../compatibility/hot-reload.ts';
 import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
@@ -204,19 +204,6 @@ function balance(
       intervalMs,
       log,
     });
-}
-
-export function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, unknown>>): CallScheduler {
-  const {
-    maxConcurrentCalls = callLimitDefaults.maxConcurrentCalls,
-    maxQueuedCalls = 10 * maxConcurrentCalls,
-  } = options;
-  return new CallScheduler(host, {
-    maxConcurrentCalls,
-    maxQueuedCalls,
-    budgets: heapBudgets(),
-    ...pick(options, ['maxStreams', 'maxSessions', 'adaptiveConcurrency']),
-  });
 }
 
 function serveCalls(

@@ -6,7 +6,7 @@ import { withEnvironment } from '../../options/environment.ts';
 import type { Log } from '../../log.ts';
 import { cookieSeal } from '../../server/pool-element-options.ts';
 import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
-import { credentialStateKey } from '../../security/credential.ts';
+import { credentialStateKey } from '../../security/credential-files.ts';
 import { readVariable } from '../../options/variables.ts';
 import type { ServeOptions } from './serve-options.ts';
 

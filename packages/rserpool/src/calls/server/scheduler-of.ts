@@ -1,0 +1,20 @@
+// Apart from serve.ts, so that `rserpool/handler` does not load the pool element and its transports.
+import { CallScheduler, callLimitDefaults } from '@rserpool/core';
+import type { NodeHost } from '@rserpool/transport';
+import { pick } from '../../options/check-options.ts';
+import type { Given } from '../../options/check-options.ts';
+import { heapBudgets } from './heap-budgets.ts';
+import type { ServeOptions } from './serve-options.ts';
+
+export function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, unknown>>): CallScheduler {
+  const {
+    maxConcurrentCalls = callLimitDefaults.maxConcurrentCalls,
+    maxQueuedCalls = 10 * maxConcurrentCalls,
+  } = options;
+  return new CallScheduler(host, {
+    maxConcurrentCalls,
+    maxQueuedCalls,
+    budgets: heapBudgets(),
+    ...pick(options, ['maxStreams', 'maxSessions', 'adaptiveConcurrency']),
+  });
+}

@@ -1,0 +1,28 @@
+// Apart from credential.ts, so that `rserpool/handler` can read a state key without loading TLS.
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { readTextFile, wrongFile } from './text-file.ts';
+
+/** The files of a credential. The first three are named as in a Kubernetes secret of cert-manager. @internal */
+export const credentialFiles = {
+  certificate: 'tls.crt',
+  key: 'tls.key',
+  ca: 'ca.crt',
+  access: 'access.txt',
+  stateKey: 'state.key',
+} as const;
+
+/** The keys that protect the state of sessions, written as RSERPOOL_KEY is. Only the credentials of servers have them. */
+export function credentialStateKey(
+  { credential }: { readonly credential?: string | undefined },
+  read = readTextFile,
+): string | undefined {
+  const path = credential && join(credential, credentialFiles.stateKey);
+  if (path === undefined || !existsSync(path)) return undefined;
+  const keys = read('credential', path)
+    .split(/[\s,;'"]+/)
+    .filter(Boolean);
+  if (keys.length === 0 || !keys.every((key) => /^[\da-f]{64}$/i.test(key)))
+    throw wrongFile('credential', `${path}: expected keys of 64 hexadecimal digits`);
+  return keys.join(',');
+}
