@@ -191,7 +191,7 @@ async function interrupt(mix: Mix, method: 'buy' | 'pay' | 'tell', note?: string
 const linesOf = (cart: Cart): Promise<string> => outcomeOf(cart.view());
 /** An error that names the version, or the feature, that is missing. The text of a handler's exception is only logged. */
 const refusal =
-  /^(old-server|timeout|state-refused|invalid-argument|failed): .*(0\.[34]|steps|checkpoint|not the token|log says why)/;
+  /^(old-server|timeout|state-refused|invalid-argument|failed): .*(0\.[34]|steps|checkpoint|not the token|token is malformed|log says why)/;
 
 const named = mixes.map((mix) => [mix.name, mix] as const);
 

@@ -175,7 +175,7 @@ test.each<[boolean, Partial<Mishap>, Fault]>([
   [false, {}, server('stop', 'carts-2')],
   [false, {}, onClient('client-2')],
   [false, {}, outage],
-  [false, { isStream: true, text: 'its time was over before its turn came' }, server('stop', 'files-2')],
+  [false, { isStream: true, text: "the call timed out in the server's queue" }, server('stop', 'files-2')],
   [false, { isStream: true }, server('stop', 'files-2')],
   [false, { kind: 'wrong' }, server('stop', 'files-2')],
 ])('it is %s that a call with %j may time out through %j', (isExcused, more, fault) => {

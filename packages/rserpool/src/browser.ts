@@ -112,6 +112,7 @@ function proxyOf(target: Target, entryName: string): object {
 
 function targetOf(caller: string, session: Closable): Target & { readonly session: PageSession } {
   const target = (Object(session) as { [getTarget]?: () => Target })[getTarget]?.();
-  if (target?.session === undefined) throw new TypeError(`${caller}: expected a session`);
+  if (target?.session === undefined)
+    throw new TypeError(`${caller}: expected a session. Pass the result of 'connect(url).session()'.`);
   return { ...target, session: target.session };
 }

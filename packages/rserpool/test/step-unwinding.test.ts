@@ -69,7 +69,7 @@ describe('with unwind, a discarded run', () => {
     const release = vi.fn();
     const { order } = await servedOrder((call) => call.step('ship', unavailable).finally(release), unwind);
     await errorOf(order.run('first'));
-    await expect(order.run('second')).rejects.toThrow('others can only read');
+    await expect(order.run('second')).rejects.toThrow('other calls can only read');
     await until(() => release.mock.calls.length === 2);
   });
 

@@ -65,7 +65,8 @@ export function failureOf(value: unknown): CallFailure {
   const { code, message, data, done, chosen } = isRecord(value) ? value : {};
   return {
     code: typeof code === 'string' ? code : callFailures.failed,
-    message: typeof message === 'string' ? message : 'the server did not say why',
+    message:
+      typeof message === 'string' ? message : 'the server sent an error without a message; check its log',
     ...(data === undefined ? {} : { data }),
     ...(done === 'yes' || done === 'perhaps' ? { done } : {}),
     ...(chosen === true ? { chosen } : {}),
@@ -74,7 +75,7 @@ export function failureOf(value: unknown): CallFailure {
 }
 
 export function diverged(method: string, received: number): CallFailure {
-  const message = `${method}: ran again, and did not yield the same first ${received} items. A handler can continue behind 'call.received' items instead, or record their source with 'call.stream'`;
+  const message = `${method}: the stream ran again, and did not yield the same first ${received} items. Record their source with 'call.stream', or skip the first 'call.received' items.`;
   return { code: callFailures.streamDiverged, message, done: 'perhaps' };
 }
 
@@ -83,7 +84,10 @@ export function noAnswerText(link: { element: { elementId: number }; welcome: We
 }
 
 export function overloaded(method: string): CallFailure {
-  return { code: callFailures.overloaded, message: `${method}: the server has too many calls` };
+  return {
+    code: callFailures.overloaded,
+    message: `${method}: the server has too many calls. Retry with backoff, or add servers.`,
+  };
 }
 
 /** @throws what is no TransportError */

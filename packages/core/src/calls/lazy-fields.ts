@@ -18,7 +18,9 @@ export function defineLazy(field: LazyField): void {
   function get(): unknown {
     const own = byGetter.get(get);
     if (own === undefined || getterOf(own.state, name) !== get)
-      throw new TypeError(`this.${name} was copied by its descriptor: copy a state with { ...this }`);
+      throw new TypeError(
+        `this.${name} was copied by its property descriptor, which session state does not support. Copy the state with { ...this }.`,
+      );
     own.decode();
     byGetter.delete(get);
     return Reflect.get(own.state, name);

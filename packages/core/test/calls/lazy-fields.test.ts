@@ -178,5 +178,5 @@ test('a copy of an accessor fails rather than show a later value', () => {
     state.a = undefined;
     return copy.a;
   });
-  expect(failure).toContain('this.a was copied by its descriptor');
+  expect(failure).toContain('this.a was copied by its property descriptor');
 });

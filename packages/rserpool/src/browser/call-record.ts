@@ -121,7 +121,10 @@ export class CallRecord {
   refresh(): void {
     const session = this.#session;
     if (session.removals !== this.#removals)
-      throw new CallError('closed', "the session's storage entry was removed");
+      throw new CallError(
+        'closed',
+        "the session's storage entry was removed, for example by a logout. The next call starts a new session.",
+      );
     session.read();
     if (this.#ownsJournal && session.entry.head.steps?.reader !== this.#reader) throw conflict();
   }
@@ -257,7 +260,10 @@ function wholeOf(token: string): string {
 }
 
 function conflict(): CallError {
-  return new CallError('state-conflict', 'another tab or call has gone on with the session meanwhile');
+  return new CallError(
+    'state-conflict',
+    'another tab or call has changed the session or taken over this call. Read the state again.',
+  );
 }
 
 export function randomName(): string {

@@ -46,9 +46,12 @@ export async function* exchange(
     return;
   }
   if (hasOldFormat && (request?.journal !== undefined || request?.token?.startsWith('s3') === true))
-    throw new RequestFailure('the gateway is full, or older than the rserpool 0.4 that this session needs', {
-      type: 'network',
-    });
+    throw new RequestFailure(
+      'the gateway is overloaded, or too old for this session, which needs rserpool 0.4 or later',
+      {
+        type: 'network',
+      },
+    );
   if (!(hasOldFormat || type.startsWith(eventType)) || !response.body)
     throw await watch(rejectionOf(response, url, request?.tries === 0));
   http.onRelayResponse(response);

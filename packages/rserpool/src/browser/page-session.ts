@@ -134,7 +134,9 @@ export class PageSession {
     const [, token = head.token, journal] = tokenWithJournal.exec(head.token) ?? [];
     const bare = { ...head, token, steps: undefined };
     if (head.steps)
-      throw new TypeError("from: expected a token from 'save', since an entry lacks its journal");
+      throw new TypeError(
+        "from: expected a token from 'save', got a storage entry, which lacks the journal of its unfinished call",
+      );
     this.write(bare, true);
     if (journal) {
       this.write({ ...bare, steps: {} });

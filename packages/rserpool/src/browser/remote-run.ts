@@ -226,7 +226,7 @@ export class RemoteRun {
         this.#patienceMs = 4 * (this.#patienceMs + silenceTimeoutMs);
     };
     return new Promise<T>((resolve, reject) => {
-      giveUp = () => reject(new RequestFailure(`${redactUrls(url)} is silent`, { type: 'silence' }));
+      giveUp = () => reject(new RequestFailure(`${redactUrls(url)} is not responding`, { type: 'silence' }));
       timer = startTimer(() => void onSilence().catch(reject), silenceTimeoutMs * silence.askShare + extraMs);
       signal.addEventListener('abort', giveUp);
       waiting.then(resolve, reject);

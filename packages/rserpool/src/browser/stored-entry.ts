@@ -107,7 +107,9 @@ export class StoredEntry {
     const [last = ''] = /^s\d\.#[ab]/.exec(this.#text) ?? [];
     const whole = wholePart.exec(token)?.[2] ?? '';
     if (steps && this.#storage && !this.#hasSideEntries)
-      throw new TypeError('steps need a storage that keeps entries by their names');
+      throw new TypeError(
+        "steps need a storage that keeps entries by their names. Use localStorage, or make 'getItem' and 'setItem' use their name argument.",
+      );
     this.onWrite?.();
     if (!this.#text && this.#isOfBrowser) this.#set('#id', String(Math.random()));
     let slot = '';

@@ -24,7 +24,7 @@ export interface HookGuard {
 
 function refuseEnd(): never {
   throw new TypeError(
-    "for a stream, 'next' ends when the items have been sent, and an 'around' hook must return what it gives. Change items with the option 'mapItems'",
+    "an 'around' hook cannot iterate or replace a stream, because 'next' resolves after the items have been sent. Return the result of 'next' unchanged, and change items with the option 'mapItems'.",
   );
 }
 

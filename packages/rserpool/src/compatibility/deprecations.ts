@@ -27,7 +27,7 @@ export function ignoreSpare(owner: string, name: string): void {
 /** An integer above 1 is no fraction, so it is in the units of RFC 5356 section 3.1. */
 export function asFraction(value: unknown, what: string): unknown {
   if (typeof value !== 'number' || !Number.isInteger(value) || value <= 1 || value > 0xffffffff) return value;
-  warnOnce(`${what} above 1 counts in parts of 0xffffffff; give a fraction from 0 to 1 (0.5 is 50 %)`);
+  warnOnce(`${what} above 1 is read in units of 1/0xffffffff; give a fraction from 0 to 1 (0.5 is 50 %)`);
   return value / 0xffffffff;
 }
 

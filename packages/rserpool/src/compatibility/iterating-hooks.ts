@@ -56,7 +56,7 @@ export function countOuterHooks(hooks: readonly ServerHook[]): number {
   });
   if (first < 0) return hooks.length;
   warnOnce(
-    "an 'around' hook iterates, so its 'next' gives the stream instead of waiting for its end. Filter items with the option 'mapItems'",
+    "an 'around' hook iterates, so its 'next' returns the stream instead of waiting for its end. This is deprecated; filter items with the option 'mapItems'",
   );
   return first;
 }

@@ -28,7 +28,7 @@ export function receiveJson(value: unknown, name: string): unknown {
   const refusal = (what: string): Error =>
     new TransportError(
       'invalid-argument',
-      `${name} holds a ${what}, but compatibility '0.1' takes only JSON`,
+      `${name} holds a ${what}, but compatibility '0.1' takes only JSON. Convert the value, or remove that setting.`,
     );
   return jsonCopy(value, refusal);
 }

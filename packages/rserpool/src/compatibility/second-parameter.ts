@@ -42,7 +42,7 @@ export function secondArgumentOf(method: Method): SecondArgument {
   return (call) => {
     if (members.length > 0 && members.every((name) => name in call)) return call;
     throw new TypeError(
-      `${call.method}: the second parameter of a handler is its Call, and this one has a default that may mean something else. Put all inputs into the first, or remove the default`,
+      `${call.method}: the second parameter of a handler is its Call, but this one has a default value, so it may be meant as an input. Put all inputs into the first parameter, or remove the default`,
     );
   };
 }

@@ -119,7 +119,7 @@ export class StreamGuard implements HookGuard {
   #close(): never {
     this.#isClosed = true;
     throw new Error(
-      "an 'around' hook has used the result of 'next' as a stream, but 'next' ends when the items have been sent. Filter them with the option 'mapItems'. Until then, this server sends no streams",
+      "an 'around' hook has used the result of 'next' as a stream, but 'next' resolves after the items have been sent. Filter them with the option 'mapItems'. To avoid sending unfiltered items, this server now rejects all streams.",
     );
   }
 }

@@ -57,7 +57,7 @@ export async function openProbes(
     if (probes !== undefined) throw thrown;
     // Child processes inherit the variable.
     log('warn', 'no probes', {
-      text: `${RSerPoolError.from(thrown).message}; going on without probes and metrics`,
+      text: `${RSerPoolError.from(thrown).message}; continuing without probes and metrics`,
     });
     return undefined;
   }

@@ -71,7 +71,7 @@ export function shownOf(
   return {
     code,
     message: isUnfinished(error)
-      ? `the call of '${(error?.data as { method: string }).method}' is unfinished, and the same call continues it: the ${logger}'s log says why`
+      ? `the call of '${(error?.data as { method: string }).method}' is unfinished (repeat the same call to resume it): the ${logger}'s log says why`
       : `the call ${code === 'reconciliation-required' ? 'may be partly done, and cannot continue' : 'has failed'}: the ${logger}'s log says why`,
     ...(isUnfinished(error) && { data: error?.data }),
   };

@@ -39,7 +39,10 @@ export class RequestRoom {
       if (this.#budget.reserve(reservation, callBytes + bodyBytes)) return;
       this.#budget.release(reservation); // at once, or bodies that arrive together could all be rejected
       this.#budget.logRejection(host);
-      throw new RelayFull(callFailures.overloaded, 'there are too many calls under way');
+      throw new RelayFull(
+        callFailures.overloaded,
+        'too many calls are in progress for the available memory. Retry with backoff.',
+      );
     };
     try {
       reserve(0);
@@ -65,7 +68,12 @@ async function textOf(
     for await (const chunk of chunks) {
       const offset = sizeBytes;
       sizeBytes += chunk.length;
-      if (sizeBytes > maxBytes) throw new ApiError(413, 'too-large', `an input can have ${maxBytes} bytes`);
+      if (sizeBytes > maxBytes)
+        throw new ApiError(
+          413,
+          'too-large',
+          `the request body exceeds the limit of ${maxBytes} bytes. Send a smaller input.`,
+        );
       reserve(sizeBytes);
       if (body === undefined) body = chunk;
       else if (sizeBytes <= body.length) body.set(chunk, offset);

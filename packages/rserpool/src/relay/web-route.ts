@@ -122,7 +122,11 @@ function admit(request: Exchange, answer: Record<string, string>, { origins, poo
     : refusingHeaders(origin, request.url, pool.host.log);
   for (const [name, value] of headers) answer[name] = value;
   if (!isAllowed)
-    throw new ApiError(403, 'wrong-origin', "this origin is not in the handler's option 'origins'");
+    throw new ApiError(
+      403,
+      'wrong-origin',
+      "this origin is not in the handler's option 'origins'. Add it there to allow its requests (CORS).",
+    );
 }
 
 /** A foreign page can point its own name at our address (DNS rebinding), and is then of the same origin. It cannot with a certificate. */
@@ -141,13 +145,18 @@ function callOf(
   { method, headers, body, url }: Exchange,
   { hasKey, pool }: WebRouteParts,
 ): { method: string; body: AsyncIterable<Uint8Array> } {
-  if (method !== 'POST') throw new ApiError(405, 'wrong-method', "expected a POST of 'rserpool/browser'");
+  if (method !== 'POST')
+    throw new ApiError(
+      405,
+      'wrong-method',
+      "expected a POST request. Call this route with 'connect' from 'rserpool/browser'.",
+    );
   // No form can send this type, and no foreign script without a preflight.
   if (body === null || headers['content-type'] !== requestType)
     throw new ApiError(415, 'wrong-type', "expected a request of 'rserpool/browser'");
   if (!hasKey) {
     const text =
-      "all instances need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it";
+      "the handler has no state key, and all instances need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it";
     pool.host.log('error', 'no key', { text, pool: pool.name });
     throw new ApiError(500, 'no-key', text);
   }

@@ -361,7 +361,10 @@ export class CallSession implements CallOwner {
       });
     } catch (thrown) {
       if (!(thrown instanceof TransportError)) throw thrown;
-      call.fail({ code: 'invalid-argument', message: `${call.method}: with its meta: ${thrown.message}` });
+      call.fail({
+        code: 'invalid-argument',
+        message: `${call.method}: the request cannot be sent: ${thrown.message}. Send a smaller input or less 'meta'.`,
+      });
       return true;
     }
     this.#calls.onSent(call);

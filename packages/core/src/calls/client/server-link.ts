@@ -419,7 +419,7 @@ export class ServerLink implements AssociationHandler {
       }
       if (this.#association.isPeerStalled === true) {
         const text =
-          'its release stops reading when more than 1 MiB is on its way over TCP or TLS: upgrade it';
+          'The server runs an old release that stops reading when more than 1 MiB is in flight over TCP or TLS. Upgrade the server.';
         host.log('warn', 'server stalled', { elementId: this.element.elementId, text });
       }
       this.abort('silent');

@@ -15,35 +15,71 @@ const { stateRefused } = callFailures;
 const refusals = new Map<string, Refusal>([
   [
     'overloaded',
-    { code: callFailures.overloaded, text: 'no server has room for the call, or could answer it in time' },
+    {
+      code: callFailures.overloaded,
+      text: 'all servers that were tried are overloaded, or could not answer before the timeout. Retry with backoff, or add servers.',
+    },
   ],
   [
     'version 1',
     {
       code: callFailures.oldServer,
-      text: 'the servers run rserpool 0.1, which has only JSON values, and no tokens, uploads or given keys',
+      text: 'the servers run rserpool 0.1, which supports only JSON values, and no session tokens, uploads or explicit idempotency keys. Upgrade the servers.',
     },
   ],
   [
     'version 2',
     {
       code: callFailures.oldServer,
-      text: 'the servers run rserpool 0.2, which has no steps or checkpoints, and would give this call another key',
+      text: 'the servers run rserpool 0.2, which has no steps or checkpoints, and would give this call a different idempotency key. Upgrade the servers.',
     },
   ],
   [
     'version 3',
     {
       code: callFailures.oldServer,
-      text: 'the servers run rserpool 0.3, which has no steps, and no options of a save',
+      text: "the servers run rserpool 0.3, which supports neither steps nor the options of 'save'. Upgrade the servers.",
     },
   ],
-  ['expired', { code: callFailures.tokenExpired, text: 'the token of the session has expired' }],
-  ['no-state', { code: callFailures.noState, text: 'these servers serve an object, so they keep no state' }],
-  ['unknown-key', { code: stateRefused, text: 'the servers of this session have another key for its state' }],
-  ['forged', { code: stateRefused, text: 'the state was changed, or belongs to another pool or key' }],
-  ['malformed', { code: stateRefused, text: 'this is not the token of a session' }],
-  ['unknown-version', { code: stateRefused, text: 'the state was sealed by a newer release' }],
+  [
+    'expired',
+    { code: callFailures.tokenExpired, text: 'the session token has expired. Start a new session.' },
+  ],
+  [
+    'no-state',
+    {
+      code: callFailures.noState,
+      text: 'these servers serve an object, so they keep no session state. Call them without a session token, or serve a class.',
+    },
+  ],
+  [
+    'unknown-key',
+    {
+      code: stateRefused,
+      text: 'the servers of this session have another key for its state, so they cannot decrypt it. Give all servers the same RSERPOOL_KEY, or start a new session.',
+    },
+  ],
+  [
+    'forged',
+    {
+      code: stateRefused,
+      text: 'the session state was altered, or belongs to another pool or state key. Start a new session.',
+    },
+  ],
+  [
+    'malformed',
+    {
+      code: stateRefused,
+      text: "the session token is malformed. Pass the unchanged result of 'save()', or start a new session.",
+    },
+  ],
+  [
+    'unknown-version',
+    {
+      code: stateRefused,
+      text: 'the session state was written by a newer release of rserpool. Upgrade the servers.',
+    },
+  ],
 ]);
 
 /**
@@ -86,9 +122,10 @@ export class ServerSearch {
   }
 
   get obstacle(): string | undefined {
-    if (this.#lastReason === 'requested') return "servers do not understand calls: they have to use 'serve'";
+    if (this.#lastReason === 'requested')
+      return "the pool's servers do not understand calls. Start them with 'serve', or check the pool name";
     if (this.#lastReason !== 'rejected') return undefined;
-    return 'servers send this session away: they have no room for it, or another key for its state';
+    return "the servers reject this session: they are at capacity, or have another key for its state. Check their 'maxSessions' and RSERPOOL_KEY";
   }
 
   /** Goes on, unless it waits for something. */
@@ -137,7 +174,7 @@ export class ServerSearch {
     if (this.#isFinal || !this.#isOverloaded)
       this.#refusal = refusals.get(reason) ?? {
         code: callFailures.failed,
-        text: `no state was made: ${reason}`,
+        text: `the server could not create the session state: ${reason}`,
       };
   }
 

@@ -148,7 +148,9 @@ export class CallProgress {
   /** @returns why an inner call must not be made: it would repeat an effect of the last run with another input, and so with another key */
   failureOfInnerCall(): CallFailure | undefined {
     const isRepeating = this.#resume.effect === true && !this.position.hasCaughtUp;
-    return isRepeating && this.#check?.hasMisread === true ? this.#divergence('make other calls') : undefined;
+    return isRepeating && this.#check?.hasMisread === true
+      ? this.#divergence('make different calls')
+      : undefined;
   }
 
   /**
@@ -196,11 +198,11 @@ export class CallProgress {
     const { hasSkipped, hasCaughtUp } = this.position;
     const wrong = this.#check?.check({ hasSkipped, hasCaughtUp, commits, own });
     if (this.position.hasOtherFirst && own.size > 0) return diverged(this.#method, 1);
-    return wrong === undefined ? undefined : this.#divergence(`commit another ${wrong}`);
+    return wrong === undefined ? undefined : this.#divergence(`commit a different ${wrong}`);
   }
 
   #divergence(what: string): CallFailure {
-    const message = `${this.#method}: ran again, and could ${what} than a single run. Commit each step with 'await call.checkpoint()' right after its 'yield'`;
+    const message = `${this.#method}: the stream ran again, and could ${what} than an uninterrupted run. Use 'call.step' and 'call.stream', or add 'await call.checkpoint()' right after each 'yield'.`;
     return { code: callFailures.streamDiverged, message, done: 'perhaps' };
   }
 

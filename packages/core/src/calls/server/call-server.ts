@@ -223,11 +223,13 @@ export class CallServer implements ServedSessionHandler {
   #refusalOf({ method, attempt }: CallHead, { kept }: HostedSession): CallFailure | undefined {
     const { service } = this.#options;
     if (service.newState !== undefined && kept === undefined) {
-      const message = "these servers keep a state for each session: open one first, with 'session()'";
+      const message =
+        "this pool serves a class, so calls need a session. Open one with 'session()', and call its methods.";
       return { code: callFailures.needsSession, message };
     }
     if (method === sealMethod) {
-      const message = 'these servers serve an object, so there is no state to save';
+      const message =
+        'these servers serve an object, so there is no state to save. Serve a class to use session tokens.';
       return kept === undefined ? { code: callFailures.noState, message } : undefined;
     }
     if (service.kindOf(method) === undefined) {
@@ -240,10 +242,11 @@ export class CallServer implements ServedSessionHandler {
     if (attempt > 1 && service.once.has(method))
       return {
         code: callFailures.perhapsDone,
-        message: `${method}: lost with its server, which may have done it`,
+        message: `${method}: the server failed during the call, which may have run. The method is listed in 'once', so it was not retried; check its outcome before you repeat it.`,
       };
     return undefined;
   }
 }
 
-const saveHint = ". A class of this pool has one of its own, so a token takes 'saveSession(session)'";
+const saveHint =
+  ". A class of this pool defines its own 'save', so use 'saveSession(session)' to get a session token.";

@@ -127,7 +127,7 @@ export class CallWork {
   /** The handler is at its first step. @returns why it can have none */
   beginJournal(): CallFailure | undefined {
     if (this.#session.kept?.fields === this.#firstFields) return this.#adopt(claimNewJournal(this.#claimant));
-    const message = `${this.#call.method}: another call has changed the state before the stream's first step`;
+    const message = `${this.#call.method}: another call has changed the state before the stream's first step. No step has run; retry the stream.`;
     return { code: callFailures.stateConflict, message };
   }
 

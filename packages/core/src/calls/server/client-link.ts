@@ -220,7 +220,8 @@ export class ClientLink {
     const nowMs = this.options.host.nowMs();
     for (const call of this.#calls.values()) {
       if (nowMs - call.cancelledAtMs < (call.blocksOthers ? graceMs.blocking : graceMs.alone)) continue;
-      const text = "it has not ended after 'call.signal' fired; its changes of the state are dropped";
+      const text =
+        "The handler kept running after 'call.signal' fired, so its state changes are discarded. Pass 'call.signal' to whatever it awaits.";
       this.options.host.log('warn', 'handler abandoned', { text, method: call.method });
       call.abandon({ code: callFailures.withdrawn, message: text, done: 'perhaps' });
     }

@@ -239,7 +239,8 @@ export class HostedSession implements HeldSession {
     for (const call of this.#begun) call.abandon(undefined, hasMoved);
     this.#calls.clear();
     if (this.kept?.hasLateChanges === true) {
-      const text = 'a field was changed after its call had ended: await what changes the state';
+      const text =
+        'A field was changed after its call had ended. Await all work that changes the session state before the handler returns.';
       this.#link.options.host.log('error', 'change of a state lost', { text });
     }
     this.#onGone();

@@ -142,7 +142,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   get key(): string {
     if (this.#awaitsOwner)
       throw new TypeError(
-        `${this.method}: 'call.key' depends on the owner, so a hook has it only after 'next'`,
+        `${this.method}: 'call.key' depends on the owner, which is not known yet. Read it in the handler, or in a hook after 'await next()'.`,
       );
     return this.#work.identity.key(true);
   }
@@ -210,7 +210,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   shed(): void {
     if (this.remainingMs <= 0) {
-      this.fail({ code: 'timeout', message: `${this.method}: its time was over before its turn came` });
+      this.fail({
+        code: 'timeout',
+        message: `${this.method}: the call timed out in the server's queue, before its handler started. Add servers, or raise 'timeoutMs'.`,
+      });
       return;
     }
     this.#link.meterOf(this.method)?.onError(this.method, callFailures.overloaded);
@@ -267,7 +270,10 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   onPart(received: Received<unknown>, done: boolean): void {
     if (++this.#parts > this.#partsAllowed) {
-      this.abandon({ code: callFailures.failed, message: 'a part of an upload was not asked for' });
+      this.abandon({
+        code: callFailures.failed,
+        message: 'protocol error: the client sent an upload part that the server had not requested',
+      });
       return;
     }
     const part = this.#input.admitPart(received, done);
@@ -285,7 +291,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#departure = departure;
     if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {
       this.journal.outcome = 'withdrawn';
-      this.abandon({ code: callFailures.withdrawn, message: 'taken back before its first step' });
+      this.abandon({ code: callFailures.withdrawn, message: 'the call was aborted before its first step' });
       return;
     }
     // Its client limits the time in which it has to end, and then cancels it again.
@@ -295,7 +301,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
       return;
     }
     if (this.#handler === undefined) {
-      this.fail({ code: callFailures.withdrawn, message: 'taken back before it began' });
+      this.fail({ code: callFailures.withdrawn, message: 'the call was aborted before its handler started' });
       return;
     }
     this.#cancelledAtMs = Math.min(this.#cancelledAtMs, this.#link.options.host.nowMs());
@@ -354,7 +360,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     if (this.#phase !== 'running') return !this.#isOver;
     const { scheduler } = this.#link.options;
     if (!scheduler.addStream()) {
-      const message = `${this.method}: the server has ${scheduler.limits.maxStreams} streams, which is 'maxStreams'`;
+      const message = `${this.method}: the server has reached its limit of ${scheduler.limits.maxStreams} open streams. Raise 'maxStreams', or add servers.`;
       this.fail({ code: callFailures.overloaded, message });
       return false;
     }
@@ -388,7 +394,11 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   done(result: unknown): void {
     this.journal?.flush();
     if (this.#isUndone)
-      this.fail({ code: callFailures.withdrawn, message: 'given up before its end', done: 'perhaps' });
+      this.fail({
+        code: callFailures.withdrawn,
+        message: 'the call was aborted before it finished, and may have had side effects',
+        done: 'perhaps',
+      });
     if (this.#isOver) return;
     const isText = typeof result === 'string' && this.#link.dialect.takesAsText(result);
     let value: EncodedValue;

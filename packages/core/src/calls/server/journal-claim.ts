@@ -41,7 +41,7 @@ export function claimNewJournal(claimant: Claimant): Journal | CallFailure {
   const { kept } = session;
   if (kept?.openCalls.unfinished !== undefined) return blockedBy(kept.openCalls.unfinished);
   if (call.head.ranOld === true) {
-    const message = `${call.method}: lost with a server before rserpool 0.4, which may have done it without steps`;
+    const message = `${call.method}: a server older than rserpool 0.4 failed during the call, and may have run it without steps. Check its outcome before you repeat it.`;
     return { code: callFailures.perhapsDone, message, done: 'perhaps' };
   }
   const secret = randomName(link.options.host) + randomName(link.options.host);
@@ -84,7 +84,7 @@ function journalOf(
   const { ciphers } = link.options;
   const { method, head } = call;
   if (!link.dialect.keepsJournals || ciphers === undefined) {
-    const message = `${method}: steps need rserpool 0.4 at the client, and neither side may have compatibility '0.2'`;
+    const message = `${method}: steps need rserpool 0.4 at the client, or a later release. Upgrade the client, and remove compatibility '0.2' from both sides.`;
     return { code: callFailures.failed, message };
   }
   const holder = head.page === undefined ? link.connection.identity : { page: true }; // any gateway may relay for a page

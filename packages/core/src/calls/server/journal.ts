@@ -212,7 +212,10 @@ export class Journal {
     const segment = bytesOf(encoded);
     const data = this.#parts.cipher.open(segment, this.#last);
     if (data === undefined)
-      this.#fail(callFailures.stateRefused, 'the journal was changed, or belongs to another call or key');
+      this.#fail(
+        callFailures.stateRefused,
+        "the journal of the call's steps was altered, or belongs to another call or state key. Check that all servers have the same RSERPOOL_KEY.",
+      );
     else if (this.#add(segment))
       for (const entry of decodeUtf8(data).split('\n').slice(1)) this.entries.push(entry);
   }
@@ -252,7 +255,7 @@ export class Journal {
     this.#segments++;
     this.#sizeBytes += segment.length;
     if (this.#sizeBytes <= maxJournalBytes) return true;
-    const text = `the journal of the call's steps would exceed ${maxJournalBytes} bytes: let steps return less`;
+    const text = `the journal of the call's steps would exceed ${maxJournalBytes} bytes. Return smaller results from steps, such as an id instead of the data.`;
     this.#fail(callFailures.stateTooLarge, text);
     return false;
   }

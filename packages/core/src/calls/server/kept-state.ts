@@ -203,7 +203,7 @@ export class KeptState {
     const maxStateBytes = this.#maxStateBytes;
     const sizeBytes = this.#measures.sizeBytesOf(this.#withCarried(fields), maxStateBytes);
     if (sizeBytes > maxStateBytes) {
-      const message = `expected a state of ${maxStateBytes} bytes at most, got ${sizeBytes}`;
+      const message = `expected a state of ${maxStateBytes} bytes at most, got ${sizeBytes}. Keep less data in the session's fields, or raise 'maxStateBytes'.`;
       return { code: callFailures.stateTooLarge, message };
     }
     for (const name of changed) this.#changed.add(name);

@@ -31,7 +31,7 @@ export interface OpenCalls {
 export function blockedBy({ method, input }: UnfinishedCall): CallFailure {
   return {
     code: callFailures.unfinished,
-    message: `the session's call of '${method}' is unfinished, so others can only read. Let it end, make it again with the same input, or give it up with 'save({ abandon: true })'`,
+    message: `the session's call of '${method}' is unfinished, so other calls can only read the state. Wait for it, resume it by repeating it with the same input, or abandon it with 'save({ abandon: true })'.`,
     data: { method, ...(input !== undefined && { input: decodeText(input) }) },
   };
 }

@@ -15,7 +15,11 @@ export function prepareSave(
 ): CallFailure | undefined {
   const renewal = renewalOf(input);
   if (renewal === 'abandon' && session.runsSteps)
-    return { code: callFailures.unfinished, message: 'save: leave the open stream before you abandon it' };
+    return {
+      code: callFailures.unfinished,
+      message:
+        "save: a stream with steps cannot be abandoned while it is open. Stop it first, with 'break' or its signal.",
+    };
   if (head.page !== undefined) session.keepAge();
   if (renewal === 'abandon') session.kept?.setOpenCalls({ unfinished: undefined });
   if (renewal !== undefined) session.history?.renew(host);

@@ -32,7 +32,7 @@ export class WorkingState {
   /** Why a stream cannot go on. */
   get failure(): CallFailure | undefined {
     if (this.#conflict === undefined) return undefined;
-    const message = `a stream and another call of its session have both changed this.${this.#conflict}`;
+    const message = `a stream and another call of its session have both changed this.${this.#conflict}. Wait for the stream to end before changing that field, or use separate fields.`;
     return { code: callFailures.stateConflict, message };
   }
 

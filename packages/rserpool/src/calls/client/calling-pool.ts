@@ -148,7 +148,8 @@ export class CallingPool implements ElementSelector {
   onSaved({ sealedBy }: CallSession): void {
     if (sealedBy !== noKey || this.#hasWarnedOfKey) return;
     this.#hasWarnedOfKey = true;
-    const text = 'anybody can read and forge them until the servers have RSERPOOL_KEY';
+    const text =
+      'The servers have no state key, so anybody can read and forge session tokens. Set RSERPOOL_KEY on all servers.';
     this.host.log('warn', 'tokens without a key', { text, pool: this.name });
   }
 

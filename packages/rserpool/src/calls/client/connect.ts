@@ -198,6 +198,9 @@ export function sessionOf(
   const session = pool.client.session(cookie && { cookie, since, journal, maxAgeMs: limitMs });
   const refusal = cookie
     ? undefined
-    : new CallError(callFailures.stateRefused, 'from: this is not the token of a session');
+    : new CallError(
+        callFailures.stateRefused,
+        "from: the session token is malformed. Pass the unchanged result of 'save()', or start a new session.",
+      );
   return { pool, around, session, refusal };
 }

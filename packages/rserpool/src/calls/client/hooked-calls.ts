@@ -88,11 +88,11 @@ function triesOf(
     const hasCounted = outcome !== undefined && 'result' in outcome && session?.stateNumber !== stateBefore;
     // A stream that was cancelled has ended early, so its result does not say that the reader has all of it.
     if (hasCounted && request.reader.isIterated) {
-      const message = `${request.method}: a stream that has changed the state cannot be tried again`;
+      const message = `${request.method}: a hook cannot retry a stream that has changed the state. Make a new call instead of calling 'next' again.`;
       outgoing.onEnd({ failure: { code: callFailures.stateConflict, message }, done: true });
     } else if (hasCounted || (outcome !== undefined && earlier?.isFinished === true)) outgoing.onEnd(outcome);
     else if (request.upload?.hasBegun === true) {
-      const message = `${request.method}: an upload that has been read cannot be tried again`;
+      const message = `${request.method}: a hook cannot retry a call whose upload has been read. Make a new call with a new upload.`;
       outgoing.onEnd({ failure: { code: callFailures.uploadLost, message }, done: undefined });
     } else if (outgoing.begin(earlier)) {
       stateBefore = session?.stateNumber;

@@ -115,7 +115,7 @@ export class OutgoingCall implements CallObserver {
   async leave(): Promise<void> {
     const paced = this.#pending?.paced;
     const wasSettled = this.#isSettled;
-    this.#giveUp(ErrorCode.aborted, 'nobody reads it any more');
+    this.#giveUp(ErrorCode.aborted, 'the caller stopped reading the stream');
     // A call with steps may have failed while its reader was busy, who has to learn that steps have not run.
     const hasFailed = this.isFinished && this.#outcome !== undefined && 'failure' in this.#outcome;
     if (this.#departure !== undefined || this.#pending?.journal !== undefined || hasFailed) {
@@ -235,7 +235,9 @@ export class OutgoingCall implements CallObserver {
 
   #timeOut(timeoutMs: number): void {
     const { session, status } = this.#pending ?? {};
-    const obstacle = session ? this.#request.target.pool.obstacleOf(session) : 'its turn has not come';
+    const obstacle = session
+      ? this.#request.target.pool.obstacleOf(session)
+      : 'the call was still queued in the client';
     const explanation = status?.text === undefined ? '' : `. ${status.text}`;
     this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${obstacle}${explanation}`);
   }

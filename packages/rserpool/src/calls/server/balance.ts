@@ -114,7 +114,7 @@ export async function shareSessions(shared: Shared): Promise<void> {
     const tooMany = Math.floor(sessions.size * surplus(own, others) + 0.01); // for rounding errors
     const count = Math.ceil(tooMany / 2); // others hand over theirs too
     if (count === 0) continue;
-    log('info', 'sessions handed over', { text: 'other servers have less to do', pool, count });
+    log('info', 'sessions handed over', { text: 'rebalancing to less loaded servers', pool, count });
     const leaving = [...sessions.values()]
       .filter(({ hasStreams }) => !hasStreams)
       .slice(0, Math.min(count, mostHandedOver));

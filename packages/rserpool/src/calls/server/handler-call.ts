@@ -133,7 +133,9 @@ export class HandlerCall implements RunningCall, ParentCall {
   get checkpoint(): () => Promise<void> {
     return () => {
       if (!this.#settings.resumesByHand)
-        throw new TypeError(`${this.method}: with 'strict' there is no 'checkpoint': use 'call.step'`);
+        throw new TypeError(
+          `${this.method}: with 'strict' there is no 'checkpoint'. Record progress with 'call.step' instead.`,
+        );
       this.#steps.exclude("'call.checkpoint'");
       const checkpoint = this.#checkpoint();
       checkpoint.catch(() => undefined); // a handler that does not await it must not end the process
@@ -173,7 +175,7 @@ export class HandlerCall implements RunningCall, ParentCall {
   /** In `add(sku, count)`, `count` is this object. That must not end as a total of "0[object Object]". */
   [Symbol.toPrimitive](): never {
     throw new TypeError(
-      `${this.method}: the second parameter of a handler is its Call. Put all inputs into the first`,
+      `${this.method}: the second parameter of a handler is its Call. Put all inputs into the first parameter, as one object.`,
     );
   }
 
@@ -215,7 +217,10 @@ export class HandlerCall implements RunningCall, ParentCall {
     this.#hasReadReceived = this.#hasReadKey = false;
     if (upload === undefined) return input;
     if (this.#parts !== undefined)
-      throw new CallError('upload-lost', `${this.method}: an upload that has been read cannot be read again`);
+      throw new CallError(
+        'upload-lost',
+        `${this.method}: an upload that has been read cannot be read again. Iterate it once, and do not retry the handler from a hook.`,
+      );
     return upload === '' ? this.#readParts() : { ...(input as object), [upload]: this.#readParts() };
   }
 
@@ -284,19 +289,22 @@ export class HandlerCall implements RunningCall, ParentCall {
     this.#served.continues();
     if (!this.#settings.resumesByHand && (this.#hasReadKey || this.#served.hasEffects))
       throw new TypeError(
-        `${this.method}: a stream that reads 'call.received' can neither have effects nor change the state. Use 'call.step' and 'call.stream' instead`,
+        `${this.method}: a stream that reads 'call.received' can neither have side effects nor change the state. Use 'call.step' and 'call.stream' instead.`,
       );
   }
 
   async #checkpoint(): Promise<void> {
     const served = this.#served;
     // The next server would get all parts again, also those that the state has already.
-    if (served.upload !== undefined) throw new TypeError(`${this.method}: an upload cannot have checkpoints`);
+    if (served.upload !== undefined)
+      throw new TypeError(
+        `${this.method}: an upload cannot have checkpoints. Remove 'call.checkpoint()', or split the upload into several calls.`,
+      );
     if (this.#hasReadReceived) served.continues();
     const end = await new Promise<CheckpointEnd>((resolve) => served.checkpoint(resolve));
     if (end === 'unsupported')
       warnOnce(
-        "'call.checkpoint()' commits nothing for clients before 0.3, or with compatibility '0.2'",
+        "'call.checkpoint()' commits nothing for clients before 0.3, or with compatibility '0.2'. Upgrade the clients, and remove that setting.",
         'Warning',
       );
     else if (end === 'over' || this.#isCancelled) {
@@ -328,6 +336,9 @@ export class HandlerCall implements RunningCall, ParentCall {
 
   /** Half an upload must not look like a whole one. */
   #cutOff(): CallError {
-    return new CallError(ErrorCode.aborted, `${this.method}: the upload was cut off`);
+    return new CallError(
+      ErrorCode.aborted,
+      `${this.method}: the upload was interrupted before its last part`,
+    );
   }
 }

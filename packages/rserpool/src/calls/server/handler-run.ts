@@ -116,7 +116,12 @@ export class HandlerRun {
 
   /** While a run is under way, a hook gets that one again. */
   #next(): Promise<unknown> {
-    if (this.#isOver) return Promise.reject(new Error("'next' was called after its hook had ended"));
+    if (this.#isOver)
+      return Promise.reject(
+        new Error(
+          "'next' was called after its hook had ended. Await or return 'next()' in the 'around' hook.",
+        ),
+      );
     if (this.#running !== undefined) return this.#running;
     const running = this.#steps
       .drive((invocation) => this.#runToEnd(invocation))
@@ -161,7 +166,7 @@ export class HandlerRun {
     if (this.#served.claim(nameOfOwner(owner))) return this.#callMethod(invocation);
     throw new CallError(
       'wrong-owner',
-      `${this.#call.method}: the session or the call belongs to another user`,
+      `${this.#call.method}: the session or the call belongs to another user. Sign in as that user, or start a new session.`,
     );
   }
 
@@ -227,7 +232,7 @@ export class HandlerRun {
       // After a failover, such a handler would leave out too few items.
       if (hasDropped && call.hasReadReceived)
         throw new Error(
-          `${call.method}: 'mapItems' cannot drop items of a stream that reads 'call.received'`,
+          `${call.method}: 'mapItems' cannot drop items of a stream that reads 'call.received'. Return a placeholder item, or filter in the handler.`,
         );
       if (!isDropped) yield mapped;
       else if (this.#steps.invocation?.run === undefined && call.signal.aborted) return;

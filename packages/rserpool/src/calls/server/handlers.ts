@@ -72,7 +72,7 @@ export class Handlers implements CallService {
         ...style,
         whyNoSteps: isReplayable
           ? undefined
-          : "beside a hook that iterates, or compatibility '0.1', steps need the option 'strict'",
+          : "steps cannot be used with a hook that iterates streams, or with compatibility '0.1'. Set the option 'strict', and change items with 'mapItems'.",
         unwinds: options.unwind === true,
         hasHooks: outer.length + hooks.length > 0,
         testing,
@@ -119,7 +119,8 @@ export class Handlers implements CallService {
     const call = new handler.Call(served, this.#pool, this.#context, handler);
     if (this.#warnsOfSessions && served.hasSession) {
       this.#warnsOfSessions = false;
-      const text = "'serve' has got an instance. Give it the class if each session needs its own state";
+      const text =
+        "'serve' was given an instance. Pass the class instead if each session needs its own state.";
       handler.log('warn', 'all sessions share one object', { text, pool: this.#pool });
     }
     void new HandlerRun(handler, served, call, state).run();
@@ -136,16 +137,18 @@ function checkFit(
   const { once = [], readAhead } = options;
   if (options.strict === true && options.methods === undefined)
     throw wrongHandler(
-      `with 'strict', the option 'methods' says what clients may call: ${[...methods.keys()].join(', ')}`,
+      `with 'strict', the option 'methods' is required. List the methods that clients may call, out of: ${[...methods.keys()].join(', ')}`,
     );
   checkNames('once', once, methods);
   checkNames('readAhead', readAhead, methods);
   if (isClass && once.length > 0)
     throw wrongHandler(
-      "option 'once' is for an object: with a class, give 'call.key' to what must happen once",
+      "option 'once' is for an object, not a class. Remove it, and put side effects into 'call.step' with the step's idempotency key.",
     );
   if (!isClass && options.migrate !== undefined)
-    throw wrongHandler("option 'migrate' is for a class: an object has no state");
+    throw wrongHandler(
+      "option 'migrate' is for a class, because an object has no session state. Remove it, or serve a class.",
+    );
 }
 
 function warnOfAmbiguousOptions(
@@ -167,6 +170,8 @@ function synchronous(migrate: (state: never, stored: never) => unknown): CallSer
     const result = migrate(state as never, stored as never);
     if (!(result instanceof Promise)) return;
     result.catch(() => undefined);
-    throw new TypeError("'migrate' must not be async");
+    throw new TypeError(
+      "'migrate' must not be async. Update the state synchronously, and do any I/O in a handler.",
+    );
   };
 }

@@ -36,7 +36,9 @@ export function servedMethods(target: object, chosen: readonly string[] | undefi
   for (const name of methods.keys()) if (chosen?.includes(name) === false) methods.delete(name);
   const taken = takenNames.find((name) => methods.has(name));
   if (taken === undefined) return methods;
-  throw wrongHandler(`method '${taken}': callers have a '${taken}' of their own, so it needs another name`);
+  throw wrongHandler(
+    `method '${taken}': the client reserves the name '${taken}', so the method needs another name`,
+  );
 }
 
 /** @throws RSerPoolError invalid-argument */

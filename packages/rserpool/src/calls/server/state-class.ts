@@ -7,7 +7,7 @@ import { ancestryOf, wrongHandler } from './served-methods.ts';
 
 export type SessionClass = new () => object;
 
-const dependencies = "give dependencies, such as a database pool, to the option 'context'";
+const dependencies = "pass dependencies, such as a database pool, in the option 'context'";
 
 /** Built-in classes that hold no data. Listeners that a constructor adds are added again at the next server. */
 const bases = new Map<string, SessionClass>([
@@ -25,7 +25,10 @@ export function checkStateClass(Session: SessionClass, maxStateBytes?: number): 
   const lost = 'would be lost when a session moves to another server';
   const { own, base } = ancestryOf(Session.prototype as object);
   const Base = bases.get(base);
-  if (Base === undefined) throw wrong(`what its base class ${base} holds ${lost}: keep it in a field`);
+  if (Base === undefined)
+    throw wrong(
+      `the contents of its base class ${base} ${lost}: keep them in a field instead of extending ${base}`,
+    );
   const [name] = own.flatMap(({ constructor }) => privateFieldsOf(constructor));
   if (name !== undefined) throw wrong(`'#${name}' ${lost}: use 'private ${name}', and ${dependencies}`);
   const { instance, isInWeakMap } = construct(Session);

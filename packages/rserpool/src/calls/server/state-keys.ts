@@ -88,7 +88,10 @@ export function guardKeyless(pool: string, isOnlyHere: boolean, log: Log): void 
   if (!isOnlyHere)
     throw new RSerPoolError(
       ErrorCode.invalidArgument,
-      `key: pool '${pool}' has a state that its clients keep, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
+      `key: pool '${pool}' encrypts the session state and journals that its clients hold, so all its servers need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it`,
     );
-  log('info', 'no key', { text: 'the state of sessions is protected only from other machines', pool });
+  log('info', 'no key', {
+    text: 'Without a state key, clients can read and forge session state. Set RSERPOOL_KEY before you deploy.',
+    pool,
+  });
 }

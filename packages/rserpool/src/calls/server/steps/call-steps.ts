@@ -63,9 +63,12 @@ export class CallSteps implements InvocationOwner {
 
   /** Ends a handler for which nobody waits. For a stream, that is the same as being left at a `yield`. */
   get stopError(): Error {
-    return (this.#stopError ??= Object.assign(new Error('nobody waits for the call any more'), {
-      name: 'AbortError',
-    }));
+    return (this.#stopError ??= Object.assign(
+      new Error('the caller has aborted the call, timed out or disconnected'),
+      {
+        name: 'AbortError',
+      },
+    ));
   }
 
   get #timeoutHint(): string | undefined {
@@ -112,7 +115,7 @@ export class CallSteps implements InvocationOwner {
     const isUnwanted = this.#cancellation.hasFired && (served.departure?.items ?? 0) === 0;
     const refusal = isUnwanted
       ? this.stopError.message
-      : (this.#settings.whyNoSteps ?? (conflict && `steps do not go with ${conflict}`));
+      : (this.#settings.whyNoSteps ?? (conflict && `steps cannot be used in a call with ${conflict}`));
     if (refusal === undefined && served.journal === undefined) served.beginJournal();
     const { journal, method } = served;
     if (refusal !== undefined || journal === undefined || journal.isClosed) {

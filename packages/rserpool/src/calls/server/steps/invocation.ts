@@ -73,7 +73,10 @@ export class Invocation implements RunScope {
     const { upload, journal } = this.owner.served;
     this.#state = state;
     this.#startMs = this.owner.served.host.nowMs();
-    this.#conflict = upload === undefined ? undefined : 'an upload';
+    this.#conflict =
+      upload === undefined
+        ? undefined
+        : "an upload. Use 'call.key' as the idempotency key, or run the steps in a separate call";
     this.plainItems = 0;
     if (journal !== undefined) this.#open();
   }
@@ -82,8 +85,8 @@ export class Invocation implements RunScope {
   exclude(what: string): void {
     this.#conflict ??= what;
     if (this.run === undefined) return;
-    this.run.halt(`steps do not go with ${what}`);
-    throw new TypeError(`${this.owner.served.method}: steps do not go with ${what}`);
+    this.run.halt(`steps cannot be used in a call with ${what}`);
+    throw new TypeError(`${this.owner.served.method}: steps cannot be used in a call with ${what}`);
   }
 
   step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
@@ -154,5 +157,7 @@ export class Invocation implements RunScope {
 }
 
 export function outsideHandler({ method }: ServedCall): TypeError {
-  return new TypeError(`${method}: only the handler has steps, and only until it has ended`);
+  return new TypeError(
+    `${method}: a step cannot start in a hook, or after the handler has ended. Start and await each step inside the handler.`,
+  );
 }

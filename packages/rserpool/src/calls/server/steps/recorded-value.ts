@@ -65,7 +65,7 @@ export function decodeResult(
   if (kind !== 'unserialisable') return decodeText(text);
   const { reason, isArray } = JSON.parse(text) as DroppedResult;
   const fail = (): never => {
-    const message = `step '${name}': ${reason}. Change the step to return plain data. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be given up with 'save({ abandon: true })'.`;
+    const message = `step '${name}': ${reason}. Change the step to return plain data. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be abandoned with 'save({ abandon: true })'.`;
     onMisuse(message);
     throw new TransportError('invalid-argument', message);
   };

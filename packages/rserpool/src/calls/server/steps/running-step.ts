@@ -81,7 +81,10 @@ export class RunningStep implements ParentCall {
 
   /** All calls of one method would get the same key, so a second one is allowed only as the retry of a failed one. */
   keyOfInner(pool: string, method: string, input: EncodedValue, hasOwnKey?: boolean): string {
-    if (hasOwnKey === undefined) throw new TypeError("'{ parent: step }' needs a client of rserpool 0.4");
+    if (hasOwnKey === undefined)
+      throw new TypeError(
+        "'{ parent: step }' needs a client of rserpool 0.4 or later. Upgrade the package that makes the inner call.",
+      );
     if (hasOwnKey) return this.key;
     const calls = (this.#innerCalls ??= new Map<string, InnerCall>());
     const target = JSON.stringify([pool, method]);
@@ -121,7 +124,7 @@ export class RunningStep implements ParentCall {
     }
     if (!isBehind())
       throw new TypeError(
-        "its source ran again, and did not repeat the recorded parts. Let it read 'parts', and resume after them",
+        "its source ran again, and did not repeat the recorded parts. Make the source deterministic, or read 'parts' and resume after them.",
       );
   }
 }

@@ -138,7 +138,9 @@ export class StepRun implements ExecutorOwner {
 
   onHandlerEnd(end: HandlerEnd): void {
     if (this.#names.size === 0 && this.#context.log.stop === undefined && 'value' in end)
-      this.halt('it has begun with steps, and has none at this server');
+      this.halt(
+        "the call started with steps, but this server's handler ran none. Deploy a version of the handler that has those steps.",
+      );
     this.#compare('its end', 'value' in end ? end.value : messageOf(end.thrown));
     if (this.#phase.name !== 'running') return;
     this.#phase = { name: 'ending', end };
@@ -162,7 +164,11 @@ export class StepRun implements ExecutorOwner {
   }
 
   onCancel(hasMoved: boolean): void {
-    this.halt(hasMoved ? 'it has moved to another server' : 'nobody waits for it any more');
+    this.halt(
+      hasMoved
+        ? 'the call has moved to another server'
+        : 'the caller has aborted the call, timed out or disconnected',
+    );
     // A caller that has given up still stores the outcomes that arrive, as long as it is connected.
     if (this.#phase.name === 'stopping')
       this.#limitStopping(this.#context.journal.isClosed ? haltGraceMs : graceMs.alone);
@@ -250,7 +256,8 @@ export class StepRun implements ExecutorOwner {
   /** Only the application knows whether a step of another version was a charge, or is no longer needed. */
   #logSkipped(steps: readonly string[], end: HandlerEnd): void {
     const { host, method, key } = this.#context.served;
-    const text = 'An earlier run started steps that this run did not reach. Their effects remain.';
+    const text =
+      'An earlier run started steps that this run did not reach. Their side effects remain; check whether they need compensation.';
     host.log('thrown' in end ? 'error' : 'warn', 'steps left out', {
       text,
       method,
@@ -308,7 +315,9 @@ export class StepRun implements ExecutorOwner {
         `the step name '${name}' is used twice. Names must be unique within a call; add an index or an id.`,
       );
     else if (recorded !== undefined && !outcomeKinds[kind].includes(recorded.kind))
-      this.halt(`'${name}' is a step in one version of the handler, and a stream in another`);
+      this.halt(
+        `'${name}' is a step in one version of the handler, and a stream in another. Use different names for 'call.step' and 'call.stream'.`,
+      );
     this.#names.add(name);
     this.#compare(`step '${name}'`);
     return this.startsSteps ? { kind, name, options } : undefined;

@@ -75,9 +75,9 @@ export class TestChecks {
     const lastStep = this.#points.slice(0, index).findLast((earlier) => earlier.label.includes("'"));
     const what =
       first?.label === label
-        ? `has another value or state at ${label}`
-        : `comes to ${label} instead of ${first?.label}`;
-    return `a replay ${what}${lastStep ? `, after ${lastStep.label}` : ''}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step.`;
+        ? `has a different value or state at ${label}`
+        : `reaches ${label} instead of ${first?.label}`;
+    return `the handler is not deterministic: a replay ${what}${lastStep ? `, after ${lastStep.label}` : ''}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step.`;
   }
 
   onRepeatingSource(name: string): void {
