@@ -30,8 +30,23 @@ const probedNames = /^(then$|toJSON$|\$\$|__|@@)/;
 const getTarget = Symbol();
 
 /**
- * Gives access to the methods that the servers of a pool serve: `connect<typeof Cart>('/api/carts')`.
- * @param url leads to a `handler`, or to `/v1/calls/POOL` of any gateway
+ * Creates a typed RPC client for a `handler`, or for a pool behind a gateway. It makes no request before the first call. If the service
+ * is a class, call its methods on a `session()`. If it is an object, call them on the client.
+ *
+ * After a network or server failure, the client retries with exponential backoff until the call's timeout. Each call changes the session
+ * state at most once, but its handler can run twice. A failed call rejects with a {@link CallError}. An unknown option only causes a
+ * warning in the console.
+ * @param url the URL of a `handler`, or `/v1/calls/POOL` at a gateway
+ * @example
+ * ```ts
+ * import { connect } from 'rserpool/browser';
+ *
+ * // Usually an `import type` from the server's code.
+ * declare const assistant: { ask(question: string): AsyncIterable<string> };
+ *
+ * const client = connect<typeof assistant>('/api/assistant');
+ * for await (const word of client.ask('Why is the sky blue?')) console.log(word);
+ * ```
  */
 export function connect<H extends object>(url: string, options: PageOptions = {}): Pool<H> {
   warnOfWrongOptions('connect', options, connectOptionTypes);
@@ -51,10 +66,19 @@ export function connect<H extends object>(url: string, options: PageOptions = {}
  * resumed or abandoned, other calls cannot change the session. A stream whose reader has stopped it does not count.
  *
  * This makes no request, but waits while a plain call of the session is running in any tab.
- *
+ * @throws TypeError if the argument is not a session
  * @example
+ * ```ts
+ * import { connect, unfinished } from 'rserpool/browser';
+ *
+ * declare class Cart {
+ *   checkOut(): Promise<string>;
+ * }
+ *
+ * const cart = connect<typeof Cart>('/api/carts').session({ storage: localStorage });
  * const open = await unfinished(cart);
- * if (open?.method === 'checkOut') showReceipt(await open.resume());
+ * if (open?.method === 'checkOut') console.log('Receipt:', await open.resume<string>());
+ * ```
  */
 export async function unfinished(session: Closable): Promise<ResumableCall | undefined> {
   const target = targetOf('unfinished', session);
@@ -78,9 +102,20 @@ export async function unfinished(session: Closable): Promise<ResumableCall | und
 }
 
 /**
- * Deletes a session from its storage, for example at a logout. Its open calls fail with `closed`, and the next call begins a new session.
+ * Deletes a session from its storage, for example at a logout. Its open calls fail with `closed`, and the next call begins a new
+ * session.
  *
- * An unfinished call is deleted too, although its steps may have had effects, so check {@link unfinished} first.
+ * An unfinished call is deleted too, although its steps may have had side effects, so check {@link unfinished} first.
+ * @throws TypeError if the argument is not a session
+ * @example
+ * ```ts
+ * import { clearSession, unfinished, type Closable } from 'rserpool/browser';
+ *
+ * export async function logOut(cart: Closable) {
+ *   if (await unfinished(cart)) throw new Error('Finish your order first.');
+ *   clearSession(cart);
+ * }
+ * ```
  */
 export function clearSession(session: Closable): void {
   targetOf('clearSession', session).session.clear();

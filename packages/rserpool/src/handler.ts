@@ -54,16 +54,22 @@ const ofServe = [
   'environment',
 ] as const;
 
-/** Options of {@link handler}. Those that `serve` has too mean the same. */
+/** Options of {@link handler}. The options that it shares with `serve` have the same meaning. */
 export interface HandlerOptions<H = object, Context = never> extends Pick<
   ServeOptions<H, Context>,
   (typeof ofServe)[number]
 > {
-  /** A name for the service. Tokens are bound to it, so they fit no other class, and open at a `serve` of this pool. */
+  /**
+   * A name for the service. Session tokens are bound to it: a `handler` or `serve` accepts them only with the same pool name and state
+   * key.
+   */
   readonly pool: string;
   /** A handler is always strict. Default: true. */
   readonly strict?: true | undefined;
-  /** Pages that may call, such as `https://shop.example`. Default: only the route's own origin, with HTTPS, localhost or an IP address. */
+  /**
+   * The origins that may call the route (CORS and CSRF checks), such as `https://shop.example`. Default: only the route's own origin,
+   * provided that it uses HTTPS, localhost or an IP address.
+   */
   readonly origins?: readonly string[] | undefined;
   /** Headers that hooks and handlers get as `call.meta['http.NAME']`. Default: `['authorization', 'cookie']`. */
   readonly forwardHeaders?: readonly string[] | undefined;
@@ -80,6 +86,7 @@ export interface HandlerOptions<H = object, Context = never> extends Pick<
 
 /** What {@link handler} returns. `connect<typeof route>` has the chosen methods. */
 export interface RouteHandler<Api = unknown> {
+  /** Handles one HTTP request of the browser client. */
   (request: Request): Promise<Response>;
   /** Does not exist. @internal */
   readonly '~api'?: ApiTag<Api>;
@@ -95,9 +102,31 @@ const handlerChecks = {
 } as Checks<HandlerOptions<object, unknown>>;
 
 /**
- * Makes a route that serves a class or an object to `rserpool/browser`. The last segment of a request's path names the method. Instances of
- * the application share only the state key, and a call goes on at whichever of them the page reaches next.
- * @throws RSerPoolError invalid-argument. A missing key fails only requests, since a build may run without secrets.
+ * Creates a Fetch API route that serves a class or an object to `rserpool/browser`, without a registrar or a gateway. The last segment
+ * of a request's path names the method. For `node:http`, Express or Fastify, wrap the route in {@link nodeListener}.
+ *
+ * The browser holds the session state and the journal, encrypted, so any instance of the application can resume a call. The instances
+ * need only the same state key, from the option `key` or RSERPOOL_KEY. Each call changes the state at most once, but **handlers run at
+ * least once**, so put side effects into `call.step`, and pass the step's idempotency key.
+ *
+ * The route does not authenticate callers or validate inputs by itself. Use the options `around`, `owner` and `inputs`.
+ * @throws RSerPoolError `invalid-argument` for an invalid option, or a class whose fields cannot be serialised. A missing state key does
+ * not throw, since a build may run without secrets; requests then fail with `no-key`.
+ * @example
+ * ```ts
+ * // In Next.js: app/api/carts/[method]/route.ts
+ * import { handler } from 'rserpool/handler';
+ *
+ * class Cart {
+ *   skus: string[] = [];
+ *
+ *   add(sku: string) {
+ *     return this.skus.push(sku);
+ *   }
+ * }
+ *
+ * export const POST = handler(Cart, { pool: 'carts', methods: ['add'], unwind: true });
+ * ```
  */
 export function handler<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   handlers: H & Checked<H, Schemas, Exact>,

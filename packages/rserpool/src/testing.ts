@@ -11,33 +11,60 @@ import { compatibilityOf } from './options/environment.ts';
 import type { PoolElement } from './server/pool-element.ts';
 import { Registrar } from './registrar/registrar.ts';
 
-/** Options of {@link testPool}: those of `serve`, and these. */
+/** Options of {@link testPool}, which include those of `serve`. */
 export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {
-  /** Each call of a session runs at another server than the one before, so whatever a move would lose is lost at once. Default false. */
+  /** Moves each session to another server after every call, which exposes state that would not survive a failover. Default false. */
   readonly moveAfterEachCall?: boolean | undefined;
   /**
    * Interrupts the handler after each step, before the result is recorded, as a crash would. So every step runs twice with the same key, and
    * the handler starts again each time. Default false.
    */
   readonly interruptSteps?: boolean | undefined;
-  /** Options of the client. */
+  /** Options for the `connect` of the returned client. */
   readonly client?: ConnectOptions | undefined;
 }
 
-/** What a test can do to its pool. */
+/** The members that {@link testPool} adds to its client. */
 export interface TestControls {
-  /** The pool's name and registrar, for further clients. */
-  readonly testAddress: { readonly pool: string; readonly registrars: readonly string[] };
-  /** Replaces all servers as if they had crashed, also in the middle of a call. */
+  /** The pool's name and its registrar's address, for connecting more clients. */
+  readonly testAddress: {
+    /** The first argument of `connect`. */
+    readonly pool: string;
+    /** The option `registrars` of `connect`. */
+    readonly registrars: readonly string[];
+  };
+  /** Starts two new servers, and then aborts the old ones as if they had crashed. Sessions and running calls fail over. */
   crashServers(): Promise<void>;
 }
 
 const name = 'test';
 
 /**
- * Starts a registrar and two servers in this process, on free ports of loopback, and connects to them. `close` or `await using` ends all of it.
- * Each call with steps is replayed from its journal before it ends, and fails if the replay differs at any point.
- * @throws RSerPoolError as `serve`
+ * Starts a registrar and two servers in this process, on free loopback ports, and returns a client for them. `close` or `await using`
+ * stops all of them.
+ *
+ * It checks that handlers are deterministic: each call with steps is replayed from its journal before it ends, and fails if the replay
+ * differs. Set `interruptSteps` to test that steps are idempotent, too.
+ * @throws RSerPoolError for the same reasons as `serve`
+ * @example
+ * ```ts
+ * import assert from 'node:assert/strict';
+ * import { testPool } from 'rserpool/testing';
+ *
+ * class Counter {
+ *   count = 0;
+ *
+ *   increment() {
+ *     return ++this.count;
+ *   }
+ * }
+ *
+ * await using counters = await testPool(Counter, { strict: true, methods: ['increment'] });
+ * const counter = counters.session();
+ * await counter.increment();
+ * await counters.crashServers();
+ * assert.equal(await counter.increment(), 2);
+ * ```
  */
 export async function testPool<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   handlers: H & Checked<H, Schemas, Exact>,

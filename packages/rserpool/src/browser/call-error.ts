@@ -1,12 +1,28 @@
-/** Why a call failed. The codes are those of the Node client, and those of the gateway. */
+/**
+ * The error of a failed call. If the handler threw a `CallError`, this has its `code`, `message` and `data`. The text of any other
+ * exception appears only in the server's log. A failure such as 'timeout' does not mean that the handler did not run.
+ * @example
+ * ```ts
+ * import { CallError } from 'rserpool/browser';
+ *
+ * export function statusOf(error: unknown): string {
+ *   if (!(error instanceof CallError)) throw error;
+ *   if (error.unfinished) return 'Your order is pending.';
+ *   return error.code === 'declined' ? 'Your card was declined.' : 'We could not confirm your order.';
+ * }
+ * ```
+ */
 export class CallError extends Error {
   /** Always 'CallError'. */
   override readonly name = 'CallError';
-  /** The handler's, or one such as 'timeout'. 'http-413' and the like come from a proxy in front of the gateway. */
+  /** The code that the handler chose, or one of the library's, such as 'timeout'. Codes like 'http-413' come from a proxy or framework. */
   declare readonly code: string;
-  /** What the handler added. */
+  /** Details of the failure, such as the `data` that the handler passed, or the schema's issues for 'invalid-input'. */
   declare readonly data: unknown;
-  /** Whether the call was done all the same; undefined if nobody knows. Apart from checkpoints, a call that fails leaves the session as it was. */
+  /**
+   * Whether the call completed despite this error. Undefined if the outcome is unknown, so the call may have had side effects. Apart
+   * from checkpoints, a failed call leaves the session state unchanged.
+   */
   declare readonly done: Promise<boolean | undefined>;
   /** The method of the call. */
   declare readonly method?: string;

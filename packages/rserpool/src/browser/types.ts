@@ -3,21 +3,27 @@ import type { ApiTag } from '../calls/api-tag.ts';
 
 /** Options of `connect`; all are optional. */
 export interface ConnectOptions {
-  /** For calls without a `timeoutMs` of their own. Default 10,000. */
+  /**
+   * The timeout of calls that have no `timeoutMs` of their own, including retries. It restarts with each recorded step, and does not
+   * apply to streams. Default 10,000.
+   */
   readonly timeoutMs?: number | undefined;
-  /** A request is made again if nothing arrives for this time, unless its gateway says that a proxy only holds it up. Default 5,000. */
+  /**
+   * A request is retried if nothing arrives for this time, unless the server confirms that a proxy is only buffering the response.
+   * Default 5,000.
+   */
   readonly silenceTimeoutMs?: number | undefined;
-  /** They are read for each request. Servers get those that the gateway forwards. */
+  /** HTTP headers to send with each request. Handlers see only those that the `handler` or gateway forwards. */
   readonly headers?: Readonly<Record<string, string>> | undefined;
   /** Makes the requests in place of the global `fetch`, for example with `credentials: 'include'`. */
   readonly fetch?: ((url: string, init: RequestInit) => Promise<Response>) | undefined;
 }
 
-/** All that `connect` takes. It is a type of its own because programs read the `headers` of a {@link ConnectOptions} as a record. */
+/** All options of `connect`. Unlike in {@link ConnectOptions}, `headers` can also be a `Headers` object or a function. */
 export interface PageOptions extends Omit<ConnectOptions, 'headers'> {
-  /** They are read for each request, so a function can refresh an access token. */
+  /** HTTP headers to send. A function is called for each request, so it can refresh an access token. */
   readonly headers?: PageHeaders | (() => PageHeaders | Promise<PageHeaders>) | undefined;
-  /** Called with true and the cause when a call has lost its connection and tries again, and with false when none does any more. */
+  /** Called with `true` and the cause when a call has lost its connection and is retrying, and with `false` once no call is retrying. */
   readonly onReconnect?: ((isReconnecting: boolean, cause?: Error) => void) | undefined;
   /** A call with steps fails with `unfinished` when this many requests in a row are cut off without a new result or item. Default 5. */
   readonly maxStepAttempts?: number | undefined;
@@ -27,9 +33,11 @@ export interface PageOptions extends Omit<ConnectOptions, 'headers'> {
 
 type PageHeaders = Readonly<Record<string, string>> | Headers;
 
-/** A call with steps that has not come to its end. The same method with the same input continues it. */
+/** A call with steps that has not finished. Calling the same method with the same input resumes it. */
 export interface UnfinishedCall {
+  /** The method's name. */
   readonly method: string;
+  /** The input that the method was called with. */
   readonly input: unknown;
 }
 
@@ -38,16 +46,28 @@ export interface ResumableCall extends UnfinishedCall {
   /** The time since the call began its steps, by this device's clock. Undefined if rserpool 0.4 stored the call, or it has come in a token. */
   readonly ageMs: number | undefined;
   /**
-   * Continues this call with its original idempotency keys, and never starts a new one. Await the result, or iterate a stream, which
+   * Resumes this call with its original idempotency keys, and never starts a new one. Await the result, or iterate a stream, which
    * begins again at its first item. After a failure, it can be called again. T is the type of the result or of an item.
    * @throws CallError `state-conflict` if the call has ended meanwhile, or another tab or component takes it over
+   * @example
+   * ```ts
+   * import { unfinished, type Closable } from 'rserpool/browser';
+   *
+   * declare const chat: Closable;
+   *
+   * const open = await unfinished(chat);
+   * if (open?.method === 'ask') for await (const word of open.resume<string>()) console.log(word);
+   * ```
    */
   readonly resume: <T = unknown>(options?: Omit<CallOptions, 'key'>) => Promise<T> & AsyncIterable<T>;
 }
 
 /** Options of a call. */
 export interface CallOptions {
-  /** The caller gets an error after this time. Default 10,000; for a stream, none. */
+  /**
+   * The time limit for the whole call, after which it fails with 'timeout'. Default: the `timeoutMs` of `connect`; a stream has no
+   * limit.
+   */
   readonly timeoutMs?: number | undefined;
   /** Aborts the call. */
   readonly signal?: AbortSignal | undefined;
@@ -57,25 +77,31 @@ export interface CallOptions {
 
 /** Options of {@link Sessions.session}. */
 export interface SessionOptions {
-  /** A token from `save`, also one of the Node client. Default: what `storage` has, or else a new session. */
+  /** A session token from `save`, of this client or the Node client. Default: the session in `storage`, or else a new session. */
   readonly from?: string | null | undefined;
-  /** Holds the session, such as `localStorage`. All who open the same entry share it, and removing the entry ends it. */
+  /**
+   * Where the session is persisted, usually `localStorage`. All tabs and components that open the same entry share the session, and
+   * removing the entry ends it.
+   */
   readonly storage?: SessionStore | undefined;
-  /** The session's name there. Default: the address given to `connect`. */
+  /** The name of the session's entry in `storage`. Default: the URL given to `connect`. */
   readonly name?: string | undefined;
 }
 
-/** What is needed of a `Storage`. */
+/** The part of the Web Storage interface that a session uses. */
 export interface SessionStore {
-  /** Null if there is no such entry. */
+  /** Returns an entry's value, or null if there is no such entry. */
   getItem(name: string): string | null;
-  /** If it throws, the call fails. */
+  /** Stores an entry. If this throws, for example because the storage is full, the call fails. */
   setItem(name: string, value: string): void;
-  /** Without it, entries that are no longer needed are emptied. */
+  /** Removes an entry. Without this method, entries that are no longer needed are set to an empty string. */
   removeItem?(name: string): void;
 }
 
-/** What a page sees of a pool: for a class its sessions, else the methods. H is the type of the handlers, or of what `serve` returns. */
+/**
+ * The client that `connect` returns. It has `session()` if the service is a class, and otherwise the object's methods. H is the type of
+ * the handlers, or of what `handler` or `serve` returns.
+ */
 export type Pool<H> = Closable &
   (ApiOf<Awaited<H>> extends new () => infer S ? Sessions<S> : Methods<ApiOf<Awaited<H>>>);
 
@@ -89,23 +115,71 @@ type ApiOf<H> = '~api' extends keyof H
 
 /** A pool whose servers keep a state for each session. */
 export interface Sessions<S> {
-  /** Begins a session, or continues one. Its calls can be made at once, and run in order. */
+  /**
+   * Starts a session, or resumes the one in `storage` or `from`. It returns at once. The session's calls run in order, and each changes
+   * the state at most once. With `storage`, the session survives a reload; if its methods have steps, check `unfinished` when the page
+   * loads.
+   *
+   * A bad token does not throw here. The session's calls fail with 'state-refused' or 'token-expired'.
+   * @example
+   * ```ts
+   * import { connect } from 'rserpool/browser';
+   *
+   * declare class Cart {
+   *   add(sku: string): number;
+   * }
+   *
+   * const cart = connect<typeof Cart>('/api/carts').session({ storage: localStorage });
+   * await cart.add('tea');
+   * ```
+   */
   session(options?: SessionOptions): Methods<S> & Closable & Omit<Savable, keyof Methods<S>>;
 }
 
 /** A session whose class has no `save` of its own. */
 /* eslint-disable @typescript-eslint/unified-signatures -- programs pass `save` as a callback, whatever that gets */
 export interface Savable {
-  /** As the Node client's: `fresh` begins a new history, and `abandon` also gives up the unfinished call. */
-  save(options: { readonly fresh?: boolean; readonly abandon?: boolean }): Promise<string>;
-  /** The state after all calls made so far, as a token. */
+  /**
+   * With `fresh` or `abandon`, returns a session token whose calls get new idempotency keys.
+   * @throws CallError as for any call
+   * @example
+   * ```ts
+   * import type { Savable } from 'rserpool/browser';
+   *
+   * declare const cart: Savable;
+   *
+   * await cart.save({ abandon: true }); // other calls can change the cart again
+   * ```
+   */
+  save(options: {
+    /** Keeps the state, but starts new idempotency keys, for example after a declined card. */
+    readonly fresh?: boolean;
+    /** Abandons the unfinished call, and implies `fresh`. The side effects of its steps are not undone. */
+    readonly abandon?: boolean;
+  }): Promise<string>;
+  /**
+   * Returns the state after all calls made so far, as an encrypted session token for `session({ from })`. A token is a copy: sessions
+   * that resume from it are independent of each other.
+   * @throws CallError as for any call
+   * @example
+   * ```ts
+   * import type { Savable } from 'rserpool/browser';
+   *
+   * declare const cart: Savable;
+   *
+   * export const token = await cart.save();
+   * ```
+   */
   save(): Promise<string>;
 }
 /* eslint-enable @typescript-eslint/unified-signatures */
 
-/** A pool or a session. */
+/** A client or a session. */
 export interface Closable {
-  /** Calls without an answer fail. What is in a session's storage stays. */
+  /**
+   * Closes the session, or the client with all its sessions. Pending calls fail with 'closed'. Stored sessions remain; see
+   * `clearSession`.
+   */
   close(): Promise<void>;
 }
 

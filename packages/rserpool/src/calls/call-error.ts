@@ -23,21 +23,43 @@ interface FailedCall {
 }
 
 /**
- * Why a call failed. Throw one in a handler, and its caller gets it as it is. Of other errors the caller gets the message, with the code
- * 'failed'.
+ * The error of a failed call. If a handler throws one, the caller gets its `code`, `message` and `data` unchanged. Any other exception
+ * reaches the caller with the code 'failed', or 'unfinished' if a step threw it. A Node client gets that exception's message, but a
+ * browser does not.
+ *
+ * A failure such as 'timeout' does not mean that the handler did not run. Check {@link CallError.done} before you retry.
+ * @example
+ * ```ts
+ * import { CallError } from 'rserpool';
+ *
+ * declare const shop: { reserve(sku: string): Promise<void> };
+ *
+ * // In a handler:
+ * export function checkStock(sku: string, count: number) {
+ *   if (count === 0) throw new CallError('sold-out', `${sku} is sold out.`, { data: { sku } });
+ * }
+ *
+ * // In a client:
+ * try {
+ *   await shop.reserve('tea');
+ * } catch (error) {
+ *   if (!(error instanceof CallError) || error.code !== 'sold-out') throw error;
+ *   console.log(error.message, error.data);
+ * }
+ * ```
  */
 export class CallError extends Error {
   /** Always 'CallError'. */
   override readonly name = 'CallError';
-  /** The handler's, or one of those in docs/troubleshooting.md, such as 'timeout', 'overloaded' or 'state-refused'. */
+  /** The code that the handler chose, or one from docs/troubleshooting.md, such as 'timeout'. Compare this, not the message. */
   readonly code: string;
-  /** What the handler added. */
+  /** Details of the failure, such as the `data` that the handler passed, or the schema's issues for 'invalid-input'. */
   readonly data: unknown;
-  /** The pool of the call that has failed. An error that the application has made has none. */
+  /** The pool of the failed call. Undefined in an error that the application has constructed. */
   declare pool?: string;
-  /** The method of that call. */
+  /** The method of the failed call. */
   declare method?: string;
-  /** True if the call has steps and is not finished, whatever the code. Making the same call again continues it. */
+  /** True if the call has steps and is not finished, whatever the code. Repeating the same call resumes it. */
   declare unfinished?: boolean;
   readonly #done: Promise<boolean | undefined> | undefined;
 
@@ -57,8 +79,27 @@ export class CallError extends Error {
   }
 
   /**
-   * Whether the call was done all the same. After a timeout or an abort, this is known as soon as a server can be asked. Undefined if
-   * nobody can know: a server was lost with it, or it has called other services. Apart from checkpoints, the state of a session has changed only if this is true.
+   * Whether the call completed despite this error. After a timeout or an abort, it resolves once the handler has ended or its server is
+   * lost.
+   *
+   * - `true`: the call completed and its state changes count, but its result is lost.
+   * - `false`: the handler did not run, or it threw without steps, perhaps after a side effect.
+   * - `undefined`: the outcome is unknown, and the call may have had side effects.
+   *
+   * Apart from checkpoints, the session state has changed only if this is `true`.
+   * @example
+   * ```ts
+   * import { CallError } from 'rserpool';
+   *
+   * declare const cart: { add(sku: string): Promise<number> };
+   *
+   * try {
+   *   await cart.add('tea');
+   * } catch (error) {
+   *   const wasAdded = error instanceof CallError && (await error.done) === true;
+   *   if (!wasAdded) throw error;
+   * }
+   * ```
    */
   get done(): Promise<boolean | undefined> {
     return this.#done ?? Promise.resolve(false);

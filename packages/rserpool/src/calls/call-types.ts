@@ -2,7 +2,18 @@ import type { LaterCallMembers, NamedContext, PromisedStream } from '../compatib
 
 /* eslint-disable @typescript-eslint/ban-ts-comment -- a program that declares its own `identity` causes further errors */
 /**
- * What a handler may want to know of its call. Declare what your {@link ServerHook} adds: `declare module 'rserpool' { interface Call { … } }`.
+ * The second parameter of a handler: the call's metadata, its cancellation signal and its steps. To type the properties that your
+ * {@link ServerHook} adds, use `declare module 'rserpool' { interface Call { … } }`.
+ * @example
+ * ```ts
+ * import type { Call } from 'rserpool';
+ *
+ * export const greeter = {
+ *   hello(name: string, call: Call) {
+ *     return call.meta['language'] === 'de' ? `Hallo, ${name}` : `Hello, ${name}`;
+ *   },
+ * };
+ * ```
  */
 /*!
  * @ts-ignore A base may be a type parameter, and what an application declares replaces an inherited member. */
@@ -14,29 +25,53 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
   /** The method's name. */
   readonly method: string;
   /**
-   * Fires when nobody waits for the call any more: it timed out, was aborted, or its caller is gone. If a drain has moved the call,
-   * `signal.reason.moved` is true.
+   * Fires when the caller aborts the call, times out or disconnects. It also fires when a drain moves the call to another server, and
+   * `signal.reason.moved` is then true. Cancellation is cooperative, so pass the signal to whatever the handler awaits. Inside a step,
+   * use the step's own `signal`.
+   * @example
+   * ```ts
+   * import type { Call } from 'rserpool';
+   *
+   * declare function search(text: string, signal: AbortSignal): Promise<string[]>;
+   *
+   * export const catalogue = {
+   *   find: (text: string, call: Call) => search(text, call.signal),
+   * };
+   * ```
    */
   readonly signal: AbortSignal;
   /**
-   * Stays the same if the call runs again at another server. Give it to whatever must happen once only outside of the state, such as a
-   * payment. Another input has another key.
+   * The call's idempotency key. Handlers run at least once, and the key is the same in every run, so pass it to a service that must
+   * deduplicate a side effect. A different input gives a different key. Inside a step, use the step's own `key`.
+   * @example
+   * ```ts
+   * import type { Call } from 'rserpool';
+   *
+   * declare function enqueue(address: string, options: { idempotencyKey: string }): Promise<void>;
+   *
+   * export const mailer = {
+   *   welcome: (address: string, call: Call) => enqueue(address, { idempotencyKey: call.key }),
+   * };
+   * ```
    */
   readonly key: string;
-  /** More than 1: another server got this call before, and may have run it. */
+  /** The number of this attempt, from 1. If it is higher, another server got this call before, and may have run it. */
   readonly attempt: number;
-  /** What the caller's {@link ClientHook} has added, such as a token. */
+  /**
+   * Metadata from the call's option `meta` or a {@link ClientHook}, such as an access token. Forwarded HTTP headers appear as
+   * `http.NAME`. Callers can send any value, so verify it.
+   */
   readonly meta: Readonly<Record<string, string>>;
 }
 
 /** Options of a call. */
 export interface CallOptions {
   /**
-   * The call fails with 'timeout' after this time. Default: the `timeoutMs` of `connect`, which an upload counts from its last part, and a
-   * call with steps from the last recorded one; a stream has no limit.
+   * The time limit for the whole call, after which it fails with 'timeout'. Default: the `timeoutMs` of `connect`, which restarts with
+   * each uploaded part and each recorded step; a stream has no limit.
    */
   readonly timeoutMs?: number | undefined;
-  /** Cancels the call, which then fails with 'aborted'. Default: none. */
+  /** Aborts the call, which then fails with 'aborted'. Default: none. */
   readonly signal?: AbortSignal | undefined;
   /**
    * For a call that a handler makes: its `step`, or its `call` if it has no steps.
@@ -49,7 +84,7 @@ export interface CallOptions {
    * `call.key` at the server. Default: the library makes an idempotency key that stays the same across failovers.
    */
   readonly key?: string | undefined;
-  /** Texts that hooks and the handler get as `call.meta`, such as an access token. Default: none. */
+  /** Metadata that hooks and the handler get as `call.meta`, such as an access token. Default: none. */
   readonly meta?: Readonly<Record<string, string>> | undefined;
 }
 

@@ -6,8 +6,19 @@ import type { Call } from './call-types.ts';
 import { looksSecret } from '../options/describe-value.ts';
 
 /**
- * Runs around each handler: for authentication, metrics, traces or logs. `next` runs the handler, and what the hook returns is sent to the caller.
- * If it throws, the call fails. For a stream, `next` ends when the stream does, so items are filtered by an {@link ItemMapper}.
+ * Server middleware, for authentication, metrics, traces or logs. `next` runs the handler, and the caller gets what the hook returns. If
+ * the hook throws, the call fails. For a stream, `next` resolves after the last item, so filter items with an {@link ItemMapper}.
+ * @example
+ * ```ts
+ * import { CallError, type ServerHook } from 'rserpool';
+ *
+ * declare function isValid(token: string | undefined): Promise<boolean>;
+ *
+ * export const authenticate: ServerHook = async (call, next) => {
+ *   if (!(await isValid(call.meta['token']))) throw new CallError('unauthenticated', 'Sign in first.');
+ *   return next();
+ * };
+ * ```
  */
 export type ServerHook = (call: Call, next: () => Promise<unknown>) => unknown;
 
@@ -53,14 +64,28 @@ export const refusingEnds: HookGuard = {
 /** Gets each item of a stream, and returns what is sent in its place, or undefined to drop it. It may be async. If it throws, the call fails. */
 export type ItemMapper = (item: unknown, call: Call) => unknown;
 
-/** Runs around each call. `next` makes it, and what the hook returns is the application's result. */
+/**
+ * Client middleware (an interceptor). `next` sends the call, and the application gets what the hook returns. Calling `next` again
+ * retries with the same idempotency key.
+ * @example
+ * ```ts
+ * import type { ClientHook } from 'rserpool';
+ *
+ * declare function accessToken(): Promise<string>;
+ *
+ * export const addToken: ClientHook = async (call, next) => {
+ *   call.meta['token'] = await accessToken();
+ *   return next();
+ * };
+ * ```
+ */
 export type ClientHook = (call: ClientCall, next: () => Promise<unknown>) => unknown;
 
-/** What happens to a call after its hook has made it. */
+/** The events that a {@link ClientCall} emits after its hook has called `next`. */
 export interface ClientCallEvents {
-  /** A server is about to get the call. Texts that a listener adds to `meta` go there. */
+  /** The call is about to be sent to a server. Entries that a listener adds to `meta` are sent with it. */
   attempt: [attempt: CallAttempt];
-  /** That server is lost. Another one gets the call, unless five in a row were lost with it. */
+  /** The server that had the call has failed. The call fails over to another one, unless five in a row have failed. */
   lost: [reason: FailoverReason];
 }
 
@@ -70,7 +95,7 @@ export class ClientCall extends EventEmitter<ClientCallEvents> {
   readonly pool: string;
   /** The method's name. */
   readonly method: string;
-  /** Texts that travel with the call, such as a token. */
+  /** Metadata that is sent with the call, such as an access token. */
   readonly meta: Record<string, string>;
 
   /** @internal */

@@ -19,10 +19,21 @@ const disconnectCodes = new Set<unknown>([
 ]);
 
 /**
- * Adapts a `handler`, or a function that wraps one, to `node:http`, Express, or Fastify's `request.raw` and `reply.raw`.
+ * Adapts a `handler`, or a function that wraps one, to `node:http`, Express, or Fastify's `request.raw` and `reply.raw`. Mount it before
+ * any middleware that reads the request body.
  *
  * If the function throws or returns no `Response`, the listener logs `listener threw` to the console and answers with status 500. If a
  * response body fails after the headers were sent, it logs that and closes the connection. A client that disconnects is not logged.
+ * @throws TypeError from the returned listener, if its second argument is not a response of `node:http`
+ * @example
+ * ```ts
+ * import { createServer } from 'node:http';
+ * import { handler, nodeListener } from 'rserpool/handler';
+ *
+ * const greeter = { hello: (name: string) => `Hello, ${name}` };
+ * const route = handler(greeter, { pool: 'greeter', methods: ['hello'] });
+ * createServer(nodeListener(route)).listen(3000, '127.0.0.1');
+ * ```
  */
 export function nodeListener(
   handle: (request: Request) => Promise<Response>,

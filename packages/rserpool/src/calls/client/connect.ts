@@ -33,9 +33,9 @@ export interface ConnectOptions extends PoolUserOptions {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * If a server owes answers and sends nothing for this time, its calls move to another server, which gets more time. A server with slow
-   * calls tells the client that it is still working, unless a handler blocks its event loop. So raise this value only above the longest
-   * such block, and lower it to leave a dead host sooner. Default: 5,000.
+   * If a server with pending calls sends nothing for this time, the calls fail over to another server, which gets more time. A server
+   * sends heartbeats during slow calls, unless a handler blocks its event loop. So keep this value above the longest such block, and
+   * lower it to detect a dead host sooner. Default: 5,000.
    */
   readonly silenceTimeoutMs?: number | undefined;
   /**
@@ -45,14 +45,17 @@ export interface ConnectOptions extends PoolUserOptions {
   readonly onFailover?: ((event: FailoverCompleted) => void) | undefined;
   /**
    * A hook `(call, next) => result` that runs around each call. `next()` makes the call, and the application gets what the hook returns. In
-   * a list of hooks, the first is the outermost. The hook can add texts to `call.meta`, and `call` emits 'attempt' for each server that
+   * a list of hooks, the first is the outermost. The hook can add strings to `call.meta`, and `call` emits 'attempt' for each server that
    * gets the call and 'lost' if that server fails. To keep their order, a client with hooks sends the calls of a session one at a time.
    * Default: none.
    */
   readonly around?: ClientHook | readonly ClientHook[] | undefined;
 }
 
-/** What callers see of a pool: for a class its sessions, else the methods. H is the type of the handlers, or of their {@link PoolServer}. */
+/**
+ * The client that {@link connect} returns. It has `session()` if the pool serves a class, and otherwise the object's methods. H is the
+ * type of the handlers, or of their {@link PoolServer}.
+ */
 export type Pool<H> = Closable &
   (H extends new () => infer S
     ? Sessions<S>
@@ -64,15 +67,34 @@ export type Pool<H> = Closable &
 
 /** A pool whose servers keep a state for each session. */
 export interface Sessions<S> {
-  /** Begins a session with a state of its own, or continues one that was saved. Its calls can be made at once. */
+  /**
+   * Starts a session with its own state, or resumes one from a session token. It returns at once. The session's calls run in order, and
+   * each changes the state at most once. The client holds the state, so the session survives the failure of its server.
+   *
+   * A bad token does not throw here. The session's calls fail with 'state-refused' or 'token-expired'.
+   * @throws RSerPoolError `invalid-argument` for an invalid option
+   * @example
+   * ```ts
+   * import { connect } from 'rserpool';
+   *
+   * declare class Cart {
+   *   add(sku: string): number;
+   * }
+   *
+   * const carts = connect<typeof Cart>('carts');
+   * const cart = carts.session();
+   * await cart.add('tea');
+   * await cart.add('milk'); // sees the tea, even on another server
+   * ```
+   */
   session<Called extends true = true>(
     options?: ResumeOptions,
   ): AnyIfCompared<Called, Methods<S> & Closable & Save<S>>;
-  /** The same. A pool that a test makes by hand is checked against this, so it may lack `save`. */
+  /** Starts or resumes a session. This overload exists so that a mock of a pool may omit `save`. */
   session<Called extends true = true>(
     options?: ResumeOptions,
   ): Methods<S> & Closable & UnknownIfCompared<Called, Save<S>>;
-  /** Does not exist. It keeps the compiler from taking one pool for another. */
+  /** Exists only in the type, to keep pools of different classes from being assignable to each other. */
   readonly [methodTypes]?: Methods<S>;
 }
 
@@ -96,13 +118,13 @@ export interface ResumeOptions {
 /** Options of {@link Savable.save}. */
 export interface SaveOptions {
   /**
-   * Begins a new history: calls from this token get idempotency keys that no earlier token gives. Use it after a final refusal, such as a
-   * declined card, and for each person who gets a copy of a session. Default: false, so a repeated request repeats its keys.
+   * Returns a token with the same state but new idempotency keys (a new history). Use it after a final rejection, such as a declined
+   * card, and for each person who gets a copy of a session. Default: false, so a repeated request repeats its keys.
    */
   readonly fresh?: boolean | undefined;
   /**
-   * Gives up the session's unfinished call, so that others can change the state again, and begins a new history. What its steps have done
-   * outside stays done. Default: false.
+   * Abandons the session's unfinished call, so that other calls can change the state again, and implies `fresh`. The side effects of its
+   * steps are not undone. Default: false.
    */
   readonly abandon?: boolean | undefined;
 }
@@ -110,18 +132,46 @@ export interface SaveOptions {
 /** A session whose class has a `save` of its own is saved with {@link saveSession}. */
 export interface Savable {
   /**
-   * Returns the state after all calls made so far, as an encrypted, URL-safe session token. Whoever has the token can continue from that
-   * state, any number of times and in any process. If the class has a `save` of its own, use `saveSession(session)`.
+   * With `fresh` or `abandon`, returns a session token whose calls get new idempotency keys.
+   * @throws CallError as for any call, or `unfinished` if you abandon a stream that is still open
+   * @example
+   * ```ts
+   * import type { Savable } from 'rserpool';
+   *
+   * declare const cart: Savable;
+   *
+   * export const tokenToShare = await cart.save({ fresh: true });
+   * ```
    */
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- programs pass `save` as a callback, whatever that gets
   save(options: SaveOptions): Promise<string>;
-  /** The same, in the present history. */
+  /**
+   * `save()` returns the state after all calls made so far, as an encrypted, URL-safe session token. It does not wait for open streams.
+   * A token is a copy: whoever has it can resume from that state, any number of times and in any process. If the class has a `save` of
+   * its own, use `saveSession(session)`.
+   * @throws CallError as for any call, or `no-state` if the pool serves an object
+   * @example
+   * ```ts
+   * import { connect } from 'rserpool';
+   *
+   * declare class Cart {
+   *   add(sku: string): number;
+   * }
+   * const carts = connect<typeof Cart>('carts');
+   *
+   * export async function addToCart(token: string | undefined, sku: string): Promise<string> {
+   *   const cart = carts.session({ from: token }); // undefined starts a new session
+   *   await cart.add(sku);
+   *   return cart.save();
+   * }
+   * ```
+   */
   save(): Promise<string>;
 }
 
-/** `await using` closes it. */
+/** A client or a session. `await using` closes it. */
 export interface Closable extends AsyncDisposable {
-  /** Ends the session, or the client with all its sessions. Calls that have no answer yet fail. `await using` calls it. */
+  /** Closes the session, or the client with all its sessions. Pending calls fail with 'closed'. `await using` calls this method. */
   close(): Promise<void>;
 }
 
@@ -138,13 +188,27 @@ const resumeChecks: Checks<ResumeOptions> = {
 };
 
 /**
- * Gives access to the methods that the servers of a pool {@link serve}. The type comes from there: `connect<typeof Order>('orders')`,
- * or `connect<typeof server>('orders')` with what `serve` has returned.
- * Calls can be made at once. They wait for a registrar and a server, and the console says what is missing if that takes long.
+ * Creates a typed RPC client for a pool whose servers run {@link serve}. The type argument is the served class or object, as in
+ * `connect<typeof Cart>('carts')`, or the server that `serve` returned.
  *
- * - With a class: `session()` gives an object whose calls work on a state of their own. Each call changes it once or not at all.
- * - With an object: each call goes to the server that the pool's policy selects.
- * @throws RSerPoolError invalid-argument
+ * It returns at once. Calls wait for a registrar and a server until their timeout, and the log says what is missing if that takes long.
+ *
+ * - If the pool serves a class, call its methods on a `session()`. Each call changes the session's state at most once.
+ * - If it serves an object, call its methods on the client. The pool's policy balances the calls across the servers.
+ *
+ * If a server fails, its calls fail over to another one, so a handler can run twice. A failed call rejects with a {@link CallError}.
+ * @throws RSerPoolError `invalid-argument` for an invalid pool name or option
+ * @example
+ * ```ts
+ * import { connect } from 'rserpool';
+ *
+ * // Usually an `import type` from the server's code.
+ * declare const greeter: { hello(name: string): string };
+ *
+ * const client = connect<typeof greeter>('greeter');
+ * console.log(await client.hello('Ada', { timeoutMs: 30_000 }));
+ * await client.close();
+ * ```
  */
 export function connect<H extends object>(pool: string, given: ConnectOptions = {}): Pool<H> {
   const { pool: calling, around } = clientOf(pool, given);

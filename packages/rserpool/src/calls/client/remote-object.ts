@@ -115,8 +115,21 @@ export async function saveParts(parts: RemoteParts, options: CallOptions): Promi
 }
 
 /**
- * The same as `session.save()`, also if the session's class has a method of that name.
- * @throws CallError no-state if the pool serves an object
+ * Returns a session token like `session.save()`, but also works if the session's class has its own method `save`.
+ * @throws CallError as for any call, or `no-state` if the pool serves an object
+ * @throws RSerPoolError `invalid-argument` if `session` is not a session, or an option is invalid
+ * @example
+ * ```ts
+ * import { connect, saveSession } from 'rserpool';
+ *
+ * declare class Draft {
+ *   save(text: string): void;
+ * }
+ *
+ * const draft = connect<typeof Draft>('drafts').session();
+ * await draft.save('Dear Ada'); // the class's own method
+ * export const token = await saveSession(draft);
+ * ```
  */
 export async function saveSession(
   session: object,

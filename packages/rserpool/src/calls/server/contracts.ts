@@ -2,35 +2,35 @@
 import { wrongArgument } from '../../options/check-options.ts';
 import { CallError } from '../call-error.ts';
 
-/** A schema of any such library: the part of the interface that is needed here. */
+/** The part of the Standard Schema interface that the option `inputs` uses. Zod, Valibot and ArkType implement it. */
 export interface StandardSchema<Output = unknown> {
-  /** Each library brings this. */
+  /** The Standard Schema properties, which the schema library provides. */
   readonly '~standard': {
-    /** Of the specification. */
+    /** The version of the Standard Schema specification. */
     readonly version: 1;
     /** Checks a value. */
     readonly validate: (value: unknown) => SchemaResult<Output> | Promise<SchemaResult<Output>>;
   };
 }
 
-/** What a schema says of a value. */
+/** The result of a validation. */
 export type SchemaResult<Output> =
   | {
-      /** It is right. The schema may have added defaults, or converted something. */
+      /** The validated value, with the schema's defaults and conversions applied. */
       readonly value: Output;
-      /** There are none. */
+      /** Absent if the value is valid. */
       readonly issues?: undefined;
     }
   | {
-      /** What is wrong with it. */
+      /** The validation errors. */
       readonly issues: readonly SchemaIssue[];
     };
 
-/** One thing that is wrong with a value. */
+/** One validation error. */
 export interface SchemaIssue {
-  /** For people. */
+  /** A human-readable description of the error. */
   readonly message: string;
-  /** Where it is: names of properties and indexes, or objects that have these as `key`. */
+  /** The path to the invalid value: property names and indexes, or objects that have these as `key`. */
   readonly path?: readonly (PropertyKey | SchemaPathSegment)[] | undefined;
 }
 

@@ -23,10 +23,11 @@ import type { ItemMapper, ServerHook } from '../hooks.ts';
 /** Options of {@link serve} that say what is callable, and how it runs. */
 export interface ServiceOptions<H = object, Context = never> {
   /**
-   * Nothing is guessed from the text of handlers and hooks, so decorators and `.bind` change nothing. A handler's second parameter is always
-   * its `Call`, `methods` is required, and a stream of a class keeps pace with its reader unless it has steps or `readAhead` names it. There
-   * is no `checkpoint`, and a stream that reads `call.received` fails if it has effects or changes the state. For this server's calls, it
-   * takes the place of `compatibility`. Default: false.
+   * Recommended for all new code. The server infers nothing from the source code of handlers and hooks, so decorators and `.bind` are
+   * safe. A handler's second parameter is always its `Call`, and `methods` is required. A stream of a class waits for its reader at each
+   * `yield` (backpressure), unless it has steps or is listed in `readAhead`. There is no `checkpoint`, and a stream that reads
+   * `call.received` fails if it has side effects or changes the state. For this server's calls, `strict` overrides `compatibility`.
+   * Default: false.
    */
   readonly strict?: boolean | undefined;
   /**
@@ -42,16 +43,16 @@ export interface ServiceOptions<H = object, Context = never> {
   readonly maxStateBytes?: number | undefined;
   /**
    * The methods that clients may call. `#private` methods and those of Node's base classes are never callable, and no method may be named
-   * `then`, `close` or `session`. `serve` refuses an unknown name when it starts.
+   * `then`, `close` or `session`. `serve` rejects an unknown name when it starts.
    * If the list has the type `string[]`, `connect<typeof server>` cannot see it and keeps all methods. Default: all methods, also
    * those that TypeScript calls `private`; the server then logs their names once.
    */
   readonly methods?: readonly string[] | undefined;
-  /** What handlers need but is no part of a session's state, such as a database pool. Handlers get it as `call.context`. Default: none. */
+  /** The handlers' dependencies, such as a database pool. Handlers get them as `call.context`. They are not session state. Default: none. */
   readonly context?: Context | undefined;
   /**
    * A schema for the input of each method, by the method's name: `{ add: z.object({ apples: z.number() }) }`. Zod, Valibot, ArkType and any
-   * other library that follows https://standardschema.dev will do. The handler gets the schema's output. If the schema refuses an input,
+   * other library that follows https://standardschema.dev will do. The handler gets the schema's output. If the schema rejects an input,
    * the handler does not run, and the call fails with 'invalid-input' and the issues in `error.data`. A type argument, as in `serve<typeof
    * Order>`, hides the schemas from `connect<typeof server>`. Default: inputs are not checked.
    */
@@ -72,9 +73,10 @@ export interface ServiceOptions<H = object, Context = never> {
    */
   readonly around?: ServerHook | readonly ServerHook[] | undefined;
   /**
-   * Returns whose call this is, such as `(call) => call.user?.id`, or `undefined` for a visitor who has not logged in. It runs after the
+   * Returns the ID of the calling user, as in `(call) => call.user?.id`, or `undefined` for an anonymous visitor. It runs after the
    * hooks, and may be async. A session belongs to the first owner who calls it, so a cart survives the login. Calls of anybody else then
-   * fail with 'wrong-owner'. No two owners share an idempotency key or a journal. Default: a token serves whoever has it.
+   * fail with 'wrong-owner'. No two owners share an idempotency key or a journal. Default: none, so anybody who has a session token can
+   * use it.
    */
   readonly owner?: ((call: Call) => Owner | Promise<Owner>) | undefined;
   /**
@@ -84,8 +86,8 @@ export interface ServiceOptions<H = object, Context = never> {
    */
   readonly mapItems?: ItemMapper | undefined;
   /**
-   * For an object only: the methods that must not run twice. If a server is lost during such a call, the call fails with 'perhaps-done'.
-   * Default: none, so every interrupted call runs again at another server.
+   * For an object only: the methods with at-most-once execution. If a server fails during such a call, the call fails with
+   * 'perhaps-done' instead of being retried. Default: none, so every interrupted call runs again on another server.
    */
   readonly once?: readonly string[] | undefined;
   /**
@@ -159,9 +161,9 @@ export interface ServeOptions<H = object, Context = never>
    */
   readonly load?: LoadFunction | undefined;
   /**
-   * About this often, a server compares itself with the others of its pool. If it has more sessions or is much busier, it hands some
-   * sessions over, so that new servers get their share of long sessions. A session with a running stream is never handed over. Infinity
-   * turns rebalancing off. Default: 10,000.
+   * The approximate interval at which a server compares its load with the rest of its pool. If it has more sessions or is much busier,
+   * it moves some sessions away, so that new servers get their share of long sessions. A session with a running stream is never moved.
+   * Infinity turns rebalancing off. Default: 10,000.
    */
   readonly rebalanceIntervalMs?: number | undefined;
 }

@@ -8,7 +8,7 @@ import type { Call } from '../call-types.ts';
 type Served<H> = H extends new () => infer S ? S : H;
 type AnyFunction = (...args: never) => unknown;
 
-/** What the handlers expect as `call.context`, all of them together. */
+/** The type of the option `context`: the intersection of what all handlers declare for `call.context`. */
 export type ContextOf<H> = {
   [K in keyof Served<H>]-?: (
     context: Served<H>[K] extends (input: never, call: infer C) => unknown ? ContextIn<C> : unknown,
@@ -19,8 +19,9 @@ export type ContextOf<H> = {
 type ContextIn<C> = 'context' extends keyof NonNullable<C> ? NonNullable<C>['context'] : unknown;
 
 /**
- * Replaces the type of each method or field that cannot travel by a text that says so. A method may take anything that one of the
- * `Schemas` makes of an input that can. `Exact` is inferred from the handlers alone, whereas options of the type `ServeOptions` widen `H`.
+ * Checks at compile time that methods and fields use only serialisable values, and replaces the type of any other with an error message.
+ * A method may also take whatever one of the `Schemas` produces from a serialisable input. `Exact` is inferred from the handlers alone,
+ * whereas options of the type `ServeOptions` widen `H`.
  */
 export type Checked<H, Schemas = unknown, Exact = unknown> = Noted<Exact> &
   (H extends new () => infer S ? new () => CheckedMembers<S, Schemas> : CheckedMembers<H, Schemas>);
@@ -105,7 +106,7 @@ export interface PoolServer<Api = unknown> extends PoolElement {
   readonly '~api'?: ApiTag<Api>;
 }
 
-/** The handlers as the options make them look from outside. */
+/** The API that clients see: only the methods in `methods`, with the input types of their schemas. */
 export type ServedApi<H, Options, Schemas> = H extends new () => infer S
   ? new () => Offered<S, Listed<Options, 'methods'>, Schemas>
   : Offered<H, Listed<Options, 'methods'>, Schemas>;

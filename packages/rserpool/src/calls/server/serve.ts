@@ -42,15 +42,31 @@ const policies = {
 } as const;
 
 /**
- * Makes this process a server of a pool.
+ * Serves the methods of a class or an object as a member of a pool. Resolves once a registrar has accepted the server. Clients call the
+ * methods with `connect`.
  *
- * - Given a class, each session has an instance. Its fields are the session's state: they survive this server, since the client keeps them,
- *   encrypted. Calls of a session run one after the other, and those that fail change nothing.
- * - Given an object, every call may go to another server.
+ * - With a class, each session has its own instance, whose fields are the session state. The client holds that state, encrypted, so it
+ *   survives this server. A session's calls run in order. Each changes the state at most once, and one that throws changes nothing.
+ * - With an object, there is no session state, and each call may go to a different server.
  *
- * Changes of the state count once. A handler can run again on another server, even while the first still runs: `call.key` stays the same,
- * `call.attempt` grows. On SIGTERM the server leaves in order.
- * @throws RSerPoolError as {@link PoolElement.register}
+ * **Handlers run at least once.** After a failover, a handler runs again on another server, possibly while the first run continues. Put
+ * side effects into `call.step`, and pass the step's idempotency key. By default, the server drains gracefully on SIGTERM.
+ * @throws RSerPoolError `invalid-argument` for an invalid option, a class whose fields cannot be serialised, or a class without a state
+ * key on a server that other hosts can reach. Also the errors of {@link PoolElement.register}, such as `no-registrar`.
+ * @example
+ * ```ts
+ * import { serve } from 'rserpool';
+ *
+ * export class Cart {
+ *   skus: string[] = [];
+ *
+ *   add(sku: string) {
+ *     return this.skus.push(sku);
+ *   }
+ * }
+ *
+ * await serve('carts', Cart, { strict: true, unwind: true, methods: ['add'] });
+ * ```
  */
 export function serve<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   pool: string,

@@ -12,26 +12,49 @@ type AsParent = Pick<Call, SharedName> & {
 };
 type OwnName = 'name' | 'key' | 'signal' | 'parts';
 
-/** What a step's function gets. As `{ parent: step }`, it gives a call to another pool the same key whatever that call sends. */
+/**
+ * The argument of a step's function. Pass it as `{ parent: step }` in a call to another pool. That call then has the same idempotency
+ * key in every run, even if its input differs.
+ * @example
+ * ```ts
+ * import { connect, type Call } from 'rserpool';
+ *
+ * const warehouse = connect<{ ship(sku: string): string }>('warehouse');
+ *
+ * export const orders = {
+ *   place: (sku: string, call: Call) => call.step('ship', (step) => warehouse.ship(sku, { parent: step })),
+ * };
+ * ```
+ */
 export interface Step extends AsParent {
   /** The step's name. */
   readonly name: string;
   /** The idempotency key for what the step does. It depends only on the call and on the step's name. */
   readonly key: string;
-  /** Fires when the step's outcome is no longer wanted here. */
+  /** Fires when this attempt should stop, for example because it timed out, the caller left, or the call moved to another server. */
   readonly signal: AbortSignal;
 }
 
-/** What the source of `call.stream` gets. */
+/** The argument of the source function of `call.stream`. */
 export interface StreamStep<Part = unknown> extends Step {
-  /** What earlier runs have recorded. A source that reads this goes on behind these parts. Any other must yield them again. */
+  /** The parts that earlier runs have recorded. A source that reads this must resume after them. Any other must yield them again. */
   readonly parts: Part[];
 }
 
 /**
  * The third argument of `call.step` and `call.stream`.
  * @example
- * await call.step('charge', ({ key }) => charge(cents, key), { retries: 3, timeoutMs: 30_000, keyTtlMs: 86_400_000 });
+ * ```ts
+ * import type { Call, StepOptions } from 'rserpool';
+ *
+ * declare function charge(cents: number, idempotencyKey: string): Promise<string>;
+ *
+ * const options: StepOptions = { retries: 3, timeoutMs: 30_000, keyTtlMs: 24 * 3_600_000 };
+ *
+ * export const payments = {
+ *   pay: (cents: number, call: Call) => call.step('charge', ({ key }) => charge(cents, key), options),
+ * };
+ * ```
  */
 export interface StepOptions {
   /**
