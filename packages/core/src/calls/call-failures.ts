@@ -95,3 +95,18 @@ export function notData(thrown: unknown): CallFailure {
   if (!(thrown instanceof TransportError)) throw thrown;
   return { code: callFailures.notData, message: thrown.message };
 }
+
+export function timedOutInQueue(method: string): CallFailure {
+  return {
+    code: 'timeout',
+    message: `${method}: the call timed out in the server's queue, before its handler started. Add servers, or raise 'timeoutMs'.`,
+  };
+}
+
+export function abortedMidway(): CallFailure {
+  return {
+    code: callFailures.withdrawn,
+    message: 'the call was aborted before it finished, and may have had side effects',
+    done: 'perhaps',
+  };
+}

@@ -361,10 +361,8 @@ export class CallSession implements CallOwner {
       });
     } catch (thrown) {
       if (!(thrown instanceof TransportError)) throw thrown;
-      call.fail({
-        code: 'invalid-argument',
-        message: `${call.method}: the request cannot be sent: ${thrown.message}. Send a smaller input or less 'meta'.`,
-      });
+      const message = `${call.method}: the request cannot be sent: ${thrown.message}. Send a smaller input or less 'meta'.`;
+      call.fail({ code: 'invalid-argument', message });
       return true;
     }
     this.#calls.onSent(call);

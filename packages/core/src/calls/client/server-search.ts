@@ -56,7 +56,7 @@ const refusals = new Map<string, Refusal>([
     'unknown-key',
     {
       code: stateRefused,
-      text: 'the servers of this session have another key for its state, so they cannot decrypt it. Give all servers the same RSERPOOL_KEY, or start a new session.',
+      text: 'the session cannot be decrypted. Check RSERPOOL_KEY, because the servers have another key for its state',
     },
   ],
   [
@@ -125,7 +125,7 @@ export class ServerSearch {
     if (this.#lastReason === 'requested')
       return "the pool's servers do not understand calls. Start them with 'serve', or check the pool name";
     if (this.#lastReason !== 'rejected') return undefined;
-    return "the servers reject this session: they are at capacity, or have another key for its state. Check their 'maxSessions' and RSERPOOL_KEY";
+    return "the servers reject this session. Check their 'maxSessions' and RSERPOOL_KEY: they are at capacity, or have another key for its state";
   }
 
   /** Goes on, unless it waits for something. */

@@ -3,7 +3,7 @@ import { runInContext } from '../../port/execution-context.ts';
 import type { ExecutionContext } from '../../port/execution-context.ts';
 import type { Host } from '../../port/host.ts';
 import { encodeUtf8 } from '../../structures/small-bytes.ts';
-import { callFailures, notData } from '../call-failures.ts';
+import { abortedMidway, callFailures, notData, timedOutInQueue } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, uploadWindow } from '../call-messages.ts';
 import type { CallHead, CallMeta, CallStatus, Departure, Received } from '../call-messages.ts';
@@ -210,10 +210,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   shed(): void {
     if (this.remainingMs <= 0) {
-      this.fail({
-        code: 'timeout',
-        message: `${this.method}: the call timed out in the server's queue, before its handler started. Add servers, or raise 'timeoutMs'.`,
-      });
+      this.fail(timedOutInQueue(this.method));
       return;
     }
     this.#link.meterOf(this.method)?.onError(this.method, callFailures.overloaded);
@@ -270,10 +267,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   onPart(received: Received<unknown>, done: boolean): void {
     if (++this.#parts > this.#partsAllowed) {
-      this.abandon({
-        code: callFailures.failed,
-        message: 'protocol error: the client sent an upload part that the server had not requested',
-      });
+      this.abandon({ code: callFailures.failed, message: 'the client sent an unrequested upload part' });
       return;
     }
     const part = this.#input.admitPart(received, done);
@@ -393,12 +387,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   done(result: unknown): void {
     this.journal?.flush();
-    if (this.#isUndone)
-      this.fail({
-        code: callFailures.withdrawn,
-        message: 'the call was aborted before it finished, and may have had side effects',
-        done: 'perhaps',
-      });
+    if (this.#isUndone) this.fail(abortedMidway());
     if (this.#isOver) return;
     const isText = typeof result === 'string' && this.#link.dialect.takesAsText(result);
     let value: EncodedValue;
