@@ -40,7 +40,7 @@ import type { EndpointOptions } from './transports.ts';
 export interface NetworkOptions extends TransportOptions, PathOptions {
   /**
    * Receives the log entries. `level` is 'debug', 'info', 'warn' or 'error', `event` is a short fixed phrase, and `fields.text` explains
-   * it. The export {@link silent} discards everything. Default: warnings and errors go to the console.
+   * it. The export `silent` discards everything. Default: warnings and errors go to the console.
    */
   readonly log?: Log;
   /**
