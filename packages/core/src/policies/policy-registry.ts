@@ -33,11 +33,12 @@ export class PolicyRegistry {
     ) {
       throw new RangeError(`policy ${name}: expected a type of RFC 5356 section 7.1, got ${type}`);
     }
-    if (this.#byName.has(name)) throw new RangeError(`policy ${name}: the name is already registered`);
+    if (this.#byName.has(name))
+      throw new RangeError(`policy ${name}: the name is already registered; give each policy a unique name`);
     const other = this.#byType.get(type);
     if (other !== undefined) {
       throw new RangeError(
-        `policy ${name}: type 0x${type.toString(16)} is already registered as ${other.name}`,
+        `policy ${name}: type 0x${type.toString(16)} is already registered as ${other.name}; give each policy a unique type`,
       );
     }
     this.#byName.set(name, definition);

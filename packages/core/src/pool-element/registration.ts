@@ -172,7 +172,7 @@ export class Registration {
   onHomeSelectsDrained(): void {
     if (this.isWithdrawn || !this.isOutOfService || this.#phase === 'stopped') return;
     const text =
-      'it is of RSPLIB or release 0.1, so the drained server leaves its pool, and cannot be resumed through it';
+      'the registrar runs RSPLIB or release 0.1, so the drained server leaves its pool, and cannot be resumed through it; upgrade the registrar, or restart the server to resume it';
     this.#context.host.log('warn', 'the registrar knows no drain', { text });
     this.#homeSelectsDrained = true;
     this.updatePolicy(this.#policy);

@@ -323,7 +323,8 @@ export class PoolUserEngine implements ElementSelector {
     const { selector } = this.#settings;
     const response = selector === undefined ? received : withPreferredLabels(received, selector);
     if (selector !== undefined && ignoresRequiredLabels(response, selector)) {
-      const text = 'labels are required, so another registrar is needed';
+      const text =
+        'this registrar does not support required labels, so the client looks for another one; upgrade the registrar, or remove requireLabels';
       this.#host.log('warn', 'the registrar knows no labels', { text, registrar: this.#hunt.home?.remote });
       this.#hunt.seekAnother();
       return;

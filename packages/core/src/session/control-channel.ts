@@ -36,7 +36,10 @@ export interface ControlChannelHandler {
  */
 export function checkIsNotControl({ payloadProtocolId }: Message): void {
   if (payloadProtocolId !== PayloadProtocol.asap) return;
-  throw new TransportError('invalid-argument', 'payloadProtocolId: 11 is reserved for ASAP');
+  throw new TransportError(
+    'invalid-argument',
+    'payloadProtocolId: 11 is reserved for ASAP; use another number',
+  );
 }
 
 /**

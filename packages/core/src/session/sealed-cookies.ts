@@ -117,7 +117,9 @@ export class SealedCookies implements CookieSeal {
     for (const [keyId, key] of options.keys) this.#keys.set(keyId, this.#poolKey(keyId, key));
     const sealingKey = this.#keys.get(options.sealingKeyId);
     if (sealingKey === undefined) {
-      throw new RangeError(`cookie seal: there is no key with the sealing key id ${options.sealingKeyId}`);
+      throw new RangeError(
+        `cookie seal: there is no key with the sealing key id ${options.sealingKeyId}; set 'sealingKeyId' to an id in 'keys'`,
+      );
     }
     this.#sealingKey = sealingKey;
   }

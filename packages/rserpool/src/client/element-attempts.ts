@@ -157,8 +157,10 @@ export class ElementAttempts {
       return noRegistrar(this.#registrars.text);
     const text =
       this.#otherProtocol === undefined
-        ? (this.#withheld ?? noLabelsText(this.#labels) ?? 'the pool has none that can be used')
-        : `its servers speak ${this.#otherProtocol}, which has no sessions: find them by 'resolve', and connect to them yourself`;
+        ? (this.#withheld ??
+          noLabelsText(this.#labels) ??
+          "the pool has no usable server; check its servers with 'rserpool status'")
+        : `its servers speak ${this.#otherProtocol}, which has no sessions: get their addresses with PoolUser.resolve, and connect to them directly`;
     return { code: ErrorCode.noElement, event: 'no element', text };
   }
 

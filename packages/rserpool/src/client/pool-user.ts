@@ -372,7 +372,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
 
   #throwIfClosed(): void {
     if (this.#closing.signal.aborted)
-      throw new RSerPoolError(ErrorCode.closed, 'pool user: used after it was closed');
+      throw new RSerPoolError(ErrorCode.closed, 'pool user: used after it was closed; create a new client');
   }
 
   #start(): Promise<Started> {
@@ -448,14 +448,20 @@ function resolutionError(
     case 'no-element':
       return new RSerPoolError(
         ErrorCode.noElement,
-        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? 'has no server'}`,
+        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? "has no server in service; check its servers with 'rserpool status'"}`,
       );
     case 'stopped':
-      return new RSerPoolError(ErrorCode.closed, `${what}: the pool user was closed while it resolved`);
+      return new RSerPoolError(
+        ErrorCode.closed,
+        `${what}: the client was closed before the registrar answered; await 'resolve' before 'close'`,
+      );
     case 'no-registrar':
       return obstacleError(what, noRegistrar(tried));
     case 'rejected':
     case 'too-many-requests':
-      return new RSerPoolError(ErrorCode.noRegistrar, `${what}: the registrar did not answer: ${reason}`);
+      return new RSerPoolError(
+        ErrorCode.noRegistrar,
+        `${what}: the registrar did not answer: ${reason}; retry later, and check the registrar's log`,
+      );
   }
 }

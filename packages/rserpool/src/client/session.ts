@@ -185,7 +185,12 @@ export class Session
     const reply = deferred<Message>();
     const onReply = (message: Message | undefined): void => {
       if (message === undefined)
-        reply.reject(new RSerPoolError(ErrorCode.noElement, `${what}: every server failed on the request`));
+        reply.reject(
+          new RSerPoolError(
+            ErrorCode.noElement,
+            `${what}: every server failed on the request, so it is not retried again (maxDeliveryAttempts); check the servers' logs`,
+          ),
+        );
       else if (this.#derive(message, callerContext)) reply.resolve(message);
     };
     let cancel: (() => void) | undefined;
@@ -316,7 +321,10 @@ export class Session
     this.#lastDeparture = reason;
     const isLossHandled = this.#options.resend === true || this.listenerCount('disconnect') > 0;
     if (reason === 'aborted' && this.#hasSent)
-      this.#warn('an element aborted a session', 'messages that it has not answered must be sent again');
+      this.#warn(
+        'an element aborted a session',
+        'the server may not have processed all messages; resend those that it has not answered',
+      );
     else if (undelivered.length > 0 && this.#hasSent && !isLossHandled) {
       const text = `the session left its server (${reason}), which had not acknowledged ${undelivered.length} of its messages`;
       this.#warn('messages not delivered', `${text}; set 'resend', or listen for 'disconnect'`);
@@ -338,7 +346,7 @@ export class Session
     if (code !== 'aborted' && undelivered.length > 0 && this.#hasSent)
       this.#warn(
         'messages not delivered',
-        `the session ended (${code}) before a server had accepted ${undelivered.length} of its messages`,
+        `the session ended (${code}) before a server had accepted ${undelivered.length} of its messages; the 'close' event lists them in 'undelivered'`,
       );
     this.#unsubscribe();
     this.#opened.reject(
@@ -361,7 +369,7 @@ export class Session
   #listenerFailed(cause: unknown, name: string): void {
     const { what } = this.#attempts;
     this.#host.log('error', 'listener threw', { text: formatThrown(cause), listener: name, for: what });
-    const text = `${what}: the session was aborted, because a listener for '${name}' threw`;
+    const text = `${what}: the session was aborted, because a listener for '${name}' threw; see this error's cause`;
     this.#failure ??= new RSerPoolError(ErrorCode.aborted, text, { cause });
     this.abort();
   }
@@ -381,7 +389,11 @@ export class Session
 
   #endRequests(error?: RSerPoolError): void {
     this.#end ??=
-      error ?? new RSerPoolError(ErrorCode.closed, `${this.#attempts.what}: the session is closed`);
+      error ??
+      new RSerPoolError(
+        ErrorCode.closed,
+        `${this.#attempts.what}: the session is closed; open a new one with 'openSession'`,
+      );
     for (const request of this.#requests) request.reject(this.#end);
   }
 

@@ -53,7 +53,7 @@ export function applicationMessage({ data, payloadProtocolId, streamId }: Messag
       if (text !== undefined) return text;
       throw new RSerPoolError(
         ErrorCode.invalidArgument,
-        `message of ${data.length} bytes: expected UTF-8 text, got other bytes`,
+        `message of ${data.length} bytes: expected UTF-8 text, got other bytes; read binary messages from 'data' instead of text()`,
       );
     },
   };
@@ -66,7 +66,7 @@ export function applicationMessage({ data, payloadProtocolId, streamId }: Messag
 export function outgoingMessage(data: Uint8Array | string, options: SendOptions): Message {
   const bytes = copyMessageData(data);
   if (bytes === undefined || bytes.length === 0)
-    throw wrongArgument('send', 'a text or Uint8Array that is not empty', data);
+    throw wrongArgument('send', 'a non-empty string or Uint8Array', data);
   return {
     payloadProtocolId: options.payloadProtocolId ?? 0,
     streamId: options.streamId ?? 0,

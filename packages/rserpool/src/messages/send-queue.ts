@@ -80,7 +80,10 @@ export class SendQueue {
 
   /** Nothing more can be sent. Sends that the engine had refused fail, unless they were handed over and delivered. */
   end(
-    error: RSerPoolError = new RSerPoolError(ErrorCode.closed, 'the session is over'),
+    error: RSerPoolError = new RSerPoolError(
+      ErrorCode.closed,
+      'the session is over, so no more messages can be sent on it',
+    ),
     undelivered: readonly Message[] = [],
   ): void {
     this.#end = error;

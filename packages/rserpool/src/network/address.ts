@@ -133,7 +133,7 @@ export async function lookUpHost(host: string, what: string): Promise<readonly I
     lookups.set(host, found);
     return (await found).map(({ address }) => address);
   } catch (cause) {
-    const text = `${what}: host name '${host}' is unknown`;
+    const text = `${what}: host name '${host}' is unknown; check its spelling and DNS, or use an IP address`;
     throw new RSerPoolError(ErrorCode.invalidArgument, text, { cause });
   }
 }

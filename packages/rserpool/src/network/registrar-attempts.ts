@@ -35,7 +35,8 @@ export class RegistrarAttempts {
   /** `tried sctp://127.0.0.1:3863 (no answer)` */
   get text(): string {
     const tried = Array.from(this.#outcomes, ([address, outcome]) => `${address} (${outcome})`);
-    if (tried.length === 0) return "none is known: name some in 'registrars', or find them with 'announce'";
+    if (tried.length === 0)
+      return "no registrar address is known: set 'registrars', or enable multicast discovery with 'announce'";
     const invalidity = invalidityText(this.#network.security.validity);
     if (invalidity !== undefined) return `${invalidity}; tried ${tried.join(', ')}`;
     const isSilent = [...this.#outcomes.values()].every((outcome) => outcome === noAnswer);

@@ -98,7 +98,9 @@ export function unsupportedReason({ sctp, tcp }: TransportChoice, scheme: Scheme
       ? `SCTP is not encrypted, but TLS is chosen: set transport to 'sctp-udp' to use both`
       : undefined;
   if (scheme === tcp) return undefined;
-  return scheme === 'tls' ? 'TLS options (tls) are missing' : 'with TLS options, TCP connections use TLS';
+  return scheme === 'tls'
+    ? "TLS options (tls) are missing; set 'credential', 'tlsFiles' or 'tls'"
+    : 'with TLS options, TCP connections use TLS; write the address with tls://';
 }
 
 function wrongTransport(text: string): RSerPoolError {

@@ -122,7 +122,7 @@ export const anObject = check('an object', isRecord);
 export const text = check('a text that is not empty', (value) => typeof value === 'string' && value !== '');
 /** Short enough to fit into a registrar's answer. */
 export const poolName = check(
-  'a text of 1 to 60,000 characters',
+  'a string of 1 to 60,000 characters',
   (value) => typeof value === 'string' && value !== '' && value.length <= 60_000,
 );
 export const abortSignal = check('an AbortSignal', (value) => value instanceof AbortSignal);

@@ -30,7 +30,9 @@ export function reportedPolicy<Fallback>(
     const checkVerdict = (isAccepted: unknown): Policy => {
       if (isAccepted === true) return policy;
       if (isAccepted !== false) throw wrongResult('true or false', 'accepts', isAccepted);
-      throw new TypeError(`policy ${module.name}: accepts() refuses the ${data.length} bytes of report()`);
+      throw new TypeError(
+        `policy ${module.name}: accepts() refuses the ${data.length} bytes of report(); make both functions use the same format`,
+      );
     };
     return callPolicy(() => module.accepts(policy), checkVerdict, onError);
   };

@@ -42,7 +42,7 @@ export function readSecrets(options: SecurityOptions, read: ReadFile): Secrets {
   if (needsNames && tlsFiles.ca === undefined)
     throw wrongFile(
       'access',
-      'expected the authority that vouches for identities too (tlsFiles.ca, --tls-ca)',
+      'an access file needs a CA certificate to verify identities (tlsFiles.ca, --tls-ca)',
     );
   const files = needsNames ? { ...tlsFiles, clientCertificates: true } : tlsFiles;
   return {

@@ -75,7 +75,7 @@ export class Security extends EventEmitter<{
     const keyBytes = this.tls?.client?.pskCallback?.(null)?.psk.byteLength ?? Infinity;
     if (keyBytes < leastKeyBytes)
       this.#log('warn', 'the pre-shared key can be guessed', {
-        text: "make one with 'openssl rand -hex 32'",
+        text: "the key is too short; generate one with 'openssl rand -hex 32'",
         keyBytes,
       });
   }

@@ -71,7 +71,10 @@ export function readKeyFile(
     const name = written.trim();
     if (name === '') throw wrongFile(option, `${path} line ${index + 1}: expected name:hex, as in 1:00ff`);
     if (keys.has(name))
-      throw wrongFile(option, `${path} line ${index + 1}: a second key named ${describeText(name)}`);
+      throw wrongFile(
+        option,
+        `${path} line ${index + 1}: a second key named ${describeText(name)}; key names must be unique`,
+      );
     keys.set(name, Buffer.from(hex, 'hex'));
   }
   if (keys.size === 0)

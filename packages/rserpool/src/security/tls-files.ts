@@ -52,7 +52,7 @@ export function readTlsFiles(files: TlsFiles, nameOf: NameOf, read = readTextFil
     // OpenSSL accepts an empty key, and one of another algorithm than the certificate's.
     const [own] = certificatesIn(pem.cert ?? '');
     if (own?.checkPrivateKey(createPrivateKey(pem.key ?? '')) === false)
-      throw new Error('it belongs to another one');
+      throw new Error('the private key does not match the certificate');
     createSecureContext(pem); // finds mistakes now, and not when the first connection opens
   } catch (cause) {
     throw wrongFile(nameOf('key'), `expected the PEM key of ${certificate}, got '${key}'`, cause);
@@ -69,7 +69,7 @@ export function readTlsFiles(files: TlsFiles, nameOf: NameOf, read = readTextFil
 function readCertificates(option: string, path: string, read: ReadFile): string {
   const pem = read(option, path);
   try {
-    if (certificatesIn(pem).length === 0) throw new Error('there is none');
+    if (certificatesIn(pem).length === 0) throw new Error('the file contains no certificate');
   } catch (cause) {
     throw wrongFile(option, `expected PEM certificates, got '${path}'`, cause);
   }

@@ -141,8 +141,10 @@ export function userAddressText(transport: Transport, network: Network): string 
 
 /** Explains the causes that users can do something about. The registrar's log has the others. */
 const explanations: Readonly<Partial<Record<number, string>>> = {
-  [CauseCode.inconsistentPolicy]: 'the pool has another policy, and all servers of a pool must name the same',
-  [CauseCode.nonUniquePoolElementId]: 'another server of the pool has this elementId',
+  [CauseCode.inconsistentPolicy]:
+    'the pool has another policy, and all servers of a pool must name the same policy',
+  [CauseCode.nonUniquePoolElementId]:
+    'another server of the pool has this elementId; choose a unique one, or omit the option for a random one',
 };
 
 /** Says why a registrar refuses a registration. */
@@ -180,7 +182,7 @@ function aboutName(pool: string): string | undefined {
   const { maxPoolHandleBytes } = defaultRegistrarLimits;
   const { length } = poolHandle(pool);
   if (length <= maxPoolHandleBytes) return undefined;
-  return `the pool's name has ${length} bytes, and a registrar takes ${maxPoolHandleBytes} unless its limits say otherwise`;
+  return `the pool's name has ${length} bytes, and a registrar takes ${maxPoolHandleBytes} by default; shorten the name, or raise the limit maxPoolHandleBytes`;
 }
 
 /**

@@ -37,7 +37,10 @@ function watchMainThread({ signs, maxBlockedMs }: MainThreadWatch): void {
     lastSign = sign;
     if (blockedMs < maxBlockedMs) return;
     Atomics.wait(signs, 0, sign);
-    const fields = { text: 'registrars got no answer until now', maxBlockedMs };
+    const fields = {
+      text: 'the server did not answer registrars while its event loop was blocked; move CPU-bound work to a worker thread, or raise maxBlockedMs',
+      maxBlockedMs,
+    };
     report({ type: 'log', level: 'error', event: 'main thread was blocked for too long', fields });
   };
   setInterval(look, signIntervalMs).unref();

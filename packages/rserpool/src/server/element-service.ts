@@ -116,7 +116,7 @@ export class ElementService {
     const { pool } = this.#options;
     const text = this.#takesOrders
       ? security.rules?.denial({ identity: operator, names: [operator ?? ''] }, 'operate')
-      : "the option 'allowDrain' is off";
+      : "the option 'allowDrain' is off; enable it to let operators drain this server";
     if (text !== undefined) host.log('warn', 'drain refused', { text, pool });
     if (text !== undefined || this.#isLeaving || (action === 'resume') === (this.#order === 'serving'))
       return;

@@ -185,7 +185,7 @@ export class ExistingServer {
     if (isOnLoopback || this.#published === undefined) this.#addresses = [loopback];
     if (!isOnLoopback) this.#isInDoubt = true;
     else {
-      const text = `the server listens at ${this.#text(loopback)}, but not at ${offered.map((address) => this.#text(address)).join(' or ')}, so clients on other machines do not get it`;
+      const text = `the server listens at ${this.#text(loopback)}, but not at ${offered.map((address) => this.#text(address)).join(' or ')}, so clients on other machines cannot use it; bind it to a network address`;
       this.#log('warn', 'server only for this machine', text);
     }
   }

@@ -250,14 +250,14 @@ export function checkServing(options: PoolElementOptions): void {
   if (options.advertise?.users !== undefined)
     throw wrongArgument(
       'advertise.users',
-      `nothing, since 'service' says where users connect`,
+      `nothing, since 'service' sets the address for clients (remove one of the two options)`,
       options.advertise.users,
     );
   const useless = sessionOptions.find((name) => options[name] !== undefined);
   if (useless !== undefined)
     throw wrongArgument(
       useless,
-      `nothing, since 'service' names a server that is already there`,
+      `nothing, since 'service' names a server that runs separately (remove one of the two options)`,
       options[useless],
     );
 }
@@ -265,7 +265,11 @@ export function checkServing(options: PoolElementOptions): void {
 /** @throws RSerPoolError invalid-argument if the options name two policies */
 export function checkPolicyOptions(options: PoolElementOptions): void {
   if (options.policyModule !== undefined && options.policy !== undefined)
-    throw wrongArgument('policy', "nothing, since 'policyModule' is the pool's policy", options.policy);
+    throw wrongArgument(
+      'policy',
+      "nothing, since 'policyModule' is the pool's policy (remove one of the two options)",
+      options.policy,
+    );
   if (options.policyModule === undefined && options.capacity !== undefined)
     ignoreSpare("A server without 'policyModule'", 'capacity');
 }

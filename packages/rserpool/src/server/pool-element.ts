@@ -400,11 +400,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       await starting?.catch((thrown: unknown) => healthy.reject(RSerPoolError.from(thrown)));
       if (wasHealthy && sickness !== undefined) void this.#reportSickness(sickness);
     }
-    healthy.reject(new RSerPoolError(ErrorCode.closed, 'server: ended before it was healthy'));
+    healthy.reject(
+      new RSerPoolError(ErrorCode.closed, 'the server was stopped before its health check had passed'),
+    );
   }
 
   async #reportSickness(sickness: string): Promise<void> {
-    const text = 'the server leaves its pool until it works again';
+    const text = 'the server is out of service until its health check passes again';
     this.#network.host.log('warn', 'not healthy', {
       text,
       pool: this.#options.pool,

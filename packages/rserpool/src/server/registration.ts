@@ -149,7 +149,12 @@ export class Registration {
         break;
       case 'stopped':
         this.#answered();
-        this.#joined.reject(new RSerPoolError(ErrorCode.closed, 'server: ended before it was registered'));
+        this.#joined.reject(
+          new RSerPoolError(
+            ErrorCode.closed,
+            'the server was stopped before a registrar had accepted its registration',
+          ),
+        );
         this.stopped.resolve();
         break;
       default: // only the application needs these

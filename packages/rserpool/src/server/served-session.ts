@@ -338,7 +338,8 @@ export class ServedSession
     const { readCount, unreadCount, isReading } = this.#inbox;
     if (outcome === 'cancelled' && this.#endReason === 'closed' && readCount > 0 && !this.#hasSentSinceRead) {
       const cause = "the client closed the session, and its signal or a failed send then stopped 'serve'";
-      const advice = "to finish such work, raise 'processingTimeoutMs', and use neither after the loop";
+      const advice =
+        "to finish such work, raise 'processingTimeoutMs', and do not use session.signal or session.send after the loop";
       this.#log('warn', 'work cancelled', `${cause}; ${advice}`);
     }
     // A service that has returned without ever reading ignores its input on purpose, and a loop may outlive `serve`.
@@ -397,7 +398,7 @@ export class ServedSession
     const emit = (): void => {
       this.#lateSends = undefined;
       if (undelivered.length > 0 && this.#layer === undefined && !this.#wasRejected) {
-        const text = `the session ended (${endReason}) before the client had acknowledged ${undelivered.length} of its messages`;
+        const text = `the session ended (${endReason}) before the client had acknowledged ${undelivered.length} of its messages; the 'end' event lists them`;
         this.#log(isSurprising ? 'warn' : 'info', 'messages not delivered', text);
       }
       abortSignal();

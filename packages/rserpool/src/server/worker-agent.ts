@@ -125,7 +125,7 @@ function newWorker(start: WorkerStart): Worker {
   } catch (cause) {
     throw new RSerPoolError(
       ErrorCode.workerFailed,
-      'the worker thread cannot be started: options for it must be data; pass no functions in `tls`, or run the ASAP side in the main thread',
+      'the worker thread cannot be started: its options must be serializable; pass no functions in `tls`, or remove the option `asapIn`',
       { cause },
     );
   }

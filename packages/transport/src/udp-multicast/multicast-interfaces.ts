@@ -41,6 +41,9 @@ export function multicastInterfaces(
   const external = oneOfEach.filter(({ internal }) => !internal);
   const found = external.length > 0 ? external : oneOfEach;
   if (found.length === 0)
-    throw new TransportError('address-not-available', `multicast: no interface has an ${family} address`);
+    throw new TransportError(
+      'address-not-available',
+      `multicast: no interface has an ${family} address; configure one, or use a group of the other IP version`,
+    );
   return found;
 }

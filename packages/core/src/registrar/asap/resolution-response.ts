@@ -133,7 +133,7 @@ function report({ host }: RegistrarCore, link: AsapLink, { pool, userTransport }
   if (reportedPools.has(pool)) return;
   reportedPools.add(pool);
   host.log('warn', 'server withheld from another machine', {
-    text: "it listens only on loopback; let it listen on the network, and give it a registrar's network address",
+    text: "the server listens only on loopback; bind it to a network address, and give it a registrar's network address",
     pool: poolHandleText(pool.handle),
     server: userTransport,
     client: link.channel.remote,

@@ -110,7 +110,9 @@ export class Introductions {
     const contact = this.#static.find((peer) => peer.link === link);
     if (link.denial !== undefined || (link.isRefused && contact !== undefined))
       this.#core.host.log('warn', 'refused by a peer', {
-        text: link.denial ?? 'is this its port for other registrars (ENRP)?',
+        text:
+          link.denial ??
+          'the peer closed the connection; check its address: is this its port for other registrars (ENRP)?',
         peer: link.openedTo,
       });
     if (contact === undefined) {
