@@ -30,13 +30,13 @@ const sharedBy = (side: string): string =>
 
 export const preface = `# Options
 
-This page lists every option of the library with its type, default and meaning, and what its main functions return. Most
+This page lists the options of \`rserpool\`, \`rserpool/handler\` and \`rserpool/browser\` with their types, defaults and meanings, and what the main functions return. Most
 programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first.
 
-A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A
-wrong value or a misspelt name is an error with the code \`invalid-argument\`; any other unknown name gets a warning. An option that is an object, such as
+A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. On Node, a
+wrong value or a misspelt name is an error with the code \`invalid-argument\`; any other unknown name gets a warning. The [browser client](#rserpoolbrowser) only warns of a misspelt name. An option that is an object, such as
 \`timing\`, has a section for its fields. The names say "element" for a server and "user" for a client, as the RFCs do.
-For all other types, run \`npm run docs:api\` in a clone, and open \`dist/api/index.html\`.`;
+The [API reference](api.md) has all other types, and the options of the other entry points.`;
 
 export const sections: readonly Section[] = [
   {
@@ -97,6 +97,11 @@ export const sections: readonly Section[] = [
     heading: '### Options of a session',
     introduction: '`client.session(options)` takes these options.',
     types: ['ResumeOptions'],
+  },
+  {
+    heading: '### Options of `save`',
+    introduction: '`session.save(options)` takes these options.',
+    types: ['SaveOptions'],
   },
   {
     heading: '### Options of a call',
