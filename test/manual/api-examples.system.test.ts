@@ -27,7 +27,6 @@ const mainDeclarations = {
   'rserpool/src/registrar': ['start'],
   'rserpool/src/server': ['register', 'drain', 'ServedSession'],
   'rserpool/src/client': ['PoolUser', 'openSession', 'resolve', 'watch', 'Session', 'request'],
-  'transport/src': ['preSharedKeyTls'],
   'gateway/src/agent.ts': ['PoolAgent', 'poolConnector'],
   'operations/src': ['listServers', 'drainServers', 'resumeServers', 'makeCredentials'],
   'simulator/src': ['simulate', 'runExperiment'],

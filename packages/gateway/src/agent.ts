@@ -22,15 +22,29 @@ export interface PoolAgentHttpsOptions {
 }
 
 /**
- * An agent for `http` and `https` that sends each request to a server of a pool, by the pool's policy. A failed connect
- * goes to the next server; a request that was sent is never repeated. Other hosts are reached as usual.
+ * An agent for `node:http` and `node:https` with client-side load balancing: it sends each request to a server of a pool, selected by
+ * the pool's policy. If a connection attempt fails, it tries the next server; a request that was sent is never retried. Other hosts
+ * are reached as usual. Call {@link destroy} to let the process exit.
+ * @example
+ * ```ts
+ * import { get } from 'node:http';
+ * import { PoolAgent } from 'rserpool/agent';
+ *
+ * const agent = new PoolAgent({ pools: { 'web.pool': 'Web' } });
+ * get('http://web.pool/', { agent }, (response) => response.pipe(process.stdout))
+ *   .on('error', console.error)
+ *   .on('close', () => agent.destroy());
+ * ```
  */
 export class PoolAgent extends BalancingAgent {
-  /** With this, the types of got and others take it for an `https.Agent`. */
+  /** Declared so that the types of got and other libraries accept this agent as an `https.Agent`. */
   declare options: AgentOptions;
   readonly #pools: ReadonlyMap<string, AgentPool>;
 
-  /** @throws RSerPoolError invalid-argument */
+  /**
+   * Creates an agent for the pools in `options.pools`.
+   * @throws `RSerPoolError` with the code `invalid-argument` if `pools` is empty or an option is invalid.
+   */
   constructor(options: PoolAgentOptions & PoolAgentHttpsOptions) {
     const { https, ...following } = { ...options };
     super(https);
@@ -63,7 +77,7 @@ export class PoolAgent extends BalancingAgent {
   }
 }
 
-/** What undici wants a connection to. */
+/** The origin to which undici requests a connection. */
 export interface ConnectorTarget {
   hostname: string;
   protocol: string;
@@ -77,16 +91,28 @@ export type Connector = (
   callback: (...result: [null, Socket] | [Error, null]) => void,
 ) => void;
 
-/** A connector that follows pools. */
+/** The result of {@link poolConnector}. */
 export interface PoolConnector extends Connector {
   /** Closes the connections to registrars, which keep the process alive. */
   close(): Promise<void>;
 }
 
 /**
- * A connector for undici and `fetch` that opens each connection to a server of a pool.
- * @param next undici's `buildConnector()`: adds TLS for https, and connects to hosts that are no pools
- * @throws RSerPoolError invalid-argument
+ * Creates a connector for undici and its `fetch`, which opens each connection to a server of a pool. It balances connections, not
+ * requests, so set undici's `maxRequestsPerClient` to spread the load. Close it to let the process exit.
+ * @param next The result of undici's `buildConnector()`. It is required for https, and for hosts that are not pools.
+ * @throws `RSerPoolError` with the code `invalid-argument` if `pools` is empty or an option is invalid.
+ * @example
+ * ```ts
+ * import { poolConnector } from 'rserpool/agent';
+ * import { Agent, buildConnector, fetch } from 'undici';
+ *
+ * const connect = poolConnector({ pools: { 'web.pool': 'Web' } }, buildConnector({}));
+ * const dispatcher = new Agent({ connect, maxRequestsPerClient: 100 });
+ * const response = await fetch('http://web.pool/', { dispatcher });
+ * console.log(await response.text());
+ * await connect.close();
+ * ```
  */
 export function poolConnector(options: PoolAgentOptions, next: Connector = refuse): PoolConnector {
   const pools = follow(options);

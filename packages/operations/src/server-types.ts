@@ -4,31 +4,31 @@ import type { Labels, NetworkOptions, PoolUserOptions, ServerState } from 'rserp
 export interface ListedServer {
   /** The pool's name, or its bytes as 0x… if they are not UTF-8. */
   readonly pool: string;
-  /** Unique in its pool. */
+  /** The server's identifier, unique in its pool. */
   readonly elementId: number;
   /** Where clients connect, such as `tcp/10.0.0.7:8080`. */
   readonly address: string;
   /** Only a server that is `serving` gets new clients. */
   readonly state: ServerState;
-  /** Why it is not serving; otherwise empty. The server has written it, so escape it where you show it. */
+  /** Why the server is not serving; otherwise empty. The text comes from the server, so escape it before you display it. */
   readonly reason: string;
-  /** It was told to drain, and still has calls or sessions. */
+  /** True if the server was told to drain, and still has calls or sessions. */
   readonly isDraining: boolean;
-  /** It takes orders to drain: it has a credential, an access file or `allowDrain`. */
+  /** True if the server accepts drain requests: it has a credential, an access file or `allowDrain`. */
   readonly allowsDrain: boolean;
-  /** They include `host` and `version`, except in release 0.1 and RSPLIB. */
+  /** The server's labels. They include `host` and `version`, except in release 0.1 and RSPLIB. */
   readonly labels: Labels;
-  /** The TLS identity that has registered it. */
+  /** The TLS identity that has registered the server. */
   readonly identity: string | undefined;
-  /** In milliseconds since 1970. Servers tell it from release 0.3 on. */
+  /** When the server's certificate expires, as Unix time in milliseconds. Servers report it since release 0.3. */
   readonly certificateExpiresAtMs: number | undefined;
-  /** The registrar that monitors it. */
+  /** The registrar that monitors the server. */
   readonly homeRegistrarId: number;
 }
 
 /**
- * How to reach the registrars, as for `connect`, and which servers are meant: those that fit all of `pool`, `server` and `labels`. These
- * three must not be `undefined`, and an unknown option is an error, so that a mistake never means more servers.
+ * How to reach the registrars, as for `connect`, and which servers to select: those that match all of `pool`, `server` and `labels`. These
+ * three must not be `undefined`, and an unknown option is an error, so that a mistake never selects more servers.
  */
 export interface ListOptions extends Pick<PoolUserOptions, keyof NetworkOptions | 'signal'> {
   /**
@@ -50,7 +50,7 @@ export interface ListOptions extends Pick<PoolUserOptions, keyof NetworkOptions 
 
 /** Options of `resumeServers`. It needs `pool`, `server` or `labels`. */
 export interface ResumeOptions extends ListOptions {
-  /** How long to wait until all servers have obeyed. The order holds also after that. Default 20,000. */
+  /** How long to wait until all servers have reached the requested state. A timeout does not cancel the request. Default 20,000. */
   readonly timeoutMs?: number | undefined;
 }
 

@@ -41,7 +41,15 @@ const listChecks: Checks<ListOptions> = {
 
 /**
  * Lists servers in every state, sorted by pool and identifier. With an access file it needs the role `operate`.
- * @throws RSerPoolError no-registrar, access-denied, aborted, invalid-argument, transport-unavailable
+ * @throws `RSerPoolError` with the code `no-registrar` if no registrar answers; `invalid-argument`, also for an unknown option;
+ * `access-denied`, `aborted` or `transport-unavailable`.
+ * @example
+ * ```ts
+ * import { listServers } from 'rserpool/operations';
+ *
+ * const servers = await listServers({ pool: 'bids', credential: 'keys/operator' });
+ * for (const { address, state, reason } of servers) console.log(address, state, reason);
+ * ```
  */
 export async function listServers(options: ListOptions = {}): Promise<ListedServer[]> {
   const { choice, connection, timeoutMs = answerTimeoutMs } = read('listServers', options, listChecks);
@@ -54,17 +62,35 @@ export async function listServers(options: ListOptions = {}): Promise<ListedServ
 }
 
 /**
- * Takes servers out of service, and resolves with them when their calls have ended and their sessions have moved. They keep running.
- * @throws RSerPoolError as {@link listServers}. Nothing is drained after no-element (none matches), access-denied (one does not allow it) or
- * in-use (a pool would have no server left). After timeout the drain goes on.
+ * Takes the matching servers out of service, and resolves with them when their calls have ended and their sessions have moved. Their
+ * processes keep running; {@link resumeServers} puts them back.
+ * @throws `RSerPoolError` with the code `no-element` if no server matches, `access-denied` if one does not allow drains, or `in-use`
+ * if a pool would have no server left and `force` is not set. In these cases nothing is drained. After `timeout`, the drain continues.
+ * The codes of {@link listServers} also apply.
+ * @example
+ * ```ts
+ * import { drainServers } from 'rserpool/operations';
+ *
+ * // Before maintenance of the host node7:
+ * await drainServers({ server: 'node7', credential: 'keys/operator', timeoutMs: 60_000 });
+ * ```
  */
 export async function drainServers(options: DrainOptions): Promise<ListedServer[]> {
   return steer('drain', read('drainServers', options, { ...listChecks, force: flag }));
 }
 
 /**
- * Puts drained servers back, and resolves with them. One that is sick gets clients only when it has recovered, so look at its `state`.
- * @throws RSerPoolError as {@link listServers}, no-element (none matches), timeout
+ * Puts drained servers back into service, and resolves with them. A server whose health check fails gets clients only after it
+ * recovers, so check each `state`.
+ * @throws `RSerPoolError` with the code `no-element` if no server matches; `timeout` if one does not confirm in time; or any code of
+ * {@link listServers}.
+ * @example
+ * ```ts
+ * import { resumeServers } from 'rserpool/operations';
+ *
+ * const servers = await resumeServers({ server: 'node7', credential: 'keys/operator' });
+ * console.log(servers.every(({ state }) => state === 'serving'));
+ * ```
  */
 export async function resumeServers(options: ResumeOptions): Promise<ListedServer[]> {
   return steer('resume', read('resumeServers', options, listChecks));

@@ -7,6 +7,15 @@ import { addressText } from './network/address.ts';
 /**
  * Receives log entries. `event` is a short fixed phrase; details are in `fields`, with an explanation for people in
  * `fields.text`.
+ * @example
+ * ```ts
+ * import { Registrar, type Log } from 'rserpool';
+ *
+ * const log: Log = (level, event, fields) => {
+ *   if (level !== 'debug') console.log(JSON.stringify({ level, event, ...fields }));
+ * };
+ * await Registrar.start({ log });
+ * ```
  */
 export type Log = (level: LogLevel, event: string, fields?: Readonly<Record<string, unknown>>) => void;
 

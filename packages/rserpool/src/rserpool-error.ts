@@ -36,7 +36,22 @@ export const ErrorCode = {
 /** One of the values of {@link ErrorCode}. */
 export type ErrorCode = (typeof ErrorCode)[keyof typeof ErrorCode];
 
-/** The error class of this package. `cause` holds the underlying error, if there is one. */
+/**
+ * An error of configuration, service discovery or the message API. Branch on `code`, because the wording of messages can change.
+ * `cause` holds the underlying error, if there is one. Failed remote calls reject with a `CallError` instead.
+ * @example
+ * ```ts
+ * import { PoolUser, RSerPoolError } from 'rserpool';
+ *
+ * await using client = new PoolUser();
+ * try {
+ *   await client.resolve('orders');
+ * } catch (error) {
+ *   if (!(error instanceof RSerPoolError) || error.code !== 'unknown-pool') throw error;
+ *   console.log('No server has registered yet.');
+ * }
+ * ```
+ */
 export class RSerPoolError extends Error {
   /** Always 'RSerPoolError'. */
   override readonly name = 'RSerPoolError';

@@ -1,6 +1,6 @@
 /** Everything that this package throws or rejects with. */
 export type SctpErrorCode =
-  /** A user message without a byte. */
+  /** An empty user message. */
   | 'message-empty'
   /** A user message above `maxSentMessageBytes`. */
   | 'message-too-large'
@@ -16,7 +16,7 @@ export type SctpErrorCode =
   | 'unreachable'
   /** The association was aborted or lost. */
   | 'aborted'
-  /** A port or UDP port that somebody else has. */
+  /** The SCTP port or UDP port is already bound. */
   | 'address-in-use'
   /** An address that this machine does not have. */
   | 'address-not-available'

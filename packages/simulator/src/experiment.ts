@@ -28,7 +28,7 @@ export type Value = number | string;
 
 /** Something that is varied. */
 export interface Parameter {
-  /** Its column in tables. */
+  /** The parameter's column name in tables. */
   readonly name: string;
   readonly title: string;
   readonly levels: readonly { readonly value: Value; readonly change: Change }[];
@@ -52,7 +52,7 @@ export function vary<const V extends Value>(
 
 export interface Panel {
   readonly measure: Measure;
-  /** Of the paper's y-axis. It grows if a result lies outside. */
+  /** The range of the paper's y-axis. It grows if a result lies outside. */
   readonly range: readonly [number, number];
   /** The paper's own number for a place. */
   readonly published?: (place: Place) => number | undefined;

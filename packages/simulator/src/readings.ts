@@ -9,7 +9,7 @@ import { sum } from './scenario.ts';
 import type { Results } from './statistics.ts';
 
 export interface PointResult extends Point {
-  /** By seed, from 1. */
+  /** The results of each run, in the order of their seeds, which start at 1. */
   readonly runs: readonly Results[];
   /** Whether its figure corrects for the load that runs happened to have. Default: with six runs or more. */
   readonly isRegressed?: boolean;

@@ -30,7 +30,7 @@ export function neededRuns(runs: readonly Results[], scenario: Partial<Scenario>
   );
 }
 
-/** By Student's t distribution. */
+/** Estimates the mean and its confidence interval with Student's t distribution. */
 export function estimate(values: readonly number[]): Estimate {
   const count = values.length;
   const mean = meanOf(values);

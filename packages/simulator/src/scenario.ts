@@ -62,20 +62,20 @@ export interface Scenario {
   readonly warmUpMs: number;
   readonly measuredMs: number;
   readonly profile: Profile;
-  /** As `shipped`: how long a transport takes to notice that a process has died, or that nobody listens where it connects to. */
+  /** With the profile `shipped`: how long a transport takes to notice that a process has died, or that nobody listens where it connects to. */
   readonly failureDetectionMs: number;
   readonly mode: Mode;
   /** Recorded requests, which arrive at one proxy instead of those that users would generate. The following parameters are only for them. */
   readonly workload?: Workload;
   /** Default `shared`. */
   readonly concurrency?: Concurrency;
-  /** Of the first servers; further ones have the speed 1. Default: those of the recorded servers. */
+  /** The speeds of the first servers; further ones have the speed 1. Default: those of the recorded servers. */
   readonly speeds?: readonly number[];
   /** The requests at which a server of speed 1 reports a load of 100 %. Default: 100, or `maxRequests` if that is less. */
   readonly fullLoadRequests?: number;
   /** How the recorded servers worked. Default: `concurrency`. */
   readonly recordedConcurrency?: Concurrency;
-  /** Of the recorded servers, in the order of their names. Default: estimated from their requests. */
+  /** The speeds of the recorded servers, in the order of their names. Default: estimated from their requests. */
   readonly recordedSpeeds?: readonly number[];
 }
 
@@ -88,9 +88,9 @@ export interface Workload {
   readonly logFormat?: string;
   /** What is appended later is not replayed. */
   readonly sizeBytes: number;
-  /** Of these bytes. It makes the content a part of a run's key. */
+  /** The hash of the workload's bytes. It makes the content a part of a run's key. */
   readonly sha256: string;
-  /** From the first arrival to the last. */
+  /** The time from the first arrival to the last. */
   readonly durationMs: number;
   /** How many servers the requests were measured at; 0 if the file has plain sizes. */
   readonly servers: number;
@@ -122,7 +122,7 @@ export interface TimedEvent {
   readonly action: 'start' | 'stop' | 'kill';
   /** How many. */
   readonly elements: number;
-  /** From 0, the default. */
+  /** The index of the LAN. Default: 0. */
   readonly lan?: number;
 }
 
@@ -142,7 +142,7 @@ const never = Infinity;
 /** Registrars have half of this time to meet before elements start, and these have the other half before users do. */
 export const headStartsMs = 600_000;
 
-/** Those of the papers' simulator. Its timers are slow: the experiments with vanishing elements set them to a second. */
+/** The defaults of the papers' simulator. Its timers are slow: the experiments with vanishing elements set them to a second. */
 export const scenarioDefaults: Scenario = {
   policy: 'least-used',
   loadPerDistanceMs: 0,

@@ -172,8 +172,19 @@ export class Simulation {
 }
 
 /**
- * Runs a scenario once. The same seed gives the same results, and the same requests whatever the policy is.
- * @throws RangeError for a scenario that cannot be simulated
+ * Simulates one scenario in virtual time, synchronously in this thread. It is deterministic: the same seed gives the same results, and
+ * the same requests under every policy.
+ * @param changes The parameters that differ from `scenarioDefaults`.
+ * @throws `RangeError` for a scenario that cannot be simulated.
+ * @example
+ * ```ts
+ * import { simulate } from 'rserpool/simulator';
+ *
+ * for (const policy of ['round-robin', 'least-used'] as const) {
+ *   const { handlingTimeMs } = simulate({ policy, targetUtilization: 0.6 }, 1);
+ *   console.log(policy, handlingTimeMs);
+ * }
+ * ```
  */
 export function simulate(changes: Partial<Scenario>, seed: number): Results {
   return simulateInto(undefined, changes, seed);

@@ -34,7 +34,7 @@ export interface Results {
   readonly handlingTimeMs: number;
   readonly startupDelayMs: number;
   readonly failoversPerRequest: number;
-  /** Completed ones. */
+  /** The number of completed requests. */
   readonly requests: number;
   /** Work done, as a share of the work that was asked for. */
   readonly workDone?: number;
@@ -43,9 +43,9 @@ export interface Results {
   readonly handlingTimeP99Ms?: number;
   /** Requests that have arrived, less those that were completed. Near 0 in a steady state. */
   readonly queueGrowth?: number;
-  /** Of a workload: requests that were refused, or lost with their server. The handling times are those of the others. */
+  /** Only with a workload: requests that were refused, or lost with their server. The handling times are those of the others. */
   readonly failedRequests?: number;
-  /** Of a workload: each server's speed, and its share of the completed requests. Servers count from 1. */
+  /** Only with a workload: each server's speed, and its share of the completed requests. Servers count from 1. */
   readonly [ofServer: `server${'Speed' | 'Share'}${number}`]: number;
 }
 

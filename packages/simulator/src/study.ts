@@ -65,7 +65,10 @@ function experimentOf(given: object): Experiment {
   return experiment;
 }
 
-/** @throws RangeError */
+/**
+ * Builds an experiment for `runExperiment`, with a point for each combination of the values in `study.vary`.
+ * @throws `RangeError` for an invalid study.
+ */
 export function studyOf(name: string, study: Study, changes = unchanged, folder = '.'): Experiment {
   const {
     title,

@@ -20,9 +20,9 @@ export interface Summary {
     /** Why a run has failed. The estimates are then NaN. */
     readonly failure?: string;
     readonly estimates: Estimates;
-    /** To the point that has the baseline's value and is otherwise the same, paired by seed. */
+    /** The differences from the point that has the baseline's value and is otherwise the same, paired by seed. */
     readonly differences: Estimates | undefined;
-    /** Of a workload: the speed of each server, and its share of the completed requests. */
+    /** Only with a workload: the speed of each server, and its share of the completed requests. */
     readonly servers?: readonly { readonly speed: number; readonly share: number }[];
   }[];
   /** The first value of the first parameter that tells curves apart, or else of x. */

@@ -12,11 +12,11 @@ export type FailoverReason =
   | 'closed'
   /** The element told us to try another one: it has no resources left, or does not accept our state cookie. */
   | 'rejected'
-  /** It sent nothing while a reply was due. */
+  /** The server sent nothing while a reply was due. */
   | 'silent'
   /** The application asked for it, or a request was given up. */
   | 'requested'
-  /** It flooded the control channel with invalid messages. */
+  /** The server flooded the control channel with invalid messages. */
   | 'misbehaved';
 
 /** A session has left its element and is looking for another one. */
@@ -43,7 +43,7 @@ export interface FailoverStarted {
 export interface FailoverCompleted extends FailoverStarted {
   /** The new element. */
   readonly to: SessionElement;
-  /** From when the failure was noticed to when the new element was connected. */
+  /** The time from detecting the failure until the new server was connected. */
   readonly tookMs: number;
   /** Whether a state cookie was echoed to the new element. */
   readonly cookieEchoed: boolean;

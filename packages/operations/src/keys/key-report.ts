@@ -3,13 +3,13 @@ export type RotatedSecret = 'authority' | 'state-key';
 
 /** The credential of one identity. */
 export interface MadeCredential {
-  /** As the access file names it. */
+  /** The identity's name in the access file. */
   readonly identity: string;
-  /** For the option `credential`. */
+  /** The path to pass as the option `credential`. */
   readonly folder: string;
-  /** Of its certificate. */
+  /** When the certificate expires. */
   readonly expires: Date;
-  /** Its files are new, so its machines need them. */
+  /** True if the files have changed, and must be deployed. */
   readonly isChanged: boolean;
 }
 
@@ -17,7 +17,7 @@ export interface MadeCredential {
 export interface ExposedStateKey {
   /** The former server. */
   readonly identity: string;
-  /** Those that use the key. */
+  /** The pools that use the key. */
   readonly pools: readonly string[];
   /** Steps of `rotate: 'state-key'` until no server accepts the key. */
   readonly stepsLeft: number;
@@ -25,11 +25,11 @@ export interface ExposedStateKey {
 
 /** What a key folder holds now, and what is left to do. */
 export interface KeyReport {
-  /** The authority has just been made. */
+  /** True if this call has created the certificate authority. */
   readonly isNew: boolean;
-  /** One for each identity that the access file names. */
+  /** One credential for each identity that the access file names. */
   readonly credentials: readonly MadeCredential[];
-  /** Steps that are done of rotations in progress; 0 for none. */
+  /** The number of completed steps of each rotation; 0 if none is in progress. */
   readonly steps: Readonly<Record<RotatedSecret, number>>;
   /** Pools that have got the state key of others. */
   readonly rekeyed: readonly string[];

@@ -6,7 +6,7 @@ import { updateKeys } from './update-keys.ts';
 export interface CredentialOptions {
   /** The rules, which replace the folder's `access.txt`. Default: that file, or rules for `registrar`, `server`, `client` and `operator`. */
   readonly access?: string | undefined;
-  /** Life of new certificates, 1 to 3,650. Default 365. */
+  /** The validity of new certificates in days, 1 to 3,650. Default 365. */
   readonly days?: number | undefined;
   /** Replaces the key and certificate of every identity. */
   readonly renew?: boolean | undefined;
@@ -15,9 +15,19 @@ export interface CredentialOptions {
 }
 
 /**
- * Does what `rserpool keys` does: makes an authority in a folder unless it has one, and a credential for each identity of its access file.
- * Valid credentials stay as they are. If it fails while it writes, the next call completes its work.
- * @throws RSerPoolError invalid-argument, before anything is changed; Error with the `code` of the file system
+ * Creates credentials for mutual TLS, as `rserpool keys` does: a certificate authority unless the folder has one, and a credential for
+ * each identity in its access file. Valid credentials are kept unless you renew or rotate them. If a call fails while it writes, the
+ * next call completes its work.
+ * @throws `RSerPoolError` with the code `invalid-argument`, before anything is changed.
+ * @throws `Error` with Node's `code` if a file operation fails.
+ * @example
+ * ```ts
+ * import { makeCredentials } from 'rserpool/operations';
+ *
+ * const { credentials } = await makeCredentials('keys', { days: 90 });
+ * for (const { identity, folder, isChanged } of credentials)
+ *   if (isChanged) console.log(`Deploy ${folder} to the machines of ${identity}`);
+ * ```
  */
 export async function makeCredentials(folder: string, options: CredentialOptions = {}): Promise<KeyReport> {
   text(folder, 'folder');

@@ -136,17 +136,30 @@ interface Started {
  */
 const requestTimeoutMs = 2_000;
 
-/** What happens to a pool user. */
+/** The events of a {@link PoolUser}. */
 export interface PoolUserEvents {
-  /** It has found or lost its registrar, for example. */
+  /** The client's state has changed: it has found or lost its registrar, for example. */
   event: [event: PoolUserEvent];
 }
 
 /**
- * A client of pools: finds their elements and opens sessions. A process needs only one. `resolve` and `reportFailure` are the
- * primitives of RFC 5352 sections 6.9.1 and 6.9.2.
+ * A client of the message API, which RFC 5352 calls a pool user. It discovers the servers of pools, and opens sessions that fail over
+ * between them. One client serves any number of pools, and moves to another registrar if its own fails. For typed remote calls, use
+ * `connect` instead.
  *
- * The file is long because it has the whole public interface with its options, and the start and end of the engine behind it.
+ * `resolve` and `reportFailure` are the primitives of RFC 5352 sections 6.9.1 and 6.9.2.
+ * @example
+ * ```ts
+ * import { PoolUser } from 'rserpool';
+ *
+ * const client = new PoolUser({ registrars: ['127.0.0.1:3863'] });
+ * try {
+ *   const session = await client.openSession('echo');
+ *   console.log((await session.request('hello')).text());
+ * } finally {
+ *   await client.close(); // also closes the session
+ * }
+ * ```
  */
 export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDisposable {
   readonly #options: Given<PoolUserOptions>;
@@ -171,8 +184,18 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   }
 
   /**
-   * Lists the servers of a pool, in the order in which its policy would use them.
-   * @throws RSerPoolError unknown-pool, no-element, no-registrar, access-denied, aborted, closed, invalid-argument, transport-unavailable
+   * Lists servers of a pool, in the order in which its policy would use them. The option `items` limits their number. The result is a
+   * copy, and may include a server whose failure has not been detected yet.
+   * @throws `RSerPoolError` with the code `unknown-pool` if the registrar has no such pool; `no-element` if no server is usable;
+   * `no-registrar` if no registrar answers within `timeoutMs`; `access-denied`, `aborted`, `closed`, `invalid-argument` or
+   * `transport-unavailable`.
+   * @example
+   * ```ts
+   * import { PoolUser } from 'rserpool';
+   *
+   * await using client = new PoolUser();
+   * for (const server of await client.resolve('echo')) console.log(server.elementId, server.userTransport);
+   * ```
    */
   async resolve(pool: string, options: ResolveOptions = {}): Promise<readonly PoolElementParameter[]> {
     const [resolution, { attempts }] = await this.#ask('resolve', pool, options);
@@ -202,7 +225,15 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
    * Follows a pool: yields all its servers, and yields them again whenever a server joins, leaves or changes its address. A change of load
    * alone yields nothing. An unknown pool is an empty list. After a registrar's restart, servers that it has not heard from stay listed for
    * up to 90 seconds. Each watch has its own connection to a registrar, and ends when you leave the loop or abort `options.signal`.
-   * @throws RSerPoolError invalid-argument, transport-unavailable
+   * @throws `RSerPoolError` with the code `invalid-argument` or `transport-unavailable`.
+   * @example
+   * ```ts
+   * import { PoolUser } from 'rserpool';
+   *
+   * await using client = new PoolUser();
+   * const signal = AbortSignal.timeout(60_000);
+   * for await (const servers of client.watch('echo', { signal })) console.log(`${servers.length} servers`);
+   * ```
    */
   watch(
     pool: string,
@@ -218,7 +249,16 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   /**
    * Opens a session with a pool, and resolves when a server is connected. An unknown pool is an error at once, unless `waitForPool`,
    * `deadlineMs` or `signal` is set.
-   * @throws RSerPoolError as {@link resolve}
+   * @throws `RSerPoolError` with the code `no-element` if no server accepts a connection within `timeoutMs`, or any code of
+   * {@link resolve}.
+   * @example
+   * ```ts
+   * import { PoolUser } from 'rserpool';
+   *
+   * await using client = new PoolUser();
+   * const session = await client.openSession('echo', { waitForPool: true, timeoutMs: 30_000 });
+   * session.on('failover', ({ to }) => console.log(`moved to server ${to.elementId}`));
+   * ```
    */
   async openSession(pool: string, options: SessionOptions = {}): Promise<Session> {
     poolName(pool, 'pool');

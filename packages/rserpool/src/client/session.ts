@@ -29,7 +29,7 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { SendQueue } from '../messages/send-queue.ts';
 import { copyOfParts, fillInDerived } from '../messages/state-parts.ts';
 
-/** What happens to a session, for the pool user. If a listener throws or rejects, the error is logged, and the session is aborted. */
+/** The events of a client's session. If a listener throws or rejects, the error is logged, and the session is aborted. */
 export interface SessionEvents {
   /** The first element is connected. */
   open: [element: SessionElement];
@@ -37,7 +37,7 @@ export interface SessionEvents {
   disconnect: [event: FailoverStarted];
   /** Another element is connected and has received the saved state and all waiting messages. */
   failover: [event: FailoverCompleted];
-  /** The element has saved its state with us; the argument is its size in bytes. */
+  /** The server has sent a new state cookie; the argument is its size in bytes. */
   cookie: [sizeBytes: number];
   /** The session is over: it was closed or aborted, or no element was found before the deadline. Comes after the messages. */
   close: [event: SessionClosed];
@@ -49,9 +49,26 @@ type Attempts = Pick<ElementAttempts, 'what' | 'selector' | 'connect' | 'found' 
 const defaultRequestTimeoutMs = 30_000;
 
 /**
- * A session with a pool. If its element fails, it continues at another one. Use {@link request} for services that answer each
- * message with one message, else {@link send} and `for await`. In terms of RFC 5352 a session sends to a pool handle (section
- * 6.5.1), receives (section 6.6), and reports undelivered messages by the event 'disconnect' (section 6.7).
+ * The client's side of a session of the message API, from `PoolUser.openSession`. If its server fails, the session fails over to
+ * another server of the pool, which gets the last saved state before any message.
+ *
+ * Use {@link request} if the server answers each message with exactly one message, and otherwise {@link send} and `for await`.
+ * Messages arrive whole, and in order within a stream. A failover resends an unanswered request. It resends unacknowledged messages of
+ * `send` only with the option `resend`; the event 'disconnect' lists them (RFC 5352 sections 6.5.1, 6.6 and 6.7).
+ * @example
+ * ```ts
+ * import { PoolUser } from 'rserpool';
+ *
+ * await using client = new PoolUser();
+ * const session = await client.openSession('echo', { resend: true });
+ * await session.send('hello');
+ * for await (const message of session) {
+ *   console.log(message.text());
+ *   break;
+ * }
+ * const { undelivered } = await session.close();
+ * console.log(`${undelivered.length} messages were not acknowledged`);
+ * ```
  */
 export class Session
   extends EventEmitter<SessionEvents>
@@ -147,8 +164,10 @@ export class Session
   }
 
   /**
-   * Sends a copy of a message; resolves when there is room for more. Only a reply proves that the element has acted on it.
-   * @throws RSerPoolError invalid-argument, closed, or the reason why the session ended before it accepted the message
+   * Sends a copy of a message; a string is sent as UTF-8. Await it for backpressure: it resolves when the send buffer can take more.
+   * Only a reply proves that the server has processed the message.
+   * @throws `RSerPoolError` with the code `invalid-argument`, synchronously for empty data or a wrong type; `closed`, or the error that
+   * ended the session before it accepted the message.
    */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     this.#hasSent = true;
@@ -160,16 +179,26 @@ export class Session
   }
 
   /**
-   * Sends a request and resolves with its reply, which is the next message that arrives. Use it for services that answer every
-   * message with one message, and do not {@link send} on the same session: replies do not say what they answer. Several requests
-   * at once are sent one after the other, each when the previous one has been answered.
+   * Sends a request and resolves with its reply, which is the next message that arrives. Replies carry no correlation id, so the server
+   * must answer each message exactly once, and you must not {@link send} on the same session. Concurrent requests are sent one at a
+   * time.
    *
-   * If the element fails before it replies, the next element gets the request, whatever `resend` says; after
-   * `maxDeliveryAttempts` elements it is given up. So an element may see a request that another one has already carried out.
+   * Delivery is at-least-once, so make requests idempotent. If the server fails before it replies, the request is resent to the next one
+   * regardless of `resend`, up to `maxDeliveryAttempts` servers.
    *
-   * A request that times out or is aborted also leaves its element, so that a late reply is never taken for that of the next
-   * request. The session continues at another element.
-   * @throws RSerPoolError timeout, aborted, closed, no-element, invalid-argument; in-use while a `for await` loop reads the session
+   * If a sent request times out or is aborted, the session fails over, so that a late reply is never mistaken for that of the next
+   * request.
+   * @throws `RSerPoolError` with the code `timeout` if no reply arrives within `timeoutMs`; `no-element` if all delivery attempts fail;
+   * `in-use` while a `for await` loop reads the session; `aborted`, `closed` or `invalid-argument`.
+   * @example
+   * ```ts
+   * import { PoolUser } from 'rserpool';
+   *
+   * await using client = new PoolUser();
+   * const session = await client.openSession('echo');
+   * const reply = await session.request('hello', { timeoutMs: 2_000 });
+   * console.log(reply.text());
+   * ```
    */
   async request(data: Uint8Array | string, options: RequestOptions = {}): Promise<ApplicationMessage> {
     const { what } = this.#attempts;
@@ -207,12 +236,12 @@ export class Session
     }
   }
 
-  /** Tells whether a reply to a sent message is due, so that `silenceTimeoutMs` applies. Requests do this themselves. */
+  /** Declares whether you expect a reply to a sent message. `silenceTimeoutMs` applies while you do. `request` sets this itself. */
   awaitReply(awaiting: boolean): void {
     this.#engine.awaitReply(awaiting);
   }
 
-  /** Leaves the element and continues at another one. */
+  /** Forces a failover: the session leaves its server, and resumes at another one. */
   failover(): void {
     this.#engine.failover();
   }

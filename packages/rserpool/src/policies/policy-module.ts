@@ -15,11 +15,36 @@ export interface ElementStatus {
 }
 
 /**
- * A custom policy together with what its servers report. It is the default export of a policy file, or what that export returns for the
- * file's `parameters`.
+ * A custom load-balancing policy: what each server reports, and how servers are selected from those reports. It is the default export
+ * of a policy file, or what that export returns for the file's `parameters`.
  *
- *     await Registrar.start({ policies: [mine] });
- *     await serve('Render', handlers, { policyModule: mine, capacity: 4 });
+ * Every server of the pool and every registrar needs the same policy. A server whose registrar lacks it fails to start with
+ * `registration-rejected`. All methods must be synchronous.
+ * @example
+ * ```ts
+ * import { Registrar, serve, type PolicyMember, type PolicyModule } from 'rserpool';
+ *
+ * const sessionsOf = ({ policy }: PolicyMember) => (policy.name === 'other' ? (policy.data[0] ?? 0) : 0);
+ *
+ * const fewestSessions: PolicyModule = {
+ *   name: 'fewest-sessions',
+ *   type: 0x80000001, // the range for private use begins at 0x80000000
+ *   report: ({ sessions }) => Uint8Array.of(Math.min(sessions, 255)),
+ *   accepts: (policy) => policy.name === 'other' && policy.data.length === 1,
+ *   createOrder<Member extends PolicyMember>() {
+ *     const members = new Set<Member>();
+ *     return {
+ *       add: (member: Member) => members.add(member),
+ *       update() {},
+ *       remove: (member: Member) => members.delete(member),
+ *       select: (count: number) => [...members].sort((a, b) => sessionsOf(a) - sessionsOf(b)).slice(0, count),
+ *     };
+ *   },
+ * };
+ *
+ * await Registrar.start({ policies: [fewestSessions] });
+ * await serve('clock', { now: () => Date.now() }, { methods: ['now'], policyModule: fewestSessions });
+ * ```
  */
 export interface PolicyModule extends PolicyDefinition {
   /** What a server reports whenever a session begins or ends. The order reads it as `policy.data`. Default: nothing. */

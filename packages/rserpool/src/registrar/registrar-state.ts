@@ -35,7 +35,7 @@ export interface PoolState {
   readonly handle: string;
   /** How elements are selected. */
   readonly policyName: string;
-  /** Its elements, those of other registrars included. Only {@link Registrar.servers} has those that are sick, expired or leaving. */
+  /** The pool's servers, from all registrars. Only {@link Registrar.servers} has those that are sick, expired or leaving. */
   readonly elements: readonly ElementState[];
 }
 
@@ -43,7 +43,7 @@ export interface PoolState {
 export interface RegistrarState {
   /** The registrar's identifier. */
   readonly id: number;
-  /** It has loaded the handlespace from its peers, they do not refuse it, and it answers clients. */
+  /** True if the registrar has loaded the handlespace from its peers, is not rejected by them, and answers clients. */
   readonly ready: boolean;
   /** Every pool of the handlespace. */
   readonly pools: readonly PoolState[];

@@ -105,7 +105,7 @@ export interface RegistrarOptions
    * refused, so that no web page can read the pools by DNS rebinding. Default: RSERPOOL_HTTP_NAME, or none.
    */
   readonly httpNames?: readonly string[] | undefined;
-  /** The definitions of your own policies, which all registrars need alike. Default: only the standard policies. */
+  /** The definitions of your own policies. All registrars need the same ones. Default: only the standard policies. */
   readonly policies?: readonly PolicyDefinition[] | undefined;
 }
 
@@ -139,16 +139,19 @@ interface Parts {
   readonly registrarId: number;
 }
 
-/** What happens at a registrar. */
+/** The events of a {@link Registrar}. */
 export interface RegistrarEvents {
   /** An element was registered or removed, or a peer was found or lost, for example. */
   event: [event: RegistrarEvent];
 }
 
 /**
- * A registrar keeps the list of all pools, the handlespace. It replicates the list with its peers, monitors pool elements, and
- * takes over the elements of registrars that die. If another registrar turns out to have the same identifier soon after the start,
- * it emits `identifier-taken` and stops.
+ * A service registry that runs inside your process. Servers register with it, and clients ask it for the servers of a pool. Create one
+ * with {@link Registrar.start}.
+ *
+ * A registrar keeps the list of all pools (the handlespace) in memory, and replicates it to its peers with eventual consistency. It
+ * monitors its servers, and takes over those of a peer that fails. Application messages do not pass through it. If another registrar
+ * turns out to have the same identifier soon after the start, it emits an 'event' of the type `identifier-taken` and stops.
  */
 export class Registrar extends EventEmitter<RegistrarEvents> {
   /** This registrar's identifier. */
@@ -218,7 +221,25 @@ export class Registrar extends EventEmitter<RegistrarEvents> {
     });
   }
 
-  /** Listens on all addresses and connects to its peers. @throws RSerPoolError listen-failed, invalid-argument, transport-unavailable */
+  /**
+   * Starts a registrar, and resolves when it listens on all its addresses. It connects to its peers in the background;
+   * {@link whyNotReady} is undefined once it can answer clients.
+   *
+   * By default it listens on loopback only. Before you expose it to a network, set `credential`: without authentication, anybody who
+   * reaches it can register servers.
+   * @throws `RSerPoolError` with the code `listen-failed` if an address cannot be bound; `invalid-argument` for an invalid option;
+   * `transport-unavailable` if this machine lacks the transport.
+   * @example
+   * ```ts
+   * import { PoolUser, Registrar } from 'rserpool';
+   *
+   * const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' }); // free ports
+   * const client = new PoolUser({ registrars: [registrar.asapAddress] });
+   *
+   * await client.close();
+   * await registrar.stop();
+   * ```
+   */
   static async start(given: RegistrarOptions = {}): Promise<Registrar> {
     const checked = withEnvironment(
       checkOptions('Registrar.start', given, registrarChecks),

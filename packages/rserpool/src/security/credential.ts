@@ -7,7 +7,18 @@ import type { ReadFile } from './text-file.ts';
 import { readTlsFiles } from './tls-files.ts';
 import type { TlsFiles } from './tls-files.ts';
 
-/** Who this process is, and whom it trusts. All files are read again when they change. */
+/**
+ * Authentication, encryption and authorization for servers, clients and registrars. Files are reloaded when they change. An invalid
+ * file is an `invalid-argument` error when it is first read; on a reload it is logged, and the last valid files stay in use.
+ * @example
+ * ```ts
+ * import { PoolUser, Registrar } from 'rserpool';
+ *
+ * // `rserpool keys` or `makeCredentials` creates these folders.
+ * const registrar = await Registrar.start({ credential: 'keys/registrar' });
+ * const client = new PoolUser({ credential: 'keys/client', registrars: [registrar.asapAddress] });
+ * ```
+ */
 export interface SecurityOptions {
   /**
    * A folder that `rserpool keys` has made, such as `keys/server`. All connections then use mutual TLS, and the folder's access file is

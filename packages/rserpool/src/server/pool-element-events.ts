@@ -2,7 +2,7 @@ import type { PoolElementEvent } from '@rserpool/core';
 import type { ServerStatus, ServiceState } from '@rserpool/wire';
 import type { ServedSession } from './served-session.ts';
 
-/** What happens to a pool element. */
+/** The events of a server. */
 export interface PoolElementEvents {
   /** The registration has changed. `event.type` says how: 'registered', 'rejected' or 'home-lost', for example. */
   event: [event: PoolElementEvent];

@@ -80,7 +80,7 @@ export interface PoolElementOptions
   /** This server's speed, in a unit that all servers of the pool share. Only the `report` function of `policyModule` reads it. Default: 1. */
   readonly capacity?: number | undefined;
   /**
-   * Names and texts that operators see, and by which clients can select servers: `{ zone: 'a', version: '1.4' }`, at most 512 bytes in all.
+   * Key-value pairs that operators see, and by which clients can select servers: `{ zone: 'a', version: '1.4' }`, at most 512 bytes in all.
    * Unless you set them, the label `host` is the host's name, and `version` is the version of this library. Default: RSERPOOL_LABEL.
    */
   readonly labels?: Labels | undefined;

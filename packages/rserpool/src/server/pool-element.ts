@@ -68,10 +68,10 @@ const roomForRejections = 1_000;
 const leaveTimeoutMs = 5_000;
 
 /**
- * A server of a pool. It stays registered until it leaves, and has a session for every pool user that connects. `register` and
- * `deregister` are the primitives of RFC 5352 sections 6.1 and 6.2.
+ * A server of a pool, which RFC 5352 calls a pool element. Both `serve` and {@link PoolElement.register} resolve to one.
  *
- * The file is long because it has the whole public interface, and the start and end of what is behind it.
+ * The server renews its registration until it leaves, and moves to another registrar if its own fails. It has a {@link ServedSession}
+ * for each client that connects. `register` and `deregister` are the primitives of RFC 5352 sections 6.1 and 6.2.
  */
 export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #options: Given<PoolElementOptions>;
@@ -143,9 +143,23 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   /**
-   * Starts listening and registers; resolves when a registrar has accepted the element. When it rejects, nothing is left running.
-   * @throws RSerPoolError no-registrar after `timeoutMs`, or timeout if `healthy` says no until then, listen-failed,
-   * registration-rejected, access-denied, aborted, invalid-argument, transport-unavailable, worker-failed
+   * Starts a server of the message API, and resolves when a registrar has accepted it. The option `serve` is called for each session; if
+   * it throws, only that session is aborted. If the promise rejects, nothing is left running.
+   * @throws `RSerPoolError` with the code `no-registrar` if no registrar answers within `timeoutMs`; `timeout` if the health check does
+   * not pass in that time; `registration-rejected`, for example if the pool has another policy; `listen-failed`, `access-denied`,
+   * `aborted`, `invalid-argument`, `transport-unavailable` or `worker-failed`.
+   * @example
+   * ```ts
+   * import { PoolElement } from 'rserpool';
+   *
+   * await PoolElement.register({
+   *   pool: 'echo',
+   *   policy: { name: 'weighted-round-robin', weight: 2 },
+   *   async serve(session) {
+   *     for await (const message of session) await session.send(message.data);
+   *   },
+   * });
+   * ```
    */
   static register(options: PoolElementOptions): Promise<PoolElement> {
     return PoolElement.registerGuarded(options, () => undefined);
@@ -266,7 +280,19 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
 
   /**
    * Tells the registrar new values for the pool's policy, usually the load: `{ name: 'least-used', load: 0.4 }` (RFC 5352 section 6.5.2).
-   * @throws RSerPoolError invalid-argument for wrong values or another policy than the pool's; the element stays as it is
+   * @throws `RSerPoolError` with the code `invalid-argument` for invalid values, or for a policy other than the pool's. The previous
+   * values then stay in effect.
+   * @example
+   * ```ts
+   * import { PoolElement } from 'rserpool';
+   *
+   * const server = await PoolElement.register({
+   *   pool: 'web',
+   *   service: 'tcp:8080',
+   *   policy: { name: 'least-used', load: 0 },
+   * });
+   * server.updatePolicy({ name: 'least-used', load: 0.4 });
+   * ```
    */
   updatePolicy(given: Policy): void {
     const policy = policyCheck(given, 'policy') as Policy;
@@ -287,7 +313,19 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from
    * the state that was saved last.
    * @param timeoutMs The limit for the whole shutdown, whether or not a registrar answers. Default: the option `drainTimeoutMs`.
-   * @throws RSerPoolError invalid-argument
+   * @throws `RSerPoolError` with the code `invalid-argument` if `timeoutMs` is negative or not a number.
+   * @example
+   * ```ts
+   * import { PoolElement } from 'rserpool';
+   *
+   * const server = await PoolElement.register({
+   *   pool: 'echo',
+   *   async serve(session) {
+   *     for await (const message of session) await session.send(message.data);
+   *   },
+   * });
+   * process.once('SIGTERM', () => void server.drain(20_000));
+   * ```
    */
   async drain(timeoutMs = this.#drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();

@@ -52,7 +52,7 @@ export interface ServedSessionClosed {
 }
 
 /**
- * What happens to a session, for the element that serves it. A late listener still gets all events but 'end'. If a listener throws
+ * The events of a server's session. A late listener still gets all events but 'end'. If a listener throws
  * or rejects, the session is aborted, and the element emits 'serve-error'.
  */
 export interface ServedSessionEvents {
@@ -66,7 +66,32 @@ export interface ServedSessionEvents {
   end: [reason: DownReason, undelivered: readonly Message[]];
 }
 
-/** A pool user's session with this pool element. Receive messages with `for await`; the loop ends when the session does. */
+/**
+ * The server's side of a session of the message API. Receive messages with `for await`, and reply with {@link send}.
+ *
+ * After a failover, the state that the previous server saved with {@link saveState} arrives before the first message. The client
+ * resends an unanswered request, so make requests idempotent. The loop ends normally however the session ends; {@link endReason} says
+ * how.
+ * @example
+ * ```ts
+ * import { PoolElement, type ServedSession } from 'rserpool';
+ *
+ * // Replies with the highest bid so far. A repeated bid changes nothing.
+ * async function serve(session: ServedSession): Promise<void> {
+ *   let highest = 0;
+ *   session.on('state', (saved) => (highest = Number(Buffer.from(saved).toString())));
+ *   session.on('state-refused', () => session.reject());
+ *   for await (const message of session) {
+ *     const bid = Number(message.text());
+ *     if (bid > highest) highest = bid;
+ *     session.saveState(Buffer.from(String(highest))); // before the reply
+ *     await session.send(String(highest));
+ *   }
+ * }
+ *
+ * await PoolElement.register({ pool: 'bids', serve, credential: 'keys/server' });
+ * ```
+ */
 export class ServedSession
   extends EventEmitter<ServedSessionEvents>
   implements AsyncIterable<ApplicationMessage>, AsyncDisposable
@@ -200,20 +225,20 @@ export class ServedSession
   }
 
   /**
-   * If the previous element saved its state in parts: these, with the public one as the user has filled it in. Check
-   * that one like any input. `state` is then the private part.
+   * The restored state, if the previous server saved it in parts. The client can replace the public part, so validate it like any input.
+   * `state` is then the private part.
    */
   get stateParts(): StateParts | undefined {
     this.#wasStateRead ||= this.#stateParts !== undefined;
     return this.#stateParts;
   }
 
-  /** The user's address. */
+  /** The client's address. */
   get peer(): string {
     return addressText(this.#engine.remote);
   }
 
-  /** The name that the user has proven by TLS. */
+  /** The client's name as authenticated by TLS; undefined if it has not authenticated. */
   get identity(): string | undefined {
     return this.#engine.identity;
   }
@@ -232,8 +257,10 @@ export class ServedSession
   }
 
   /**
-   * Sends a copy of a message; resolves when there is room for more. The event 'end' lists the messages that were not delivered.
-   * @throws RSerPoolError invalid-argument; closed when the session is over
+   * Sends a copy of a message; a string is sent as UTF-8. Await it for backpressure: it resolves when the send buffer can take more, not
+   * when the message has arrived. The event 'end' lists undelivered messages.
+   * @throws `RSerPoolError` with the code `invalid-argument`, synchronously for empty data or a wrong type; `closed` if the session has
+   * ended.
    */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     const message = outgoingMessage(data, options);
@@ -246,12 +273,13 @@ export class ServedSession
   }
 
   /**
-   * Stores the session's state at the user, as a state cookie. If this element fails, the next one continues from the state
-   * that was saved last.
+   * Sends a copy of the session's state to the client, as a state cookie. If this server fails, the next one resumes from the last state
+   * that the client has received. Without the option `cookies` or a credential, the client can read and forge the state.
    *
-   * A state may be given in parts, which needs keys. Each call replaces all three, also the public one that the user has
-   * filled in; a part that is missing is empty. Large parts that have not changed are not sent again.
-   * @throws RSerPoolError invalid-argument when the state does not fit into a cookie (64 KiB)
+   * A state can also have three parts, which requires state keys. Each call replaces all three, including a public part that the client
+   * has updated; an omitted part is empty. Large unchanged parts are not sent again.
+   * @throws `RSerPoolError` with the code `invalid-argument` if the state does not fit into a cookie (64 KiB), or has parts although
+   * there are no state keys.
    */
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
     this.#hasSavedState = true;
@@ -283,7 +311,7 @@ export class ServedSession
     }
   }
 
-  /** Sends the user to another element, with everything that it has sent so far. This element is not reported as failed. */
+  /** Rejects the session. The client moves to another server and resends its messages there, without reporting this server as failed. */
   reject(): void {
     this.#wasRejected ||= this.#endReason === undefined;
     this.#engine.reject();
@@ -305,7 +333,7 @@ export class ServedSession
     return this.#down.promise;
   }
 
-  /** Ends the session at once. To the user this is a failure of the element. */
+  /** Ends the session at once. The client treats this as a server failure, and fails over. */
   abort(): void {
     // A drain has run out of time, and its process may exit before the loop ends.
     if (this.#endReason === 'closed') this.#reportUnread(this.#inbox.unreadCount);

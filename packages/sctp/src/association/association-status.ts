@@ -30,9 +30,9 @@ export interface PathStatus {
   readonly localAddress: string;
   readonly state: PathState;
   readonly isPrimary: boolean;
-  /** It gets data only while no other path works. */
+  /** True if the path gets data only while no other path works. */
   readonly isBackup: boolean;
-  /** It is active, but gets no data until it answers again (RFC 7829). */
+  /** True if the path is active, but gets no data until it answers again (RFC 7829). */
   readonly isPotentiallyFailed: boolean;
   /** User data, with retransmissions. */
   readonly sentBytes: number;

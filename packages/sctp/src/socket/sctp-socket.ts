@@ -22,6 +22,7 @@ const defaultCloseTimeoutMs = 30_000;
 /** How long a client's socket still answers a peer whose last packets were lost. */
 const lingerMs = 10_000;
 
+/** Options of both `SctpSocket.bind` and `SctpSocket.connect`. */
 export interface SocketOptions
   extends OpenUdpLinkOptions, Pick<EndpointOptions, 'parameters' | 'limits' | 'streams' | 'extensions'> {
   /** An existing link, which other sockets may share. It determines `addresses`, `udpPort`, `peerUdpPorts` and `mtuBytes`. */
@@ -34,17 +35,35 @@ export interface SocketOptions
   readonly log?: SctpHost['log'];
 }
 
+/** Options of {@link SctpSocket.bind}. */
 export interface BindOptions extends SocketOptions {
   /** Associations that may wait for the application; more are aborted. Default: 1,024. */
   readonly backlog?: number;
 }
 
+/** Options for opening one association. */
 export interface SocketConnectOptions extends ConnectOptions {
   /** Cancels connecting, or aborts the association if it is up. */
   readonly signal?: AbortSignal;
 }
 
-/** A one-to-many socket: an SCTP port at one or more addresses. Iterate over it for the associations that peers open. */
+/**
+ * A one-to-many SCTP socket (RFC 9260): one SCTP port at one or more addresses. By default its packets travel in UDP (RFC 6951), so it
+ * needs neither root nor a kernel module. Traffic is not encrypted.
+ *
+ * A server calls {@link bind} and iterates over the socket to accept associations. A client calls `SctpSocket.connect`.
+ * @example
+ * ```ts
+ * import { SctpSocket, type SocketAssociation } from '@rserpool/sctp';
+ *
+ * async function echo(association: SocketAssociation): Promise<void> {
+ *   for await (const { data, streamId } of association) await association.send(data, { streamId });
+ * }
+ *
+ * const socket = await SctpSocket.bind({ port: 3868, addresses: ['127.0.0.1'] });
+ * for await (const association of socket) echo(association).catch(console.error);
+ * ```
+ */
 export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDisposable {
   readonly #endpoint: SctpEndpoint;
   readonly #link: SharedLink;
@@ -58,16 +77,27 @@ export class SctpSocket implements AsyncIterable<SocketAssociation>, AsyncDispos
   #phase: 'open' | 'closing' | 'closed' = 'open';
 
   /**
-   * A socket that accepts associations.
-   * @throws SctpError address-in-use, address-not-available, invalid-argument, socket-failed
+   * Opens a listening socket. Only one process of a host can bind the default UDP port 9899; for several, set `udpPort: 'same'`.
+   * @throws `SctpError` with the code `address-in-use` if the SCTP or UDP port is taken; `address-not-available` if this machine lacks
+   * an address; `invalid-argument` or `socket-failed`.
    */
   static bind(options: BindOptions = {}): Promise<SctpSocket> {
     return new Promise((resolve) => resolve(new SctpSocket(options, options.backlog ?? 1_024)));
   }
 
   /**
-   * Opens an association from its own socket, at any free UDP port. The socket accepts no associations, and closes when this one ends.
-   * @throws SctpError unreachable; aborted, with the signal's reason as cause; or as {@link bind}
+   * Opens an association from a new socket at a free UDP port, and resolves after the handshake. The socket accepts no associations, and
+   * closes after this one ends.
+   * @throws `SctpError` with the code `unreachable` if the peer refuses or does not answer; `aborted`, with the signal's reason as
+   * `cause`; or any code of {@link bind}.
+   * @example
+   * ```ts
+   * import { SctpSocket } from '@rserpool/sctp';
+   *
+   * const association = await SctpSocket.connect({ host: '127.0.0.1', port: 3868 });
+   * await association.send('hello');
+   * await association.close();
+   * ```
    */
   static async connect(
     peer: Peer,

@@ -65,7 +65,25 @@ interface Failure extends ErrorOptions {
 
 const room = Promise.resolve();
 
-/** An association with a peer. Iterate over it to receive messages. After leaving a loop, you can start another one. */
+/**
+ * An SCTP association: a connection to one peer, with several streams and possibly several network paths. Iterate over it to receive
+ * messages; after `break`, the next loop resumes with the next message.
+ *
+ * Messages arrive whole, and in order within a stream unless they are sent unordered. An accepted message reaches the peer, or is
+ * listed in `end.undelivered`. Both directions have backpressure. If a listener throws, only this association is aborted.
+ * @example
+ * ```ts
+ * import { SctpSocket } from '@rserpool/sctp';
+ *
+ * await using association = await SctpSocket.connect({ host: '127.0.0.1', port: 3868 });
+ * association.on('path', ({ address, state }) => console.log(`${address} is ${state}`));
+ * await association.send('hello', { streamId: 1 });
+ * for await (const message of association) {
+ *   console.log(message.streamId, message.text());
+ *   break;
+ * }
+ * ```
+ */
 export class SocketAssociation
   extends EventEmitter<SocketAssociationEvents>
   implements AsyncIterable<SocketMessage>, AsyncDisposable
@@ -221,6 +239,7 @@ export class SocketAssociation
     void this.#down.promise.then(() => this.#inbox.flushEvents());
   }
 
+  /** Returns a snapshot of the windows, the counters and the state of each path. */
   status(): AssociationStatus {
     return this.#association.status();
   }
@@ -235,11 +254,12 @@ export class SocketAssociation
     this.#association.setBackup(address, isBackup);
   }
 
+  /** Changes protocol parameters of this association, such as its timeouts. */
   setParameters(changes: Partial<ProtocolParameters>): void {
     this.#association.setParameters(changes);
   }
 
-  /** Asks on a path whether the peer is there. @param address of the peer */
+  /** Probes a path by sending a HEARTBEAT. @param address of the peer */
   requestHeartbeat(address: string): void {
     this.#association.requestHeartbeat(address);
   }

@@ -20,7 +20,7 @@ export class SocketMessage implements ReceivedMessage {
     this.unordered = unordered;
   }
 
-  /** The data as UTF-8; what is not becomes U+FFFD. */
+  /** Decodes the data as UTF-8. Invalid bytes become U+FFFD. */
   text(): string {
     return utf8.decode(this.data);
   }

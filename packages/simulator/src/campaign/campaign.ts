@@ -19,16 +19,17 @@ import { RunStore } from './run-store.ts';
 import { toJson } from './task.ts';
 import type { Failure, Outcome, Runner, Task } from './task.ts';
 
+/** Options of {@link runExperiment} and {@link Campaign}. */
 export interface RunOptions extends RepetitionOptions {
-  /** Threads. Default: one for each processor. */
+  /** The number of worker threads. Default: one for each processor. */
   readonly workers?: number;
-  /** Makes the runs, instead of threads. Those that check a custom policy are still repeated in threads. */
+  /** Executes the runs in place of worker threads. Runs that check a custom policy are still repeated in threads. */
   readonly runner?: Runner;
-  /** A file that keeps every run. Those that it has are not made again. */
+  /** The path of a file that caches the result of every run. Cached runs are not repeated. */
   readonly store?: string;
-  /** Of the program, for the store. */
+  /** The program's version, which is stored with each run. */
   readonly version?: string;
-  /** Ends it early: the promise is rejected. */
+  /** Aborts the campaign, whose promise then rejects. */
   readonly signal?: AbortSignal;
   /** Gets the share that is done, from 0 to 1. It can fall when results turn out to vary more than expected. */
   readonly onProgress?: (share: number) => void;
@@ -37,9 +38,9 @@ export interface RunOptions extends RepetitionOptions {
    * experiment with a policy file is complete only at the campaign's end, when the policy has been checked.
    */
   readonly onResult?: (result: ExperimentResult) => void;
-  /** Is told of each point at which a run fails. The other points are finished, and the point gets a `failure`. Without this, the promise is rejected. */
+  /** Called for each point at which a run fails. The other points are finished, and the point gets a `failure`. Without this, the promise is rejected. */
   readonly onFailure?: (text: string, stack: string) => void;
-  /** Is told of stored runs that are not used, of a policy whose runs cannot be repeated, and of a run that stands still. Default: `process.emitWarning`. */
+  /** Receives warnings about discarded stored runs, non-deterministic policies and stalled runs. Default: `process.emitWarning`. */
   readonly onWarning?: (text: string) => void;
   /** A run of a custom policy in a thread fails if its virtual time stands still for this long. Default: never. */
   readonly stallTimeoutMs?: number;
@@ -56,7 +57,10 @@ interface Curve {
 
 const mostRuns = 500_000;
 
-/** Makes the runs that experiments need and the store lacks. Who makes them, and in which order, changes no result. */
+/**
+ * Runs several experiments, and skips the runs that its store already has. Results do not depend on where or in which order the runs
+ * execute.
+ */
 export class Campaign {
   /** Hash of the simulator's code. */
   readonly code = codeHash(workerFile);
@@ -101,7 +105,7 @@ export class Campaign {
     );
   }
 
-  /** As far as is known: `precision` may ask for more. */
+  /** The number of runs planned so far; `precision` may ask for more. */
   get neededRuns(): number {
     return this.#curves.reduce((total, { points, runs }) => total + points.length * runs, 0);
   }
@@ -111,6 +115,10 @@ export class Campaign {
     return this.#missingTasksOf(this.#curves);
   }
 
+  /**
+   * Executes the missing runs, and resolves with one result for each experiment. It rejects if a run fails and `onFailure` is not set,
+   * or if `signal` is aborted.
+   */
   async run(): Promise<ExperimentResult[]> {
     const { runner = this.#threads, signal, onProgress } = this.#options;
     signal?.throwIfAborted();
@@ -315,7 +323,22 @@ function canonical(value: unknown): string {
   return `{${entries.sort().join()}}`;
 }
 
-/** Runs all points of an experiment. The number of workers changes nothing but the time that it takes. */
+/**
+ * Simulates every point of an experiment with repeated runs, in worker threads by default. Results do not depend on the number of
+ * workers. With `store`, an interrupted experiment resumes from its finished runs.
+ * @throws `RangeError` for a point that cannot be simulated, before anything runs.
+ * @throws `Error` if a run fails and `onFailure` is not set, or if `signal` is aborted.
+ * @example
+ * ```ts
+ * import { runExperiment, studyOf, writeTable } from 'rserpool/simulator';
+ *
+ * const experiment = studyOf('policies', {
+ *   vary: { policy: ['round-robin', 'least-used'], targetUtilization: [0.3, 0.6] },
+ * });
+ * const result = await runExperiment(experiment, { repetitions: 3 });
+ * console.log(writeTable(result, []));
+ * ```
+ */
 export async function runExperiment(
   experiment: Experiment,
   options: RunOptions = {},

@@ -18,7 +18,7 @@ export type ServiceState = (typeof serviceStates)[number];
 
 /** What is known about a pool element beyond RFC 5354. */
 export interface ElementDescription {
-  /** They include `host` and `version`. */
+  /** The server's labels, including `host` and `version`. */
   readonly labels: Labels;
   /** The TLS identity that registered it. Its home registrar fills it in. */
   readonly owner?: string;

@@ -19,7 +19,7 @@ export type ServerState = 'serving' | 'sick' | 'expired' | 'drained' | 'leaving'
 
 /** Whether a server gets work, and why not. */
 export interface ServerStatus {
-  /** Of several that apply, the first of leaving, drained, expired and sick. */
+  /** The server's state. If several apply, the order of precedence is leaving, drained, expired and sick. */
   readonly state: ServerState;
   /** One line of at most 200 bytes, which the server has written; empty if it is serving. */
   readonly reason: string;
