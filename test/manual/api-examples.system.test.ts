@@ -45,7 +45,7 @@ interface Example {
 }
 
 const declaredName =
-  /^(?:\s|\/\/.*|(?:export|declare|static|async|readonly|function|class|interface|type|const) |\*)*(\w+)/;
+  /^(?:\s|\/\/.*|\/\*[\s\S]*?\*\/|(?:export|declare|static|async|readonly|function|class|interface|type|const) |\*)*(\w+)/;
 
 function examplesIn(file: string): Example[] {
   const source = readFileSync(join(root, 'packages', file), 'utf8');
