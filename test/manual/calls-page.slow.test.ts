@@ -1,277 +1,59 @@
-// Runs the handlers of the manual as its pages have them, and tries what the pages say of them.
-import { readFileSync } from 'node:fs';
-import { compileFunction } from 'node:vm';
-import { until } from '@rserpool/testkit/until';
-import type { Call, StreamStep } from 'rserpool';
+// Runs the examples of docs/calls.md as they are printed.
+import { transformSync } from 'esbuild';
 import { CallError, silent } from 'rserpool';
 import { testPool } from 'rserpool/testing';
-import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { evaluate, examples } from './page-examples.ts';
 
-/** Never reached: a test makes the timer expire. */
-const timeoutMs = 987_654;
-const options = { log: silent, client: { timeoutMs, silenceTimeoutMs: 60_000 } };
-const strict = { ...options, strict: true, unwind: true } as const;
+const options = { log: silent, strict: true } as const;
 
-afterEach(() => void vi.restoreAllMocks());
-
-function examples(heading: string, page = 'calls.md'): string[] {
-  const text = readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8');
-  const section = text.split(/^#+ /m).find((part) => part.startsWith(`${heading}\n`)) ?? '';
-  return Array.from(section.matchAll(/```js\n([^]*?)```/g), ([, code = '']) => code);
+/** Runs statements, with the properties of `scope` in place of their imports. */
+function run(source = '', scope: object = {}): Promise<unknown> {
+  const body = source.replace(/^import .*$/gm, '');
+  const { code } = transformSync(`async function main() { ${body} }`, { target: 'node20' });
+  return evaluate(`(() => { ${code}; return main(); })()`, scope) as Promise<unknown>;
 }
 
-function evaluate(code = '', scope: object = {}): unknown {
-  return Reflect.apply(
-    compileFunction(`return ${code}`, Object.keys(scope)),
-    undefined,
-    Object.values(scope),
-  );
-}
-
-/** Acts once for each idempotency key, as soon as a request arrives. */
-class Ledger {
-  readonly #entries = new Map<string, unknown>();
-  /** One runs before each answer. */
-  readonly mishaps: (() => unknown)[] = [];
-
-  get entries(): unknown[] {
-    return [...this.#entries.values()];
+test('a handler gets its context, and only valid inputs', async () => {
+  expect.assertions(2);
+  async function serve(_: string, stock: { count(input: { sku: unknown }): number }, printed: object) {
+    await using pool = await testPool(stock, { log: silent, ...printed });
+    expect(await pool.count({ sku: 'tea' })).toBe(3);
+    await expect(pool.count({ sku: 7 })).rejects.toMatchObject({ code: 'invalid-input' });
   }
+  const db = { countInStock: (sku: string) => sku.length };
+  await run(examples('calls.md', 'Dependencies and input validation')[0], { serve, db, z });
+});
 
-  readonly enter = async (
-    entry: unknown,
-    { idempotencyKey }: { idempotencyKey: string },
-  ): Promise<unknown> => {
-    if (!this.#entries.has(idempotencyKey)) this.#entries.set(idempotencyKey, entry);
-    await this.mishaps.shift()?.();
-    return this.#entries.get(idempotencyKey);
-  };
-}
-const fine = (): void => undefined;
-const broken = (): Promise<never> => Promise.reject(new Error('the connection broke'));
-const refusal = (code: string) => (): Promise<never> => Promise.reject(new CallError(code, 'no'));
-
-async function poolOf(ledger: Ledger) {
-  const run = (input: unknown, { key }: Call): Promise<unknown> =>
-    ledger.enter(input, { idempotencyKey: key });
-  const pool = await testPool({ run, ship: run }, options);
-  onTestFinished(() => pool.close());
-  return pool;
-}
-
-async function startShop() {
-  const [charges, refunds, parcels] = [new Ledger(), new Ledger(), new Ledger()];
-  let cents = 450;
-  const Order = evaluate(
-    `class {
-      lines = ['tea'];
-      receipts = [];
-      add() { this.lines.push('milk'); }
-      paid() { return this.receipts; }
-      async checkOut(_, call) { ${examples('Steps').join('')} }
-    }`,
-    {
-      prices: { quote: () => cents++ },
-      bank: { charge: charges.enter, refund: refunds.enter },
-      warehouse: await poolOf(parcels),
-    },
-  ) as new () => { add(): void; paid(): number[]; checkOut(): void };
-  const pool = await testPool(Order, { ...strict, methods: ['add', 'paid', 'checkOut'] });
-  onTestFinished(() => pool.close());
-  const order = pool.session();
-  const pay = evaluate(examples('A payment that times out')[0], { console: { warn: fine } }) as (
-    order: object,
-    id: string,
-  ) => Promise<string>;
-  const books = async (session = order): Promise<unknown> => [
-    charges.entries,
-    parcels.entries,
-    refunds.entries,
-    await session.paid(),
-  ];
-  return { charges, parcels, pool, order, books, pay: () => pay(order, 'order-7') };
-}
-const paidOnce = [[450], [['tea']], [], [450]];
-
-function timeOutLater(): () => Promise<void> {
-  const timers = vi.spyOn(globalThis, 'setTimeout');
-  return async () => {
-    const [expire] = timers.mock.calls.findLast(([, delayMs]) => delayMs === timeoutMs) ?? [];
-    (expire as () => void)();
-    await new Promise(setImmediate); // the client first reads what has arrived
-  };
-}
-
-test.each([
-  ['answers after the timeout', true, false],
-  ['loses its server', false, true],
-  ['loses its server after the timeout', true, true],
-])('a charge that %s is made once', async (_, isLate, crashes) => {
-  const { charges, pool, books, pay } = await startShop();
-  const timeOut = timeOutLater();
-  charges.mishaps.push(async () => {
-    if (isLate) await timeOut();
-    if (crashes) await pool.crashServers();
+test('an application error reaches the caller unchanged', async () => {
+  const buy = () => run(examples('calls.md', 'Errors')[0], { CallError });
+  await using pool = await testPool({ buy }, { ...options, methods: ['buy'] });
+  await expect(pool.buy()).rejects.toMatchObject({
+    code: 'sold-out',
+    message: 'No apples are left.',
+    data: { sku: 'apple' },
   });
-  expect(await pay()).toBe('paid');
-  expect(await books()).toEqual(paidOnce);
 });
 
-test('a refusal that comes after the timeout is learnt by the retry', async () => {
-  const { charges, pay } = await startShop();
-  const timeOut = timeOutLater();
-  charges.mishaps.push(() => timeOut().then(refusal('declined')), refusal('declined'));
-  expect(await pay()).toBe('refused');
-});
-
-test('a warehouse that fails causes no refund, and the payment is settled later', async () => {
-  const { parcels, books, pay } = await startShop();
-  parcels.mishaps.push(broken, broken, broken);
-  expect([await pay(), await pay()]).toEqual(['unknown', 'paid']);
-  expect(await books()).toEqual(paidOnce);
-});
-
-test('a warehouse that refuses causes a refund, and the state is unchanged', async () => {
-  const { parcels, books, pay } = await startShop();
-  parcels.mishaps.push(refusal('sold-out'));
-  expect(await pay()).toBe('refused');
-  expect(await books()).toEqual([[450], [['tea']], [450], []]);
-});
-
-test.each(['whole', 'cut short'])(
-  'a token continues an unfinished call, with its journal %s',
-  async (how) => {
-    const { parcels, pool, order, books } = await startShop();
-    parcels.mishaps.push(broken);
-    await expect(order.checkOut()).rejects.toMatchObject({ code: 'unfinished' });
-    const token = await order.save();
-    const later = pool.session({ from: how === 'whole' ? token : token.split('.', 2).join('.') });
-    await later.checkOut();
-    expect(await books(later)).toEqual(paidOnce);
-  },
-);
-
-test('other calls only read until an unfinished call is abandoned', async () => {
-  const { parcels, order, books } = await startShop();
-  parcels.mishaps.push(broken);
-  for (const method of ['checkOut', 'add'] as const)
-    await expect(order[method]()).rejects.toMatchObject({ code: 'unfinished', data: { method: 'checkOut' } });
-  expect(await order.paid()).toEqual([]);
-  await order.save({ abandon: true });
-  await order.add();
-  expect(await books()).toEqual([[450], [['tea']], [], []]);
-});
-
-test.each([
-  [false, 1],
-  [true, 3],
-])('with fresh: %s, three orders from a shared cart have %i keys', async (fresh, keys) => {
-  const { charges, pool, order } = await startShop();
-  await order.add();
-  for (let person = 0; person < 3; person++)
-    await pool.session({ from: await order.save({ fresh }) }).checkOut();
-  expect(charges.entries).toHaveLength(keys);
-});
-
-test('a fresh token gives a declined card a new key', async () => {
-  const { charges, pool, order } = await startShop();
-  const declined = pool.session({ from: await order.save() });
-  charges.mishaps.push(refusal('declined'));
-  await expect(declined.checkOut()).rejects.toMatchObject({ code: 'declined' });
-  await pool.session({ from: await declined.save({ fresh: true }) }).checkOut();
-  expect(charges.entries).toHaveLength(2);
-});
-
-test.each(['break', 'signal'])('a reader who leaves by %s after a failover pays once', async (how) => {
-  const bills = new Ledger();
-  const words = Array.from({ length: 200 }, (_, index) => index);
-  const Chat = evaluate(`class { ${examples('Streams')[0]} }`, {
-    model: { answer: (_: string, parts: number[]) => words.slice(parts.length) },
-    bank: { charge: bills.enter },
-    centsPerAnswer: 5,
-  }) as new () => { ask(question: string): AsyncIterable<number> };
-  await using pool = await testPool(Chat, { ...strict, methods: ['ask'] });
-  const stop = new AbortController();
+test('the reader of a stream gets each item once across a failover', async () => {
+  const [handler] = examples('calls.md', 'Streams');
+  const service = evaluate(`{ ${handler} }`) as { countTo(last: number): AsyncIterable<number> };
+  await using counter = await testPool(service, { ...options, methods: ['countTo'] });
   const read: number[] = [];
-  try {
-    for await (const word of pool.session().ask('?', { signal: stop.signal })) {
-      if (read.push(word) === 3) await pool.crashServers();
-      if (read.length < 100) continue;
-      if (how === 'break') break;
-      stop.abort();
+  for await (const number of counter.countTo(10_000))
+    if (read.push(number) === 3) await counter.crashServers();
+  expect(read).toEqual(Array.from({ length: 10_000 }, (_, index) => index + 1));
+});
+
+test('the example of a test passes', async () => {
+  expect.assertions(1);
+  class Order {
+    apples = 0;
+
+    add({ apples }: { apples: number }): number {
+      return (this.apples += apples);
     }
-  } catch (error) {
-    if (!stop.signal.aborted) throw error;
   }
-  await until(() => bills.entries.length > 0);
-  expect([read, bills.entries]).toEqual([words.slice(0, 100), [5]]);
-});
-
-test("the Stripe step retries a lost answer, and turns a declined card into the call's error", async () => {
-  const charges = new Ledger();
-  const shop = evaluate(
-    `{ async pay(payment, call) { ${examples('Retries and timeouts', 'steps.md')[0]} return paymentId; } }`,
-    {
-      stripe: { paymentIntents: { create: charges.enter } },
-      CallError,
-    },
-  ) as { pay(payment: { id: string }): string };
-  await using pool = await testPool(shop, { ...strict, methods: ['pay'] });
-  charges.mishaps.push(broken, fine, () =>
-    Promise.reject(Object.assign(new Error(), { type: 'StripeCardError' })),
-  );
-  expect([await pool.pay({ id: 'a' }), charges.entries]).toEqual(['a', [{ id: 'a' }]]);
-  await expect(pool.pay({ id: 'b' })).rejects.toMatchObject({ code: 'declined' });
-});
-
-test('a model that cannot continue starts again behind a reset', async () => {
-  let runs = 0;
-  async function* answer(): AsyncGenerator<string> {
-    yield `run ${++runs}`;
-    if (runs === 1) await new Promise(fine);
-  }
-  const source = evaluate(examples('Streams')[1], { model: { answer }, question: '?' }) as (
-    step: StreamStep,
-  ) => AsyncIterable<unknown>;
-  await using pool = await testPool(
-    { ask: (_: undefined, call: Call) => call.stream('answer', source) },
-    { ...strict, methods: ['ask'] },
-  );
-  const read: unknown[] = [];
-  for await (const part of pool.ask()) if (read.push(part) === 1) await pool.crashServers();
-  expect(read).toEqual(['run 1', { reset: true }, 'run 2']);
-});
-
-test('a model that is always interrupted starts five times', async () => {
-  let runs = 0;
-  function* answer(): Generator<string> {
-    yield `run ${++runs}`;
-    throw new Error('interrupted');
-  }
-  const source = evaluate(examples('Streams')[1], { model: { answer }, question: '?', CallError }) as (
-    step: Pick<StreamStep, 'parts'>,
-  ) => AsyncIterable<unknown>;
-  const parts: unknown[] = [];
-  async function run(): Promise<void> {
-    for await (const part of source({ parts })) parts.push(part);
-  }
-  for (let start = 1; start <= 5; start++) await expect(run()).rejects.toThrow(/^interrupted$/);
-  await expect(run()).rejects.toMatchObject({ code: 'too-many-restarts' });
-  expect(runs).toBe(5);
-});
-
-test('checkpoints convert each file once: through a failover, a retry and a second job', async () => {
-  const converted = new Ledger();
-  const Jobs = evaluate(`class { ${examples('Checkpoints', 'reference/without-strict.md')[0]} }`, {
-    converter: await poolOf(converted),
-  }) as new () => { convert(job: { jobId: string; files: string[] }): void };
-  await using pool = await testPool(Jobs, options);
-  const jobs = pool.session();
-  const convert = (jobId: string): Promise<void> =>
-    jobs.convert({ jobId, files: jobId.split(' ') }, { key: jobId });
-  converted.mishaps.push(fine, () => pool.crashServers(), fine, broken);
-  await expect(convert('a b c')).rejects.toMatchObject({ code: 'failed' });
-  await convert('a b c');
-  await convert('d e f g');
-  expect(converted.entries.join('')).toBe('abcdefg');
+  await run(examples('calls.md', 'Testing')[0], { testPool, Order, expect });
 });
