@@ -1,42 +1,27 @@
-// A payment that survives its server. Run it with `npx tsx examples/01-first-pool/main.ts`.
-import { Registrar, connect, serve, type Call } from 'rserpool';
+// A session that survives its server. Run it with `npx tsx examples/01-first-pool/main.ts`.
+import { Registrar, connect, serve } from 'rserpool';
 
 class Order {
-  apples = 0;
+  apples = 0; // The fields are the session's state.
 
   add({ apples }: { apples: number }) {
     return (this.apples += apples);
   }
-
-  async pay(_: undefined, call: Call) {
-    const cents = await call.step('charge', ({ key }) => charge(40 * this.apples, key));
-    this.apples = 0;
-    return `paid ${cents} cents`;
-  }
-}
-
-// Like a real bank, this one charges once for each idempotency key.
-const charges = new Map<string, number>();
-async function charge(cents: number, key: string) {
-  if (!charges.has(key)) {
-    charges.set(key, cents);
-    await server.abort(); // the server dies before it hears the answer
-    server = await start();
-  }
-  return cents;
 }
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
 const registrars = [registrar.asapAddress];
-const start = () =>
-  serve('orders', Order, { strict: true, unwind: true, methods: ['add', 'pay'], registrars });
-let server = await start();
+const startServer = () => serve('orders', Order, { strict: true, methods: ['add'], registrars });
+const first = await startServer();
 
 const orders = connect<typeof Order>('orders', { registrars });
 const order = orders.session();
-await order.add({ apples: 5 });
-console.log(`${await order.pay()} in ${charges.size} charge`);
+await order.add({ apples: 2 });
+
+const second = await startServer();
+await first.abort(); // Simulates a crash of the session's server.
+console.log(`${await order.add({ apples: 3 })} apples`);
 
 await orders.close();
-await server.drain();
+await second.drain();
 await registrar.stop();

@@ -1,4 +1,4 @@
-// Runs the README's payment: as it is printed, and with its class in processes of which one is killed.
+// Runs the complete programs of the README and of the page on steps, and the latter's class in processes of which one is killed.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Subprocess } from '@rserpool/transport/subprocess';
@@ -6,7 +6,7 @@ import { transformSync } from 'esbuild';
 import { Registrar, connect, silent } from 'rserpool';
 import { expect, onTestFinished, test } from 'vitest';
 
-const readme = readFileSync(new URL('../../README.md', import.meta.url), 'utf8');
+const read = (page: string): string => readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
 
 function start(source = ''): Subprocess {
   const { code } = transformSync(source, { loader: 'ts' });
@@ -19,9 +19,9 @@ function start(source = ''): Subprocess {
   return child;
 }
 
-test('the program prints what the README says, and ends', async () => {
-  const program = start(/```ts\n([^]*?)```/.exec(readme)?.[1]);
-  expect(readme).toContain(`prints \`${await program.stdout.take()}\``);
+test.each(['README.md', 'docs/steps.md'])('the program of %s prints what it says', async (page) => {
+  const program = start(/```ts\n([^]*?)```/.exec(read(page))?.[1]);
+  expect(read(page)).toContain(`prints \`${await program.stdout.take()}\``);
   expect(await program.ended).toMatchObject({ code: 0 });
 });
 
@@ -36,7 +36,7 @@ test('after kill -9 during the charge, the bank gets the same amount and key aga
   const startServer = (bankAnswer: string): Subprocess =>
     start(`
       import { serve } from 'rserpool';
-      ${/class Order \{[^]*?\n\}/.exec(readme)?.[0]}
+      ${/class Order \{[^]*?\n\}/.exec(read('docs/steps.md'))?.[0]}
       function charge(cents, key) {
         console.log(cents + ' ' + key);
         return ${bankAnswer};
