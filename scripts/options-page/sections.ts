@@ -119,7 +119,7 @@ export const sections: readonly Section[] = [
     heading: '## `handler`',
     introduction: (
       sharedNames,
-    ) => `\`handler(handlers, options)\` from \`rserpool/handler\` makes [a route for web pages](../frameworks.md#a-route-for-web-pages). It needs \`pool\`, \`methods\` and a state key.
+    ) => `\`handler(handlers, options)\` from \`rserpool/handler\` makes [a route for web pages](../frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key.
 
 Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames}. It joins no pool and holds no connections, so it ignores others, such as \`maxSessions\`, with a warning. Its own options follow.`,
     entry: 'handler',
