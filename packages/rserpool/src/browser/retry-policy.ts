@@ -1,4 +1,4 @@
-// Decides whether and when the browser client repeats a request. docs/browser.md has these rules as a table.
+// Decides whether and when the browser client repeats a request. docs/reference/browser-client.md has these rules as a table.
 import type { WireError } from './frames.ts';
 import type { FailureReason, RequestFailure } from './request-failure.ts';
 

@@ -52,17 +52,16 @@ export function checkOptions<Options extends object>(
   prefix = '',
 ): Given<Options> {
   if (!isRecord(options)) throw wrongArgument(owner, 'an object', options);
-  const given = new Map(Object.entries(options).filter(([, value]) => value !== undefined));
-  const table = new Map<string, Check>(Object.entries(checks));
-  for (const [name, value] of given) {
-    const check = table.get(name);
-    if (check === undefined) unknownOption(owner, name, [...table.keys()]);
+  const given: Record<string, unknown> = {};
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    const check = Object.hasOwn(checks, name) ? checks[name as keyof Options] : undefined;
+    if (check === undefined) unknownOption(owner, name, Object.keys(checks));
     const checked = check?.(value, prefix + name);
-    if (checked === undefined) given.delete(name);
-    else given.set(name, checked);
+    if (checked !== undefined) given[name] = checked;
   }
-  for (const name of required) if (!given.has(name)) checks[name](undefined, prefix + name);
-  return Object.fromEntries(given) as Given<Options>; // the check of each option has validated its value
+  for (const name of required) if (!Object.hasOwn(given, name)) checks[name](undefined, prefix + name);
+  return given as Given<Options>; // the check of each option has validated its value
 }
 
 /** Picks the named options that are present, to pass them on to an engine. */

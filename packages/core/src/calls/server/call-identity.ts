@@ -1,5 +1,5 @@
-import { textBytes } from '@rserpool/wire';
 import { concatenate } from '../../session/sealed-cookie-format.ts';
+import { encodeUtf8 } from '../../structures/small-bytes.ts';
 import type { CallHead } from '../call-messages.ts';
 import { isKeyOfToken } from '../history-name.ts';
 import { bytesOf, sortedForm } from '../values.ts';
@@ -62,7 +62,7 @@ export class CallIdentity {
   /** Of the key that its caller or its parent has chosen. */
   get nameDigest(): string | undefined {
     const { head, digest } = this.#parts;
-    return head.key === undefined || isKeyOfToken(head.key) ? undefined : digest(textBytes(head.key));
+    return head.key === undefined || isKeyOfToken(head.key) ? undefined : digest(encodeUtf8(head.key));
   }
 
   /** It continues an unfinished call. */
@@ -92,7 +92,7 @@ export class CallIdentity {
     const { id, repeats = id, method } = head;
     const names = keying.name === undefined ? [clientName, repeats, method] : [keying.name, method];
     const name = JSON.stringify(owner === undefined ? names : [names, owner]);
-    return digest(concatenate(textBytes(name), bytesOf(this.scheme.formOf(input))));
+    return digest(concatenate(encodeUtf8(name), bytesOf(this.scheme.formOf(input))));
   }
 
   countInnerEffects(calls: number): void {
@@ -102,7 +102,7 @@ export class CallIdentity {
   onPart(part: EncodedValue): void {
     const { digest, history, head } = this.#parts;
     if (history !== undefined && head.key !== undefined)
-      this.#uploadDigest = digest(concatenate(textBytes(this.#uploadDigest), bytesOf(sortedForm(part))));
+      this.#uploadDigest = digest(concatenate(encodeUtf8(this.#uploadDigest), bytesOf(sortedForm(part))));
   }
 
   /**

@@ -92,8 +92,11 @@ function shortened(digest: string): string {
   return digest.slice(0, historyNameLength).replaceAll('-', '+').replaceAll('_', '/');
 }
 
+/** Reused, because a new ArrayBuffer costs more than the rest of a name. */
+const nameWords = new Uint32Array(3);
+const nameBytes = new Uint8Array(nameWords.buffer);
+
 export function randomName(host: Host): string {
-  return toBase64(
-    new Uint8Array(Uint32Array.of(host.randomUint32(), host.randomUint32(), host.randomUint32()).buffer),
-  );
+  for (let index = 0; index < nameWords.length; index++) nameWords[index] = host.randomUint32();
+  return toBase64(nameBytes);
 }

@@ -94,7 +94,9 @@ export class HandlerRun {
     this.#isOver = true;
     this.#steps.onEnd();
     if (this.#running !== undefined) await this.#running.catch(() => undefined);
-    if (this.#steps.runningFunctions !== undefined) await Promise.allSettled(this.#steps.runningFunctions);
+    const { runningFunctions } = this.#steps;
+    if (runningFunctions !== undefined && runningFunctions.size > 0)
+      await Promise.allSettled(runningFunctions);
     if (this.#served.departure !== undefined) this.#call.onCancel(); // its steps had to end first
     this.#rest();
   }

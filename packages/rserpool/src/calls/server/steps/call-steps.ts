@@ -191,17 +191,13 @@ export class CallSteps implements InvocationOwner {
     };
   }
 
-  async #runFunction({ kind, name }: StepDefinition, run: () => Promise<unknown>): Promise<unknown> {
+  #runFunction({ kind, name }: StepDefinition, run: () => Promise<unknown>): Promise<unknown> {
     const hook = Reflect.get(this.#call, aroundStep) as StepHook | undefined;
     const running = hook === undefined ? run() : hook(name, run);
     if (kind === 'step') {
-      (this.runningFunctions ??= new Set()).add(running);
-      this.#settings.monitor.track(running);
+      const functions = (this.runningFunctions ??= new Set()).add(running);
+      this.#settings.monitor.track(running, () => functions.delete(running));
     }
-    try {
-      return await running;
-    } finally {
-      this.runningFunctions?.delete(running);
-    }
+    return running;
   }
 }

@@ -105,7 +105,8 @@ export class Invocation implements RunScope {
 
   /** As {@link StepRun.onItem}. */
   onItem(item: unknown, send: () => Promise<void> | undefined): Promise<boolean> {
-    return this.#guard(this.run?.onItem(item, send));
+    const continues = this.run?.onItem(item, send) ?? never();
+    return this.#unwinder?.guard(continues, undefined) ?? continues;
   }
 
   absorb(reason: unknown): boolean {
@@ -133,7 +134,7 @@ export class Invocation implements RunScope {
   }
 
   /** In a discarded invocation, the result never settles, or rejects with the option `unwind`. */
-  #guard<T>(promise: Promise<T> = never(), step?: string): Promise<T> {
+  #guard<T>(promise: Promise<T> = never(), step: string): Promise<T> {
     const guarded = this.#unwinder?.guard(promise, step) ?? promise;
     guarded.catch(() => undefined); // a handler may await a step later than it fails
     return guarded;

@@ -9,8 +9,10 @@ export type WarnOfLoss = (text: string) => void;
 
 /** @throws TransportError if the value cannot be serialised, or is too large */
 export function serialise(value: unknown, what: string, warn: WarnOfLoss): string {
-  const lostClasses = new Set<string>();
-  const text = textOfValue(value, what, (name) => lostClasses.add(name));
+  const lostClasses: string[] = [];
+  const text = textOfValue(value, what, (name) => {
+    if (!lostClasses.includes(name)) lostClasses.push(name);
+  });
   withinLimit(text, what);
   for (const name of lostClasses)
     warn(

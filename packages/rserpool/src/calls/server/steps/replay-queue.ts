@@ -20,6 +20,7 @@ export class ReplayQueue {
   /** @param outcome undefined if {@link onRecorded} will supply it */
   request(name: string, outcome: Outcome | undefined, deliver: Deliver): void {
     if (outcome === undefined) this.#pending.set(name, deliver);
+    else if (this.#ready.length === 0) this.#ready.push({ outcome, deliver });
     else {
       const before = this.#ready.findLastIndex((other) => other.outcome.index <= outcome.index);
       this.#ready.splice(before + 1, 0, { outcome, deliver });
@@ -40,8 +41,8 @@ export class ReplayQueue {
   /** @returns false if no outcome was ready */
   deliverNext(): boolean {
     const next = this.#ready.shift();
-    if (next === undefined) for (const resolve of this.#idleWaiters.splice(0)) resolve();
-    else next.deliver(next.outcome);
+    if (next !== undefined) next.deliver(next.outcome);
+    else while (this.#idleWaiters.length > 0) this.#idleWaiters.shift()?.();
     return next !== undefined;
   }
 }

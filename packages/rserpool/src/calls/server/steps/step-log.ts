@@ -7,7 +7,7 @@ export interface EncodedOutcome {
   readonly kind: 'value' | 'unserialisable' | 'error' | 'part' | 'end';
   readonly text: string;
   /** The original of an `error`. It is not in the journal, so only the run in which the step failed has it. */
-  readonly thrown?: object;
+  readonly thrown?: object | undefined;
 }
 
 export interface Outcome extends EncodedOutcome {
@@ -58,8 +58,10 @@ export class StepLog {
 
   /** The steps that may have started. Sources run ahead of the reader, so they count only until the reader leaves. */
   get startedSteps(): string[] {
-    const sources = this.#stop === undefined ? this.#startTimesMs.keys() : [];
-    return [...new Set([...this.#reached, ...sources])];
+    const names = [...this.#reached];
+    if (this.#stop !== undefined) return names;
+    for (const name of this.#startTimesMs.keys()) if (!this.#reached.has(name)) names.push(name);
+    return names;
   }
 
   /** The steps that a run must have replayed before it may execute a step or return. */
@@ -92,8 +94,8 @@ export class StepLog {
     if (!this.hasMark(mark)) this.#append('mark', null, JSON.stringify(mark));
   }
 
-  record(name: string, outcome: EncodedOutcome): Outcome {
-    return { ...outcome, index: this.#append(outcome.kind, name, outcome.text) };
+  record(name: string, { kind, text, thrown }: EncodedOutcome): Outcome {
+    return { kind, text, thrown, index: this.#append(kind, name, text) };
   }
 
   onReached(name: string, items: number): void {
@@ -101,7 +103,9 @@ export class StepLog {
   }
 
   onStarted(name: string, nowMs: number): void {
-    if (!this.#startTimesMs.has(name)) this.#append('started', null, JSON.stringify([name, nowMs]));
+    if (this.#startTimesMs.has(name)) return;
+    this.#startTimesMs.set(name, nowMs);
+    this.#journal.append(`started null\t[${JSON.stringify(name)},${nowMs}]`);
   }
 
   /** Records the stop point. It is never before a started step, since the reader of an earlier try may have come further. */
@@ -127,9 +131,10 @@ export class StepLog {
       this.#reached.add(name);
       if (Number(text) >= this.#furthest.items) this.#furthest = { items: Number(text), index };
     } else {
-      const outcomes = this.#outcomes.get(name) ?? [];
-      outcomes.push({ kind: kind as Outcome['kind'], text, index });
-      this.#outcomes.set(name, outcomes);
+      const outcome = { kind: kind as Outcome['kind'], text, index };
+      const earlier = this.#outcomes.get(name);
+      if (earlier === undefined) this.#outcomes.set(name, [outcome]);
+      else earlier.push(outcome);
     }
   }
 }

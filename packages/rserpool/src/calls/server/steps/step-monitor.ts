@@ -41,8 +41,11 @@ export class StepMonitor {
     withSuspendedRuns.add(this.#handlers);
   }
 
-  track(work: Promise<unknown>): void {
-    const forget = (): boolean => this.work.delete(settled);
+  track(work: Promise<unknown>, onSettled?: () => void): void {
+    const forget = (): void => {
+      this.work.delete(settled);
+      onSettled?.();
+    };
     // The set holds only a derived promise, so a handler that waits forever can still be garbage-collected.
     const settled: Promise<unknown> = work.then(forget, forget);
     this.work.add(settled);

@@ -76,6 +76,10 @@ export class StepRun implements ExecutorOwner {
     return this.#phase.name !== 'over';
   }
 
+  get #isTested(): boolean {
+    return this.#context.checks !== undefined;
+  }
+
   // What the handler does. In a run that is discarded, none of these promises settles.
 
   async step(name: string, action: (step: Step) => unknown, options?: StepOptions): Promise<unknown> {
@@ -84,7 +88,10 @@ export class StepRun implements ExecutorOwner {
     const [recorded] = this.#context.log.outcomesOf(name);
     const delivered = this.#request(name, recorded);
     if (recorded === undefined) this.executor.startStep(definition, action);
-    return this.#decode(name, await this.#keepOpen(delivered));
+    this.#openTasks++;
+    const outcome = await delivered;
+    this.#openTasks--;
+    return this.#decode(name, outcome);
   }
 
   async *stream(name: string, source: Source, options?: StepOptions): AsyncGenerator<unknown, undefined> {
@@ -128,7 +135,7 @@ export class StepRun implements ExecutorOwner {
   async onItem(item: unknown, send: () => Promise<void> | undefined): Promise<boolean> {
     const cursor = this.#cursor;
     cursor.onYield();
-    this.#compare(`item ${cursor.items}`, item);
+    if (this.#isTested) this.#compare(`item ${cursor.items}`, item);
     this.schedule();
     if (this.startsSteps && cursor.isItemWanted) await send();
     if (!this.startsSteps || cursor.mustRewind) return never();
@@ -327,7 +334,7 @@ export class StepRun implements ExecutorOwner {
     this.schedule();
     return new Promise((resolve) => {
       this.#queue.request(name, recorded, (outcome) => {
-        this.#compare(`the ${outcome.kind} of step '${name}'`);
+        if (this.#isTested) this.#compare(`the ${outcome.kind} of step '${name}'`);
         if (this.startsSteps) resolve(outcome);
       });
     });

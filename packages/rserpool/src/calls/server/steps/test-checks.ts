@@ -77,7 +77,7 @@ export class TestChecks {
       first?.label === label
         ? `has a different value or state at ${label}`
         : `reaches ${label} instead of ${first?.label}`;
-    return `the handler is not deterministic: a replay ${what}${lastStep ? `, after ${lastStep.label}` : ''}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step.`;
+    return `the handler is not deterministic: a replay ${what}${lastStep ? `, after ${lastStep.label}` : ''}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step. Steps cannot be nested.`;
   }
 
   onRepeatingSource(name: string): void {
