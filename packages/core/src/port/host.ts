@@ -2,6 +2,8 @@
 export interface Timer {
   /** Stops it; does nothing once it has expired. */
   cancel(): void;
+  /** Lets the process exit before the timer expires. Hosts without a process do not have it. */
+  unref?(): void;
 }
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug';

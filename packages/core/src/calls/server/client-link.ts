@@ -193,19 +193,18 @@ export class ClientLink {
 
   /** A handler may take longer than the caller waits for a server that hangs. */
   #tellWorking(): void {
-    this.#workingTimer ??= this.options.host.setTimer(
-      Math.max(shortestWorkingMs, this.hello.workingMs),
-      () => {
-        this.#workingTimer = undefined;
-        if (this.options.service.waitsForHandlers !== true) this.#abandonOverdue();
-        for (const id of this.#readers) if (!this.#calls.has(id)) this.#readers.delete(id);
-        if (!this.#hasMoved && this.#hasTooManyCalls) this.#shedBlocking();
-        this.#hasMoved = false;
-        if (this.#calls.size === 0) return;
-        if (this.connection.backlogBytes === 0) this.send({ type: 'working' });
-        this.#tellWorking();
-      },
-    );
+    if (this.#workingTimer !== undefined) return;
+    this.#workingTimer = this.options.host.setTimer(Math.max(shortestWorkingMs, this.hello.workingMs), () => {
+      this.#workingTimer = undefined;
+      if (this.options.service.waitsForHandlers !== true) this.#abandonOverdue();
+      for (const id of this.#readers) if (!this.#calls.has(id)) this.#readers.delete(id);
+      if (!this.#hasMoved && this.#hasTooManyCalls) this.#shedBlocking();
+      this.#hasMoved = false;
+      if (this.#calls.size === 0) return;
+      if (this.connection.backlogBytes === 0) this.send({ type: 'working' });
+      this.#tellWorking();
+    });
+    this.#workingTimer.unref?.(); // the link inside a `handler` is never closed
   }
 
   /** Calls that wait keep parts and cancellations from being read, and those may be what the running calls need to end. */

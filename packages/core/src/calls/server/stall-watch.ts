@@ -47,6 +47,7 @@ export class StallWatch {
       if (this.#dueAtMs < this.#endsAtMs) this.#lookLater();
       else this.#stop();
     });
+    this.#timer.unref?.();
   }
 
   #stop(): void {
