@@ -130,7 +130,10 @@ export function forOldClient(value: EncodedValue): EncodedValue {
   if (typeof value !== 'string') return value;
   if (!needsNotes(value)) return jsonPart(value);
   const refusal = (what: string): Error =>
-    new TransportError('invalid-argument', `a client of rserpool 0.1 cannot receive this ${what}`);
+    new TransportError(
+      'invalid-argument',
+      `a client of rserpool 0.1 cannot receive this ${what}. Upgrade the client, or return only JSON.`,
+    );
   return withinLimit(jsonOf(jsonCopy(decodeText(value), refusal)), 'value');
 }
 

@@ -41,7 +41,9 @@ const minKeptBytes = 2_048;
 /** Behind a page's token, one for each call that has used up its key and got no token: only a call that succeeds makes a token younger. */
 const spentMark = '~';
 const needsHistories =
-  "a gateway with compatibility '0.2' serves no pages: their retries would get other keys";
+  "a gateway with compatibility '0.2' cannot serve browser clients, because their retries would get different idempotency keys. Remove that option.";
+const malformedToken =
+  "the session token is malformed. Pass the unchanged result of 'save()', or start a new session.";
 const start: PagePosition = { attempts: 0, items: 0, hasCheckpoint: false };
 
 export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'rules' | 'client' | 'onSaved'> {
@@ -123,7 +125,7 @@ export class RelayedCall implements CallObserver, FrameSource {
       this.#fail({ code: 'invalid-argument', message: needsHistories }, notDone);
     else if (token === '') this.#session?.call({ method, isSave: true }, this);
     else if (token !== undefined && from === undefined)
-      this.#fail({ code: callFailures.stateRefused, message: 'this is not the token of a session' }, notDone);
+      this.#fail({ code: callFailures.stateRefused, message: malformedToken }, notDone);
     else if (from?.journal !== undefined && request.run === undefined) this.#refuseSteps();
     else if (position.history !== history && repeatsEffects(position.resume, position.items))
       // No server has seen which fields the other call has changed, and a charge with another input would be a second one.

@@ -27,10 +27,10 @@ const callBytes = 512;
 const noStatus: CallStatus = { holdsTimeout: false };
 
 const ownFailures = {
-  [callFailures.withdrawn]: 'taken back before it was done',
-  [callFailures.gaveUp]: `given up, since ${maxLosses} servers in a row were lost with it`,
+  [callFailures.withdrawn]: 'the call was aborted before it finished',
+  [callFailures.gaveUp]: `${maxLosses} servers in a row failed during this call. Check whether its input crashes or blocks them.`,
   [callFailures.closed]: 'the session was closed',
-  [callFailures.uploadLost]: `its server was lost after more than ${maxKeptUploadBytes} bytes of the upload`,
+  [callFailures.uploadLost]: `the server failed after more than ${maxKeptUploadBytes} bytes of the upload, which is too much to resend. Upload again, or split the data.`,
 };
 
 /** What a call needs of its session. */
