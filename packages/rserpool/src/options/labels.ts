@@ -12,7 +12,7 @@ export function checkLabels(value: unknown, what: string): Labels {
   const isPlain = Object.prototype.toString.call(value) === '[object Object]';
   // An undefined value is an error too: `{ zone: process.env.ZONE }` must not come to mean any zone.
   if (!isPlain || Object.values(value as object).some((each) => typeof each !== 'string'))
-    throw wrongArgument(what, "an object of strings, like { zone: 'a' }", value);
+    throw wrongArgument(what, "names with texts, as in the plain object { zone: 'a' }", value);
   const labels = { ...(value as Labels) };
   const problem = labelsProblem(labels);
   if (problem !== undefined) throw new RSerPoolError(ErrorCode.invalidArgument, `${what}: ${problem}`);

@@ -15,23 +15,16 @@ import type { KeyOrder } from '../server/key-scheme.ts';
 import { needsNotes } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 import type { CallObserver, CallOrder, CallOutcome, CallPosition, PageOrder } from './call-order.ts';
+import { clientFailure, maxLosses } from './client-failures.ts';
+import type { ClientFailureCode } from './client-failures.ts';
 import { HeldJournal } from './held-journal.ts';
-import type { LinkedSession, ServerLink } from './server-link.ts';
-import { UploadSender, maxKeptUploadBytes } from './upload-sender.ts';
+import type { Dispatch, LinkedSession, ServerLink } from './server-link.ts';
+import { UploadSender } from './upload-sender.ts';
 
-/** Servers in a row that may be lost with the same call; then it is given up. */
-const maxLosses = 5;
 /** What a call on its way costs beside its input. */
 const callBytes = 512;
 
 const noStatus: CallStatus = { holdsTimeout: false };
-
-const ownFailures = {
-  [callFailures.withdrawn]: 'the call was aborted before it finished',
-  [callFailures.gaveUp]: `${maxLosses} servers in a row failed during this call. Check whether its input crashes or blocks them.`,
-  [callFailures.closed]: 'the session was closed',
-  [callFailures.uploadLost]: `the server failed after more than ${maxKeptUploadBytes} bytes of the upload, which is too much to resend. Upload again, or split the data.`,
-};
 
 /** What a call needs of its session. */
 export interface CallOwner extends LinkedSession {
@@ -41,17 +34,6 @@ export interface CallOwner extends LinkedSession {
   exempt(call: PendingCall): void;
   /** Keeps the journal of a call without a state for the same call, which may come at once. */
   shelve(call: PendingCall): void;
-}
-
-/** How a call goes to one server. */
-export interface Dispatch {
-  readonly link: ServerLink;
-  /** The number of its session there. */
-  readonly session: number | undefined;
-  readonly wantsWhole: boolean;
-  /** What its session's token or that server asks for. */
-  readonly keyOrder: KeyOrder | undefined;
-  readonly nowMs: number;
 }
 
 /**
@@ -462,9 +444,8 @@ export class PendingCall {
   }
 
   /** A server that got the call and did not answer may have done what is outside of the state. */
-  fail(why: CallFailure | keyof typeof ownFailures, isRead = false): void {
-    const failure =
-      typeof why === 'string' ? { code: why, message: `${this.order.method}: ${ownFailures[why]}` } : why;
+  fail(why: CallFailure | ClientFailureCode, isRead = false): void {
+    const failure = typeof why === 'string' ? clientFailure(why, this.order.method) : why;
     const isUnknown = this.#attempts > 0 ? undefined : false;
     this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
   }

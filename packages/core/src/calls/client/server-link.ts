@@ -26,6 +26,7 @@ import type { ServerDialect } from './dialect.ts';
 import type { WaitEnd } from './method-latency.ts';
 import { ServerRecord, countsAgainstServer } from './server-record.ts';
 import { version1Server } from '../compatibility/version-1-server.ts';
+import type { KeyOrder } from '../server/key-scheme.ts';
 
 const longestWorkingMs = 60_000;
 /** A server that has not greeted after this time is overdue. */
@@ -34,6 +35,17 @@ const overdueMs = 1_000;
 const idleMs = 1_000;
 /** Sessions that one message releases. */
 const releasesAtOnce = 32;
+
+/** How a call goes to one server. */
+export interface Dispatch {
+  readonly link: ServerLink;
+  /** The number of its session there. */
+  readonly session: number | undefined;
+  readonly wantsWhole: boolean;
+  /** What its session's token or that server asks for. */
+  readonly keyOrder: KeyOrder | undefined;
+  readonly nowMs: number;
+}
 
 /** Has something to send, and is told when there is room. */
 export interface Sender {

@@ -17,6 +17,8 @@ const libraries: Record<string, Library> = {
   '0.1': await load('6cb51ea1'),
 };
 
+const libraryOf = (name: string): Library => libraries[name] ?? expect.unreachable(name);
+
 /** More than the credit of a stream. */
 const itemsPerServer = 70;
 const never = new Promise<never>(() => undefined);
@@ -33,7 +35,7 @@ async function startPool<H extends object>(
   const common = { log: today.silent, transport: 'tcp' } as const;
   const registrar = await today.Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...common });
   const network = { registrars: [registrar.asapAddress], ...common };
-  const pool = libraries[client]!.connect<H>('files', { ...network, timeoutMs: 60_000 });
+  const pool = libraryOf(client).connect<H>('files', { ...network, timeoutMs: 60_000 });
   const servers: today.PoolServer[] = [];
   onTestFinished(async () => {
     await pool.close();
@@ -43,7 +45,7 @@ async function startPool<H extends object>(
   async function next(name: string | undefined) {
     if (name === undefined) return;
     const settings = { ...network, key: '5e'.repeat(32), ...options };
-    servers.push(await libraries[name]!.serve<object>('files', handlersOf(servers.length), settings));
+    servers.push(await libraryOf(name).serve<object>('files', handlersOf(servers.length), settings));
     await servers.at(-2)?.abort();
   }
   return { pool, next };

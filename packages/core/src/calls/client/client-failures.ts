@@ -1,0 +1,20 @@
+// The failures of a call that the client decides on, without an answer from a server.
+import { callFailures } from '../call-failures.ts';
+import type { CallFailure } from '../call-failures.ts';
+import { maxKeptUploadBytes } from './upload-sender.ts';
+
+/** A call is given up when this many servers in a row have failed during it. */
+export const maxLosses = 5;
+
+const messages = {
+  [callFailures.withdrawn]: 'the call was aborted before it finished',
+  [callFailures.gaveUp]: `${maxLosses} servers in a row failed during this call. Check whether its input crashes or blocks them.`,
+  [callFailures.closed]: 'the session was closed',
+  [callFailures.uploadLost]: `the server failed after more than ${maxKeptUploadBytes} bytes of the upload, which is too much to resend. Upload again, or split the data.`,
+};
+
+export type ClientFailureCode = keyof typeof messages;
+
+export function clientFailure(code: ClientFailureCode, method: string): CallFailure {
+  return { code, message: `${method}: ${messages[code]}` };
+}
