@@ -159,3 +159,66 @@ test.each(['0.2', '0.1'])('a download continues at a server of %s, and is still 
     code: 'stream-diverged',
   });
 });
+
+describe.each([1, 64, 65, 100])('after %i items, a handler at a server of 0.4', (count) => {
+  type Read = (input: undefined, call: Call) => AsyncGenerator<Buffer>;
+  const itemOf = (index: number) => Buffer.alloc(8_192, index);
+  const allIndexes = Array.from({ length: count + 2 }, (_, index) => index);
+
+  async function* items(start: number, end: number) {
+    for (let index = start; index < end; index++) yield await Promise.resolve(itemOf(index));
+  }
+
+  async function failOver(firstStart: (call: Call) => number, second: Read): Promise<unknown[]> {
+    const first: Read = async function* (_, call) {
+      yield* items(firstStart(call), count);
+      await never;
+    };
+    const { pool, next } = await startPool('today', (turn) => ({ read: turn === 0 ? first : second }), {
+      strict: true,
+      methods: ['read'],
+    });
+    const indexes = [];
+    await next('today');
+    for await (const item of pool.read()) if (indexes.push(item[0]) === count) await next('0.4');
+    return indexes;
+  }
+
+  test('does not run past a different item', async () => {
+    const events: string[] = [];
+    const reading = failOver(
+      () => 0,
+      async function* () {
+        try {
+          yield* items(1, count + 1);
+          events.push('marked as delivered');
+        } finally {
+          events.push('ended');
+        }
+      },
+    );
+    await expect(reading).rejects.toMatchObject({ code: 'stream-diverged' });
+    await expect.poll(() => events).toEqual(['ended']);
+  });
+
+  test('may restart although the last one read call.received', async () => {
+    const indexes = await failOver(
+      (call) => call.received,
+      async function* () {
+        yield* items(0, count + 2);
+      },
+    );
+    expect(indexes).toEqual(allIndexes);
+  });
+
+  test('may read call.received although the last one did not', async () => {
+    const indexes = await failOver(
+      () => 0,
+      async function* (_, call) {
+        if (call.received === 0) yield itemOf(255);
+        yield* items(call.received, count + 2);
+      },
+    );
+    expect(indexes).toEqual(allIndexes);
+  });
+});

@@ -1,9 +1,13 @@
+import { streamWindow } from './call-messages.ts';
 import type { CallHead } from './call-messages.ts';
 import { versionWith } from './call-versions.ts';
 import { canonicalForm, isBulk } from './values.ts';
 import type { EncodedValue } from './values.ts';
 
-/** How large binary items are hashed. `words` is much faster, but needs version 5 on both sides. All other items are hashed alike. */
+/**
+ * How large binary items are hashed. `words` is much faster, but needs version 5 on both sides. All other items are hashed alike. So are
+ * those of the first credit window, since a client cannot stop a replay at an older server before its end.
+ */
 export type ChecksumAlgorithm = 'bytes' | 'words';
 
 /** Ends the text of a checksum once it differs from what `bytes` would give. Older servers ignore it in a checkpoint. */
@@ -49,7 +53,7 @@ export class ItemChecksum {
     this.count++;
     this.#mix(typeof form === 'string' ? form.length : ~form.length);
     if (typeof form === 'string') for (let at = 0; at < form.length; at++) this.#mix(form.charCodeAt(at));
-    else if (this.algorithm === 'words' && isBulk(form)) this.#mixWords(form);
+    else if (this.algorithm === 'words' && this.count > streamWindow && isBulk(form)) this.#mixWords(form);
     else this.#mixBytes(form);
   }
 

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
+import { streamWindow } from '../../src/calls/call-messages.ts';
 import { ItemChecksum } from '../../src/calls/item-checksum.ts';
 import type { ChecksumAlgorithm } from '../../src/calls/item-checksum.ts';
 
 function checksumOf(algorithm: ChecksumAlgorithm, ...items: (Uint8Array | string)[]): string {
-  const checksum = new ItemChecksum(algorithm);
+  const checksum = new ItemChecksum(algorithm, streamWindow);
   for (const item of items) checksum.add(item);
   return checksum.text;
 }

@@ -6,6 +6,7 @@ import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, Away, Received } from '../call-messages.ts';
+import { wrongHandover } from '../compatibility/item-replay.ts';
 import type { CallObserver, CallOrder, CallOutcome } from './call-order.ts';
 import { CallQueue } from './call-queue.ts';
 import type { ClientParts, Refusal } from './client-parts.ts';
@@ -372,10 +373,9 @@ export class CallSession implements CallOwner {
   #take(received: Received<Answer>): void {
     const call = this.#calls.withId(received.head.id);
     if (call === undefined || call.phase === 'queued') return;
-    const answer = call.replay?.translate(received) ?? received;
+    const answer = call.onAnswer(received);
     const { head, value, cookie } = answer;
     this.#search = undefined;
-    if (head.resume !== undefined) call.onResume(head.resume);
     if (head.history !== undefined) {
       this.#history = head.history;
       this.#keys?.onHistory?.(head.history);
@@ -419,11 +419,11 @@ export class CallSession implements CallOwner {
     const failure = failureOf(value);
     if (failure.done === undefined) call.onNotDone();
     // A server that lists no methods had to be tried.
-    if (failure.code === callFailures.unknownMethod && this.#mayMeanOurSave(call)) {
-      this.#calls.unsend(call);
-      call.becomeSave();
-      this.pump();
-    } else call.fail(failure, isRead);
+    const isOurSave = failure.code === callFailures.unknownMethod && this.#mayMeanOurSave(call);
+    if (!isOurSave && value !== wrongHandover) return call.fail(failure, isRead);
+    this.#calls.unsend(call);
+    if (isOurSave) call.becomeSave();
+    this.pump();
   }
 
   #saved(call: PendingCall): void {

@@ -5,8 +5,8 @@ import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-messages.ts';
-import { ItemReplay, handoverOf } from '../compatibility/item-replay.ts';
-import type { Handover } from '../compatibility/item-replay.ts';
+import { filterOf, handoverOf, wrongHandover } from '../compatibility/item-replay.ts';
+import type { Handover, HandoverFilter } from '../compatibility/item-replay.ts';
 import { hasSameKeyInVersion2 } from '../compatibility/version-2-server.ts';
 import { stepKeyMark } from '../history-name.ts';
 import { ItemChecksum, checksumAlgorithmOf } from '../item-checksum.ts';
@@ -84,7 +84,9 @@ export class PendingCall {
   #itemsHere = 0;
   #checkpointsHere = 0;
   #algorithm: ChecksumAlgorithm = 'bytes';
-  #replay: ItemReplay | undefined;
+  #handoverFilter: HandoverFilter | undefined;
+  /** The attempt that a {@link wrongHandover} has ended. */
+  #correctedAttempt = -1;
 
   // What the next server needs to continue it.
   #items: ItemChecksum | undefined;
@@ -210,11 +212,6 @@ export class PendingCall {
     return this.#status;
   }
 
-  /** Defined while an older server sends items again that the reader has. */
-  get replay(): ItemReplay | undefined {
-    return this.#replay;
-  }
-
   /** Servers of an older version would get it wrong. */
   get minVersion(): number {
     const { input, upload } = this.order;
@@ -250,9 +247,10 @@ export class PendingCall {
   giveCredit(taken: number): void {
     this.#taken = taken;
     const isAwaited = this.#paced !== undefined || this.#takenTold < this.#takenAwaited;
-    if (taken - this.#takenTold < (isAwaited ? 1 : streamWindow / 2)) return;
-    this.#takenTold = taken;
-    this.#link?.send({ type: 'take', id: this.id, taken });
+    const credit = Math.min(taken, this.#handoverFilter?.maxCredit ?? Infinity);
+    if (credit - this.#takenTold < (isAwaited || credit < taken ? 1 : streamWindow / 2)) return;
+    this.#takenTold = credit;
+    this.#link?.send({ type: 'take', id: this.id, taken: credit });
   }
 
   /**
@@ -265,13 +263,13 @@ export class PendingCall {
     if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
     const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
-    this.#replay = undefined;
+    this.#handoverFilter = undefined;
     this.mustNotFinish = this.journal !== undefined && asked === undefined;
     this.#departure = asked === undefined ? undefined : { items: Math.min(asked, received) };
     if (this.mustNotFinish) this.session.shelve(this);
     const timedOut = reason === 'timeout' || undefined;
-    if (this.#link === undefined) this.#withdraw();
-    else this.#link.send({ type: 'cancel', id: this.id, departure: this.#departure, timedOut });
+    this.#link?.send({ type: 'cancel', id: this.id, departure: this.#departure, timedOut });
+    if (this.#link === undefined && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
   }
 
   /** The page holds this many segments of the journal. */
@@ -353,13 +351,14 @@ export class PendingCall {
     const handover = handoverOf(link.version, head);
     link.sendCall(handover?.head ?? head, input, this, nowMs);
     this.#algorithm = checksumAlgorithmOf(link.version, head);
-    if (this.#items !== undefined) this.#resumeItems(head, handover);
+    if (handover !== undefined) this.#handOver(head, handover);
+    else this.#items &&= new ItemChecksum(this.#algorithm, head.received, head.checksum);
     this.#phase = 'sent';
     this.#link = link;
     this.#attempts++;
     if (head.ranOld !== true)
       this.#oldAttempt = link.version < versionWith.journals ? this.#attempts : Infinity;
-    this.#takenTold = this.#taken;
+    this.#takenTold = (handover?.head ?? head).taken;
     this.#itemsHere = this.#checkpointsHere = 0;
     this.#weightBytes = callBytes + (input?.length ?? 0);
   }
@@ -367,14 +366,18 @@ export class PendingCall {
   /** Its server's answers no longer count. */
   detach(phase: 'queued' | 'ended'): void {
     this.#link?.forgetCall(this.id);
-    this.#link = this.#segmentsSent = this.#replay = undefined;
+    this.#link = this.#segmentsSent = this.#handoverFilter = undefined;
     this.#isJournalOpen = false;
     this.#phase = phase;
     if (phase === 'queued') this.#onStatus(noStatus);
   }
 
-  onResume(resume: string): void {
-    this.#resume = resume;
+  /** Sees each answer first. @returns the answer as a server of this release would have given it */
+  onAnswer(received: Received<Answer>): Received<Answer> {
+    const answer = this.#handoverFilter?.translate(received) ?? received;
+    this.#resume = answer.head.resume ?? this.#resume;
+    if (answer.value === wrongHandover) this.#correctedAttempt = this.#attempts;
+    return answer;
   }
 
   onJournal({ head: { opens, awaits, awaitsAll, idleAt, delayed }, encoded }: Received<Answer>): void {
@@ -454,28 +457,22 @@ export class PendingCall {
     return this.#departure !== undefined && this.journal !== undefined;
   }
 
-  /** Switches to the checksum of the server that has just got the call: at once, or after a replay. */
-  #resumeItems(head: CallHead, handover: Handover | undefined): void {
-    if (handover === undefined || handover.type === 'continue')
-      this.#items = new ItemChecksum(this.#algorithm, head.received, head.checksum);
-    else if (handover.type === 'replay')
-      this.#replay = new ItemReplay(head, handover.head, {
-        onCaughtUp: (items) => {
-          this.#items = items;
-          this.#replay = undefined;
-        },
-        onDiverged: () => this.#link?.send({ type: 'cancel', id: this.id }),
-      });
+  /** Switches to the checksum of an older server once that has reached the reader's position. */
+  #handOver(head: CallHead, handover: Handover): void {
+    this.#handoverFilter = filterOf(handover, head, this.#correctedAttempt !== this.#attempts, {
+      onCaughtUp: (items) => {
+        this.#items = items;
+        this.#handoverFilter = undefined;
+        this.giveCredit(this.#taken);
+      },
+      cancelRun: () => this.#link?.send({ type: 'cancel', id: this.id }),
+    });
   }
 
   #onStatus(status: CallStatus): void {
     const wasHeld = this.#status.holdsTimeout;
     this.#status = status;
     if (status.holdsTimeout !== wasHeld) this.observer.onTimeoutHold?.(status.holdsTimeout);
-  }
-
-  #withdraw(): void {
-    if (!this.#endsAtDeparture) this.fail(callFailures.withdrawn);
   }
 
   #sendSegments(): void {
