@@ -84,6 +84,8 @@ export interface ServedSessionHandler {
    * see `refusedCookie`.
    */
   onStateRefused(reason: StateRefusal): void;
+  /** The seal has thrown while it opened a cookie, and the session was aborted. Default: the exception propagates. */
+  onSealFailed?(thrown: unknown): void;
   /** An application message; ASAP's messages are handled internally. */
   onMessage(message: Message): void;
   /** There is room again after `send` returned false. */
@@ -351,7 +353,15 @@ export class ServedSession implements AssociationHandler {
   #onCookieEcho(cookie: Uint8Array): void {
     this.#echoSeen = true;
     this.#watchdog.stop();
-    const opened = this.#messageSeen ? 'late' : this.#open(cookie);
+    let opened;
+    try {
+      opened = this.#messageSeen ? ('late' as const) : this.#open(cookie);
+    } catch (thrown) {
+      if (this.#handler.onSealFailed === undefined) throw thrown;
+      this.abort();
+      this.#handler.onSealFailed(thrown);
+      return;
+    }
     if (typeof opened !== 'string') {
       const { state, origin, change, parts } = opened;
       if (origin !== undefined)
@@ -360,7 +370,8 @@ export class ServedSession implements AssociationHandler {
       return;
     }
     const { host, refusedCookie } = this.#options;
-    host.log('warn', 'state cookie refused', { peer: this.remote, reason: opened });
+    const text = `a client's state was not restored (${opened}); check that all servers have the same state keys, and that 'maxAgeMs' is long enough`;
+    host.log('warn', 'state cookie refused', { text, peer: this.remote, reason: opened });
     this.#handler.onStateRefused(opened);
     if (refusedCookie === 'reject') this.#reject(CauseCode.securityRejection);
   }

@@ -4,6 +4,7 @@ import { asapMessages, CauseCode } from '@rserpool/wire';
 import { PayloadProtocol, checkMessage } from '../port/association.ts';
 import type { Association, Message, NetworkPath } from '../port/association.ts';
 import type { DownReason } from '../port/channel.ts';
+import type { Timer } from '../port/host.ts';
 import { CloseWatchdog } from './close-watchdog.ts';
 import { ControlChannel, checkIsNotControl } from './control-channel.ts';
 import type { ControlChannelHandler } from './control-channel.ts';
@@ -60,6 +61,10 @@ export class SessionEngine {
   #failover: { readonly event: FailoverStarted; readonly noticedAtMs: number } | undefined;
   #end: SessionEnd = 'closed';
   #closeWatchdog: CloseWatchdog | undefined;
+  /** Whether the current close fails over if its element rejects the session. */
+  #retriesRejectedClose = false;
+  /** Set from the first rejection during a close. It limits the search for an element that accepts the messages. */
+  #closeRetryTimer: Timer | undefined;
   #awaitingReply = false;
   #paused = false;
   #wantsWritable = false;
@@ -117,6 +122,7 @@ export class SessionEngine {
       if (!uncongested) this.#wantsWritable = true;
       return uncongested ? 'sent' : 'wait';
     }
+    if (this.#closeRetryTimer !== undefined) return 'refused';
     this.#wantsWritable = true;
     return this.#outbox.push(message) ? 'wait' : 'refused';
   }
@@ -175,9 +181,11 @@ export class SessionEngine {
   /**
    * Delivers queued messages, then ends the session. If no element is connected, it ends at once and returns the queued
    * messages.
+   * @param options.retriesRejected with `resend`: if the element rejects the session, look for another one for up to `closeTimeoutMs`
    */
-  close(): void {
+  close(options: { readonly retriesRejected?: boolean } = {}): void {
     if (this.#phase === 'closing' || this.#phase === 'closed') return;
+    this.#retriesRejectedClose = this.#options.resend && options.retriesRejected === true;
     const { host, closeTimeoutMs } = this.#options;
     const link = this.#phase === 'open' ? this.#link : undefined;
     if (link === undefined) {
@@ -234,6 +242,7 @@ export class SessionEngine {
     if (this.#paused) association.pause();
     const cookieEchoed = this.#echoCookie(link);
     this.#flush(link);
+    if (this.#closeRetryTimer !== undefined) this.close({ retriesRejected: true });
     const failover = this.#failover;
     this.#failover = undefined;
     if (failover === undefined) this.#handler.onOpen(element);
@@ -298,8 +307,20 @@ export class SessionEngine {
       departure.reason === 'rejected' ? link.rejected(handedBack) : link.undelivered(handedBack),
     );
     if (departure.report) selector.reportFailure(poolHandle, link.connection.element.elementId);
-    if (closing) this.#finish(this.#end, undelivered);
+    const hasRejectedMessages = departure.reason === 'rejected' && undelivered.length > 0;
+    const retriesClose = this.#retriesRejectedClose && this.#end === 'closed' && hasRejectedMessages;
+    if (retriesClose) this.#postponeClose();
+    if (closing && !retriesClose) this.#finish(this.#end, undelivered);
     else this.#failOver(link, departure, undelivered);
+  }
+
+  #postponeClose(): void {
+    const { host, closeTimeoutMs } = this.#options;
+    this.#closeWatchdog?.stop();
+    this.#closeRetryTimer ??= host.setTimer(closeTimeoutMs, () => {
+      this.#retriesRejectedClose = false;
+      this.close();
+    });
   }
 
   #onControlMessage(message: AsapMessage): void {
@@ -441,6 +462,7 @@ export class SessionEngine {
   #finish(code: SessionEnd, undelivered: readonly Message[]): void {
     this.#phase = 'closed';
     this.#closeWatchdog?.stop();
+    this.#closeRetryTimer?.cancel();
     this.#handler.onClosed({ code, undelivered: [...undelivered, ...this.#outbox.takeAll()] });
   }
 

@@ -16,7 +16,12 @@ import type {
 } from '@rserpool/core';
 import { AsyncContext, EventDispatcher, LateSends, onAbort } from '@rserpool/transport';
 import type { Inbox } from '@rserpool/transport';
-import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
+import {
+  applicationMessage,
+  ignoredSignalCheck,
+  incomingMessages,
+  outgoingMessage,
+} from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
 import { formatThrown } from '../format-thrown.ts';
 import { checkOptions } from '../options/check-options.ts';
@@ -77,6 +82,7 @@ export class Session
   readonly #engine: SessionEngine;
   readonly #inbox: Inbox<ApplicationMessage>;
   readonly #sending: SendQueue;
+  readonly #checkSendOptions = ignoredSignalCheck((event, text) => this.#warn(event, text));
   readonly #opened = deferred();
   readonly #closed = deferred<SessionClosed>();
   /** Listeners run in the async context in which the session was opened. */
@@ -172,6 +178,7 @@ export class Session
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     this.#hasSent = true;
     const message = outgoingMessage(data, options);
+    this.#checkSendOptions(options);
     const hasCloseListener = this.listenerCount('close') > 1; // the first is that of the session's owner
     if (this.#lateSends === undefined || !hasCloseListener) return this.#sending.send(message);
     this.#lateSends.add(message);
@@ -180,7 +187,7 @@ export class Session
 
   /**
    * Sends a request and resolves with its reply, which is the next message that arrives. Replies carry no correlation id, so the server
-   * must answer each message exactly once, and you must not {@link send} on the same session. Concurrent requests are sent one at a
+   * must answer each request exactly once, and must not answer messages of {@link send}. Concurrent requests are sent one at a
    * time.
    *
    * Delivery is at-least-once, so make requests idempotent. If the server fails before it replies, the request is resent to the next one
@@ -249,6 +256,8 @@ export class Session
   /**
    * Stops receiving, delivers what was sent, and ends the session. Requests without a reply are rejected. It waits for as long as the server
    * keeps taking messages, and gives up after `timing.closeTimeoutMs` without progress.
+   *
+   * An empty `undelivered` means that the messages have arrived, not that the server has processed them. Only a reply proves that.
    * @returns the event 'close', which lists the undelivered messages; it never rejects. It is also typed `void`, so it fits a `Promise<void>`.
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type -- released programs use the result as `void`
@@ -258,7 +267,7 @@ export class Session
   close<Result extends void>(): Promise<Result>;
   async close(): Promise<SessionClosed> {
     if (this.#end === undefined) this.#sending.handOver((message) => this.#engine.queueBeforeClose(message));
-    this.#engine.close();
+    this.#engine.close({ retriesRejected: this.#layer === undefined });
     this.#endRequests();
     const event = await this.#closed.promise;
     this.#inbox.closedByApplication();
@@ -316,7 +325,7 @@ export class Session
         void waitFor(this.#host, resumed.promise, {
           what: this.#attempts.what,
           timeoutMs: Infinity,
-          obstacle: () => this.#attempts.obstacle,
+          obstacle: () => this.#failoverObstacle(),
         });
         this.#onFailover(event);
       },
@@ -426,16 +435,22 @@ export class Session
     for (const request of this.#requests) request.reject(this.#end);
   }
 
+  /** Why the session has no server. After a rejection, that comes first, because the pool's servers are up. */
+  #failoverObstacle(): Obstacle {
+    const { obstacle } = this.#attempts;
+    if (this.#lastDeparture !== 'rejected' || this.#layer !== undefined) return obstacle;
+    const rejection =
+      'servers have rejected the session, because they are full or do not accept its state, which may have expired';
+    return { ...obstacle, text: `${rejection}; ${obstacle.text}` };
+  }
+
   #noReply(): Obstacle {
     const { element } = this.#engine.state;
-    const { event, text } = this.#attempts.obstacle;
-    const cause =
-      element === undefined ? `${event}: ${text}` : `element ${element.elementId} has not answered`;
-    const rejection = 'servers have rejected the session, because they are full or do not accept its state';
+    const { event, text } = this.#failoverObstacle();
     return {
       code: ErrorCode.timeout,
       event: 'no reply',
-      text: element === undefined && this.#lastDeparture === 'rejected' ? `${cause}; ${rejection}` : cause,
+      text: element === undefined ? `${event}: ${text}` : `element ${element.elementId} has not answered`,
     };
   }
 }

@@ -20,7 +20,7 @@ export interface ApplicationMessage {
 export interface SendOptions {
   /** The SCTP payload protocol identifier, an unsigned 32-bit number that the receiver sees. 11 is reserved for ASAP. Default: 0. */
   readonly payloadProtocolId?: number;
-  /** The SCTP stream, an unsigned 16-bit number. Messages of one stream arrive in order. Default: 0. */
+  /** The stream: from 0 to 255 over SCTP. Messages of one stream arrive in order. Default: 0. */
   readonly streamId?: number;
 }
 
@@ -56,6 +56,18 @@ export function applicationMessage({ data, payloadProtocolId, streamId }: Messag
         `message of ${data.length} bytes: expected UTF-8 text, got other bytes; read binary messages from 'data' instead of text()`,
       );
     },
+  };
+}
+
+/** Returns a check for the options of one session's `send`. It warns once of a `signal`, since an error would break released programs. */
+export function ignoredSignalCheck(
+  warn: (event: string, text: string) => void,
+): (options: SendOptions) => void {
+  let hasWarned = false;
+  return (options: SendOptions & { readonly signal?: unknown }) => {
+    if (options.signal === undefined || hasWarned) return;
+    hasWarned = true;
+    warn('option ignored', "'send' has no option 'signal'; to stop sending, abort the session");
   };
 }
 

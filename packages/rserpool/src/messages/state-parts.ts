@@ -38,7 +38,7 @@ export function checkedParts(given: OrUndefined<Partial<StateParts>>): StatePart
 }
 
 export function stateTooLarge(sizeBytes: number): RSerPoolError {
-  const text = `session state: expected what fits into a cookie of 64 KiB, got ${sizeBytes} bytes; store large data elsewhere, and keep only its id in the state`;
+  const text = `session state: expected what fits into a cookie of 64 KiB, got ${sizeBytes} bytes; the maximum is 65,524 bytes, 65,464 if signed, 65,452 if encrypted, and less in parts; store large data elsewhere, and keep only its id in the state`;
   return new RSerPoolError(ErrorCode.invalidArgument, text);
 }
 

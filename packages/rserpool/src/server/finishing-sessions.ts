@@ -5,6 +5,11 @@ import type { ServedSession } from './served-session.ts';
 export class FinishingSessions {
   readonly #timeoutMs: number;
   readonly #finishing = new Set<Promise<void>>();
+  /** Weak, so that a `serve` that waits forever does not keep its session in memory. */
+  readonly #unfinished = new Set<WeakRef<ServedSession>>();
+  readonly #collected = new FinalizationRegistry<WeakRef<ServedSession>>((ref) =>
+    this.#unfinished.delete(ref),
+  );
 
   /** @param timeoutMs limits the wait for one session, since `serve` need not return at all */
   constructor(timeoutMs = 5_000) {
@@ -15,9 +20,18 @@ export class FinishingSessions {
     return this.#finishing.size === 0;
   }
 
+  /** The sessions that have ended, but whose `serve` has not returned. */
+  get unfinished(): ServedSession[] {
+    return [...this.#unfinished].flatMap((ref) => ref.deref() ?? []);
+  }
+
   /** @param served resolves when the session has ended and `serve` has returned */
   async follow(session: ServedSession, served: Promise<void>): Promise<void> {
     await session.ended;
+    const ref = new WeakRef(session);
+    this.#unfinished.add(ref);
+    this.#collected.register(session, ref);
+    void served.then(() => this.#unfinished.delete(ref));
     if (session.endReason !== 'closed') return;
     const finished = waitAtMost(served, this.#timeoutMs);
     this.#finishing.add(finished);

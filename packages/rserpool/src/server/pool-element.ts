@@ -1,11 +1,10 @@
 // Longer than most files, because it is one public class, and the order of its joining, draining and leaving has to be read in one place.
 import { EventEmitter } from 'node:events';
-import { CookieHistory, isLoopback, SharedPlaces } from '@rserpool/core';
+import { CookieHistory, SharedPlaces } from '@rserpool/core';
 import type {
   Association,
   AssociationHandler,
   Endpoint,
-  Place,
   PoolElementEvent,
   PoolElementState,
 } from '@rserpool/core';
@@ -24,13 +23,15 @@ import { registrarPlaces } from '../options/client-options.ts';
 import { isListenerArgument } from '../compatibility/deprecations.ts';
 import { poolRulesOf, timeoutMsBeside } from '../compatibility/pool-rules.ts';
 import type { PoolRules } from '../compatibility/pool-rules.ts';
-import { asapAddresses, listenTransportOf, userAddressText } from './element-addresses.ts';
+import { userAddressText } from './element-addresses.ts';
+import { listenForClients } from './element-listener.ts';
+import type { ListenGuard } from './element-listener.ts';
 import { elementSeal } from './element-seal.ts';
 import { defaultDrainTimeoutMs, ElementService } from './element-service.ts';
 import { elementVariables, withClientEnvironment } from '../options/environment.ts';
 import { ExistingServer } from './existing-server.ts';
 import type { ServerCheck } from './existing-server.ts';
-import { Network, boundAt } from '../network/network.ts';
+import { Network } from '../network/network.ts';
 import { sicknesses } from './health-check.ts';
 import { elementProbes } from '../http/element-probes.ts';
 import type { OnProbes } from '../http/element-probes.ts';
@@ -59,8 +60,6 @@ import { deferred, waitFor } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
 import { formatThrown } from '../format-thrown.ts';
 
-type ListenGuard = (isOnlyHere: boolean) => void;
-
 /** Associations that have been told to try another element and have not ended yet; more are aborted. */
 const roomForRejections = 1_000;
 
@@ -87,6 +86,12 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #service: ElementService;
   /** The async context in which the server was started. Its listeners and each session get a copy. */
   readonly #context = AsyncContext.capture();
+  /** Logs the exceptions of listeners, so that they cannot interrupt a change of status, such as a drain. */
+  readonly #events = new EventDispatcher<PoolElementEvents>(
+    this,
+    (thrown, name) => this.#listenerFailed(thrown, name),
+    this.#context,
+  );
   readonly #over = new AbortController();
   readonly #registration: Registration;
   #endpoint: Endpoint | undefined;
@@ -199,7 +204,12 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
         () => elementProbes(element, element.#service.description.labels, facts),
       );
       if (service === undefined) {
-        const where = await element.#listen(registrars, guard);
+        const where = await listenForClients(element.#options, network, registrars, {
+          guard,
+          accept: (association) => element.#accept(association),
+          onListening: (endpoint) => (element.#endpoint = endpoint),
+          onTls: () => element.#service.listensWithTls(),
+        });
         await element.#join(() => where);
       } else {
         const server = await ExistingServer.find(service, options, registrars, network);
@@ -311,7 +321,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /**
    * Shuts the server down gracefully. The server leaves its pool and accepts no new sessions. Within a quarter of the time it emits 'drain'
    * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from
-   * the state that was saved last.
+   * the state that was saved last. Messages that `serve` has not read by the end are logged as a warning before the promise resolves.
    * @param timeoutMs The limit for the whole shutdown, whether or not a registrar answers. Default: the option `drainTimeoutMs`.
    * @throws `RSerPoolError` with the code `invalid-argument` if `timeoutMs` is negative or not a number.
    * @example
@@ -331,7 +341,12 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
     if (this.#sessions.size === 0 && this.#finishing.isEmpty && this.runningSteps.size === 0)
-      return this.deregister(timeoutMs);
+      await this.deregister(timeoutMs);
+    else await this.#drainWork(timeoutMs);
+    for (const session of this.#finishing.unfinished) session.reportUnfinishedWork();
+  }
+
+  async #drainWork(timeoutMs: number): Promise<void> {
     const { host } = this.#network;
     const startMs = host.nowMs();
     const endMs = startMs + timeoutMs;
@@ -359,6 +374,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     await Promise.all([...this.#sessions].map((session) => session.ended));
     await this.#registration.stopped.promise;
     timer.cancel();
+    for (const session of this.#finishing.unfinished) session.reportBacklog();
     this.#network.security.close();
     this.#endpoint?.close();
     await this.#probes?.close();
@@ -387,10 +403,9 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   #described(now: ElementDescription, before: ElementDescription): void {
     this.#registration.describe(now);
     const { state } = now;
-    if (state !== undefined && state !== before.state) this.#context.run(() => this.emit('service', state));
+    if (state !== undefined && state !== before.state) this.#events.emit('service', state);
     const [status, last] = [serverStatus(now), serverStatus(before)];
-    if (status.state !== last.state || status.reason !== last.reason)
-      this.#context.run(() => this.emit('status', status));
+    if (status.state !== last.state || status.reason !== last.reason) this.#events.emit('status', status);
   }
 
   /** Resolves when the application works and a registrar knows it. Until it works, the element is listed as sick. */
@@ -460,26 +475,6 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#context.run(() => this.emit('health', false));
   }
 
-  async #listen(registrars: readonly Place[], guard: ListenGuard): Promise<Whereabouts> {
-    const network = this.#network;
-    const { advertise } = this.#options;
-    const asked = await listenTransportOf(this.#options, registrars, network);
-    guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
-    const need = { role: 'use', pool: this.#sessionOptions.poolHandle } as const;
-    this.#endpoint = await network.listen(asked, (association) => this.#accept(association), need);
-    const local = boundAt(this.#endpoint, asked);
-    if (local.protocol === 'tcp' && network.security.tls !== undefined) this.#service.listensWithTls();
-    const reachedAt =
-      advertise?.users === undefined
-        ? local
-        : await network.resolve(advertise.users, 'advertise.users', 'any port', local);
-    return {
-      userTransport: { ...reachedAt, use: 'data-control' },
-      asapAddresses: await asapAddresses(local, registrars),
-      registrars,
-    };
-  }
-
   #accept(association: Association): AssociationHandler {
     const session = new ServedSession(association, this.#sessionOptions, this.#context);
     this.#sessions.add(session);
@@ -515,9 +510,12 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   }
 
   #emitServeError(error: unknown, session: ServedSession): void {
-    const log = (thrown: unknown, listener: string): void =>
-      this.#network.host.log('error', 'listener threw', { text: formatThrown(thrown), listener });
+    const log = (thrown: unknown, name: string): void => this.#listenerFailed(thrown, name);
     new EventDispatcher<PoolElementEvents>(this, log).emit('serve-error', error, session);
+  }
+
+  #listenerFailed(thrown: unknown, listener: string): void {
+    this.#network.host.log('error', 'listener threw', { text: formatThrown(thrown), listener });
   }
 
   #stop(timeoutMs: number): void {

@@ -17,7 +17,12 @@ import type { Inbox } from '@rserpool/transport';
 import { poolHandleText, WireEncodeError } from '@rserpool/wire';
 import type { PoolElementParameter } from '@rserpool/wire';
 import { addressText } from '../network/address.ts';
-import { applicationMessage, incomingMessages, outgoingMessage } from '../messages/application-message.ts';
+import {
+  applicationMessage,
+  ignoredSignalCheck,
+  incomingMessages,
+  outgoingMessage,
+} from '../messages/application-message.ts';
 import type { ApplicationMessage, SendOptions } from '../messages/application-message.ts';
 import type { OrUndefined } from '../options/check-options.ts';
 import { toWirePolicy, withPolicy } from '../options/policy.ts';
@@ -25,7 +30,7 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { SendQueue } from '../messages/send-queue.ts';
 import { checkedParts, isBytes, stateTooLarge } from '../messages/state-parts.ts';
 import { formatThrown } from '../format-thrown.ts';
-import { deferred } from '../waiting.ts';
+import { deferred, waitAtMost } from '../waiting.ts';
 
 /** @internal */
 export interface SessionSettings extends ServedSessionOptions {
@@ -34,7 +39,7 @@ export interface SessionSettings extends ServedSessionOptions {
 
 /** How a session has ended at its server. */
 export type ServedSessionEndReason =
-  /** The client has closed the session gracefully, so all of its messages have arrived. */
+  /** The client has closed the session gracefully, so all of its messages to this server have arrived. */
   | 'closed'
   /** The server has closed or rejected the session, as in a drain. The client may continue at another server. */
   | 'closed-by-server'
@@ -56,7 +61,7 @@ export interface ServedSessionClosed {
  * or rejects, the session is aborted, and the element emits 'serve-error'.
  */
 export interface ServedSessionEvents {
-  /** The session comes from another element, which saved this state. Emitted before any message; see also `state` and `stateParts`. */
+  /** The session comes from another element, which saved this state. Emitted before any message, but an async listener is not awaited; see also `state` and `stateParts`. */
   state: [state: Uint8Array, origin: CookieOrigin | undefined];
   /** The user presented a state cookie that cannot be trusted. */
   'state-refused': [reason: StateRefusal];
@@ -104,6 +109,14 @@ export class ServedSession
   readonly #over = new AbortController();
   readonly #down = deferred<ServedSessionClosed>();
   readonly #ended = deferred();
+  /** Resolves when `serve` has returned, or an ended session is aborted. */
+  readonly #workOver = deferred();
+  readonly #checkSendOptions = ignoredSignalCheck((event, text) => this.#log('warn', event, text));
+  /** `serve` has been called, and has not returned yet. */
+  #isServing = false;
+  #hasEmittedEnd = false;
+  #hasReportedBacklog = false;
+  #hasReportedSkippedState = false;
   #state: Uint8Array | undefined;
   #stateParts: StateParts | undefined;
   /** The application has read the restored state from a getter. */
@@ -112,7 +125,7 @@ export class ServedSession
   #layer: ServedSessionHandler | undefined;
   #onError: ((thrown: unknown) => void) | undefined;
   #endReason: ServedSessionEndReason | undefined;
-  /** The client sends the messages of a rejected session again, so they are not lost. */
+  /** The client resends or reports the messages of a rejected session. */
   #wasRejected = false;
   /** A server that has sent something since its last read is streaming, and a client may leave a stream at any time. */
   #hasSentSinceRead = false;
@@ -142,8 +155,12 @@ export class ServedSession
         this.#state = state;
         this.#stateParts = parts;
         this.#layer?.onState(state, origin, change);
-        this.#events.emitAndRetain('state', [state, origin], isStateCurrent);
+        this.#events.emitAndRetain('state', [state, origin], (wasHeard) => {
+          if (this.#wasStateRead && !wasHeard) this.#reportSkippedState();
+          return isStateCurrent(wasHeard);
+        });
       },
+      onSealFailed: (thrown) => this.#fail(thrown, 'cookies threw'),
       onStateRefused: (reason) => {
         this.#layer?.onStateRefused(reason);
         this.#events.emitAndRetain('state-refused', [reason], isStateCurrent);
@@ -244,14 +261,17 @@ export class ServedSession
   }
 
   /**
-   * How the session has ended; undefined while its connection is open. The loop ends normally in every case, so check for 'closed' before you
-   * treat an upload as complete.
+   * How the session has ended; undefined while its connection is open. The loop ends normally in every case. 'closed' does not prove
+   * that an upload is complete: it may have begun at another server, or the client may have closed after an error.
    */
   get endReason(): ServedSessionEndReason | undefined {
     return this.#endReason;
   }
 
-  /** Aborted when the session is over, so that work for it can stop. After the client's `close`, that is when the loop has read all messages. */
+  /**
+   * Aborted when the session is over, so that work for it can stop. After the client's `close`, that is when the loop has read all
+   * messages. If you set `processingTimeoutMs`, `serve` then gets that much time to return first, as a stream pipeline needs.
+   */
   get signal(): AbortSignal {
     return this.#over.signal;
   }
@@ -264,7 +284,8 @@ export class ServedSession
    */
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     const message = outgoingMessage(data, options);
-    this.#hasSentSinceRead ||= !this.signal.aborted;
+    this.#checkSendOptions(options);
+    this.#hasSentSinceRead ||= !this.signal.aborted && !this.#hasEmittedEnd;
     const hasEndListener = this.listenerCount('end') > 1; // the first is that of the session's owner
     const acceptsLateSends = this.#endReason === 'closed' || hasEndListener;
     if (this.#lateSends === undefined || !acceptsLateSends) return this.#sending.send(message);
@@ -278,8 +299,8 @@ export class ServedSession
    *
    * A state can also have three parts, which requires state keys. Each call replaces all three, including a public part that the client
    * has updated; an omitted part is empty. Large unchanged parts are not sent again.
-   * @throws `RSerPoolError` with the code `invalid-argument` if the state does not fit into a cookie (64 KiB), or has parts although
-   * there are no state keys.
+   * @throws `RSerPoolError` with the code `invalid-argument` if the state does not fit into a cookie (65,452 bytes if encrypted), or
+   * has parts although there are no state keys.
    */
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
     this.#hasSavedState = true;
@@ -311,7 +332,11 @@ export class ServedSession
     }
   }
 
-  /** Rejects the session. The client moves to another server and resends its messages there, without reporting this server as failed. */
+  /**
+   * Rejects the session; call it before you process a message. The client moves to another server, without reporting this one as failed.
+   * It resends an unanswered request there. It resends messages of `send` only with its option `resend`, and otherwise reports them as
+   * undelivered. If the client has already closed the session, its messages are lost, which this server logs.
+   */
   reject(): void {
     this.#wasRejected ||= this.#endReason === undefined;
     this.#engine.reject();
@@ -335,10 +360,33 @@ export class ServedSession
 
   /** Ends the session at once. The client treats this as a server failure, and fails over. */
   abort(): void {
-    // A drain has run out of time, and its process may exit before the loop ends.
-    if (this.#endReason === 'closed') this.#reportUnread(this.#inbox.unreadCount);
+    if (this.#endReason === 'closed') {
+      if (this.#isServing) this.reportBacklog();
+      else this.#reportUnread(this.#inbox.unreadCount);
+    }
+    if (this.#hasEmittedEnd) this.#workOver.resolve();
     this.#engine.abort();
     void this.#down.promise.then(() => this.#inbox.flushEvents());
+  }
+
+  /** Logs what a running `serve` has not read, because the process may exit before it returns. @internal */
+  reportBacklog(): void {
+    if (!this.#isServing || this.#hasReportedBacklog || !this.#reportsUnread) return;
+    this.#hasReportedBacklog = true;
+    this.#reportUnread(0);
+    const { unreadCount } = this.#inbox;
+    if (unreadCount === 0) return;
+    const text = `'serve' has yet to read ${unreadCount} messages of a session that has ended; they are lost if the process exits first, so give 'drain' more time`;
+    this.#log('warn', 'messages still queued', text);
+  }
+
+  /** Logs that a drain has ended while `serve` still works on the last message of a closed session, or after its loop. @internal */
+  reportUnfinishedWork(): void {
+    const { readCount, unreadCount } = this.#inbox;
+    if (!this.#isServing || this.#endReason !== 'closed' || readCount === 0 || unreadCount > 0) return;
+    const text =
+      "the drain has ended before 'serve' returned; its work is lost if the process exits first, so raise the drain's timeout or 'processingTimeoutMs'";
+    this.#log('warn', 'work unfinished', text);
   }
 
   /** Messages in order. After leaving a loop, you can start another one. */
@@ -356,18 +404,22 @@ export class ServedSession
 
   async #serve(serve: () => unknown): Promise<void> {
     let outcome: 'returned' | 'cancelled' | 'failed' = 'returned';
+    this.#isServing = true;
     try {
       await serve();
+      this.#isServing = false;
     } catch (thrown) {
+      this.#isServing = false;
       outcome = this.#isEndOfSession(thrown) ? 'cancelled' : 'failed';
       if (outcome === 'failed') this.#fail(thrown, 'serve threw');
     }
+    this.#workOver.resolve();
     await this.#ended.promise;
     const { readCount, unreadCount, isReading } = this.#inbox;
     if (outcome === 'cancelled' && this.#endReason === 'closed' && readCount > 0 && !this.#hasSentSinceRead) {
       const cause = "the client closed the session, and its signal or a failed send then stopped 'serve'";
       const advice =
-        "to finish such work, raise 'processingTimeoutMs', and do not use session.signal or session.send after the loop";
+        "to finish such work, set or raise 'processingTimeoutMs', and do not use session.send after the loop";
       this.#log('warn', 'work cancelled', `${cause}; ${advice}`);
     }
     // A service that has returned without ever reading ignores its input on purpose, and a loop may outlive `serve`.
@@ -375,9 +427,21 @@ export class ServedSession
     this.#reportUnread(hasStoppedReading ? unreadCount : 0);
   }
 
+  #reportSkippedState(): void {
+    if (this.#hasReportedSkippedState || this.listenerCount('state') === 0) return;
+    this.#hasReportedSkippedState = true;
+    const text =
+      "a 'state' listener is not called, because it was attached after session.state or stateParts had been read; attach it before the first await of 'serve'";
+    this.#log('warn', 'state listener skipped', text);
+  }
+
+  get #reportsUnread(): boolean {
+    return this.#layer === undefined && !this.#wasRejected && this.warnsOfUnread;
+  }
+
   #reportUnread(queuedCount: number): void {
     const count = this.#droppedCount + queuedCount;
-    if (count === 0 || this.#layer !== undefined || this.#wasRejected || !this.warnsOfUnread) return;
+    if (count === 0 || !this.#reportsUnread) return;
     this.warnsOfUnread = false;
     const text = `the session ended (${this.#endReason}) before the server had read ${count} of its messages`;
     this.#log('warn', 'messages not read', text);
@@ -385,9 +449,9 @@ export class ServedSession
 
   /** Whether an exception only says that the session has ended: a send failed, or the signal stopped some work. */
   #isEndOfSession(thrown: unknown): boolean {
-    if (!this.signal.aborted) return false;
+    if (!this.signal.aborted && !this.#hasEmittedEnd) return false;
     if (thrown instanceof RSerPoolError) return thrown.code === ErrorCode.closed;
-    return thrown instanceof Error && thrown.name === 'AbortError';
+    return this.signal.aborted && thrown instanceof Error && thrown.name === 'AbortError';
   }
 
   #listenerFailed(thrown: unknown, name: string): void {
@@ -429,7 +493,12 @@ export class ServedSession
         const text = `the session ended (${endReason}) before the client had acknowledged ${undelivered.length} of its messages; the 'end' event lists them`;
         this.#log(isSurprising ? 'warn' : 'info', 'messages not delivered', text);
       }
-      abortSignal();
+      this.#hasEmittedEnd = true;
+      // A stream reads ahead, so it reaches the end while its last messages are still being processed.
+      const { processingTimeoutMs } = this.#options;
+      if (processingTimeoutMs !== undefined && isGraceful && this.#isServing && this.#inbox.isReading)
+        void waitAtMost(this.#workOver.promise, processingTimeoutMs).then(abortSignal);
+      else abortSignal();
       this.#events.emit('end', reason, undelivered);
       this.#ended.resolve();
     };

@@ -32,6 +32,8 @@ export async function drainSessions(
   void spread(sessions, timeoutMs / 4, (session) => signal?.aborted === true || session.emitDrain(signal));
   await Promise.race([ended, calledOff.promise]);
   for (const timer of timers) timer.cancel();
+  if (signal?.aborted === true) return;
+  for (const session of sessions) session.reportBacklog();
 }
 
 /** Waits for promises that leave their set when they settle. The end of one may add another, such as a handler's cleanup. */

@@ -1,0 +1,45 @@
+import { isLoopback } from '@rserpool/core';
+import type { Association, AssociationHandler, Endpoint, Place } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import { boundAt } from '../network/network.ts';
+import type { Network } from '../network/network.ts';
+import type { Given } from '../options/check-options.ts';
+import { asapAddresses, listenTransportOf } from './element-addresses.ts';
+import type { PoolElementOptions } from './pool-element-options.ts';
+import type { Whereabouts } from './registration.ts';
+
+/** Learns whether only this machine will reach the server, and may throw to prevent it from listening. */
+export type ListenGuard = (isOnlyHere: boolean) => void;
+
+interface ListenerOwner {
+  readonly guard: ListenGuard;
+  readonly accept: (association: Association) => AssociationHandler;
+  /** The owner must close the endpoint, even if a later step fails. */
+  readonly onListening: (endpoint: Endpoint) => void;
+  readonly onTls: () => void;
+}
+
+/** Opens a server's endpoint for clients, and returns the addresses to register. */
+export async function listenForClients(
+  options: Given<PoolElementOptions>,
+  network: Network,
+  registrars: readonly Place[],
+  owner: ListenerOwner,
+): Promise<Whereabouts> {
+  const { advertise } = options;
+  const asked = await listenTransportOf(options, registrars, network);
+  owner.guard(advertise?.users === undefined && asked.addresses.every(isLoopback));
+  const endpoint = await network.listen(asked, owner.accept, { role: 'use', pool: poolHandle(options.pool) });
+  owner.onListening(endpoint);
+  const local = boundAt(endpoint, asked);
+  if (local.protocol === 'tcp' && network.security.tls !== undefined) owner.onTls();
+  const reachedAt =
+    advertise?.users === undefined
+      ? local
+      : await network.resolve(advertise.users, 'advertise.users', 'any port', local);
+  return {
+    userTransport: { ...reachedAt, use: 'data-control' },
+    asapAddresses: await asapAddresses(local, registrars),
+    registrars,
+  };
+}

@@ -1,0 +1,200 @@
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { Readable, Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
+import { setImmediate } from 'node:timers/promises';
+import { runInThisContext } from 'node:vm';
+import { until } from '@rserpool/testkit/until';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import type { Log, ServedSession, Session } from '../src/index.ts';
+import { deferred } from '../src/waiting.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import type { ElementOptions } from './world.ts';
+
+const cookies = { keys: new Map([[1, Buffer.alloc(32, 7)]]), sealingKeyId: 1 };
+const ignore = (): void => undefined;
+
+async function startPool(options: ElementOptions, closeTimeoutMs = 60_000) {
+  const warnings = new Map<string, string>();
+  const log: Log = (level, event, fields) => {
+    if (level === 'warn' || level === 'error') warnings.set(event, String(fields?.['text']));
+  };
+  const registrar = await startRegistrar();
+  const element = await startElement([registrar], { serve: ignore, log, ...options });
+  const user = newUser([registrar], { log, timing: { closeTimeoutMs } });
+  const accepted = once(element, 'session');
+  const session = await user.openSession('TestPool', { resend: true, retryDelayMs: { min: 1, max: 20 } });
+  const [served] = (await accepted) as [ServedSession];
+  return { element, user, session, served, warnings };
+}
+
+describe('a drain that runs out of time', () => {
+  /** The server is stuck in the first row until the test ends. */
+  async function startUpload(rowCount: number, processingTimeoutMs = 100_000) {
+    const [started, released] = [deferred(), deferred()];
+    onTestFinished(() => released.resolve());
+    const pool = await startPool({
+      processingTimeoutMs,
+      async serve(served) {
+        await served[Symbol.asyncIterator]().next();
+        started.resolve();
+        await released.promise;
+      },
+    });
+    for (let row = 0; row < rowCount; row++) await pool.session.send('row');
+    await started.promise;
+    return pool;
+  }
+
+  test('reports the queue of a session that it has closed', async () => {
+    const { element, warnings } = await startUpload(1_000);
+    await element.drain(500);
+    expect([...warnings.keys()]).toContainEqual(expect.stringMatching(/^messages (still queued|not read)$/));
+  });
+
+  test.each([
+    [30, 'messages still queued', 'read 29 messages'],
+    [1, 'work unfinished', "before 'serve' returned"],
+  ])('reports a closed upload of %i rows as %s', async (rowCount, event, text) => {
+    const { element, session, served, warnings } = await startUpload(rowCount, 10);
+    await Promise.all([once(served, 'end'), session.close()]);
+    await element.drain(100);
+    expect(warnings.get(event)).toContain(text);
+    expect(warnings.has('messages not read')).toBe(false);
+  });
+});
+
+describe('a rejected close with resend', () => {
+  test('delivers to the next server', async () => {
+    const rows: string[] = [];
+    const { session, served } = await startPool({
+      async serve(own) {
+        for await (const message of own) rows.push(message.text());
+      },
+    });
+    served.reject();
+    for (const row of ['a', 'b']) void session.send(row);
+    expect(await session.close()).toEqual({ code: 'closed', undelivered: [] });
+    await until(() => rows.length >= 2);
+    expect(rows).toEqual(['a', 'b']);
+  });
+
+  test('reports its messages if every server rejects', async () => {
+    const { element, session, served } = await startPool({}, 200);
+    element.on('session', (next) => next.reject());
+    served.reject();
+    void session.send('a');
+    expect((await session.close()).undelivered).toHaveLength(1);
+  });
+});
+
+test.each([
+  ['nothing', 'done', [['a', 'b']]],
+  ['a failover', 'interrupted', []],
+  ['an error', 'source failed', []],
+])("the manual's upload, with %s between its rows", async (fault, outcome, expected) => {
+  const page = readFileSync(new URL('../../../docs/rfc-api.md', import.meta.url), 'utf8');
+  const [, client, server] = /```ts\n\/\/ client:\n(.*?)\/\/ server:\n(.*?)```/s.exec(page) ?? [];
+  type Snippet = (session: Session | ServedSession, argument: unknown) => Promise<void>;
+  const upload = runInThisContext(`async (session, rows) => {${client}}`) as Snippet;
+  const receive = runInThisContext(`async (served, commit) => {${server}}`) as Snippet;
+  const commits: unknown[] = [];
+  const { element, session, served } = await startPool({
+    serve: (own) => receive(own, (staged: unknown) => commits.push(staged)),
+  });
+  async function* rows() {
+    yield 'a';
+    if (fault === 'an error') throw new Error('source failed');
+    if (fault === 'a failover') await Promise.all([once(session, 'failover'), served.close()]);
+    yield 'b';
+  }
+  expect(await upload(session, rows()).then(() => 'done', String)).toContain(outcome);
+  await session.close();
+  await element.drain();
+  expect(commits).toEqual(expected);
+});
+
+test('with processingTimeoutMs a pipeline finishes before the signal is aborted', async () => {
+  let storedCount = 0;
+  const { session, served } = await startPool({
+    processingTimeoutMs: 100_000,
+    async serve(own) {
+      await until(() => own.endReason !== undefined);
+      const sink = new Writable({
+        objectMode: true,
+        write(_row, _encoding, done) {
+          setTimeout(() => {
+            storedCount++;
+            done();
+          }, 1);
+        },
+      });
+      await pipeline(Readable.from(own), sink, { signal: own.signal });
+    },
+  });
+  for (let row = 0; row < 50; row++) await session.send('row');
+  const [countAtAbort] = await Promise.all([
+    once(served.signal, 'abort').then(() => storedCount),
+    session.close(),
+  ]);
+  expect(countAtAbort).toBe(50);
+});
+
+test('a cookies function that throws ends only its session', async () => {
+  const failure = new Error('no keys');
+  let isBroken = false;
+  const { element, user, session, served, warnings } = await startPool({
+    serve: echo('ok'),
+    cookies() {
+      if (isBroken) throw failure;
+      return cookies;
+    },
+  });
+  const other = await user.openSession('TestPool');
+  served.saveState(Uint8Array.of(1));
+  await once(session, 'cookie');
+  isBroken = true;
+  session.failover();
+  expect((await once(element, 'serve-error'))[0]).toBe(failure);
+  session.abort();
+  expect(warnings.get('cookies threw')).toContain('no keys');
+  expect(await ask(other, 'x')).toBe('ok:x');
+});
+
+test('a state listener that a getter has made too late is reported', async () => {
+  const { element, session, served, warnings } = await startPool({});
+  served.saveState(Uint8Array.of(1));
+  await once(session, 'cookie');
+  session.failover();
+  const [next] = (await once(element, 'session')) as [ServedSession];
+  await until(() => next.state !== undefined);
+  next.on('state', ignore);
+  await setImmediate();
+  expect(warnings.has('state listener skipped')).toBe(true);
+});
+
+test('a status listener that throws does not stop a drain', async () => {
+  const { element, warnings } = await startPool({});
+  element.on('status', () => {
+    throw new Error('broken listener');
+  });
+  await element.drain(100);
+  expect(warnings.get('listener threw')).toContain('broken listener');
+});
+
+test.each(['session', 'served'] as const)('%s.send warns of a signal', async (side) => {
+  const pool = await startPool({});
+  const options = { streamId: 0, signal: AbortSignal.abort() };
+  await pool[side].send('x', options);
+  expect(pool.warnings.get('option ignored')).toContain('signal');
+});
+
+test.each([
+  [65_524, {}],
+  [65_464, { cookies }],
+  [65_452, { cookies: { ...cookies, encrypt: true } }],
+])('the largest state has %i bytes, as its error says', async (maxBytes, options) => {
+  const { served } = await startPool(options);
+  served.saveState(new Uint8Array(maxBytes));
+  expect(() => served.saveState(new Uint8Array(maxBytes + 1))).toThrow(maxBytes.toLocaleString('en-US'));
+});
