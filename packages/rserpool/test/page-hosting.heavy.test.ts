@@ -29,13 +29,28 @@ describe('behind a load balancer', () => {
     'with %d instances, ten steps take at most twelve requests',
     async (instances) => {
       const log = vi.fn();
-      const { open, send, world } = siteOf(instances, { log, maxConcurrentCalls: 1 });
+      const { open, send, world } = siteOf(instances, { log, maxConcurrentCalls: 12 });
       const fetch = vi.fn(send);
       await open({ fetch }).run({ steps: 10 });
       expect([fetch.mock.calls.length, world.acts]).toEqual([instances === 1 ? 11 : 12, 10]);
       expect(log.mock.calls.filter(([level]) => level === 'warn')).toEqual([]);
     },
   );
+
+  test.each([1, 2, 3])(
+    'with maxConcurrentCalls: %d, a call leaves no superseded run behind',
+    async (maxConcurrentCalls) => {
+      const { open, world } = siteOf(3, { maxConcurrentCalls, maxQueuedCalls: 0 });
+      const runs = await open().run({ steps: 5 });
+      expect([runs, world.acts]).toEqual([1, 5]);
+    },
+  );
+
+  test('superseded runs leave room for later calls', async () => {
+    const { open, world } = siteOf(3, { maxConcurrentCalls: 4, maxQueuedCalls: 0 });
+    for (let user = 0; user < 20; user++) await open().run({ steps: 5 });
+    expect(world.acts).toBe(100);
+  });
 
   test('a call that moves unexpectedly is logged as unfinished and as recovered, and later ones are not', async () => {
     const events: string[] = [];

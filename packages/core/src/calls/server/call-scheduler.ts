@@ -31,6 +31,8 @@ export const callLimitDefaults: CallLimits = {
 /** Work that is begun before answers get a chance to leave, and cancellations to arrive. A handler may block the event loop. */
 const sliceMs = 10;
 const orphanCheckMs = 100;
+/** The share of `maxConcurrentCalls` that runs may hold after their browser client has resent the call elsewhere. */
+const supersededShare = 1 / 4;
 
 /** What a handler holds while it runs. */
 export interface Room {
@@ -98,6 +100,14 @@ export class CallScheduler {
   /** Calls that are running, queued or streaming. */
   get activeCalls(): number {
     return this.#running + this.#queue.size + this.#streams;
+  }
+
+  /**
+   * Whether a browser client may resend a call instead of returning to its run. Nobody tells that run, so it keeps its room for seconds,
+   * while the resent call needs room again at each step. Near the limit, calls would queue behind their own superseded runs.
+   */
+  get hasRoomForResends(): boolean {
+    return this.#running <= supersededShare * this.limits.maxConcurrentCalls;
   }
 
   /** Oldest first. */

@@ -99,6 +99,7 @@ function journalOf(
     taken: head.taken,
     routing: head.page,
     isRepeatable: !link.options.service.once.has(method),
+    scheduler: link.options.scheduler,
     send: (segment, details) => session.answer('journal', head.id, segment, details),
     fail: (failure) => call.abandon(failure),
   });

@@ -3,6 +3,7 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { maxJournalBytes, streamWindow } from '../call-messages.ts';
 import type { AnswerDetails, PageRouting } from '../call-messages.ts';
+import type { CallScheduler } from './call-scheduler.ts';
 import { bytesOf } from '../values.ts';
 import type { EncodedValue } from '../values.ts';
 
@@ -36,6 +37,7 @@ export interface JournalParts {
   readonly routing: PageRouting | undefined;
   /** False for a `once` method, which fails if the call is made again. */
   readonly isRepeatable: boolean;
+  readonly scheduler: Pick<CallScheduler, 'hasRoomForResends'>;
   readonly send: (segment: Uint8Array | undefined, details: AnswerDetails) => void;
   readonly fail: (failure: CallFailure) => void;
 }
@@ -242,9 +244,10 @@ export class Journal {
   }
 
   #requestConfirmation(items: number, mayMove: boolean): void {
-    const { routing, isRepeatable } = this.#parts;
+    const { routing, isRepeatable, scheduler } = this.#parts;
+    const mayResend = routing !== undefined && isRepeatable && scheduler.hasRoomForResends;
     // A step that waits only for the reader can start without this confirmation.
-    const canMove = routing !== undefined && isRepeatable && mayMove && !this.awaitsReader;
+    const canMove = mayResend && mayMove && !this.awaitsReader;
     this.flush(items, true, canMove ? this.#held : undefined);
     if (this.#isRoaming || (canMove && routing !== 'returning')) this.#segmentsAsked = this.#segments;
   }
