@@ -48,22 +48,31 @@ const getTarget = Symbol();
  * for await (const word of client.ask('Why is the sky blue?')) console.log(word);
  * ```
  */
-export function connect<H extends object>(url: string, options: PageOptions = {}): Pool<H> {
+export function connect<H extends object>(url: string | URL, options: PageOptions = {}): Pool<H> {
   warnOfWrongOptions('connect', options, connectOptionTypes);
+  const href = url instanceof URL ? url.href : url;
+  // Only a warning, because a proxy may take the path from the query, as in `/proxy?to=/carts`.
+  if (/[?#]/.test(href))
+    warnOnce(
+      "connect appends '/METHOD' to the URL, so the URL should have no query or fragment. Send such values in 'headers'.",
+    );
   const target: Target = {
-    url: url.replace(/\/$/, ''),
+    url: href.replace(/\/$/, ''),
     link: new PageLink(options),
     group: new CallGroup(),
     session: undefined,
     journals: new Map(),
   };
   // Only the caller can know what is served there.
-  return proxyOf(target, url) as Pool<H>;
+  return proxyOf(target, href) as Pool<H>;
 }
 
 /**
  * Finds the session's call with steps that has not ended, for example because the page was reloaded during a payment. Until that call is
  * resumed or abandoned, other calls cannot change the session. A stream whose reader has stopped it does not count.
+ *
+ * A call that came in a token, with `session({ from })`, is not found and only causes a warning, because the token is encrypted. To
+ * resume it, call its method with the same input.
  *
  * This makes no request, but waits while a plain call of the session is running in any tab.
  * @throws TypeError if the argument is not a session
@@ -85,6 +94,10 @@ export async function unfinished(session: Closable): Promise<ResumableCall | und
   const holder = target.session;
   const endTurn = await holder.turn();
   endTurn();
+  if (holder.hasUnknownJournal)
+    warnOnce(
+      "the token in 'from' has an unfinished call, which 'unfinished' cannot read. To resume it, call its method with the same input.",
+    );
   const { call, leftAt } = holder.entry.head.steps ?? {};
   if (call === undefined || leftAt !== undefined) return undefined;
   const ageMs = call.startedAtMs === undefined ? undefined : Math.max(0, Date.now() - call.startedAtMs);

@@ -81,7 +81,11 @@ async function rejectionOf(response: Response, url: string, isFirstTry: boolean)
   // After a 307, the login page gets a POST, which it may not allow.
   if (response.redirected && (response.ok || status === 405) && body?.error?.code === undefined)
     return redirectFailure(url, 'foreign', done);
-  const { code = `http-${status}`, message = statusText(status, url) } = body?.error ?? {};
+  const hint = response.ok
+    ? ', but the response is not from a handler or gateway. Check the URL and its route.'
+    : '';
+  const { code: given, message = statusText(status, url) + hint } = body?.error ?? {};
+  const code = typeof given === 'string' ? given : `http-${status}`;
   const retryAfterMs = retryAfterMsOf(headers);
   return new RequestFailure(message, {
     type: 'rejected',

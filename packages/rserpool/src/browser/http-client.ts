@@ -86,6 +86,21 @@ function headersOf(given: ConstructorParameters<typeof Headers>[0]): Headers {
   try {
     return new Headers(given);
   } catch {
-    throw new TypeError('invalid headers');
+    // An invalid name may be a misplaced credential too, so only a valid one is quoted.
+    const entries = Object.entries(given ?? {});
+    const [name] = entries.find(([key, value]) => isValidHeader(key, '') && !isValidHeader(key, value)) ?? [];
+    throw new TypeError(
+      name === undefined
+        ? 'invalid headers: expected an object with valid HTTP header names'
+        : `invalid headers: the value of '${name}' must be Latin-1 text without line breaks. Encode it, for example with encodeURIComponent.`,
+    );
+  }
+}
+
+function isValidHeader(name: string, value: unknown): boolean {
+  try {
+    return new Headers([[name, String(value)]]).has(name);
+  } catch {
+    return false;
   }
 }

@@ -1,3 +1,4 @@
+import { warnOnce } from './check-options.ts';
 import { StoredEntry } from './stored-entry.ts';
 import type { Head } from './stored-entry.ts';
 import { sleep } from './timers.ts';
@@ -136,6 +137,10 @@ export class PageSession {
     if (head.steps)
       throw new TypeError(
         "from: expected a token from 'save', got a storage entry, which lacks the journal of its unfinished call",
+      );
+    if (this.entry.head.steps && journal !== this.entry.journal.join('.'))
+      warnOnce(
+        "'from' has replaced a stored session with an unfinished call, whose side effects may now happen twice. Pass 'from' only if the storage has no session.",
       );
     this.write(bare, true);
     if (journal) {

@@ -163,7 +163,12 @@ export class StoredEntry {
   }
 
   #get(side: string): string {
-    return this.#storage?.getItem(this.#keyOf(side)) ?? '';
+    const text = this.#storage?.getItem(this.#keyOf(side)) ?? '';
+    if (typeof text === 'object' && 'then' in text)
+      throw new TypeError(
+        "'storage' must be synchronous, like localStorage, but its 'getItem' returned a promise",
+      );
+    return text;
   }
 
   #set(side: string, text: string): void {

@@ -30,6 +30,8 @@ export function allowingHeaders(
 
 /** Logs a refusal. @returns its headers, which let a page read it only if that has asked for nothing else */
 export function refusingHeaders(origin: string, url: string, log: Log): Map<string, string> {
-  log('warn', 'origin refused', { text: JSON.stringify(origin.slice(0, 200)) });
+  const advice =
+    "If this origin is yours, list it in the handler's 'origins' or the gateway's --allow-origin.";
+  log('warn', 'origin refused', { text: `${JSON.stringify(origin.slice(0, 200))}. ${advice}` });
   return new Map(url.endsWith(originQuery) ? [['Access-Control-Allow-Origin', '*']] : []);
 }
