@@ -157,6 +157,20 @@ test('a warehouse that fails causes no refund, and the payment is settled later'
   expect(await books()).toEqual(paidOnce);
 });
 
+test('a warehouse that ships and then rejects the repeated call causes no refund', async () => {
+  const { parcels, pool, order, books } = await startShop();
+  parcels.mishaps.push(() => pool.crashServers(), refusal('rate-limited'));
+  await expect(order.checkOut()).rejects.toMatchObject({ code: 'rate-limited' });
+  expect(await books()).toEqual([[450], [['tea']], [], []]);
+});
+
+test('a rejected label causes a refund, and nothing is shipped', async () => {
+  const { labels, order, books } = await startShop();
+  labels.mishaps.push(refusal('bad-address'));
+  await expect(order.checkOut()).rejects.toMatchObject({ code: 'bad-address' });
+  expect(await books()).toEqual([[450], [], [450], []]);
+});
+
 test('a warehouse that refuses causes a refund, and the state is unchanged', async () => {
   const { parcels, books, pay } = await startShop();
   parcels.mishaps.push(refusal('sold-out'));

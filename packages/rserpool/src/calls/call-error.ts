@@ -1,6 +1,7 @@
 import { inspect, types } from 'node:util';
 import { callFailures } from '@rserpool/core';
 import type { CallFailure } from '@rserpool/core';
+import { warnOnce } from '../compatibility/deprecations.ts';
 
 /** Who has made an error. All copies of the package in a process share the symbol, and know each other's errors by it. */
 const origin = Symbol.for('rserpool.CallError');
@@ -15,6 +16,10 @@ export interface ErrorClass {
 
 /** Errors with the code 'failed' that a server has marked as thrown on purpose. */
 const chosenFailures = new WeakSet<CallError>();
+
+/** For the message of an unfinished call. Its caller finds the journal by the session or the key. */
+export const resumeAdvice =
+  "repeat it in its session or with its 'key' to resume it; if it had neither, a repeat runs every step again";
 
 /** The call that has failed. */
 interface FailedCall {
@@ -59,7 +64,7 @@ export class CallError extends Error {
   declare pool?: string;
   /** The method of the failed call. */
   declare method?: string;
-  /** True if the call has steps and is not finished, whatever the code. Repeating the same call resumes it. */
+  /** True if the call has steps and is not finished, whatever the code. If it had a session or a `key`, repeating it resumes it. */
   declare unfinished?: boolean;
   readonly #done: Promise<boolean | undefined> | undefined;
 
@@ -73,6 +78,11 @@ export class CallError extends Error {
     options: { readonly data?: unknown; readonly done?: Promise<boolean | undefined>; cause?: unknown } = {},
   ) {
     super(message, 'cause' in options ? { cause: options.cause } : {});
+    if (typeof code !== 'string')
+      warnOnce(
+        "the code of a CallError must be a string, such as 'not-found'; callers get 'failed' instead",
+        'Warning',
+      );
     this.code = code;
     this.data = options.data;
     this.#done = options.done;
@@ -192,5 +202,7 @@ function hide(target: object, name: PropertyKey, value: string | boolean): void 
 export function messageOf(thrown: unknown): string {
   if (thrown instanceof Error || types.isNativeError(thrown)) return thrown.message;
   if (typeof thrown === 'string') return thrown;
+  const message: unknown = Object.getOwnPropertyDescriptor(thrown ?? {}, 'message')?.value;
+  if (typeof message === 'string') return message;
   return inspect(thrown, { depth: -1, customInspect: !ArrayBuffer.isView(thrown) }); // a Buffer's own inspection would print its bytes
 }

@@ -3,6 +3,7 @@
  * fingers, or by two if it is long.
  */
 export function meantName(name: string, known: readonly string[]): string | undefined {
+  if (name === 'retry' && known.includes('retries')) return 'retries'; // other libraries' name for it
   const typed = stem(name);
   const allowed = typed.length > 11 ? [0, 1, 2] : [0, 1];
   return allowed.flatMap((slips) => known.filter((each) => isWithin(slips, typed, stem(each))))[0];

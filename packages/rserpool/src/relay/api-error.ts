@@ -1,5 +1,5 @@
 import { redactCredentials } from '@rserpool/core';
-import { CallError, isChosenFailure, messageOf, originOf } from '../calls/call-error.ts';
+import { CallError, isChosenFailure, messageOf, originOf, resumeAdvice } from '../calls/call-error.ts';
 import type { Log } from '../log.ts';
 
 /** An error response of a gateway or a `handler`. */
@@ -70,11 +70,20 @@ export function shownOf(
   });
   return {
     code,
-    message: isUnfinished(error)
-      ? `the call of '${(error?.data as { method: string }).method}' is unfinished (repeat the same call to resume it): the ${logger}'s log says why`
-      : `the call ${code === 'reconciliation-required' ? 'may be partly done, and cannot continue' : 'has failed'}: the ${logger}'s log says why`,
+    message:
+      error !== undefined && isUnfinished(error)
+        ? unfinishedMessage(error, logger)
+        : `the call ${code === 'reconciliation-required' ? 'may be partly done, and cannot continue' : 'has failed'}: the ${logger}'s log says why`,
     ...(isUnfinished(error) && { data: error?.data }),
   };
+}
+
+function unfinishedMessage({ message, data }: CallError, logger: string): string {
+  const { method } = data as { method: string };
+  // Only the server's message tells a blocked call from the one that blocks it.
+  return message.startsWith("the session's call of ")
+    ? `this call is blocked, because the session's earlier call of '${method}' is unfinished. Wait for that call, resume it or abandon it.`
+    : `the call of '${method}' is unfinished (once the cause is resolved, ${resumeAdvice}): the ${logger}'s log says why`;
 }
 
 /** For a caller who may not list servers. The gateway's own client names them, and its registrars, when it cannot reach them. */

@@ -40,6 +40,19 @@ export function isTerminalError(thrown: unknown): thrown is CallError {
   );
 }
 
+const maxCauseDepth = 10;
+
+/** Whether the error, or one of its causes, is of an inner call that may have run and must not be repeated automatically. */
+export function isPerhapsDone(thrown: unknown, depth = 0): boolean {
+  if (typeof thrown !== 'object' || thrown === null || depth > maxCauseDepth) return false;
+  if (thrown instanceof CallError) {
+    const { cause } = (thrown.data ?? {}) as { cause?: unknown };
+    const code = thrown.code === callFailures.unfinished ? cause : thrown.code;
+    if (code === callFailures.perhapsDone) return true;
+  }
+  return isPerhapsDone(Reflect.get(thrown, 'cause'), depth + 1);
+}
+
 export function innerMessageOf({ pool, code, message }: CallError): string {
   return `a call to ${pool === undefined ? 'another pool' : `pool '${pool}'`} has failed with '${code}': ${message}`;
 }

@@ -1,11 +1,12 @@
 import { callFailures } from '@rserpool/core';
-import { CallError } from '../../call-error.ts';
+import { CallError, resumeAdvice } from '../../call-error.ts';
+import { isPerhapsDone } from '../inner-errors.ts';
 import { ReconciliationRequired } from './reconciliation.ts';
 
 const { reconciliationRequired, unfinished } = callFailures;
 
 /** The error that the caller gets when a run halts. */
-export function haltError(method: string, reason: string, cause: unknown): CallError {
+export function haltError(method: string, reason: string, cause: unknown, needsFix: boolean): CallError {
   if (cause instanceof ReconciliationRequired) {
     const message = `${method} needs reconciliation: ${reason}. Check which side effects its steps have had, and then abandon the call; in a session, use 'save({ abandon: true })'.`;
     return new CallError(reconciliationRequired, message, { data: { method, ...cause.details } });
@@ -13,7 +14,12 @@ export function haltError(method: string, reason: string, cause: unknown): CallE
   // A call to another pool that cannot continue blocks this one too.
   if (cause instanceof CallError && cause.code === reconciliationRequired)
     return new CallError(reconciliationRequired, `${method}: ${reason}`, { data: cause.data, cause });
-  const message = `${method} is unfinished (repeat the same call to resume it): ${reason}`;
+  const message = `${method} is unfinished (${adviceFor(cause, needsFix)}): ${reason}`;
   const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
   return new CallError(unfinished, message, { data, cause });
+}
+
+function adviceFor(cause: unknown, needsFix: boolean): string {
+  if (isPerhapsDone(cause)) return 'an inner call may have run, and repeating this call would run it again';
+  return `${needsFix ? 'once the handler is fixed' : 'once the cause is resolved'}, ${resumeAdvice}`;
 }

@@ -20,6 +20,11 @@ export function stepKeyOf(served: ServedCall, name: string): string {
   return digest(JSON.stringify(['step', served.key, name]));
 }
 
+function isIterable(value: unknown): boolean {
+  const boxed = Object(value) as Partial<AsyncIterable<unknown> & Iterable<unknown>>;
+  return (boxed[Symbol.asyncIterator] ?? boxed[Symbol.iterator]) !== undefined;
+}
+
 /** What one attempt of a step or a source gets. It does not say `implements StreamStep`, which grows with an application's Call. */
 export class RunningStep implements ParentCall {
   readonly pool: string;
@@ -117,7 +122,12 @@ export class RunningStep implements ParentCall {
     let repeated = 0;
     const isBehind = (): boolean =>
       repeated === this.#recorded.length || (repeated === 0 && this.hasReadParts);
-    for await (const part of await source(this)) {
+    const parts = await source(this);
+    if (!isIterable(parts))
+      throw new TypeError(
+        "its source must return an iterable, such as a generator. For a single value, use 'call.step'.",
+      );
+    for await (const part of parts) {
       if (isBehind()) yield part;
       else if (textOfValue(part, 'part') === this.#recorded[repeated]?.text) repeated++;
       else break;

@@ -1,7 +1,7 @@
 import type { ServedCall, Timer } from '@rserpool/core';
 import { messageOf } from '../../call-error.ts';
 import { deferred } from '../../../waiting.ts';
-import { isTerminalError } from '../inner-errors.ts';
+import { isPerhapsDone, isTerminalError } from '../inner-errors.ts';
 import type { RunningStep } from './running-step.ts';
 import type { StepOptions } from './step-types.ts';
 
@@ -73,7 +73,7 @@ export class StepExecution {
         try {
           return await this.#runAttempt(step, action);
         } catch (thrown) {
-          if (isTerminalError(thrown) || this.#retriesLeft === 0) throw thrown;
+          if (isTerminalError(thrown) || isPerhapsDone(thrown) || this.#retriesLeft === 0) throw thrown;
           this.#retriesLeft--;
           step.interrupt(); // ends the requests that the failed attempt still has open
           await this.#backOff(failures, thrown);

@@ -175,6 +175,8 @@ export class StepRun implements ExecutorOwner {
       hasMoved
         ? 'the call has moved to another server'
         : 'the caller has aborted the call, timed out or disconnected',
+      undefined,
+      { needsFix: false },
     );
     // A caller that has given up still stores the outcomes that arrive, as long as it is connected.
     if (this.#phase.name === 'stopping')
@@ -182,11 +184,11 @@ export class StepRun implements ExecutorOwner {
     for (const step of this.executor.active('step')) step.cancel(hasMoved ? 'moved' : 'interrupted');
   }
 
-  /** Discards the run, and leaves the call unfinished. Only the first reason counts. */
-  halt(reason: string, cause?: unknown): void {
+  /** Discards the run, and leaves the call unfinished. Only the first reason counts. A reason without a cause is normally a handler's bug. */
+  halt(reason: string, cause?: unknown, { needsFix = cause === undefined } = {}): void {
     const phase = this.#phase;
     if (phase.name === 'over' || (phase.name === 'stopping' && phase.result.type === 'halted')) return;
-    this.#stop({ type: 'halted', error: haltError(this.#context.served.method, reason, cause) });
+    this.#stop({ type: 'halted', error: haltError(this.#context.served.method, reason, cause, needsFix) });
     for (const step of this.executor.active('step')) step.stopRetrying();
   }
 

@@ -59,10 +59,14 @@ export interface StreamStep<Part = unknown> extends Step {
 export interface StepOptions {
   /**
    * How often the function is run again, with the same idempotency key, after it has thrown or timed out. Your own `CallError` is final,
-   * and is never retried. The count starts again after a failover, and when the caller repeats the call. Default: 0.
+   * and is never retried. Nor is an inner call's 'perhaps-done'. The count starts again after a failover, and when
+   * the caller repeats the call. Default: 0.
    */
   readonly retries?: number | undefined;
-  /** The delay before the first retry. It doubles with each retry, up to 10 seconds, and has up to 25% of jitter added. Default: 250. */
+  /**
+   * The delay before the first retry. It doubles with each retry, up to 10 seconds, and stays constant if it starts above that. Up to 25%
+   * of jitter is added. Default: 250.
+   */
   readonly retryDelayMs?: number | undefined;
   /**
    * The limit for one attempt, or for each part of `call.stream`. When it expires, the step's `signal` fires and the attempt has failed.

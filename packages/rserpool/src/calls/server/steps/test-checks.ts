@@ -75,9 +75,11 @@ export class TestChecks {
     const lastStep = this.#points.slice(0, index).findLast((earlier) => earlier.label.includes("'"));
     const what =
       first?.label === label
-        ? `has a different value or state at ${label}`
+        ? `has a different ${value === undefined ? 'state' : 'output or state'} when it arrives at ${label}`
         : `reaches ${label} instead of ${first?.label}`;
-    return `the handler is not deterministic: a replay ${what}${lastStep ? `, after ${lastStep.label}` : ''}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step. Steps cannot be nested.`;
+    const position =
+      lastStep === undefined || label.endsWith(lastStep.label) ? '' : `, after ${lastStep.label}`;
+    return `the handler is not deterministic: a replay ${what}${position}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step. Steps cannot be nested.`;
   }
 
   onRepeatingSource(name: string): void {
