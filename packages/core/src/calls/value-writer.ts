@@ -112,7 +112,7 @@ export class ValueWriter {
     if (tag === 'ArrayBuffer')
       return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
     if (tag !== 'Map' && tag !== 'Set' && tag !== 'Date')
-      throw this.#refusal(place, `an instance of ${classOf(value)}`, remedies.get(tag));
+      throw this.#refusal(place, `an instance of ${classOf(value)}`, remedyFor(value, tag));
     this.#checkBuiltIn(value, place, tag);
     if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
     const members = this.#visitArray([...(value as Iterable<unknown>)], place);
@@ -195,8 +195,15 @@ const remedies = new Map([
   ['Promise', "is an 'await' missing?"],
   ['Generator', "a stream needs 'async *', not only '*'"],
   ['AsyncGenerator', "use 'yield*' or 'call.stream'"],
+  ...['Array Iterator', 'Map Iterator', 'Set Iterator', 'Iterator Helper'].map(
+    (tag) => [tag, "it is an iterator: use '[...iterator]'"] as const,
+  ),
   ['Response', "use 'await response.json()'"],
 ]);
+
+function remedyFor(value: object, tag: string): string | undefined {
+  return 'rows' in value && 'rowCount' in value ? "use its 'rows'" : remedies.get(tag);
+}
 
 export function cannotTravel(path: string, what: string, remedy?: string): TransportError {
   const text = `${path} is ${what}, which cannot be serialised`;

@@ -1,19 +1,13 @@
 import { callFailures } from '@rserpool/core';
 import type { FailoverCompleted } from '@rserpool/core';
-import {
-  callback,
-  check,
-  checkOptions,
-  milliseconds,
-  poolName,
-  wrongArgument,
-} from '../../options/check-options.ts';
+import { callback, check, checkOptions, milliseconds, poolName } from '../../options/check-options.ts';
 import type { Checks } from '../../options/check-options.ts';
 import { callRulesOf } from '../../compatibility/call-table.ts';
 import type { AnyIfCompared, UnknownIfCompared } from '../../compatibility/hand-made-types.ts';
 import { poolUserChecks } from '../../client/pool-user.ts';
 import type { PoolUser, PoolUserOptions } from '../../client/pool-user.ts';
 import { backgroundContext } from '../background-context.ts';
+import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
 import { CallError } from '../call-error.ts';
 import type { Methods } from '../call-types.ts';
 import { CallingPool } from './calling-pool.ts';
@@ -250,7 +244,11 @@ export function sessionOf(
   given: ResumeOptions | undefined,
 ): RemoteParts {
   // Whoever passes a token or a visitor's name expects to get that session back.
-  if (typeof given === 'string') throw wrongArgument('session', 'nothing, or { from: token }', 'a text');
+  if (typeof given === 'string')
+    throw new RSerPoolError(
+      ErrorCode.invalidArgument,
+      'session: expected nothing, or { from: token }, got a string',
+    );
   // A front end does this for each request, so the usual form skips the general check.
   const isUsual = typeof given?.from === 'string' && Object.keys(given).length === 1;
   const { from, maxAgeMs = Infinity } = isUsual

@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { callFailures } from '@rserpool/core';
+import { clearTimeout, setTimeout } from '@rserpool/transport';
 import { deferred } from '../../waiting.ts';
 import type { CallRequest } from './call-request.ts';
 import { ClientCall, checkMeta } from '../hooks.ts';
@@ -67,8 +68,32 @@ export class HookedCalls {
       request.target.session !== undefined &&
       methods !== undefined &&
       !hasOwnSave;
-    return new Promise((resolve) => resolve(request.isSave || isOurs ? next() : this.#around(call, next)));
+    const result = new Promise((resolve) =>
+      resolve(request.isSave || isOurs ? next() : this.#around(call, next)),
+    );
+    if (request.reader.call === undefined) warnIfStalled(request, result);
+    return result;
   }
+}
+
+const minStallMs = 1_000;
+const maxStallMs = 10_000;
+const warnedPools = new WeakSet<object>();
+
+/** Warns once per client of a hook that does not call `next`. Failing the call would break hooks that queue calls or return a fallback. */
+function warnIfStalled(
+  { target: { pool }, method, options, reader }: CallRequest,
+  result: Promise<unknown>,
+): void {
+  const waitMs = Math.min(maxStallMs, Math.max(minStallMs, options.timeoutMs ?? pool.timeoutMs));
+  const timer = setTimeout(() => {
+    if (reader.call !== undefined || warnedPools.has(pool)) return;
+    warnedPools.add(pool);
+    const text = `${method}: an 'around' hook has not called 'next' after ${waitMs} ms. Timeouts, signals and close() do not interrupt a hook, so give what it awaits its own timeout.`;
+    pool.host.log('warn', 'client hook is waiting', { text, pool: pool.name });
+  }, waitMs).unref();
+  const stop = (): void => clearTimeout(timer);
+  result.then(stop, stop);
 }
 
 /** The `next` of a hook. All its tries have the same key, and together they change the state at most once. */
@@ -100,8 +125,11 @@ function triesOf(
       request.wasSent = true;
     }
   };
-  return () => {
+  return function next(): Promise<unknown> {
     checkMeta(call.meta);
+    const { reader } = request;
+    // Only one try can feed the reader. An overlapping one is needed only if that fails.
+    if (reader.isIterated && reader.call?.isSettled === false) return reader.call.result.catch(next);
     const outgoing = new OutgoingCall(request, call);
     ready = begin(outgoing, ready);
     return outgoing.result;

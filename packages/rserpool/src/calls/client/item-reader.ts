@@ -66,13 +66,15 @@ export class ItemReader {
   /** The items of a stream; for other methods the result. */
   #iterate(result: Promise<unknown>): AsyncIterator<unknown, undefined> {
     const queue = (this.#queue ??= itemQueue());
-    result.then(
-      (value) => {
-        if (value !== undefined) queue.push({ value });
-        queue.end();
-      },
-      (error: unknown) => queue.end(error instanceof Error ? error : new Error(String(error))),
-    );
+    const fail = (error: unknown): void =>
+      queue.end(error instanceof Error ? error : new Error(String(error)));
+    const end = (value: unknown): void => {
+      if (value !== undefined) queue.push({ value });
+      // A hook may return without waiting for its last try, whose items are still to come.
+      if (value === undefined && this.call?.isSettled === false) this.call.result.then(end, fail);
+      else queue.end();
+    };
+    result.then(end, fail);
     this.isIterated = true;
     this.call?.onAsked();
     const next = async (): Promise<IteratorResult<unknown, undefined>> => {

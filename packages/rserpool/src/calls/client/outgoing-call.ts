@@ -60,6 +60,10 @@ export class OutgoingCall implements CallObserver {
     return this.#result.promise;
   }
 
+  get isSettled(): boolean {
+    return this.#isSettled;
+  }
+
   get hasSteps(): boolean {
     return this.isFinished || this.#pending?.journal !== undefined;
   }
@@ -146,7 +150,10 @@ export class OutgoingCall implements CallObserver {
 
   onItem(value: unknown): void {
     const { reader, target } = this.#request;
-    if (reader.call !== this) return;
+    if (reader.call !== this) {
+      this.#onItemDropped();
+      return;
+    }
     try {
       reader.push(target.pool.rules.receive(value, 'item'));
     } catch (thrown) {
@@ -221,6 +228,15 @@ export class OutgoingCall implements CallObserver {
       const { code, message } = 'failure' in outcome ? outcome.failure : own;
       return { failure: { code, message: `${message}: ${messageOf(thrown)}` }, done: doneOf(outcome) };
     }
+  }
+
+  /** A try that is queued behind this one would resume after the dropped item, so both fail. */
+  #onItemDropped(): void {
+    const later = this.#request.reader.call;
+    if (this.#isSettled || later === undefined || later.#pending !== undefined) return;
+    const text = "a hook called 'next' twice at once for a stream. Await 'next' before calling it again.";
+    later.#giveUp(ErrorCode.invalidArgument, text);
+    this.#giveUp(ErrorCode.invalidArgument, text);
   }
 
   #tell(event: string, emit: () => unknown): void {
