@@ -12,6 +12,9 @@ const systems = {
 };
 type Name = keyof typeof systems;
 
+/** Chunks are few, so V8 needs seconds to optimise their path, and a round must span several garbage collections. */
+const timeFactor = 4;
+
 interface Sample {
   readonly megabytesPerSecond: number;
   /** Of client and server together. */
@@ -59,10 +62,10 @@ export async function compareTransfers(
   { warmUpMs, rounds, roundMs }: Timing,
 ): Promise<object> {
   const subjects = await Promise.all((Object.keys(systems) as Name[]).map(start));
-  for (const subject of subjects) await measure(subject, { direction, durationMs: warmUpMs });
+  for (const subject of subjects) await measure(subject, { direction, durationMs: timeFactor * warmUpMs });
   for (let round = 0; round < rounds; round += 1)
     for (const subject of subjects)
-      subject.samples.push(await measure(subject, { direction, durationMs: roundMs }));
+      subject.samples.push(await measure(subject, { direction, durationMs: timeFactor * roundMs }));
   for (const { client, server } of subjects) {
     await client.stop();
     await server.stop();

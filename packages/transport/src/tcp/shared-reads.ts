@@ -17,7 +17,7 @@ interface Internals {
  * `onread` of `net.connect`, which Node does not offer for accepted sockets. Where its fields are not found, 'data' goes on.
  *
  * The private fields pay: tiny calls take about 10 % more CPU time with 'data' on both sides, and about 5 % more if only the connecting side
- * shares the buffer, which is all that `onread` allows (`bench/call/run.ts release --only tcp`, with this function disabled).
+ * shares the buffer, which is all that `onread` allows (`bench/call/run.ts payloads --against-release --only tcp`, with this function disabled).
  * @param decoder is told to keep its bytes after each chunk, since the next read of any socket overwrites them
  */
 export function shareReads(

@@ -8,6 +8,7 @@ export const maxKeptUploadBytes = 16 * 1_048_576;
 export class UploadSender {
   /** Those that were sent are dropped once the upload is too large to be kept. */
   readonly #parts: EncodedValue[] = [];
+  #dropped = 0;
   #sizeBytes = 0;
   #isEnded = false;
   /** Parts that the present server has got. Never above `#limit`. */
@@ -35,7 +36,10 @@ export class UploadSender {
     const index = this.#sent++;
     if (index === this.#parts.length) return { type: 'end', value: undefined };
     const value = this.#parts[index];
-    if (this.#sizeBytes > maxKeptUploadBytes) this.#parts[index] = undefined;
+    if (this.#sizeBytes > maxKeptUploadBytes) {
+      this.#parts.fill(undefined, this.#dropped, this.#sent);
+      this.#dropped = this.#sent;
+    }
     return { type: 'part', value };
   }
 
