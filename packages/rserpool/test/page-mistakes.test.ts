@@ -61,11 +61,14 @@ test('an invalid header is named', async () => {
 });
 
 test.each([
-  [401, '{"error":{"code":401,"message":"Sign in"}}', 'Sign in'],
-  [200, '<html>', 'not from a handler'],
-])('a foreign response with status %d has that status as its code', async (status, body, message) => {
-  const pool = appOf(1).open({ fetch: () => Promise.resolve(new Response(body, { status })) });
-  const call = pool.session().view();
-  await expect(call).rejects.toThrow(message);
-  await expect(call).rejects.toHaveProperty('code', `http-${status}`);
-});
+  [401, '{"error":{"code":401,"message":"Sign in"}}', 'Sign in', 401],
+  [200, '<html>', 'not from a handler', 'http-200'],
+])(
+  'a foreign response with status %d keeps its own code, or gets its status',
+  async (status, body, message, code) => {
+    const pool = appOf(1).open({ fetch: () => Promise.resolve(new Response(body, { status })) });
+    const call = pool.session().view();
+    await expect(call).rejects.toThrow(message);
+    await expect(call).rejects.toHaveProperty('code', code);
+  },
+);

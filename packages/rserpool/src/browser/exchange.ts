@@ -84,8 +84,7 @@ async function rejectionOf(response: Response, url: string, isFirstTry: boolean)
   const hint = response.ok
     ? ', but the response is not from a handler or gateway. Check the URL and its route.'
     : '';
-  const { code: given, message = statusText(status, url) + hint } = body?.error ?? {};
-  const code = typeof given === 'string' ? given : `http-${status}`;
+  const { code = `http-${status}`, message = statusText(status, url) + hint } = body?.error ?? {};
   const retryAfterMs = retryAfterMsOf(headers);
   return new RequestFailure(message, {
     type: 'rejected',

@@ -172,7 +172,11 @@ export class CallServer implements ServedSessionHandler {
         return this.#host(link, open.session, state);
       }
       if (state !== 'expired')
-        host.log('warn', 'state cookie refused', { peer: this.#connection.remote, reason: state });
+        host.log('warn', 'state cookie refused', {
+          text: `a client's state was not restored (${state}); check that all servers have the same state keys`,
+          peer: this.#connection.remote,
+          reason: state,
+        });
       return state;
     } catch (thrown) {
       host.log('error', 'no state made', { text: redactCredentials(String(thrown)) });

@@ -1,4 +1,5 @@
 import type { CallSession, EncodedValue, KeyOrder } from '@rserpool/core';
+import { warnOnce } from '../../compatibility/deprecations.ts';
 import {
   abortSignal,
   anObject,
@@ -21,13 +22,23 @@ const callChecks: Checks<CallOptions> = {
   timeoutMs: milliseconds,
   signal: abortSignal,
   key: text,
-  meta: (value, what) => checkMeta({ ...(anObject(value, what) as object) }),
+  meta(value, what) {
+    const meta = anObject(value, what) as object;
+    if (Symbol.iterator in meta)
+      warnOnce(
+        "the entries of a Map or Headers in 'meta' are not sent. Convert it with Object.fromEntries.",
+        'Warning',
+      );
+    return checkMeta({ ...meta });
+  },
   parent: check('the second argument of a handler, or a step', isParentCall),
 };
 
 /** @throws RSerPoolError invalid-argument */
 export function checkCallOptions(method: string, options: CallOptions | null | undefined): CallOptions {
   if (options === undefined || options === null) return {};
+  if (options instanceof AbortSignal)
+    warnOnce("an AbortSignal as the second argument of a call is ignored. Pass '{ signal }'.", 'Warning');
   if (typeof options === 'object') return checkOptions(method, options, callChecks);
   throw wrongArgument(
     method,
