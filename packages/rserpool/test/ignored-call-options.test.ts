@@ -9,5 +9,5 @@ test.each<[string, object, string]>([
   onTestFinished(() => emitWarning.mockRestore());
   const pool = (await servedPool({ echo: (value: number) => value })).newClient();
   expect(await pool.echo(1, options)).toBe(1);
-  expect(emitWarning.mock.calls.join()).toContain(advice);
+  expect(emitWarning.mock.lastCall?.[0]).toContain(advice);
 });
