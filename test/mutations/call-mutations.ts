@@ -27,8 +27,8 @@ export const callMutations: readonly Mutation[] = [
     name: 'withdrawn-without-asking',
     broken: 'a call that its server has counts as not done as soon as it is withdrawn',
     file: 'calls/client/pending-call.ts',
-    from: 'if (this.#link === undefined) this.#withdraw(',
-    to: 'if (this.id > 0) this.#withdraw(',
+    from: 'if (this.#link === undefined && !this.#endsAtDeparture)',
+    to: 'if (!this.#endsAtDeparture)',
   },
   {
     name: 'no-call-given-up',
