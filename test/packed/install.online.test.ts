@@ -118,7 +118,7 @@ describe.each([
     mkdirSync(project);
     for (const [file, text] of Object.entries(files)) writeFileSync(join(project, file), text);
     await install(project, source);
-  }, 400_000);
+  }, 1_200_000); // only ends a hang: an install from git builds the package, while the slow tests use most of the CPU
 
   test("the guide's basket survives a killed server", async () => {
     expectFailover(await countApples(project, process.execPath));
