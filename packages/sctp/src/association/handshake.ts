@@ -198,6 +198,16 @@ export class Handshake {
     return true;
   }
 
+  /**
+   * The peer's own INIT shows that it has started since its machine refused ours, so we keep trying. Giving up now would abort the peer's handshake,
+   * because our INIT ACK gives it our tag. Each extension counts as a transmission, which limits their number.
+   */
+  onPeerInit(): void {
+    if (this.#initsLeft === moreInits) return;
+    this.#initsLeft = moreInits;
+    this.#transmissions += 1;
+  }
+
   /** Both sides have opened at once, and the peer has taken our INIT ACK, which may have named more addresses than our INIT. */
   onCookie(cookie: StateCookie): void {
     const { link, paths } = this.#block;

@@ -106,6 +106,30 @@ describe('an INIT to a machine that refuses packets does not wait for T1-init (s
     expect(end.events).toEqual(['up']);
   });
 
+  test('the peer starts and connects just before we would give up: both sides get one association', () => {
+    const bench = new SctpBench();
+    const [a, z] = [bench.endpoint('A'), bench.endpoint('Z')];
+    bench.lose(/A > Z INIT$/, 2);
+    bench.hold(/A > Z INIT$/, 85); // it waits in the socket of a process that is starting
+    const endA = bench.connect(a, z);
+    a.hearRefusal(z.addresses[0]);
+    bench.clock.run(285);
+    const endZ = bench.connect(z, a);
+    bench.clock.run(100);
+    expect([endA.events, endZ.events, a.accepted.length]).toEqual([['up'], ['up'], 0]);
+  });
+
+  test('both sides connect, and only their INITs get through: both give up', () => {
+    const bench = new SctpBench();
+    const [a, z] = [bench.endpoint('A'), bench.endpoint('Z')];
+    bench.lose(/INIT ACK/, Infinity);
+    const ends = [bench.connect(a, z), bench.connect(z, a)];
+    a.hearRefusal(z.addresses[0]);
+    z.hearRefusal(a.addresses[0]);
+    bench.clock.run(2_000);
+    expect(ends.map(({ events }) => events)).toEqual([['down unreachable'], ['down unreachable']]);
+  });
+
   test('an address that says nothing still has its time, and as many INITs as without the others', () => {
     const bench = new SctpBench();
     const a = bench.endpoint('A');
