@@ -33,5 +33,6 @@ test('large parts and items keep their type, and each has its whole ArrayBuffer,
     for await (const item of pool.session().echo(parts())) items.push(item);
     expect(items.map((item) => (item instanceof Uint8Array ? describeChunk(item) : item))).toEqual(expected);
   }
-  await Promise.all([8_191, 8_192, 65_536].map(echo));
+  const smallestUnpooledBytes = Buffer.poolSize / 2; // Node cuts smaller Buffers from a pool, whose size depends on its version
+  await Promise.all([Math.max(8_191, smallestUnpooledBytes), 8_192, 65_536].map(echo));
 });
