@@ -59,7 +59,7 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
       include: folders.map((folder) => `${folder}/**/*${kind === 'quick' ? '' : `.${kind}`}.test.ts`),
       exclude: [...exclude, ...otherKinds, '**/node_modules/**'],
       env,
-      setupFiles: ['test/property-tests.ts'],
+      setupFiles: ['test/property-tests.ts', 'test/warn-again.ts'],
       // Files share a process, and a faked setImmediate would stall the sockets of all later ones.
       fakeTimers: {
         toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval', 'Date', 'performance'],

@@ -26,7 +26,8 @@ const callOptionTypes: OptionTypes<CallOptions> = {
 };
 
 const maxWarnings = 100;
-const warnings = new Set<string>();
+/** The warnings that were given. Tests clear it. */
+export const warnings = new Set<string>();
 
 /** @param owner the function or method that has got the options */
 export function warnOfWrongOptions(

@@ -1,6 +1,7 @@
 // What programs for the first release may pass to the library. docs/upgrading.md lists it.
 
-const warned = new Set<string>();
+/** The warnings that were given. Tests clear it. */
+export const warned = new Set<string>();
 
 export function warnOnce(text: string, type = 'DeprecationWarning'): void {
   if (warned.has(text)) return;
