@@ -19,7 +19,7 @@ test.each([
   const guarded = guardPipe(pipe, hangUp.signal, () => seen.push('cut'));
   setTimeout(() => hangUp.abort(), 5_000);
   setTimeout(() => pipe.end('1\n2'), endMs);
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(10_000);
   void text(guarded).then((all) => seen.push(all));
   await settle();
   expect(seen).toEqual([expected]);
@@ -36,6 +36,6 @@ test('the death of a writer that was blocked by a full pipe is noticed', async (
   hangUp.abort();
   pipe.end();
   await settle();
-  await vi.runAllTimersAsync();
+  await vi.advanceTimersByTimeAsync(10_000);
   expect(onCut).toHaveBeenCalledOnce();
 });
