@@ -203,7 +203,8 @@ export class Handshake {
    * because our INIT ACK gives it our tag. Each extension counts as a transmission, which limits their number.
    */
   onPeerInit(): void {
-    if (this.#initsLeft === moreInits) return;
+    const { maxInitRetransmissions } = this.#block.parameters;
+    if (this.#initsLeft === moreInits || this.#transmissions >= maxInitRetransmissions) return;
     this.#initsLeft = moreInits;
     this.#transmissions += 1;
   }

@@ -130,6 +130,20 @@ describe('an INIT to a machine that refuses packets does not wait for T1-init (s
     expect(ends.map(({ events }) => events)).toEqual([['down unreachable'], ['down unreachable']]);
   });
 
+  test("without retransmissions left, the peer's INIT does not shorten the wait", () => {
+    const bench = new SctpBench();
+    const [a, z] = [bench.endpoint('A'), bench.endpoint('Z')];
+    bench.lose(/A > Z/, Infinity);
+    const end = bench.connect(a, z, { parameters: { maxInitRetransmissions: 0 } });
+    a.hearRefusal(z.addresses[0]);
+    bench.clock.run(150);
+    bench.connect(z, a);
+    bench.clock.run(149);
+    expect(end.events).toEqual([]);
+    bench.clock.run(2);
+    expect(end.events).toEqual(['down unreachable']);
+  });
+
   test('an address that says nothing still has its time, and as many INITs as without the others', () => {
     const bench = new SctpBench();
     const a = bench.endpoint('A');
