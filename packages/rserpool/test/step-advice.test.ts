@@ -6,22 +6,24 @@ import { shownOf } from '../src/relay/api-error.ts';
 import { all, servedPool } from './calls-world.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 
-test.each(['directly', 'as a cause', 'through another pool'])(
-  "a step that gets 'perhaps-done' %s is not retried",
-  async (how) => {
+test.each([0, 1, 2, 3].flatMap((relays) => ['directly', 'as a cause'].map((how) => ({ how, relays }))))(
+  "a step that gets 'perhaps-done' $how through $relays other pools is not retried",
+  async ({ how, relays }) => {
     let sent = 0;
     async function send(count: number): Promise<void> {
       sent += count;
       if (sent === 1) await sms.replace('abort');
     }
     const sms = await servedPool({ send }, { once: ['send'] });
-    const relay = await servedPool({
-      send: (_: number, call: Call) => call.step('relay', (parent) => sms.pool.send(1, { parent })),
-    });
-    const notify = (parent: Step): Promise<void> =>
-      (how === 'through another pool' ? relay : sms).pool.send(1, { parent }).catch((cause: unknown) => {
+    let notify = (parent: Step): Promise<void> =>
+      sms.pool.send(1, { parent }).catch((cause: unknown) => {
         throw how === 'as a cause' ? new Error('no SMS', { cause }) : cause;
       });
+    for (let index = 0; index < relays; index++) {
+      const inner = notify;
+      const relay = await servedPool({ send: (_: number, call: Call) => call.step('relay', inner) });
+      notify = (parent) => relay.pool.send(1, { parent });
+    }
     const { order } = await servedOrder((call) =>
       call.step('notify', notify, { retries: 2, retryDelayMs: 1 }),
     );

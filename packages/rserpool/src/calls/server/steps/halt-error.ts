@@ -15,8 +15,13 @@ export function haltError(method: string, reason: string, cause: unknown, needsF
   if (cause instanceof CallError && cause.code === reconciliationRequired)
     return new CallError(reconciliationRequired, `${method}: ${reason}`, { data: cause.data, cause });
   const message = `${method} is unfinished (${adviceFor(cause, needsFix)}): ${reason}`;
-  const data = { method, ...(cause instanceof CallError && { cause: cause.code }) };
-  return new CallError(unfinished, message, { data, cause });
+  return new CallError(unfinished, message, { data: { method, ...causeData(cause) }, cause });
+}
+
+/** The caller does not get the chain of causes, but its own steps must stop retrying at a 'perhaps-done' anywhere in it. */
+function causeData(cause: unknown): { cause?: string } {
+  if (isPerhapsDone(cause)) return { cause: callFailures.perhapsDone };
+  return cause instanceof CallError ? { cause: cause.code } : {};
 }
 
 function adviceFor(cause: unknown, needsFix: boolean): string {
