@@ -29,17 +29,17 @@ test("the README's route and page compile, and keep a session", () => {
     Object.defineProperty(globalThis, 'localStorage', { value });
     globalThis.fetch = (path, init) => POST(new Request(new URL(path, 'http://localhost'), init));
     await import('./page.js');
-    await import('./page.js?reloaded');
-    process.exit(); // a timer of the handler would keep the process for a minute`,
+    await import('./page.js?reloaded');`,
   );
   const node = (...args: string[]) => spawnSync(process.execPath, args, { cwd: project, encoding: 'utf8' });
-  const types = ['--types', 'node', '--typeRoots', join(root, 'node_modules/@types')];
+  const nodeTypes = ['--types', 'node', '--typeRoots', join(root, 'node_modules/@types')];
   const compiler = join(root, 'node_modules/typescript-native/bin/tsc');
-  expect(
-    node(compiler, '--strict', '--module', 'nodenext', '--skipLibCheck', ...types, 'page.ts'),
-  ).toMatchObject({
-    status: 0,
-    stdout: '',
-  });
+  for (const types of [[], nodeTypes])
+    expect(
+      node(compiler, '--strict', '--module', 'nodenext', '--skipLibCheck', ...types, 'page.ts'),
+    ).toMatchObject({
+      status: 0,
+      stdout: '',
+    });
   expect(node('visit.js')).toMatchObject({ status: 0, stdout: '2\n4\n', stderr: '' });
 });

@@ -38,11 +38,13 @@ type CheckedMembers<H, Schemas> = {
 };
 
 /** The members of Node's base classes, which are neither served nor kept. */
-type Inherited<H> = H extends NodeJS.EventEmitter
-  ? keyof NodeJS.EventEmitter
+type Inherited<H> = H extends NodeEmitter
+  ? keyof NodeEmitter
   : H extends EventTarget
     ? keyof EventTarget
     : never;
+/** In a browser project without Node's types, the name resolves to `any`, and every member would count as inherited. */
+type NodeEmitter = [unknown] extends [NodeJS.EventEmitter] ? EventTarget : NodeJS.EventEmitter;
 
 type Item<R> = Awaited<ItemOrResult<Awaited<R>>>;
 type ItemOrResult<R> = R extends AsyncIterable<infer T> ? T : R;
