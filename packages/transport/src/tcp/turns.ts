@@ -53,10 +53,14 @@ function startMeasuring(): void {
 
 function serveWaiting(): void {
   startMeasuring();
-  for (const resume of waiting) {
-    waiting.delete(resume);
-    resume();
-    if (performance.now() - startMs >= maxTurnMs) break;
+  try {
+    for (const resume of waiting) {
+      waiting.delete(resume);
+      resume();
+      if (performance.now() - startMs >= maxTurnMs) break;
+    }
+  } finally {
+    // Also after a handler has thrown, because nothing else schedules a queue that is not empty.
+    if (waiting.size > 0) setImmediate(serveWaiting);
   }
-  if (waiting.size > 0) setImmediate(serveWaiting);
 }
