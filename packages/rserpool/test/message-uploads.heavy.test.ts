@@ -2,13 +2,13 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { runInThisContext } from 'node:vm';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { Log, ServedSession, Session } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, echo, ignoreStalls, newUser, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
 
 const cookies = { keys: new Map([[1, Buffer.alloc(32, 7)]]), sealingKeyId: 1 };
@@ -62,6 +62,44 @@ describe('a drain that runs out of time', () => {
     expect(warnings.get(event)).toContain(text);
     expect(warnings.has('messages not read')).toBe(false);
   });
+
+  test.each(['close', 'abort'] as const)("reports unfinished work after the server's %s", async (end) => {
+    const { element, served, warnings } = await startUpload(1);
+    await Promise.all([once(served, 'end'), served[end]()]);
+    await element.drain(100);
+    expect([...warnings.keys()]).toContain('work unfinished');
+  });
+});
+
+test('a drain waits for the commit of a session that the server has closed', async () => {
+  const commits: string[] = [];
+  const { element, session } = await startPool({
+    processingTimeoutMs: 100_000,
+    async serve(own) {
+      own.on('drain', () => void own.close());
+      await echo('ok')(own);
+      commits.push(await sleep(300, 'commit'));
+    },
+  });
+  await session.request('row');
+  await element.drain(100_000);
+  expect(commits).toEqual(['commit']);
+});
+
+test('the messages of a serve that never reads are reported', async () => {
+  const { element, session, warnings } = await startPool({ processingTimeoutMs: 10 });
+  await session.send('row');
+  await session.close();
+  await element.drain();
+  expect(warnings.get('messages not read')).toContain('1 of its messages');
+});
+
+test('a session that every server rejects says so in its error', async () => {
+  ignoreStalls();
+  const { element, user } = await startPool({});
+  element.on('session', (next) => next.reject());
+  const reply = user.openSession('TestPool', { deadlineMs: 1_000 }).then((session) => session.request('x'));
+  await expect(reply).rejects.toThrow('servers have rejected the session');
 });
 
 describe('a rejected close with resend', () => {
@@ -139,6 +177,27 @@ test('with processingTimeoutMs a pipeline finishes before the signal is aborted'
   ]);
   expect(countAtAbort).toBe(50);
 });
+
+test.each([1, 100_000])(
+  "the manual's pipeline stores all with processingTimeoutMs %i",
+  async (processingTimeoutMs) => {
+    const page = readFileSync(new URL('../../../docs/rfc-api.md', import.meta.url), 'utf8');
+    const [, code] = /```ts\n(const sink .*?)```/s.exec(page) ?? [];
+    type Snippet = (scope: object) => Promise<void>;
+    const receive = runInThisContext(`async ({ served, store, pipeline, Writable }) => {${code}}`) as Snippet;
+    const rows = Array.from({ length: 50 }, (_, index) => String(index));
+    const stored: string[] = [];
+    const store = async (row: string) => stored.push(await sleep(3, row));
+    const finished = deferred();
+    const { session } = await startPool({
+      processingTimeoutMs,
+      serve: (served) => receive({ served, store, pipeline, Writable }).finally(() => finished.resolve()),
+    });
+    for (const row of rows) await session.send(row);
+    await Promise.all([session.close(), finished.promise]);
+    expect(stored).toEqual(rows);
+  },
+);
 
 test('a cookies function that throws ends only its session', async () => {
   const failure = new Error('no keys');

@@ -96,6 +96,7 @@ export class UnreadBudget {
       this.#maxPossibleBytes -= unreadBytes;
       this.#readers.delete(association);
       this.#host.log('warn', 'association aborted: its peer does not read', {
+        text: `the peer has left ${unreadBytes} bytes unread; check whether it is frozen or overloaded`,
         peer: association.remote,
         unreadBytes,
         behindMs,

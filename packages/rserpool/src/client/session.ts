@@ -380,7 +380,8 @@ export class Session
 
   #onClosed({ code, undelivered: [...undelivered] }: SessionClosed): void {
     const event = { code, undelivered };
-    const error = this.#failure ?? closedError(event, this.#attempts, this.#signal);
+    const error =
+      this.#failure ?? closedError(event, this.#attempts.what, this.#failoverObstacle(), this.#signal);
     if (code !== 'aborted' && undelivered.length > 0 && this.#hasSent)
       this.#warn(
         'messages not delivered',
@@ -440,7 +441,7 @@ export class Session
     const { obstacle } = this.#attempts;
     if (this.#lastDeparture !== 'rejected' || this.#layer !== undefined) return obstacle;
     const rejection =
-      'servers have rejected the session, because they are full or do not accept its state, which may have expired';
+      'servers have rejected the session, because they are full or do not accept its state, which may have expired or need another state key';
     return { ...obstacle, text: `${rejection}; ${obstacle.text}` };
   }
 
@@ -474,7 +475,8 @@ function inUse(what: string, why: string): RSerPoolError {
 
 function closedError(
   { code }: SessionClosed,
-  { what, obstacle }: Attempts,
+  what: string,
+  obstacle: Obstacle,
   signal: AbortSignal | undefined,
 ): RSerPoolError | undefined {
   if (code === 'closed') return undefined;

@@ -1,7 +1,7 @@
 import { waitAtMost } from '../waiting.ts';
 import type { ServedSession } from './served-session.ts';
 
-/** Lets a drain wait for what `serve` does after its client has closed the session, such as a commit after the loop. */
+/** Lets a drain wait for what `serve` does after either side has closed the session, such as a commit after the loop. */
 export class FinishingSessions {
   readonly #timeoutMs: number;
   readonly #finishing = new Set<Promise<void>>();
@@ -32,7 +32,7 @@ export class FinishingSessions {
     this.#unfinished.add(ref);
     this.#collected.register(session, ref);
     void served.then(() => this.#unfinished.delete(ref));
-    if (session.endReason !== 'closed') return;
+    if (!session.mayFinishWork) return;
     const finished = waitAtMost(served, this.#timeoutMs);
     this.#finishing.add(finished);
     await finished;

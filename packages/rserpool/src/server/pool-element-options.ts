@@ -166,7 +166,8 @@ export interface PoolElementOptions
   /**
    * After a client has closed its session, the time that the function `serve` gets for each remaining message. Then the session's signal is
    * aborted, and `send` fails. Set it above your slowest message. If you set it, the signal also waits that long for `serve` to return after
-   * its loop. It has no effect on calls. Default: 5,000, but 1,000 for a last message that is already being processed when the client closes.
+   * its loop. A drain waits that long for `serve` to return, whichever side has closed the session. It has no effect on calls.
+   * Default: 5,000, but 1,000 for a last message that is already being processed when the client closes.
    */
   readonly processingTimeoutMs?: number | undefined;
   /**

@@ -204,6 +204,12 @@ export class ServedSession
     return this.#ended.promise;
   }
 
+  /** Whether a drain waits for `serve` after the session's end. If the server has closed it, only messages are worth that. @internal */
+  get mayFinishWork(): boolean {
+    if (this.#endReason !== 'closed-by-server') return this.#endReason === 'closed';
+    return !this.#wasRejected && this.#inbox.readCount + this.#inbox.unreadCount > 0;
+  }
+
   /**
    * Runs `serve` in the session's own async context. Listeners also see what it enters before its first `await`.
    * @param onError gets what `serve` or a listener has thrown
@@ -270,7 +276,8 @@ export class ServedSession
 
   /**
    * Aborted when the session is over, so that work for it can stop. After the client's `close`, that is when the loop has read all
-   * messages. If you set `processingTimeoutMs`, `serve` then gets that much time to return first, as a stream pipeline needs.
+   * messages. If you set `processingTimeoutMs`, `serve` then gets that much time to return first. Do not pass the signal to work that
+   * must finish, such as a stream pipeline that stores the messages.
    */
   get signal(): AbortSignal {
     return this.#over.signal;
@@ -380,10 +387,10 @@ export class ServedSession
     this.#log('warn', 'messages still queued', text);
   }
 
-  /** Logs that a drain has ended while `serve` still works on the last message of a closed session, or after its loop. @internal */
+  /** Logs that a drain has ended while `serve` still works on the last message of an ended session, or after its loop. @internal */
   reportUnfinishedWork(): void {
     const { readCount, unreadCount } = this.#inbox;
-    if (!this.#isServing || this.#endReason !== 'closed' || readCount === 0 || unreadCount > 0) return;
+    if (!this.#isServing || this.#wasRejected || readCount === 0 || unreadCount > 0) return;
     const text =
       "the drain has ended before 'serve' returned; its work is lost if the process exits first, so raise the drain's timeout or 'processingTimeoutMs'";
     this.#log('warn', 'work unfinished', text);
@@ -422,8 +429,8 @@ export class ServedSession
         "to finish such work, set or raise 'processingTimeoutMs', and do not use session.send after the loop";
       this.#log('warn', 'work cancelled', `${cause}; ${advice}`);
     }
-    // A service that has returned without ever reading ignores its input on purpose, and a loop may outlive `serve`.
-    const hasStoppedReading = outcome !== 'returned' || (readCount > 0 && !isReading);
+    // A loop may outlive `serve`.
+    const hasStoppedReading = outcome !== 'returned' || !isReading;
     this.#reportUnread(hasStoppedReading ? unreadCount : 0);
   }
 
