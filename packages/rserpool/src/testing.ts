@@ -44,7 +44,7 @@ const name = 'test';
  * stops all of them.
  *
  * It checks that handlers are deterministic: each call with steps is replayed from its journal before it ends, and fails if the replay
- * differs. Set `interruptSteps` to test that steps are idempotent, too.
+ * differs. Run your tests a second time with `interruptSteps` to check that steps are idempotent, too.
  * @throws RSerPoolError for the same reasons as `serve`
  * @example
  * ```ts

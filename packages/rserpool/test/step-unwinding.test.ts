@@ -118,6 +118,25 @@ describe('interruptSteps', () => {
     ]);
   });
 
+  test('rejects a step name that changes in each run', async () => {
+    let runs = 0;
+    const pay = (_: undefined, call: Call) => call.step(`charge ${++runs}`, () => 1);
+    await using pool = await testPool({ pay }, options);
+    await expect(pool.pay()).rejects.toThrow("reaches step 'charge 2' instead of step 'charge 1'");
+  });
+
+  test('rejects a field that is set inside an earlier step', async () => {
+    class Order {
+      isPaid = false;
+      async run(_: undefined, call: Call): Promise<void> {
+        await call.step('charge', () => (this.isPaid = true));
+        await call.step('ship', () => 1);
+      }
+    }
+    await using pool = await testPool(Order, options);
+    await expect(pool.session().run()).rejects.toThrow('not deterministic');
+  });
+
   test('shows a transaction that spans steps', async () => {
     const committed: string[] = [];
     async function transfer(_: undefined, call: Call): Promise<void> {

@@ -8,13 +8,14 @@ import { CallTimeout } from './call-timeout.ts';
 import { checkCallOptions } from './check-options.ts';
 import type { Update, WireError } from './frames.ts';
 import { mayBeOffline } from './http-client.ts';
+import { borrowJournal } from './keyed-journals.ts';
 import type { PageLink } from './page-link.ts';
 import { PageSession } from './page-session.ts';
 import { RemoteRun } from './remote-run.ts';
 import { RequestFailure } from './request-failure.ts';
 import { RetryPolicy } from './retry-policy.ts';
 import type { RetryDecision } from './retry-policy.ts';
-import type { StoredCall } from './stored-entry.ts';
+import type { StoredCall, StoredEntry } from './stored-entry.ts';
 import { sleep } from './timers.ts';
 import type { CallOptions } from './types.ts';
 import { UnloadGuard } from './unload-guard.ts';
@@ -28,7 +29,7 @@ export interface Target {
   readonly group: CallGroup;
   readonly session: PageSession | undefined;
   /** The journals of unfinished calls that have a key and no session. */
-  readonly journals: Map<string, PageSession>;
+  readonly journals: Map<string, StoredEntry>;
 }
 
 /** What to call. `CallPurpose` explains the variants. */
@@ -175,11 +176,8 @@ export class PageCall implements CallOutput {
     const ended = this.#ended.signal;
     if (purpose === 'call' && session === undefined && call.key) {
       const name = JSON.stringify([call.method, call.input, call.key]);
-      this.#holder = journals.get(name) ?? this.#holder;
-      journals.delete(name);
-      ended.addEventListener('abort', () => {
-        if (this.#holder.entry.head.steps && this.#cleanup === undefined) journals.set(name, this.#holder);
-      });
+      const onEnd = borrowJournal(journals, name, this.#holder.entry);
+      ended.addEventListener('abort', () => onEnd(this.#cleanup !== undefined));
     }
     this.#record = new CallRecord({
       session: this.#holder,

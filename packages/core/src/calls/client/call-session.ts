@@ -123,8 +123,7 @@ export class CallSession implements CallOwner {
    */
   call(order: CallOrder, observer: CallObserver, repeats?: PendingCall): PendingCall {
     const call = new PendingCall(this.#client.nextId(), this, order, observer, repeats);
-    const shelved = this.#client.shelf.take(order);
-    call.journal ??= shelved;
+    call.journal ??= this.#client.shelf.copyFor(order);
     this.#calls.add(call);
     this.#wasIdle = false;
     if (this.#phase === 'closed' || this.#client.isClosed) call.fail(callFailures.closed);
@@ -387,6 +386,7 @@ export class CallSession implements CallOwner {
     }
     if (head.finished === true && !call.mustNotFinish) {
       call.isFinished = true;
+      this.#client.shelf.delete(call.order);
       call.journal = this.#state.journal = undefined;
     }
     if (head.type !== 'result' && head.type !== 'error') {

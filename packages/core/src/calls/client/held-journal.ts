@@ -9,6 +9,8 @@ export class HeldJournal {
   /** The method of its call. Undefined if it has come in a token, until a server has opened it. */
   method: string | undefined;
   #sizeBytes = 0;
+  /** How often its call has been resumed with a copy. */
+  #resumes = 0;
 
   constructor(segments: readonly Uint8Array[] = []) {
     this.segments = [...segments];
@@ -23,7 +25,15 @@ export class HeldJournal {
   copy(): HeldJournal {
     const copy = new HeldJournal(this.segments);
     copy.#sizeBytes = this.#sizeBytes;
+    copy.#resumes = this.#resumes + 1;
     return copy;
+  }
+
+  /** Compares two journals of one call. The later try counts, and of two that have overlapped, the one that has recorded more. */
+  isAheadOf(other: HeldJournal): boolean {
+    return this.#resumes === other.#resumes
+      ? this.#sizeBytes > other.#sizeBytes
+      : this.#resumes > other.#resumes;
   }
 
   /** @returns false if a server sends more than it may */
@@ -42,7 +52,8 @@ const entryBytes = 1_024;
 /**
  * The journals of unfinished calls without a state. Only a key tells that a later call is the same. The oldest make room.
  *
- * A call that has timed out still receives the outcomes of its running steps, so its journal can grow until the next call takes a copy.
+ * A call that has timed out still receives the outcomes of its running steps, so its journal can grow on the shelf.
+ * A journal stays there while its call is resumed, since an overlapping resume needs it too.
  */
 export class JournalShelf {
   readonly #entries = new Map<string, { readonly journal: HeldJournal; readonly sizeBytes: number }>();
@@ -51,6 +62,7 @@ export class JournalShelf {
   put(order: CallOrder, journal: HeldJournal): void {
     if (order.key === undefined || order.page !== undefined) return;
     const name = nameOf(order);
+    if (this.#entries.get(name)?.journal.isAheadOf(journal) === true) return;
     const sizeBytes = entryBytes + name.length + journal.sizeBytes;
     this.#remove(name);
     this.#entries.set(name, { journal, sizeBytes });
@@ -61,22 +73,27 @@ export class JournalShelf {
     }
   }
 
-  /** Counts a journal at its final size, unless it has been taken. */
+  /** Counts a journal at its final size, unless it has been replaced or deleted. */
   resize(order: CallOrder, journal: HeldJournal): void {
     if (this.#entries.get(nameOf(order))?.journal === journal) this.put(order, journal);
   }
 
-  take(order: CallOrder): HeldJournal | undefined {
-    return this.#entries.size === 0 || order.key === undefined || order.page !== undefined
-      ? undefined
-      : this.#remove(nameOf(order))?.copy();
+  copyFor(order: CallOrder): HeldJournal | undefined {
+    return this.#mayHold(order) ? this.#entries.get(nameOf(order))?.journal.copy() : undefined;
   }
 
-  #remove(name: string): HeldJournal | undefined {
+  delete(order: CallOrder): void {
+    if (this.#mayHold(order)) this.#remove(nameOf(order));
+  }
+
+  #mayHold(order: CallOrder): boolean {
+    return this.#entries.size > 0 && order.key !== undefined && order.page === undefined;
+  }
+
+  #remove(name: string): void {
     const entry = this.#entries.get(name);
     this.#entries.delete(name);
     this.#sizeBytes -= entry?.sizeBytes ?? 0;
-    return entry?.journal;
   }
 }
 

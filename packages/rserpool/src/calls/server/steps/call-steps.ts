@@ -86,8 +86,9 @@ export class CallSteps implements InvocationOwner {
       const invocation = (this.invocation = new Invocation(this));
       const result = await invocation.start(handle);
       if (result.type === 'ended') {
-        if ('thrown' in result.end) throw result.end.thrown;
-        return result.end.value;
+        if ('value' in result.end) return result.end.value;
+        this.#report?.onThrown(result.end.thrown);
+        throw result.end.thrown;
       }
       if (invocation.pendingHandler !== undefined) await this.#release(invocation.pendingHandler);
       if (result.type === 'halted') throw result.error;

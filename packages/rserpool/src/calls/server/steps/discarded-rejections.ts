@@ -4,6 +4,7 @@
 // A listener for 'unhandledRejection' would not do: it would disable Node's default for all other rejections, and the application's own
 // listener would still exit. So `process.emit` is wrapped, from the first discarded run on, and passes on everything else.
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { types } from 'node:util';
 import { nextTick, realProcess } from '@rserpool/transport';
 
 type Emit = (event: string | symbol, ...args: unknown[]) => boolean;
@@ -36,6 +37,7 @@ export function newDiscardError(): Error {
 
 export function isCausedByDiscard(reason: unknown, depth = 0): boolean {
   if (typeof reason !== 'object' || reason === null || depth > maxCauseDepth) return false;
+  if (types.isProxy(reason)) return false; // the placeholder of an unserialisable result throws when it is read
   return discardErrors.has(reason) || isCausedByDiscard(Reflect.get(reason, 'cause'), depth + 1);
 }
 

@@ -1,5 +1,6 @@
 // The cases in which continuing a call could double or contradict an effect. Only the application can resolve them.
 import type { ServedCall } from '@rserpool/core';
+import { isCausedByDiscard } from './discarded-rejections.ts';
 import { stepKeyOf } from './running-step.ts';
 import type { StepDefinition } from './step-execution.ts';
 import type { StepLog } from './step-log.ts';
@@ -68,7 +69,7 @@ export function divergenceOf(log: StepLog, reached: ReadonlySet<string>): Reconc
   const steps = [...log.requiredSteps].filter((name) => !reached.has(name)).slice(0, 10);
   if (steps.length === 0) return undefined;
   return new ReconciliationRequired(
-    `an earlier run threw after steps that may have undone its work, and this run would continue without them: ${steps.join(', ')}`,
+    `an earlier run completed steps that this run has not reached (${steps.join(', ')}), and then threw. They may be compensations, such as a refund, so it is unsafe to continue`,
     { steps },
   );
 }
@@ -76,6 +77,8 @@ export function divergenceOf(log: StepLog, reached: ReadonlySet<string>): Reconc
 /** Whether an exception of a handler is a programming error. An application's own subclass is thrown on purpose. */
 export function isBug(thrown: unknown, log: StepLog): boolean {
   if (typeof thrown !== 'object' || thrown === null) return false;
+  // The handler has awaited a promise that it shares with another call, whose run was discarded.
+  if (isCausedByDiscard(thrown)) return true;
   // `structuredClone` rejects the placeholder of an unserialisable result without using its traps.
   if (Reflect.get(thrown, 'name') === 'DataCloneError')
     return log.startedSteps.some((name) => log.outcomesOf(name)[0]?.kind === 'unserialisable');

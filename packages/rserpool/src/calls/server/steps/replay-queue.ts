@@ -4,7 +4,8 @@ type Deliver = (outcome: Outcome) => void;
 
 /**
  * Orders the outcomes that a handler waits for. They are delivered one at a time in journal order, so parallel steps settle in the same
- * order in every run, and `Promise.race` always has the same winner.
+ * order in every run, and `Promise.race` has the same winner. That holds only for steps that the handler has reached: the
+ * queue does not wait for a branch that is delayed outside of steps.
  */
 export class ReplayQueue {
   /** Requests for outcomes that the journal does not have yet, by step name. */

@@ -4,6 +4,7 @@ import type { EncodedValue, KeyOrder, ServedCall } from '@rserpool/core';
 import { Cancellation } from '../cancellation.ts';
 import type { ParentCall } from '../../parent-call.ts';
 import { digest } from '../state-keys.ts';
+import { cancellableParts } from './cancellable-parts.ts';
 import type { Outcome } from './step-log.ts';
 import type { StreamFunction, StreamStep } from './step-types.ts';
 
@@ -127,7 +128,7 @@ export class RunningStep implements ParentCall {
       throw new TypeError(
         "its source must return an iterable, such as a generator. For a single value, use 'call.step'.",
       );
-    for await (const part of parts) {
+    for await (const part of cancellableParts(parts, this.signal)) {
       if (isBehind()) yield part;
       else if (textOfValue(part, 'part') === this.#recorded[repeated]?.text) repeated++;
       else break;

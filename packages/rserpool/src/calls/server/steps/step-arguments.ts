@@ -18,6 +18,10 @@ const optionChecks: Checks<StepOptions> = {
 
 /** Checks the arguments of `call.step` or `call.stream`. @returns a copy of the options @throws Error that names the mistake */
 export function checkStepArguments(name: unknown, action: unknown, options: unknown): StepOptions {
+  if (typeof name === 'string' && action instanceof Promise)
+    throw new TypeError(
+      `step '${name}' got a promise instead of a function, so its work has started outside of the step. Pass '() => work()' instead of 'work()'.`,
+    );
   if (typeof name !== 'string' || name.length > maxNameLength || typeof action !== 'function')
     throw new TypeError(`a step takes a name of up to ${maxNameLength} characters, and a function`);
   if (options === undefined || options === null) return {};

@@ -57,6 +57,8 @@ export class StepRun implements ExecutorOwner {
   #openTasks = 0;
   #isScheduled = false;
   #advances = 0;
+  /** The journal index of the last outcome that `call.step` has delivered. */
+  #lastStepIndex = -1;
   /** Limits `stopping`, or the wait of {@link #settle}. */
   #timer: Timer | undefined;
 
@@ -91,6 +93,8 @@ export class StepRun implements ExecutorOwner {
     this.#openTasks++;
     const outcome = await delivered;
     this.#openTasks--;
+    if (outcome.index < this.#lastStepIndex) this.#logReordered(name);
+    this.#lastStepIndex = outcome.index;
     return this.#decode(name, outcome);
   }
 
@@ -164,6 +168,7 @@ export class StepRun implements ExecutorOwner {
     // An interrupted step loses its result, and an interrupted source has to continue after its first part.
     if (!isInterrupted || outcome.kind === 'part') this.#queue.onRecorded(name, log.record(name, outcome));
     if (isInterrupted && this.startsSteps) {
+      checks.onInterrupted();
       status.restartTimeout();
       this.#stop({ type: 'rerun' });
     }
@@ -273,6 +278,14 @@ export class StepRun implements ExecutorOwner {
       key,
       steps: steps.slice(0, 10).join(', '),
     });
+  }
+
+  /** Waiting for the late step instead could deadlock: it may need a lock that another branch holds until that gets its outcome. */
+  #logReordered(step: string): void {
+    const { host, method, key } = this.#context.served;
+    const text =
+      'A replay reached this step late, so steps completed in another order than before. That is harmless unless the handler depends on the order, as with Promise.race.';
+    host.log('warn', 'steps reordered', { text, method, key, step });
   }
 
   #haltIfDiverged(): void {

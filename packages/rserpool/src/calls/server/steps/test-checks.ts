@@ -17,10 +17,8 @@ interface Point {
   readonly digest: string;
 }
 
-type Mode =
-  | { readonly name: 'recording' }
-  | { readonly name: 'replay-requested' }
-  | { readonly name: 'replaying'; passed: number };
+/** After `interrupted`, the next run must repeat the points so far, and records those that follow. */
+type Mode = 'recording' | 'interrupted' | 'replay-requested' | 'replaying';
 
 /** What `testPool` does to one call with steps: it replays the finished run and compares the two, and it can interrupt each step. */
 export class TestChecks {
@@ -28,8 +26,10 @@ export class TestChecks {
   readonly #interrupted = new Set<string>();
   /** Sources that have not read `parts`, and so must be able to repeat them. */
   readonly #repeatingSources = new Set<string>();
-  #mode: Mode = { name: 'recording' };
+  #mode: Mode = 'recording';
   #points: Point[] = [];
+  /** How many of the points the current run has passed. */
+  #passed = 0;
   #state: object = {};
 
   constructor(options: StepTestOptions) {
@@ -39,10 +39,11 @@ export class TestChecks {
   /** @param state the handler's `this`, if that is a session's state */
   onRun(state: object = {}): void {
     this.#state = state;
-    if (this.#mode.name === 'replay-requested') this.#mode = { name: 'replaying', passed: 0 };
+    this.#passed = 0;
+    if (this.#mode === 'replay-requested') this.#mode = 'replaying';
     else {
-      this.#mode = { name: 'recording' };
-      this.#points = [];
+      if (this.#mode !== 'interrupted') this.#points = [];
+      this.#mode = 'recording';
       this.#repeatingSources.clear();
     }
   }
@@ -54,10 +55,14 @@ export class TestChecks {
     return true;
   }
 
+  onInterrupted(): void {
+    this.#mode = 'interrupted';
+  }
+
   /** The handler has ended. @returns undefined if this run was the replay */
   requestReplay(): RunResult | undefined {
-    if (this.#mode.name === 'replaying') return undefined;
-    this.#mode = { name: 'replay-requested' };
+    if (this.#mode === 'replaying') return undefined;
+    this.#mode = 'replay-requested';
     return { type: 'rerun', delayMs: replayPauseMs };
   }
 
@@ -65,11 +70,11 @@ export class TestChecks {
   compare(label: string, value: unknown): string | undefined {
     const values: unknown[] = [value, ...Object.entries(this.#state)];
     const point = { label, digest: digest(values.map(textIfData).sort().join('\n')) };
-    if (this.#mode.name !== 'replaying') {
+    const index = this.#passed++;
+    if (this.#mode !== 'replaying' && index === this.#points.length) {
       this.#points.push(point);
       return undefined;
     }
-    const index = this.#mode.passed++;
     const first = this.#points[index];
     if (first?.label === label && first.digest === point.digest) return undefined;
     const lastStep = this.#points.slice(0, index).findLast((earlier) => earlier.label.includes("'"));
@@ -88,7 +93,7 @@ export class TestChecks {
 
   /** Does what a failover before a source's last part would do. @returns undefined if this source needs no check now */
   checkSource(context: StepContext, name: string, source: Source): Promise<unknown> | undefined {
-    if (this.#mode.name !== 'replaying' || !this.#repeatingSources.delete(name)) return undefined;
+    if (this.#mode !== 'replaying' || !this.#repeatingSources.delete(name)) return undefined;
     const recorded = context.log.outcomesOf(name).filter(({ kind }) => kind === 'part');
     const parts = new RunningStep(context, name, recorded.slice(0, -1)).newParts(source);
     return parts.next().then(() => parts.return(undefined));

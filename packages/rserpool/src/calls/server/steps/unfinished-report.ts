@@ -1,5 +1,6 @@
 import type { LogLevel } from '@rserpool/core';
 import { callAuditEvents } from '../../../log.ts';
+import { isTerminalError } from '../inner-errors.ts';
 import { stepKeyOf } from './running-step.ts';
 import type { StepContext } from './step-context.ts';
 import type { StepMonitor } from './step-monitor.ts';
@@ -15,6 +16,8 @@ export class UnfinishedReport {
   readonly #context: StepContext;
   readonly #monitor: StepMonitor;
   #isReported = false;
+  /** The handler's last exception was neither its own CallError nor the end of a stream that its reader has left. */
+  #isErrorUnexpected = false;
 
   constructor(context: StepContext, monitor: StepMonitor) {
     const { journal, log } = context;
@@ -25,6 +28,10 @@ export class UnfinishedReport {
     // A call that is cut off gets `onCancel` right after its journal closes, and that knows the reason.
     journal.onClose = () =>
       void Promise.resolve().then(() => context.cancellation.context.run(() => this.#onEnd()));
+  }
+
+  onThrown(thrown: unknown): void {
+    this.#isErrorUnexpected = !isTerminalError(thrown) && thrown !== this.#context.stopError();
   }
 
   onCancel(hasMoved: boolean): void {
@@ -50,6 +57,8 @@ export class UnfinishedReport {
     if (!journal.isFinished) this.#onUnfinished('The call failed.');
     else if (log.hasMark('diverged'))
       return; // it has logged 'steps left out', and an operator should still look at it
+    else if (journal.outcome === 'threw' && this.#isErrorUnexpected)
+      return; // its remaining steps will never run
     else if (log.hasMark('retried')) {
       if (this.#reportOnce('warn', callAuditEvents.recovered, text))
         this.#monitor.meter?.onRecovered(served.method);
