@@ -54,12 +54,18 @@ async function startPool<H extends object>(
 type Style = 'restarts' | 'reads call.received' | 'has checkpoints' | 'has steps';
 
 /** Each server but the last hangs after its share, and is killed. The last one can get the end of the previous share wrong. */
-async function download(client: string, route: string, style: Style, fault?: 'other byte' | 'fewer items') {
+async function download(
+  client: string,
+  route: string,
+  styles: Style | Style[],
+  fault?: 'other byte' | 'fewer items',
+) {
   const servers = route.split(' > ');
   const starts: number[] = [];
   const steps: number[] = [];
   const handlersOf = (turn: number) => ({
     async *read(_: undefined, call: Call) {
+      const style = Array.isArray(styles) ? styles[turn] : styles;
       const isLast = turn === servers.length - 1;
       const start = style === 'reads call.received' || style === 'has checkpoints' ? call.received : 0;
       starts.push(start);
@@ -79,7 +85,7 @@ async function download(client: string, route: string, style: Style, fault?: 'ot
   const { pool, next } = await startPool(
     client,
     handlersOf,
-    style === 'has steps' ? { strict: true, methods: ['read'] } : {},
+    styles === 'has steps' ? { strict: true, methods: ['read'] } : {},
   );
   const digests: string[] = [];
   await next(servers[0]);
@@ -147,6 +153,20 @@ describe.each([
     }
     await next(servers[0]);
     expect(await pool.write(parts())).toBe(expected.digest('hex'));
+  });
+});
+
+describe.each(['today > 0.4 > today', 'today > 0.4 > 0.4'])('with the servers %s', (route) => {
+  test.each<Style[]>([
+    ['restarts', 'reads call.received', 'restarts'],
+    ['reads call.received', 'reads call.received', 'restarts'],
+    ['reads call.received', 'has checkpoints', 'has checkpoints'],
+  ])('items are compared if the handler %s, then %s, then %s', async (...styles) => {
+    expect(await download('today', route, styles)).toMatchObject({ digests: digestsUpTo(210) });
+    expect(await download('today', route, styles, 'other byte')).toEqual({
+      digests: digestsUpTo(140),
+      code: 'stream-diverged',
+    });
   });
 });
 

@@ -22,7 +22,7 @@ export const wrongHandover: CallFailure = {
   done: 'perhaps',
 };
 
-/** Stands between an older server and the call, until that server has reached the reader's position. */
+/** Stands between an older server and the call, for as long as their checksums differ. */
 export interface HandoverFilter {
   /** The most items that the server may be told are taken. */
   readonly maxCredit: number;
@@ -81,15 +81,21 @@ export function filterOf(
   const isGuess = mayCorrect && resume.checkpoint === undefined && hasWordsTag(expected.checksum);
   if (handover.type === 'replay') return new ItemReplay(expected, handover.head, isGuess, observer);
   if (handover.type === 'unchecked') return undefined;
+  // This server adds bytes to a checksum over words, which no run from the first item can reproduce. So the client keeps its own
+  // checksum, unless there is a checkpoint: later runs start there, with the server's.
+  const asServer = new ItemChecksum('bytes', expected.received, expected.checksum);
   return {
     maxCredit: Infinity,
     translate(answer) {
-      const { head, value } = answer;
+      const { head, value, encoded } = answer;
+      const mayHaveRestarted = isGuess && asServer.count === expected.received;
       // If the handler has started from its first item after all, the server has compared two different kinds of checksum.
-      if (isGuess && head.type === 'error' && failureOf(value).code === callFailures.streamDiverged)
+      if (mayHaveRestarted && head.type === 'error' && failureOf(value).code === callFailures.streamDiverged)
         return answerOf({ ...head, resume: resumeText({ ...resume, prologue: undefined }) }, wrongHandover);
-      if (head.type === 'item' || head.commit !== undefined)
-        observer.onCaughtUp(new ItemChecksum('bytes', expected.received, expected.checksum));
+      const { checkpoint } = head.resume === undefined ? resume : readResume(head.resume);
+      const hasAdvanced = head.type === 'item' || head.commit !== undefined;
+      if (hasAdvanced && checkpoint !== undefined) observer.onCaughtUp(asServer);
+      else if (head.type === 'item') asServer.add(encoded);
       return answer;
     },
   };
