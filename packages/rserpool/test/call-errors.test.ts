@@ -140,3 +140,8 @@ test("two copies of the package understand each other's errors", async () => {
   expect(await failureOf(pool.fail('cause'))).toEqual(['failed', undefined]);
   expect(await failureOf(pool.fail('inner'))).toEqual(['failed', false]);
 });
+
+test('an AggregateError without a message gives the messages of its errors', async () => {
+  const query = () => Promise.reject(new AggregateError([new Error('no IPv6'), new Error('no IPv4')]));
+  await expect((await servedPool({ query })).pool.query()).rejects.toThrow('no IPv6; no IPv4');
+});

@@ -200,6 +200,15 @@ function hide(target: object, name: PropertyKey, value: string | boolean): void 
 }
 
 export function messageOf(thrown: unknown): string {
+  const message = ownMessageOf(thrown);
+  // Node throws an AggregateError without a message if it cannot connect to any address of a host.
+  const errors: unknown = message === '' && types.isNativeError(thrown) && Reflect.get(thrown, 'errors');
+  return Array.isArray(errors) ? errors.slice(0, maxListedErrors).map(ownMessageOf).join('; ') : message;
+}
+
+const maxListedErrors = 5;
+
+function ownMessageOf(thrown: unknown): string {
   if (thrown instanceof Error || types.isNativeError(thrown)) return thrown.message;
   if (typeof thrown === 'string') return thrown;
   const message: unknown = Object.getOwnPropertyDescriptor(thrown ?? {}, 'message')?.value;
