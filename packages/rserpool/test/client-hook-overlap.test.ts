@@ -1,8 +1,11 @@
+import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { CallError } from '../src/index.ts';
 import type { ClientHook } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
-import { all, servedPool } from './calls-world.ts';
+import { all, failureOf, servedPool } from './calls-world.ts';
+import { until } from '@rserpool/testkit/until';
 
 async function* list(): AsyncGenerator<number> {
   for (const number of [1, 2, 3, 4]) yield await sleep(30, number);
@@ -13,21 +16,111 @@ class Numbers {
   }
 }
 const twice: ClientHook = (_, next) => Promise.any([next(), next()]);
+const retries: ClientHook = (_, next) => next().catch(next);
 
 test.each<[string, ClientHook]>([
   ['hedges', (_, next) => Promise.any([next(), sleep(70).then(next)])],
   ['does not return its try', (_, next) => void next()],
+  ['wraps its result', async (_, next) => ({ data: await next() })],
 ])('a stream is complete if a client hook %s', async (_, around) => {
   const pool = (await servedPool({ list })).newClient({ around });
   expect(await all(pool.list())).toEqual([1, 2, 3, 4]);
 });
 
-test('two tries at once fail a stream instead of truncating it', async () => {
-  const pool = (await servedPool(Numbers)).newClient({ around: twice });
-  const error = { code: 'invalid-argument' };
-  await expect(all(pool.session().list())).rejects.toMatchObject({ errors: [error, error] });
+test('two tries at once give each item once', async () => {
+  const session = (await servedPool(Numbers)).newClient({ around: twice }).session();
   const stateless = (await servedPool({ list })).newClient({ around: twice });
-  await expect(all(stateless.list())).rejects.toMatchObject({ errors: [error, error] });
+  for (const client of [session, stateless]) {
+    expect(await all(client.list())).toEqual([1, 2, 3, 4]);
+    expect(await all(await Promise.resolve(client.list()))).toEqual([1, 2, 3, 4]);
+  }
+});
+
+test('leaving an awaited stream closes the handlers of all tries', async () => {
+  let open = 0;
+  async function* endless(): AsyncGenerator<number> {
+    open++;
+    try {
+      for (;;) yield* list();
+    } finally {
+      open--;
+    }
+  }
+  const pool = (await servedPool({ endless })).newClient({ around: twice });
+  for await (const number of await Promise.resolve(pool.endless())) if (number === 2) break;
+  await until(() => open === 0);
+  expect(open).toBe(0);
+});
+
+test("a hook's fallback does not truncate a running stream", async () => {
+  const fallback = deferred<string>();
+  const around: ClientHook = (_, next) => Promise.race([next(), fallback.promise]);
+  const pool = (await servedPool({ list })).newClient({ around });
+  expect(await all(pool.list(), () => fallback.resolve('fallback'))).toEqual([1, 2, 3, 4]);
+});
+
+test("a hook that swallows a stream's error ends the stream, with a warning", async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  async function* broken(): AsyncGenerator<number> {
+    yield* list();
+    throw new CallError('down', '');
+  }
+  const pool = (await servedPool({ broken })).newClient({ around: (_, next) => next().catch(() => -1) });
+  expect(await all(pool.broken())).toEqual([1, 2, 3, 4, -1]);
+  expect(JSON.stringify(warn.mock.calls)).toContain('Rethrow the error');
+});
+
+const put = (parts: AsyncIterable<unknown>): Promise<unknown[]> => all(parts);
+
+test('an upload is complete if a client hook hedges in the middle of it', async () => {
+  const begun = deferred();
+  async function* parts(): AsyncGenerator<number> {
+    begun.resolve();
+    yield* list();
+  }
+  const around: ClientHook = (_, next) => Promise.any([next(), begun.promise.then(next)]);
+  expect(await (await servedPool({ put })).newClient({ around }).put(parts())).toEqual([1, 2, 3, 4]);
+});
+
+test("the retry of an upload reports the first try's error", async () => {
+  const pool = (await servedPool({ put })).newClient({ around: retries });
+  const call = pool.put(Readable.from([Buffer.alloc(2_000_000)]));
+  await expect(call).rejects.toMatchObject({ code: 'upload-lost', cause: { code: 'invalid-argument' } });
+  await expect(call).rejects.toThrow('smaller chunks');
+});
+
+test("two tries at once run a method in 'once' one time", async () => {
+  let runs = 0;
+  const { newClient } = await servedPool({ send: () => ++runs }, { once: ['send'] });
+  const pool = newClient({ around: (_, next) => Promise.allSettled([next(), next()]) });
+  expect(await pool.send()).toMatchObject([{ value: 1 }, { reason: { code: 'perhaps-done' } }]);
+  expect(runs).toBe(1);
+});
+
+test('a retry that was never sent is done if the first try completes', async () => {
+  const stop = new AbortController();
+  class Counter {
+    count = 0;
+    add(): number {
+      stop.abort();
+      return ++this.count;
+    }
+  }
+  const counter = (await servedPool(Counter)).newClient({ around: retries }).session();
+  expect(await failureOf(counter.add(undefined, { signal: stop.signal }))).toEqual(['aborted', true]);
+  expect(await counter.add()).toBe(2);
+});
+
+test('closing a client leaves no unhandled rejection of a try that its hook has dropped', async () => {
+  const onRejection = vi.fn();
+  process.on('unhandledRejection', onRejection);
+  onTestFinished(() => void process.off('unhandledRejection', onRejection));
+  const pool = (await servedPool({ get: () => 1 })).newClient({ around: (_, next) => void next() });
+  await pool.get();
+  await pool.close();
+  await sleep(0);
+  expect(onRejection).not.toHaveBeenCalled();
 });
 
 test('a client hook that waits beyond the timeout is logged, and keeps its result', async () => {

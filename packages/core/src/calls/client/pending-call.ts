@@ -130,7 +130,8 @@ export class PendingCall {
     this.#firstId = repeats.#firstId ?? repeats.id;
     this.#key = repeats.#key;
     this.#keyOrder = repeats.#keyOrder;
-    this.#attempts = repeats.#attempts;
+    // An overlapping try that is still queued will be sent too. Only one may be the first attempt, or a `once` method would run twice.
+    this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
     this.#oldAttempt = repeats.#oldAttempt;
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;

@@ -246,7 +246,7 @@ export class CallServer implements ServedSessionHandler {
     if (attempt > 1 && service.once.has(method))
       return {
         code: callFailures.perhapsDone,
-        message: `${method}: the server failed during the call, which may have run. The method is listed in 'once', so it was not retried; check its outcome before you repeat it.`,
+        message: `${method}: an earlier attempt may have run, before a failover or a hook's retry. The method is listed in 'once', so it was not run again; check its outcome before you repeat it.`,
       };
     return undefined;
   }

@@ -14,6 +14,7 @@ import type { CallOptions } from '../call-types.ts';
 import type { CallingPool } from './calling-pool.ts';
 import { checkMeta } from '../hooks.ts';
 import { ItemReader } from './item-reader.ts';
+import type { OutgoingCall } from './outgoing-call.ts';
 import { isParentCall } from '../parent-call.ts';
 import type { ParentCall } from '../parent-call.ts';
 import { Upload } from './upload.ts';
@@ -73,8 +74,8 @@ export class CallRequest {
   readonly reader = new ItemReader();
   /** It saves the session, whatever methods the servers have. */
   isSave = false;
-  /** A try of it has begun. */
-  wasSent = false;
+  /** The try whose key and progress a hook's next try takes over. Undefined until one has begun. */
+  lastBegun: OutgoingCall | undefined;
 
   /** @throws TransportError for an input that cannot travel */
   constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {

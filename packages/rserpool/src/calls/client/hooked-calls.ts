@@ -104,10 +104,10 @@ function triesOf(
 ): () => Promise<unknown> {
   const { session } = request.target;
   let ready = before;
-  let earlier: OutgoingCall | undefined;
   let stateBefore: number | undefined;
   const begin = async (outgoing: OutgoingCall, turn: typeof ready): Promise<void> => {
     if (turn !== undefined) await turn;
+    const earlier = request.lastBegun;
     const isOrdered = session !== undefined || request.reader.isIterated || earlier?.hasSteps === true;
     const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
     const hasCounted = outcome !== undefined && 'result' in outcome && session?.stateNumber !== stateBefore;
@@ -117,19 +117,22 @@ function triesOf(
       outgoing.onEnd({ failure: { code: callFailures.stateConflict, message }, done: true });
     } else if (hasCounted || (outcome !== undefined && earlier?.isFinished === true)) outgoing.onEnd(outcome);
     else if (request.upload?.hasBegun === true) {
-      const message = `${request.method}: a hook cannot retry a call whose upload has been read. Make a new call with a new upload.`;
-      outgoing.onEnd({ failure: { code: callFailures.uploadLost, message }, done: undefined });
+      const cause = await earlier?.result.then(
+        () => undefined,
+        (thrown: unknown) => thrown,
+      );
+      outgoing.failWithoutUpload(cause);
     } else if (outgoing.begin(earlier)) {
       stateBefore = session?.stateNumber;
-      earlier = outgoing;
-      request.wasSent = true;
+      request.lastBegun = outgoing;
     }
   };
   return function next(): Promise<unknown> {
     checkMeta(call.meta);
     const { reader } = request;
-    // Only one try can feed the reader. An overlapping one is needed only if that fails.
-    if (reader.isIterated && reader.call?.isSettled === false) return reader.call.result.catch(next);
+    // Only one try can feed the reader or read the upload. An overlapping one is needed only if that fails.
+    const isExclusive = reader.isIterated || reader.isStream || request.upload !== undefined;
+    if (isExclusive && reader.call?.isSettled === false) return reader.call.result.catch(next);
     const outgoing = new OutgoingCall(request, call);
     ready = begin(outgoing, ready);
     return outgoing.result;

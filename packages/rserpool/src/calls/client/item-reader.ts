@@ -1,4 +1,5 @@
 import { IncomingQueue } from '@rserpool/transport';
+import { warnOnce } from '../../compatibility/deprecations.ts';
 import { retraced } from '../call-error.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 
@@ -15,9 +16,11 @@ export function itemQueue(): ItemQueue {
 
 /** Hands the items of a stream to the application. */
 export class ItemReader {
-  /** The last try of the call. */
+  /** The try that feeds the stream, or else the last one. */
   call: OutgoingCall | undefined;
   isIterated = false;
+  /** A server has said that the call is a stream. */
+  isStream = false;
   /** The application has left its loop. */
   hasLeft = false;
   /** Its steps end behind the items that were read, so it gets none of those that have arrived ahead. */
@@ -28,7 +31,8 @@ export class ItemReader {
   asked = 0;
   #queue: ItemQueue | undefined;
   #iterator: AsyncIterator<unknown> | undefined;
-  #giveStream: (() => unknown) | undefined;
+  #giveStream: (() => void) | undefined;
+  #end: Promise<unknown> | undefined;
 
   push(value: unknown): void {
     (this.#queue ??= itemQueue()).push({ value });
@@ -37,6 +41,7 @@ export class ItemReader {
 
   /** The server says that the call is a stream. */
   beginStream(): void {
+    this.isStream = true;
     this.onStream?.();
     this.#giveStream?.();
     this.#giveStream = undefined;
@@ -50,7 +55,11 @@ export class ItemReader {
     };
     const answer = new Promise((resolve, reject) => {
       // V8 puts a function that is written straight into a property in the old generation, where it would keep the result alive.
-      const giveStream = (): unknown => this.isIterated || resolve({ [Symbol.asyncIterator]: iterate });
+      const giveStream = (): void => {
+        if (this.isIterated) return;
+        this.#endOf(result).catch(() => undefined); // the loop gets the error
+        resolve({ [Symbol.asyncIterator]: iterate });
+      };
       this.#giveStream = giveStream;
       const fail = (thrown: unknown): void => {
         void handled.then(resolve); // never takes effect, but leads V8 from this function to those that await the answer
@@ -63,6 +72,32 @@ export class ItemReader {
     return answer;
   }
 
+  /** Resolves when no more items will arrive, with a last one if there is any. It must watch the hooks from the stream's start. */
+  #endOf(result: Promise<unknown>): Promise<unknown> {
+    return (this.#end ??= result.then((value) => this.#lastItemOf(value)));
+  }
+
+  /** @param value what the hooks have returned, or without hooks the server's result */
+  async #lastItemOf(value: unknown): Promise<unknown> {
+    const { call } = this;
+    if (call === undefined) return value;
+    // A hook may return without waiting for its try, whose items are still to come.
+    if (!call.isSettled)
+      return this.isStream || value === undefined ? this.#lastItemOf(await call.result) : value;
+    try {
+      const served = await call.result;
+      return this.isStream && served === undefined ? undefined : value;
+    } catch {
+      // Released programs may end their streams this way on purpose, so it cannot be an error.
+      if (!this.hasLeft)
+        warnOnce(
+          "a client's 'around' hook has caught the error of a stream, so its reader cannot tell that items are missing. Rethrow the error.",
+          'Warning',
+        );
+      return value;
+    }
+  }
+
   /** The items of a stream; for other methods the result. */
   #iterate(result: Promise<unknown>): AsyncIterator<unknown, undefined> {
     const queue = (this.#queue ??= itemQueue());
@@ -70,11 +105,9 @@ export class ItemReader {
       queue.end(error instanceof Error ? error : new Error(String(error)));
     const end = (value: unknown): void => {
       if (value !== undefined) queue.push({ value });
-      // A hook may return without waiting for its last try, whose items are still to come.
-      if (value === undefined && this.call?.isSettled === false) this.call.result.then(end, fail);
-      else queue.end();
+      queue.end();
     };
-    result.then(end, fail);
+    this.#endOf(result).then(end, fail);
     this.isIterated = true;
     this.call?.onAsked();
     const next = async (): Promise<IteratorResult<unknown, undefined>> => {

@@ -33,6 +33,8 @@ export class OutgoingCall implements CallObserver {
   /** It may come long after the application has got an error. */
   #outcome: CallOutcome | undefined;
   #ended: Deferred<CallOutcome> | undefined;
+  /** Earlier tries that were still open when a hook made this one. Cleared once this one feeds the reader. */
+  #overlapped: OutgoingCall[] | undefined;
 
   constructor(request: CallRequest, hooked?: ClientCall) {
     const { options, parent, target, reader } = request;
@@ -46,6 +48,7 @@ export class OutgoingCall implements CallObserver {
     this.#isDeadlineExplicit = options.timeoutMs !== undefined || leftMs < Infinity;
     this.#deadlineMs =
       this.#isDeadlineExplicit || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
+    this.#overlapped = reader.call && reader.call.#openTries();
     reader.call = this;
     parent?.countInner(1);
     parent?.countInnerEffects?.(1);
@@ -105,6 +108,13 @@ export class OutgoingCall implements CallObserver {
     return true;
   }
 
+  /** Fails a retry whose upload an earlier try has read. @param cause the error of that try, if it has failed */
+  failWithoutUpload(cause: unknown): void {
+    const text = 'a hook cannot retry a call whose upload has been read. Make a new call with a new upload.';
+    const reason = cause === undefined ? '' : ` The earlier try failed with: ${messageOf(cause)}`;
+    this.#giveUp(callFailures.uploadLost, text + reason, cause);
+  }
+
   /** The application iterates over the answer. */
   onAsked(): void {
     const { reader } = this.#request;
@@ -145,15 +155,14 @@ export class OutgoingCall implements CallObserver {
   }
 
   onStream(): void {
+    this.#claimReader();
     if (this.#request.reader.call === this) this.#request.reader.beginStream();
   }
 
   onItem(value: unknown): void {
     const { reader, target } = this.#request;
-    if (reader.call !== this) {
-      this.#onItemDropped();
-      return;
-    }
+    this.#claimReader();
+    if (reader.call !== this) return;
     try {
       reader.push(target.pool.rules.receive(value, 'item'));
     } catch (thrown) {
@@ -180,7 +189,9 @@ export class OutgoingCall implements CallObserver {
     const feeding = this.context.run(() => upload.feed(pending, onPart));
     feeding.catch((thrown: unknown) => {
       const code = thrown instanceof TransportError ? ErrorCode.invalidArgument : ErrorCode.aborted;
-      this.#giveUp(code, `the upload failed: ${messageOf(thrown)}`, thrown);
+      const isTooLarge = thrown instanceof TransportError && thrown.code === 'message-size';
+      const advice = isTooLarge ? '. Split the data into smaller chunks.' : '';
+      this.#giveUp(code, `the upload failed: ${messageOf(thrown)}${advice}`, thrown);
     });
   }
 
@@ -230,13 +241,29 @@ export class OutgoingCall implements CallObserver {
     }
   }
 
-  /** A try that is queued behind this one would resume after the dropped item, so both fail. */
-  #onItemDropped(): void {
-    const later = this.#request.reader.call;
-    if (this.#isSettled || later === undefined || later.#pending !== undefined) return;
-    const text = "a hook called 'next' twice at once for a stream. Await 'next' before calling it again.";
-    later.#giveUp(ErrorCode.invalidArgument, text);
-    this.#giveUp(ErrorCode.invalidArgument, text);
+  #openTries(): OutgoingCall[] {
+    return [...(this.#overlapped ?? []), this].filter((call) => !call.#isSettled);
+  }
+
+  /** Of overlapping tries, the first one that streams feeds the reader. The others are cancelled, and share its result. */
+  #claimReader(): void {
+    const { reader } = this.#request;
+    if (this.#isSettled || (reader.call === this && this.#overlapped === undefined)) return;
+    const tries = (reader.call ?? this).#openTries();
+    this.#overlapped = undefined;
+    reader.call = this.#request.lastBegun = this;
+    for (const other of tries) if (other !== this) other.#follow(this);
+    if (reader.hasLeft)
+      this.leave().catch(() => undefined); // no reader is left to get an error
+    else if (reader.isIterated) this.onAsked();
+  }
+
+  #follow(winner: OutgoingCall): void {
+    this.#settle();
+    this.#result.resolve(winner.result);
+    const failure = { code: callFailures.withdrawn, message: 'another try delivers the stream' };
+    if (this.#pending === undefined) this.onEnd({ failure, done: undefined });
+    else this.#pending.cancel();
   }
 
   #tell(event: string, emit: () => unknown): void {
@@ -261,12 +288,14 @@ export class OutgoingCall implements CallObserver {
   /** The application need not wait until the server has said whether the call was done. */
   #giveUp(code: string, text: string, cause?: unknown): void {
     if (this.#isSettled) return;
-    const { method, reader, parent, target } = this.#request;
+    const { method, reader, parent, target, lastBegun } = this.#request;
     const message = `${method}: ${text}`;
-    const error = errorOfCall(
-      this.#request,
-      new CallError(code, message, { done: this.outcome.then(doneOf), cause }),
-    );
+    // A retry that has not begun is done if the try before it completes.
+    const done =
+      this.#pending === undefined && lastBegun !== undefined
+        ? lastBegun.outcome.then((outcome) => doneOf(outcome) === true || undefined)
+        : this.outcome.then(doneOf);
+    const error = errorOfCall(this.#request, new CallError(code, message, { done, cause }));
     const isStream = reader.isIterated || this.#pending?.phase === 'streaming';
     const leaves = code === ErrorCode.aborted && isStream && parent?.isInterrupted !== true;
     if (!leaves || this.#pending?.journal === undefined) {
@@ -280,12 +309,14 @@ export class OutgoingCall implements CallObserver {
     }
     const reason = code === ErrorCode.timeout || isTimeoutError(cause) ? 'timeout' : 'cancelled';
     if (this.#pending !== undefined) this.#pending.cancel(leaves ? reader.asked : undefined, reason);
-    else this.onEnd({ failure: { code, message }, done: this.#request.wasSent ? undefined : false });
+    else this.onEnd({ failure: { code, message }, done: lastBegun === undefined ? false : undefined });
   }
 
   #reject(error: CallError): void {
     if (this.#pending?.journal !== undefined) markUnfinished(error);
     this.#result.reject(error);
+    // Closing a client must not crash the process because a hook has not awaited its try.
+    if (this.#hooked !== undefined && error.code === callFailures.closed) this.result.catch(() => undefined);
   }
 
   #settle(isDone = false): void {
