@@ -46,6 +46,41 @@ describe('behind a load balancer', () => {
     },
   );
 
+  test('a first search outlasts a lockstep with another client', async () => {
+    vi.useFakeTimers({ toFake: ['performance'] });
+    onTestFinished(() => void vi.useRealTimers());
+    const [home, other] = [siteOf(1, { maxConcurrentCalls: 1 }), siteOf(1)];
+    let requests = 0;
+    let isInLockstep = true;
+    // Each lookup misses at once, until the client waits for a timer.
+    const fetch: Send = async (to, init) => {
+      if (++requests === 1 || !isInLockstep) return home.send(to, init);
+      const response = await other.send(to, init);
+      const text = await response.text();
+      if (requests === 9) setTimeout(() => (isInLockstep = false));
+      return new Response(text, response);
+    };
+    expect([await home.open({ fetch }).run({ steps: 1 }), home.world.acts, requests]).toEqual([1, 1, 10]);
+  });
+
+  test("`overloaded` names the browser's connection limit as a possible cause", async () => {
+    const pool = siteOf(1, { maxConcurrentCalls: 1, maxQueuedCalls: 0 });
+    const [paused, released] = [deferred(), deferred()];
+    let requests = 0;
+    const fetch: Send = async (...request) => {
+      if (++requests === 2) {
+        paused.resolve();
+        await released.promise;
+      }
+      return pool.send(...request);
+    };
+    const first = pool.open({ fetch }).run({ steps: 1 });
+    await paused.promise;
+    await expect(pool.open().run({ steps: 1 })).rejects.toThrow(/overloaded.* use HTTP\/2/);
+    released.resolve();
+    await first;
+  });
+
   test('superseded runs leave room for later calls', async () => {
     const { open, world } = siteOf(3, { maxConcurrentCalls: 4, maxQueuedCalls: 0 });
     for (let user = 0; user < 20; user++) await open().run({ steps: 5 });

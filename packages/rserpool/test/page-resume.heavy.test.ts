@@ -1,6 +1,8 @@
 import { clearSession, unfinished } from 'rserpool/browser';
-import { expect, onTestFinished, test, vi } from 'vitest';
-import { appOf, failureOf, itemsOf } from './web-app.ts';
+import type { Call } from 'rserpool/handler';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { deferred } from '../src/waiting.ts';
+import { appOf, failureOf, itemsOf, type World } from './web-app.ts';
 
 /** A session whose checkout has failed at the charge. */
 async function interrupted(options = {}) {
@@ -107,4 +109,67 @@ test('a resumed stream that is only awaited gets a warning', async () => {
   onTestFinished(() => void vi.restoreAllMocks());
   await (await found(app)).resume();
   expect(await warning).toContain('ask is a stream, and stays unfinished until you read it');
+});
+
+test('clearSession interrupts a running step, also of another session with the same entry', async () => {
+  const [started, aborted] = [deferred(), deferred()];
+  class Till {
+    pay(_: undefined, { step }: Call) {
+      return step('charge', ({ signal }) => {
+        signal.addEventListener('abort', () => aborted.resolve());
+        started.resolve();
+        return aborted.promise;
+      });
+    }
+  }
+  const { open, send, storage } = appOf<typeof Till>(1, { methods: ['pay'], unwind: true }, Till);
+  const fetch = vi.fn(send);
+  const failure = failureOf(open({ fetch }).session({ storage }).pay());
+  await started.promise;
+  clearSession(open().session({ storage }));
+  expect(fetch.mock.lastCall?.[1].signal?.aborted).toBe(true);
+  await aborted.promise;
+  expect([await failure, storage.size]).toEqual([{ code: 'closed' }, 0]);
+});
+
+describe.each([1, 4])('with %d instances, after a step in finally has failed at a break', (instances) => {
+  class Meter {
+    count = 0;
+    add() {
+      return ++this.count;
+    }
+    async *read(_: undefined, { step, context }: Call<World>) {
+      await step('bill', ({ key }) => context.act(key, 'bill'));
+      try {
+        for (let item = 0; item < 9; item++) yield ++this.count;
+      } finally {
+        await step('usage', ({ key }) => context.act(key, this.count));
+      }
+    }
+  }
+
+  async function stopped() {
+    const { open, world } = appOf<typeof Meter>(instances, { methods: ['add', 'read'], unwind: true }, Meter);
+    const meter = open().session();
+    const items = meter.read()[Symbol.asyncIterator]();
+    await items.next();
+    await items.next();
+    world.isDown = true;
+    const leaving = items.return?.();
+    await expect(leaving).rejects.toMatchObject({ code: 'unfinished', data: { method: 'read' } });
+    await expect(leaving).rejects.toThrow("Do not repeat the call: the session's next call completes");
+    world.isDown = false;
+    return { meter, world };
+  }
+
+  test('the next call completes the stream', async () => {
+    const { meter, world } = await stopped();
+    expect([await meter.add(), world.effects]).toEqual([3, ['bill', 2]]);
+  });
+
+  test('a repeat completes the cleanup, and then gives a whole new stream', async () => {
+    const { meter, world } = await stopped();
+    expect(await itemsOf(meter.read())).toEqual([3, 4, 5, 6, 7, 8, 9, 10, 11]);
+    expect(world.effects).toEqual(['bill', 2, 'bill', 11]);
+  });
 });

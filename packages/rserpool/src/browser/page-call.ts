@@ -120,8 +120,17 @@ export class PageCall implements CallOutput {
       await this.next();
     } else {
       this.#abort();
-      await this.#cleanup;
+      await this.#cleanup?.catch((thrown: unknown) => this.#onCleanupFailed(thrown));
     }
+  }
+
+  /** The relay advises repeating the call, but the session finishes this one by itself, so a repeat would start a second one. */
+  #onCleanupFailed(thrown: unknown): never {
+    const stored = this.#target.session?.entry.head.steps?.call;
+    if (stored === undefined || !(thrown instanceof CallError) || thrown.code !== 'unfinished') throw thrown;
+    const method = this.#method;
+    const message = `${method}: the stream was stopped, but its cleanup is unfinished: the server's log says why. Do not repeat the call: the session's next call completes the cleanup, and a repeat runs every step again.`;
+    throw new CallError(thrown.code, message, { data: thrown.data, done: thrown.done, method });
   }
 
   get #isStream(): boolean {
@@ -192,6 +201,7 @@ export class PageCall implements CallOutput {
   #listenForAbort(signal: AbortSignal | undefined): void {
     if (signal?.aborted === true) return this.#abort(signal.reason);
     signal?.addEventListener('abort', () => this.#abort(signal.reason), { signal: this.#ended.signal });
+    this.#target.session?.watchClear(this.#onClear, this.#ended.signal);
     this.#target.group.add(this.#onClose);
   }
 
@@ -315,6 +325,11 @@ export class PageCall implements CallOutput {
 
   readonly #onClose = (reason: unknown): void => {
     this.#fail(this.#clientError('closed', 'closed', reason));
+  };
+
+  readonly #onClear = (): void => {
+    const text = 'the session was cleared, for example by a logout. The next call starts a new session.';
+    this.#fail(this.#clientError('closed', text, undefined));
   };
 
   #abort(reason?: unknown): void {

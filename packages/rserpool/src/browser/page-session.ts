@@ -12,6 +12,8 @@ interface Shared {
   id?: string | undefined;
   /** How often the entry has been seen to go. */
   removals: number;
+  /** Each fails an open call, when the session is cleared. */
+  readonly onClear: Set<() => void>;
   /** Until then, the news of a logout may have raced with this page's last write; 0 if that write made a new entry. */
   raceEndMs?: number;
   /** The entry's at that write. */
@@ -52,7 +54,7 @@ export class PageSession {
     this.entry = new StoredEntry(storage, name);
     this.#name = name;
     this.#from = from ?? undefined;
-    this.#shared = storage ? sharedOf(storage, name) : { removals: 0 };
+    this.#shared = storage ? sharedOf(storage, name) : { removals: 0, onClear: new Set() };
     this.#locks = storage && page.document && !isOfTab(storage) ? page.navigator?.locks : undefined;
   }
 
@@ -128,6 +130,13 @@ export class PageSession {
     this.#from = undefined;
     this.#shared.id = undefined;
     this.#shared.removals++;
+    for (const onClear of this.#shared.onClear) onClear();
+  }
+
+  /** Calls back if this page clears the entry, through any session, before `ended` fires. */
+  watchClear(onClear: () => void, ended: AbortSignal): void {
+    this.#shared.onClear.add(onClear);
+    ended.addEventListener('abort', () => this.#shared.onClear.delete(onClear));
   }
 
   #beginFrom(from: string): void {
@@ -154,7 +163,7 @@ export class PageSession {
 
 function sharedOf(storage: SessionStore, name: string): Shared {
   const byName = sharedByStorage.get(storage) ?? new Map<string, Shared>();
-  const shared = byName.get(name) ?? { removals: 0 };
+  const shared = byName.get(name) ?? { removals: 0, onClear: new Set() };
   // A logout takes no lock, so a write of this tab may have crossed it, and brought the entry back.
   if (!byName.has(name))
     page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {

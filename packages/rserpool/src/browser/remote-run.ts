@@ -5,11 +5,13 @@ import { searchLookups } from './page-link.ts';
 import type { PageLink } from './page-link.ts';
 import type { Lookup, PageRequest } from './protocol.ts';
 import { redactUrls, RequestFailure } from './request-failure.ts';
-import { startTimer } from './timers.ts';
+import { sleep, startTimer } from './timers.ts';
 import type { Timer } from './timers.ts';
 
 /** The share of `silenceTimeoutMs` after which the relay is asked for a pause, and the least time that it gets to answer. */
 const silence = { askShare: 0.6, minAnswerMs: 200 };
+/** A search waits for up to `maxWaitMs` after each round of lookups. During its first `quickMs`, it may exceed the link's limit. */
+const search = { roundLookups: 8, maxWaitMs: 200, quickMs: 1_000 };
 /** After more rejected lookups, the paused run has probably expired. */
 const maxRejectedLookups = 2;
 /** How proxies and firewalls reject a large body. */
@@ -135,7 +137,15 @@ export class RemoteRun {
   }
 
   async *#search(lookup: Lookup): AsyncGenerator<RunFrame, MissFrame['miss'] | undefined> {
-    for (let lookups = 0; lookups < this.#link.maxLookups; lookups++) {
+    const startMs = performance.now();
+    for (let lookups = 0; lookups < searchLookups.proven; lookups++) {
+      const elapsedMs = performance.now() - startMs;
+      // A run that is not found keeps its slot for seconds, which costs more than further quick lookups.
+      const mayExceedLimit = !this.#link.isRoaming && elapsedMs < search.quickMs;
+      if (lookups >= this.#link.maxLookups && !mayExceedLimit) break;
+      // Under round robin, clients that search in lockstep keep reaching each other's relay. Jitter separates them.
+      if (lookups > 0 && lookups % search.roundLookups === 0)
+        await sleep(Math.random() * Math.min(elapsedMs, search.maxWaitMs), this.#closing.signal);
       try {
         const miss = yield* this.#send(lookup);
         if (miss !== 'elsewhere') return miss;

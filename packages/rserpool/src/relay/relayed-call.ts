@@ -23,7 +23,7 @@ import type {
 import { AsyncContext } from '@rserpool/transport';
 import { sameWhole } from '../browser/protocol.ts';
 import type { Frame, Update } from '../browser/frames.ts';
-import { CallError } from '../calls/call-error.ts';
+import { CallError, originOf } from '../calls/call-error.ts';
 import { wireKeyOf } from '../calls/client/call-request.ts';
 import type { CallingPool } from '../calls/client/calling-pool.ts';
 import { readToken, textOf, tokenOf } from '../calls/client/session-token.ts';
@@ -44,6 +44,8 @@ const needsHistories =
   "a gateway with compatibility '0.2' cannot serve browser clients, because their retries would get different idempotency keys. Remove that option.";
 const malformedToken =
   "the session token is malformed. Pass the unchanged result of 'save()', or start a new session.";
+const connectionAdvice =
+  ' If one page makes more than six calls at once over HTTP/1.1, use HTTP/2 or make fewer calls instead: its queued calls take the connections that its calls with steps need to continue.';
 const start: PagePosition = { attempts: 0, items: 0, hasCheckpoint: false };
 
 export interface RelayedPool extends Pick<CallingPool, 'name' | 'host' | 'rules' | 'client' | 'onSaved'> {
@@ -362,12 +364,18 @@ export class RelayedCall implements CallObserver, FrameSource {
 
   #fail(failure: CallFailure, done: boolean | undefined): void {
     const call = { target: { pool: this.#pool }, method: this.#method };
-    const error = withoutAddresses(CallError.from(failure, done, call));
+    const error = CallError.from(failure, done, call);
     const { code, message, data } = this.context.run(() =>
-      shownOf(error, this.#pool.host.log, this.#pool.logger),
+      shownOf(withoutAddresses(error), this.#pool.host.log, this.#pool.logger),
     );
+    const advice = code === callFailures.overloaded && originOf(error) === 'client' ? connectionAdvice : '';
     this.#add({
-      error: { code, message, data: data === undefined ? data : textOfValue(data, 'data'), done },
+      error: {
+        code,
+        message: message + advice,
+        data: data === undefined ? data : textOfValue(data, 'data'),
+        done,
+      },
     });
     this.#end();
   }
