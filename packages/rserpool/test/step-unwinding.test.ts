@@ -122,7 +122,18 @@ describe('interruptSteps', () => {
     let runs = 0;
     const pay = (_: undefined, call: Call) => call.step(`charge ${++runs}`, () => 1);
     await using pool = await testPool({ pay }, options);
-    await expect(pool.pay()).rejects.toThrow("reaches step 'charge 2' instead of step 'charge 1'");
+    await expect(pool.pay()).rejects.toThrow("reaches step 'charge 102' instead of step 'charge 101'");
+  });
+
+  test('accepts a branch that is delayed after an interruption', async () => {
+    let runs = 0;
+    async function copy(_: undefined, call: Call): Promise<number[]> {
+      const first = call.step('first', () => 1);
+      if (++runs > 1) await first; // as behind a limiter that has one slot left
+      return Promise.all([first, call.step('second', () => 2)]);
+    }
+    await using pool = await testPool({ copy }, options);
+    expect(await pool.copy()).toEqual([1, 2]);
   });
 
   test('rejects a field that is set inside an earlier step', async () => {

@@ -23,6 +23,8 @@ export class ItemReader {
   isStream = false;
   /** The application has left its loop. */
   hasLeft = false;
+  /** The stream has ended with an error, so nothing reads the items of further tries. */
+  hasFailed = false;
   /** Its steps end behind the items that were read, so it gets none of those that have arrived ahead. */
   isCutShort = false;
   /** The call has turned out to be a stream. */
@@ -74,7 +76,16 @@ export class ItemReader {
 
   /** Resolves when no more items will arrive, with a last one if there is any. It must watch the hooks from the stream's start. */
   #endOf(result: Promise<unknown>): Promise<unknown> {
-    return (this.#end ??= result.then((value) => this.#lastItemOf(value)));
+    return (this.#end ??= result.then(
+      (value) => this.#lastItemOf(value),
+      (thrown: unknown) => this.#fail(thrown),
+    ));
+  }
+
+  #fail(thrown: unknown): never {
+    this.hasFailed = true;
+    this.call?.onReaderFailed();
+    throw thrown;
   }
 
   /** @param value what the hooks have returned, or without hooks the server's result */

@@ -57,6 +57,7 @@ export class OutgoingCall implements CallObserver {
     if (options.signal !== undefined) this.#obey(options.signal);
     if (parent !== undefined) this.#obey(parent.innerSignal ?? parent.signal);
     if (reader.hasLeft) void this.leave();
+    if (reader.hasFailed) this.onReaderFailed();
   }
 
   get result(): Promise<unknown> {
@@ -123,6 +124,13 @@ export class OutgoingCall implements CallObserver {
     this.#pending.expectStream();
     this.#pending.giveCredit(Math.max(0, reader.asked - 1));
     reader.onStream?.();
+  }
+
+  /** Stops a hook's leftover try of a stream with steps. It would wait for its reader for ever, and keep the call from being resumed. */
+  onReaderFailed(): void {
+    if (this.#isSettled || this.#request.lastBegun?.hasSteps !== true) return;
+    this.result.catch(() => undefined); // the reader already has its error
+    this.#giveUp(callFailures.unfinished, 'the stream has already failed, so this try was stopped');
   }
 
   /** The application leaves a stream. What that has changed so far counts before its next call, or this rejects. */

@@ -7,9 +7,17 @@ interface NodeStream extends AsyncIterable<unknown> {
 
 /** Closes a web or Node stream when the signal fires. Its iterator cannot do that, since `return()` waits for a pending read. */
 export function cancellableParts(parts: Parts, signal: AbortSignal): Parts {
-  if (parts instanceof ReadableStream) return readWebStream(parts, signal);
+  if (isPlainWebStream(parts)) return readWebStream(parts, signal);
   if (isNodeStream(parts)) return readNodeStream(parts, signal);
   return parts;
+}
+
+/** A stream with its own iterator may yield something other than its chunks, so it must be read through that. */
+function isPlainWebStream(parts: Parts): parts is ReadableStream<unknown> {
+  return (
+    parts instanceof ReadableStream &&
+    parts[Symbol.asyncIterator] === ReadableStream.prototype[Symbol.asyncIterator]
+  );
 }
 
 function isNodeStream(parts: Parts): parts is NodeStream {

@@ -17,7 +17,10 @@ interface Point {
   readonly digest: string;
 }
 
-/** After `interrupted`, the next run must repeat the points so far, and records those that follow. */
+/** More different labels at one position mean that step names change in each run, so interrupting would never end. */
+const maxLabelsPerPosition = 100;
+
+/** After `interrupted`, the next run is compared with the points so far, and records those that follow. */
 type Mode = 'recording' | 'interrupted' | 'replay-requested' | 'replaying';
 
 /** What `testPool` does to one call with steps: it replays the finished run and compares the two, and it can interrupt each step. */
@@ -26,6 +29,7 @@ export class TestChecks {
   readonly #interrupted = new Set<string>();
   /** Sources that have not read `parts`, and so must be able to repeat them. */
   readonly #repeatingSources = new Set<string>();
+  readonly #labelsByPosition = new Map<number, Set<string>>();
   #mode: Mode = 'recording';
   #points: Point[] = [];
   /** How many of the points the current run has passed. */
@@ -71,8 +75,8 @@ export class TestChecks {
     const values: unknown[] = [value, ...Object.entries(this.#state)];
     const point = { label, digest: digest(values.map(textIfData).sort().join('\n')) };
     const index = this.#passed++;
-    if (this.#mode !== 'replaying' && index === this.#points.length) {
-      this.#points.push(point);
+    if (this.#mode !== 'replaying' && (index === this.#points.length || this.#mayBeReordered(index, label))) {
+      this.#points.splice(index, Infinity, point);
       return undefined;
     }
     const first = this.#points[index];
@@ -85,6 +89,14 @@ export class TestChecks {
     const position =
       lastStep === undefined || label.endsWith(lastStep.label) ? '' : `, after ${lastStep.label}`;
     return `the handler is not deterministic: a replay ${what}${position}. Put I/O, time and random numbers into steps, and do not change fields or variables inside a step. Steps cannot be nested.`;
+  }
+
+  /** An interrupted run may still hold the slots of a shared limiter, so the next run can reach its steps in another order. */
+  #mayBeReordered(index: number, label: string): boolean {
+    if (this.#points[index]?.label === label) return false;
+    const labels = this.#labelsByPosition.get(index) ?? new Set();
+    this.#labelsByPosition.set(index, labels.add(label));
+    return labels.size <= maxLabelsPerPosition;
   }
 
   onRepeatingSource(name: string): void {
