@@ -129,7 +129,8 @@ export class SocketAssociation
       onPathChange: (path, change) => this.#events.emit('path', path, change),
       onPeerError: (causes) => this.#events.emit('peer-error', causes),
       onExtensionCallback: (callback) => this.#onExtensionCallback(callback),
-      onPeerShutdown: () => this.#inbox.pushEvent({ emit: () => this.#emitPeerShutdown() }),
+      onPeerShutdown: () =>
+        this.#inbox.pushEvent({ emit: () => this.#emitPeerShutdown(), awaitsCurrentMessage: true }),
       onOver: () => this.#inbox.liftBackpressure(),
       onDown: (reason, undelivered, causes) => this.#onDown(reason, undelivered, causes),
     };
@@ -344,6 +345,7 @@ export class SocketAssociation
         this.#phase = 'ended';
         this.#events.emit('end', end);
       },
+      awaitsCurrentMessage: isGraceful,
     });
     this.#inbox.end(isGraceful ? undefined : error);
     this.#down.resolve(end);

@@ -1,4 +1,5 @@
 // Generates programs against the public socket API, and compares what they observe with a list of what was sent.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { bufferReuser, numberOf, readerPlan, readAll, sizes } from '../../../../test/message-programs.ts';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -53,4 +54,19 @@ test('messages, resets and the end arrive in order, or the sender learns what is
       expect(new Set(['reset', ...seen, ...reported])).toEqual(new Set(['reset', ...sent]));
     }),
   );
+});
+
+test('a loop can reply to its last message if the peer closes meanwhile', async () => {
+  const { sender, receiver } = await connectedPair({ processingTimeoutMs: 100_000 });
+  const seen: string[] = [];
+  receiver.on('peer-shutdown', () => seen.push('peer-shutdown'));
+  receiver.on('end', ({ undelivered }) => seen.push(`${undelivered.length} undelivered`));
+  await sender.send('row');
+  for await (const message of receiver) {
+    await sender.close();
+    await sleep(20);
+    await receiver.send('stored');
+    seen.push(message.text());
+  }
+  expect(seen).toEqual(['row', 'peer-shutdown', '1 undelivered']);
 });
