@@ -1,6 +1,6 @@
 // What tshark makes of real captures with our profile. `rserpool decode` counts the same messages independently.
 import { execFile } from 'node:child_process';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -124,7 +124,8 @@ async function wholePool(machine: Machine, transport: string): Promise<void> {
 
 describe.skipIf(lacks(missingProgram('tshark', 'dumpcap', 'editcap')))(
   'Wireshark',
-  { timeout: 120_000 },
+  { timeout: 300_000 },
+
   () => {
     beforeAll(async () => expect((await runCli(['wireshark', '--folder', folder])).code).toBe(0));
     afterAll(() => rmSync(folder, { recursive: true }));
@@ -151,7 +152,9 @@ describe.skipIf(lacks(missingProgram('tshark', 'dumpcap', 'editcap')))(
         expect(counts['enrp']).toBeGreaterThan(50);
         expect((counts['ping-pong'] ?? 0) + (counts['fractal'] ?? 0)).toBeGreaterThan(50);
         const undissected = 'udp && !sctp && !componentstatusprotocol && !(udp.port == 9)';
-        expect(await packets(file, undissected, ['frame.number'])).toEqual([]);
+        expect(await packets(file, undissected, ['frame.number', 'frame.protocols', 'udp.payload'])).toEqual(
+          [],
+        );
         const values = await valuesIn(file, ['rserpool.probe', 'frame.coloring_rule.name']);
         expect(values['rserpool.probe'].length).toBeGreaterThan(50);
         expect([...new Set(values['frame.coloring_rule.name'])]).toEqual(
@@ -160,6 +163,23 @@ describe.skipIf(lacks(missingProgram('tshark', 'dumpcap', 'editcap')))(
         expect(await packets(file, 'rserpool || rserpool_call', ['frame.number'], [])).toEqual([]);
         await promisify(execFile)('editcap', ['-s', '70', file, `${file}.short`]);
         expect(await packets(`${file}.short`, broken, ['frame.number', '_ws.expert.message'])).toEqual([]);
+      });
+
+      test('recognises a large packet of which ICMP quotes only the start', async () => {
+        const packet = Buffer.alloc(1_012);
+        packet.write('138813890000000700000000000303e8', 'hex'); // a DATA chunk of 1,000 bytes
+        packet.writeUInt32BE(11, 24); // the payload protocol is ASAP
+        const packetFile = join(folder, 'large-packet');
+        writeFileSync(packetFile, packet);
+        const file = await captured('quoted', (machine) => {
+          for (const port of [5_000, 5_001])
+            machine.exec('bash', '-c', `cat "$0" >/dev/udp/127.0.0.1/${port}`, packetFile);
+          return Promise.resolve();
+        });
+        expect(await packets(file, `icmp && sctp && !(${broken})`, ['udp.dstport'])).toEqual([
+          [['5000']],
+          [['5001']],
+        ]);
       });
 
       test.each(['sctp-udp', 'tcp'])(

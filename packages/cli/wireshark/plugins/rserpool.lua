@@ -43,7 +43,7 @@ end
 ---- Datagrams ----
 
 -- Whether the lengths of the chunks lead exactly to the end. The checksum would not do for truncated packets.
-local function is_sctp(tvb)
+local function is_sctp(tvb, pinfo)
   local size = tvb:reported_len()
   if tvb:len() < 16 or size % 4 ~= 0 or tvb(0, 2):uint() == 0 or tvb(2, 2):uint() == 0 then return false end
   -- The parameters of a multicast announcement look like chunks, but its type and length stand in front.
@@ -52,7 +52,10 @@ local function is_sctp(tvb)
   while at + 4 <= tvb:len() do
     local kind, length = tvb(at, 1):uint(), tvb(at + 2, 2):uint()
     if length < 4 or kind % 64 > 15 then return false end
+    local is_data = (kind == 0 or kind == 64) and tvb(at + 1, 1):uint() < 16
     at = at + length + (-length) % 4
+    -- An ICMP error quotes only the start of a large packet.
+    if at > size and is_data and pinfo.in_error_pkt then return true end
   end
   return at == size or (at < size and tvb:len() < size)
 end
@@ -74,7 +77,7 @@ rserpool:register_heuristic('udp', function(tvb, pinfo, tree)
   local probe = probe_of(tvb, pinfo)
   if is_component_status(tvb) then
     hand_to(component_status, tvb, pinfo, tree)
-  elseif is_sctp(tvb) then
+  elseif is_sctp(tvb, pinfo) then
     hand_to(sctp, tvb, pinfo, tree)
   elseif not probe then
     return false
