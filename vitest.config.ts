@@ -79,7 +79,7 @@ function project(kind: Kind, { folders, exclude = [], env = {} }: Selection): Pr
 function slowSettings(): Project['test'] {
   const pool = ownNetworkPool();
   // The files compete for the CPU, so these limits too only end what hangs.
-  const limits = { testTimeout: 300_000, hookTimeout: 300_000, expect: { poll: { timeout: 30_000 } } };
+  const limits = { testTimeout: 900_000, hookTimeout: 300_000, expect: { poll: { timeout: 30_000 } } };
   return pool === undefined ? { ...limits, maxWorkers: 1 } : { ...limits, pool };
 }
 

@@ -132,12 +132,12 @@ describe.skipIf(lacks(hasPlace ? undefined : 'needs Linux, root and iproute2', m
       const isService = /&( *#.*)?$/.test(command);
       shell.stdin.write(`${command}\n${isService ? '' : 'echo "exit code $?"'}\0`);
       await expect
-        .poll(() => output, { timeout: 60_000 })
+        .poll(() => output, { timeout: 300_000 }) // only ends what hangs: 100 jobs take a minute on a busy machine
         .toMatch(isService ? / ready: / : /^exit code \d+$/m);
       return output;
     }
 
-    test('gets what it promises', { timeout: 300_000 }, async () => {
+    test('gets what it promises', async () => {
       // POV-Ray sleeps most of the time, so that a small machine can do more at once.
       await type('npx() { [ "$2" != serve ] || set -- "$@" --jobs 6; "$@"; }');
       await type('mkdir .ssh; ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519; cp .ssh/*.pub .');

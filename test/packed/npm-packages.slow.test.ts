@@ -66,7 +66,7 @@ beforeAll(() => {
   expect(packed.code, packed.output).toBe(0);
   const installed = run('npm', ['install', '--offline', './rserpool-0.5.0.tgz']);
   expect(installed.code, installed.output).toBe(0);
-}, 120_000);
+});
 
 test('it needs no other package, and has no leftovers', () => {
   expect(readdirSync(join(project, 'node_modules')).sort()).toEqual([
@@ -377,7 +377,6 @@ test('a custom policy is compared with least used, and the same file then select
 
 test.skipIf(lacks(whyNoNetworks(), missingSshd(), missingProgram('povray', 'nft')))(
   'one command renders a film on two hosts that admit only SSH, while one of them is killed',
-  { timeout: 180_000 },
   async () => {
     const lan = new Lan();
     onTestFinished(() => lan.close());

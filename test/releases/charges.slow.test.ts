@@ -98,50 +98,44 @@ async function upgradeAndRollBack(release: Release, first: string): Promise<void
 }
 
 onLinux.each(releasesWithKeys)('a rolling upgrade from %s, and its rollback', (release) => {
-  test.each(['registrars', 'clients'])(
-    '%s first: no call fails, and each item is paid once',
-    (first) => upgradeAndRollBack(release, first),
-    600_000,
+  test.each(['registrars', 'clients'])('%s first: no call fails, and each item is paid once', (first) =>
+    upgradeAndRollBack(release, first),
   );
 });
 
-onLinux(
-  'without the switch, a call that moves to a server of 0.2.0 during a charge',
-  { timeout: 300_000 },
-  () => {
-    test.each([
-      ['SIGKILL', 'old'],
-      ['SIGKILL', 'new'],
-      ['SIGTERM', 'new'],
-    ] as const)('never pays twice: %s, and %s servers of payments', async (signal, payments) => {
-      const old = await builtRelease('1cb8fd47');
-      let hasMoved = false;
-      const isHeld = (purpose: string): boolean => /held at (\d)\/\1$/.test(purpose);
-      const bank = await startBank((purpose) => until(() => hasMoved || !isHeld(purpose)));
-      const { start } = await securedPool(old);
-      const [port] = await freePorts(1);
-      const leaving = start(current, 'server', bank.url, 'shop', 'carts');
-      await start(payments === 'old' ? old : current, 'server', bank.url, 'payments').event('ready');
-      await start(current, 'client', String(port)).event('ready');
-      await leaving.event('ready');
+onLinux('without the switch, a call that moves to a server of 0.2.0 during a charge', () => {
+  test.each([
+    ['SIGKILL', 'old'],
+    ['SIGKILL', 'new'],
+    ['SIGTERM', 'new'],
+  ] as const)('never pays twice: %s, and %s servers of payments', async (signal, payments) => {
+    const old = await builtRelease('1cb8fd47');
+    let hasMoved = false;
+    const isHeld = (purpose: string): boolean => /held at (\d)\/\1$/.test(purpose);
+    const bank = await startBank((purpose) => until(() => hasMoved || !isHeld(purpose)));
+    const { start } = await securedPool(old);
+    const [port] = await freePorts(1);
+    const leaving = start(current, 'server', bank.url, 'shop', 'carts');
+    await start(payments === 'old' ? old : current, 'server', bank.url, 'payments').event('ready');
+    await start(current, 'client', String(port)).event('ready');
+    await leaving.event('ready');
 
-      const outcomes = withCheckpoints.flatMap((habit) =>
-        [0, 1, 2].map(async (item) => {
-          const token = await firstToken(port, habit);
-          const order = { ...habit, token, order: `${habit.by} ${habit.method} held at ${item}`, count: 4 };
-          return { order, outcome: await send(port, order) };
-        }),
-      );
-      await until(() => new Set(bank.requests.filter(isHeld)).size === outcomes.length);
-      await start(old, 'server', bank.url, 'shop', 'carts').event('ready');
-      leaving.kill(signal);
-      await leaving.end();
-      hasMoved = true;
+    const outcomes = withCheckpoints.flatMap((habit) =>
+      [0, 1, 2].map(async (item) => {
+        const token = await firstToken(port, habit);
+        const order = { ...habit, token, order: `${habit.by} ${habit.method} held at ${item}`, count: 4 };
+        return { order, outcome: await send(port, order) };
+      }),
+    );
+    await until(() => new Set(bank.requests.filter(isHeld)).size === outcomes.length);
+    await start(old, 'server', bank.url, 'shop', 'carts').event('ready');
+    leaving.kill(signal);
+    await leaving.end();
+    hasMoved = true;
 
-      const moved = (await Promise.all(outcomes)).filter(({ outcome }) => outcome.code !== 'old-server');
-      expect(bank.paidTwice()).toEqual([]);
-      expect(moved).not.toEqual([]);
-      for (const { order, outcome } of moved) expect(outcome.receipts ?? outcome).toEqual(receiptsFor(order));
-    });
-  },
-);
+    const moved = (await Promise.all(outcomes)).filter(({ outcome }) => outcome.code !== 'old-server');
+    expect(bank.paidTwice()).toEqual([]);
+    expect(moved).not.toEqual([]);
+    for (const { order, outcome } of moved) expect(outcome.receipts ?? outcome).toEqual(receiptsFor(order));
+  });
+});

@@ -5,7 +5,7 @@ import { cleanUp, runNode } from './project.ts';
 
 afterAll(cleanUp);
 
-test.each(releases)('the examples of %s run', { timeout: 600_000 }, async (name) => {
+test.each(releases)('the examples of %s run', async (name) => {
   const folder = await compileExamples(name);
   for (const example of examplesOf(await builtRelease(name)).filter((each) => !runsInGate(name, each)))
     expect(await runNode(folder, example), example).not.toBe('');

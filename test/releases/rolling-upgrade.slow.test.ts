@@ -36,7 +36,6 @@ onLinux('a rolling upgrade of serve and connect under load, and back', () => {
 
   test.concurrent.for(origins)(
     'from $from: every call of old and new clients counts once',
-    { timeout: 300_000 },
     async ({ old, size, compatibility, secure }) => {
       const as = await secure();
       const { registrars, asap } = await registrarPair(as('registrar').flags);
@@ -77,7 +76,6 @@ onLinux('a rolling upgrade of run under load', () => {
 
   test.concurrent.for(origins)(
     'from $from: old and new clients get the result of every job once',
-    { timeout: 300_000 },
     async ({ old, size, secure }) => {
       const as = await secure();
       const { registrars, flags } = await registrarPair(as('registrar').flags);

@@ -124,7 +124,6 @@ async function wholePool(machine: Machine, transport: string): Promise<void> {
 
 describe.skipIf(lacks(missingProgram('tshark', 'dumpcap', 'editcap')))(
   'Wireshark',
-  { timeout: 300_000 },
 
   () => {
     beforeAll(async () => expect((await runCli(['wireshark', '--folder', folder])).code).toBe(0));

@@ -38,7 +38,7 @@ test('the demo kills elements and a registrar, loses nothing, and leaves no proc
   expect(code).toBe(ExitCode.ok);
   expect(processIds(stdout)).toHaveLength(10);
   expect(processIds(stdout).filter(isRunning)).toEqual([]);
-}, 120_000);
+});
 
 test('over TLS, Ctrl-C ends the demo and all its processes', async () => {
   const demo = new CliProcess(['demo', '--tls']);
@@ -49,7 +49,7 @@ test('over TLS, Ctrl-C ends the demo and all its processes', async () => {
   const { code, stdout } = await demo.end();
   expect(code).toBe(ExitCode.interrupted);
   expect(processIds(stdout).filter(isRunning)).toEqual([]);
-}, 60_000);
+});
 
 test('when a demo is killed, nothing stays behind here or on a machine that has joined, not even what hangs', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'rserpool-killed-'));
@@ -75,7 +75,7 @@ test('when a demo is killed, nothing stays behind here or on a machine that has 
   expect((await guest.end()).code).toBe(ExitCode.failure);
   await expect.poll(() => processIds(demo.stdout).filter(isRunning), patient).toEqual([]);
   expect(readdirSync(folder)).toEqual([]);
-}, 120_000);
+});
 
 test.each([
   ['this system', []],
@@ -133,5 +133,4 @@ test.each([
     });
     expect(processIds(stdout).filter(isRunning)).toEqual([]);
   },
-  120_000,
 );

@@ -98,36 +98,28 @@ const pageRequests: [name: string, make: () => string | object, expected: string
   ],
 ];
 
-test.each(['handler', 'gateway'] as const)(
-  'a %s answers extreme requests',
-  { timeout: 300_000 },
-  async (relay) => {
-    const { post, request } = await startApp();
-    for (const [name, make, expected] of pageRequests) {
-      const made = make();
-      const response = await post[relay](typeof made === 'string' ? made : request(made)).catch(String);
-      expect(response, name).toContain(expected);
-    }
-  },
-);
+test.each(['handler', 'gateway'] as const)('a %s answers extreme requests', async (relay) => {
+  const { post, request } = await startApp();
+  for (const [name, make, expected] of pageRequests) {
+    const made = make();
+    const response = await post[relay](typeof made === 'string' ? made : request(made)).catch(String);
+    expect(response, name).toContain(expected);
+  }
+});
 
 test.each([
   ['handler', 'long', { key: twoByteText(12e6) }],
   ['handler', 'wide', { input: `[${list('{}', 340_000)}]` }],
   ['json', 'wide', `[${list('{}', 330_000)}]`],
-] as const)(
-  'concurrent requests succeed or get overloaded: %s, %s',
-  { timeout: 300_000 },
-  async (relay, _, made) => {
-    const { post, request } = await startApp();
-    const send = (): Promise<string> => post[relay](typeof made === 'string' ? made : request(made));
-    const success = /^1\n|"result":"1"/;
-    const failures = (await Promise.all(times(30, send))).filter((response) => !success.test(response));
-    expect(failures.length).toBeLessThan(30);
-    for (const response of failures) expect(response).toContain('overloaded');
-    expect(await send()).toMatch(success);
-  },
-);
+] as const)('concurrent requests succeed or get overloaded: %s, %s', async (relay, _, made) => {
+  const { post, request } = await startApp();
+  const send = (): Promise<string> => post[relay](typeof made === 'string' ? made : request(made));
+  const success = /^1\n|"result":"1"/;
+  const failures = (await Promise.all(times(30, send))).filter((response) => !success.test(response));
+  expect(failures.length).toBeLessThan(30);
+  for (const response of failures) expect(response).toContain('overloaded');
+  expect(await send()).toMatch(success);
+});
 
 test('ordinary inputs run together beyond the estimated budget while the heap has room', async () => {
   const client = (await startApp()).newClient();
@@ -136,7 +128,7 @@ test('ordinary inputs run together beyond the estimated budget while the heap ha
   expect(lengths).toEqual(times(30, () => 8_000));
 });
 
-test('a server survives wide inputs and uploads of many clients', { timeout: 300_000 }, async () => {
+test('a server survives wide inputs and uploads of many clients', async () => {
   const { newClient } = await startApp();
   const wide = JSON.parse(list('{"34":0}', 50_000)) as unknown[]; // 18 MB of heap
   async function* parts(): AsyncGenerator<unknown[]> {

@@ -14,7 +14,6 @@ const twoMinutes = { timeout: 120_000, interval: 2_000 };
 
 test.skipIf(lacks(whyNoNetworks() ?? missingProgram('prometheus') ?? missingProgram('promtool')))(
   'with the shipped settings, a live Prometheus names each bad server within two minutes, and no good one',
-  { timeout: 400_000 },
   async () => {
     const [lan, keys] = [new Lan(), new TestKeys()];
     onTestFinished(() => lan.close().then(() => keys.remove()));

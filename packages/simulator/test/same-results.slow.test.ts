@@ -32,4 +32,4 @@ test('the same seed gives the same results in every figure, with any number of w
   expect(ended).toBe('enough');
   expect(all.trimEnd().split('\n')).toHaveLength(1 + 2 * experiments.length);
   expect(again).toBe(all);
-}, 120_000);
+});

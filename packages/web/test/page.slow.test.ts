@@ -11,12 +11,11 @@ import { until } from '@rserpool/testkit/until';
 import { chromium } from 'playwright-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { lacks } from '@rserpool/testkit/needs';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { tileWidth } from '../src/pictures.ts';
 import type { ComponentView, PoolView } from '../src/view.ts';
 
 // Software rendering on a machine that may be busy: only to end what hangs.
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 60_000 });
 
 // The built page, as people get it.
 const address = new URL('../dist/live.html', import.meta.url).href;

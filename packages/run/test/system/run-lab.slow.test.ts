@@ -51,49 +51,42 @@ describe.skipIf(lacks(whyNoMounts))('in a lab', () => {
     return element;
   }
 
-  test(
-    'two clients get 1,000 results once and whole from four machines, of which three fail',
-    { timeout: 600_000 },
-    async () => {
-      for (const folder of ['bin', 'small', 'a', 'b']) mkdirSync(join(root, folder));
-      // It does not notice a full disk.
-      writeFileSync(
-        join(root, 'bin/model'),
-        '#!/bin/sh\nprintf %0100000d $1 >$1.out 2>/dev/null; echo $1\n',
-        { mode: 0o755 },
-      );
-      const installed = `PATH=${root}/bin:$PATH`;
-      const [doomed] = await Promise.all(
-        [
-          `hostname doomed; ${installed}`,
-          `hostname good; ${installed}`,
-          'hostname bare',
-          `hostname full; ${installed}; mount -t tmpfs -o size=80k none small; export TMPDIR=${root}/small`,
-        ].map((script) => serve('Lab', [], after(script))),
-      );
-      const values = Array.from({ length: 500 }, (_, index) => String(index + 1));
-      const clients = ['a', 'b'].map((name) =>
-        run('Lab', ['-k', '--return', '{}.out', 'model', ':::', ...values], after(`cd ${name}`)),
-      );
-      for (const client of clients) await client.line('100');
-      for (const client of clients) expect(client.stdout).not.toContain('500'); // neither waits for the other
-      doomed?.kill('SIGKILL');
-      for (const client of clients)
-        expect(await client.end(), client.stderr).toMatchObject({ code: 0, stdout: values.join('\n') });
-      for (const name of ['a', 'b']) {
-        expect(readdirSync(join(root, name))).toHaveLength(500);
-        expect(
-          values.filter(
-            (value) =>
-              readFileSync(join(root, name, `${value}.out`), 'utf8') !== value.padStart(100_000, '0'),
-          ),
-        ).toEqual([]);
-      }
-      const told = clients.map(({ stderr }) => stderr).join('\n');
-      expect(told).toMatch(/bare rests.*model: command not found/);
-      expect(told).toContain('could not run on full (no space left');
-    },
-  );
+  test('two clients get 1,000 results once and whole from four machines, of which three fail', async () => {
+    for (const folder of ['bin', 'small', 'a', 'b']) mkdirSync(join(root, folder));
+    // It does not notice a full disk.
+    writeFileSync(join(root, 'bin/model'), '#!/bin/sh\nprintf %0100000d $1 >$1.out 2>/dev/null; echo $1\n', {
+      mode: 0o755,
+    });
+    const installed = `PATH=${root}/bin:$PATH`;
+    const [doomed] = await Promise.all(
+      [
+        `hostname doomed; ${installed}`,
+        `hostname good; ${installed}`,
+        'hostname bare',
+        `hostname full; ${installed}; mount -t tmpfs -o size=80k none small; export TMPDIR=${root}/small`,
+      ].map((script) => serve('Lab', [], after(script))),
+    );
+    const values = Array.from({ length: 500 }, (_, index) => String(index + 1));
+    const clients = ['a', 'b'].map((name) =>
+      run('Lab', ['-k', '--return', '{}.out', 'model', ':::', ...values], after(`cd ${name}`)),
+    );
+    for (const client of clients) await client.line('100');
+    for (const client of clients) expect(client.stdout).not.toContain('500'); // neither waits for the other
+    doomed?.kill('SIGKILL');
+    for (const client of clients)
+      expect(await client.end(), client.stderr).toMatchObject({ code: 0, stdout: values.join('\n') });
+    for (const name of ['a', 'b']) {
+      expect(readdirSync(join(root, name))).toHaveLength(500);
+      expect(
+        values.filter(
+          (value) => readFileSync(join(root, name, `${value}.out`), 'utf8') !== value.padStart(100_000, '0'),
+        ),
+      ).toEqual([]);
+    }
+    const told = clients.map(({ stderr }) => stderr).join('\n');
+    expect(told).toMatch(/bare rests.*model: command not found/);
+    expect(told).toContain('could not run on full (no space left');
+  });
 
   test.each([
     ['the element', ':'],

@@ -105,7 +105,7 @@ test('five kills and a lost machine give the same data rows as a local run', asy
   expect(linesOf('pool', 'study.tsv')).toEqual(linesOf('local', 'study.tsv'));
   expect(linesOf('pool', 'study.tsv')).toHaveLength(1 + 2 * repetitions);
   expect(stored()).toBe(2 * repetitions);
-}, 300_000);
+});
 
 /** A study of one short run, and one that never ends within a test. */
 function shortAndEndless(folder: string): string[] {
