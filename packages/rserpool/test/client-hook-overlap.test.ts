@@ -21,7 +21,6 @@ const retries: ClientHook = (_, next) => next().catch(next);
 test.each<[string, ClientHook]>([
   ['hedges', (_, next) => Promise.any([next(), sleep(70).then(next)])],
   ['does not return its try', (_, next) => void next()],
-  ['wraps its result', async (_, next) => ({ data: await next() })],
 ])('a stream is complete if a client hook %s', async (_, around) => {
   const pool = (await servedPool({ list })).newClient({ around });
   expect(await all(pool.list())).toEqual([1, 2, 3, 4]);
@@ -52,12 +51,26 @@ test('leaving an awaited stream closes the handlers of all tries', async () => {
   expect(open).toBe(0);
 });
 
-test("a hook's fallback does not truncate a running stream", async () => {
-  const fallback = deferred<string>();
-  const around: ClientHook = (_, next) => Promise.race([next(), fallback.promise]);
-  const pool = (await servedPool({ list })).newClient({ around });
-  expect(await all(pool.list(), () => fallback.resolve('fallback'))).toEqual([1, 2, 3, 4]);
-});
+test.each(['running', 'complete'])(
+  "a hook's value is the last item of a %s stream, with a warning",
+  async (state) => {
+    const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+    const [firstRead, released] = [deferred(), deferred()];
+    onTestFinished(() => warn.mockRestore());
+    async function* one(): AsyncGenerator<number> {
+      yield 1;
+      if (state === 'running') await released.promise;
+    }
+    const around: ClientHook = async (_, next) => {
+      await (state === 'running' ? Promise.race([next(), firstRead.promise]) : next());
+      return 'end';
+    };
+    const pool = (await servedPool({ one })).newClient({ around });
+    expect(await all(pool.one(), () => firstRead.resolve())).toEqual([1, 'end']);
+    released.resolve();
+    expect(JSON.stringify(warn.mock.calls)).toContain('becomes its last item');
+  },
+);
 
 test("a hook that swallows a stream's error ends the stream, with a warning", async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();

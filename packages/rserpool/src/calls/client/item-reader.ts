@@ -93,13 +93,17 @@ export class ItemReader {
     const { call } = this;
     if (call === undefined) return value;
     // A hook may return without waiting for its try, whose items are still to come.
-    if (!call.isSettled)
-      return this.isStream || value === undefined ? this.#lastItemOf(await call.result) : value;
+    if (!call.isSettled && value === undefined) return this.#lastItemOf(await call.result);
+    // Released programs may end their streams in these ways on purpose, so neither can be an error.
     try {
-      const served = await call.result;
-      return this.isStream && served === undefined ? undefined : value;
+      const served = call.isSettled ? await call.result : undefined;
+      if (this.isStream && served === undefined && value !== undefined)
+        warnOnce(
+          "a client's 'around' hook has returned its own value, which ends the stream and becomes its last item. To leave a stream unchanged, return the result of 'next'.",
+          'Warning',
+        );
+      return value;
     } catch {
-      // Released programs may end their streams this way on purpose, so it cannot be an error.
       if (!this.hasLeft)
         warnOnce(
           "a client's 'around' hook has caught the error of a stream, so its reader cannot tell that items are missing. Rethrow the error.",
