@@ -16,7 +16,7 @@ const workers: Record<Kind, number> = {
   quick: availableParallelism() + 1, // some wait for sockets
   heavy: availableParallelism() + 1,
   system: availableParallelism(), // each starts processes of its own
-  slow: 2 * availableParallelism() + 1, // they mostly wait
+  slow: availableParallelism() + 1, // with more, their processes starve and the product's default timeouts expire
   online: 1, // they share the machine's network, to reach npm's registry
   timed: 1, // they watch frames and takeovers within a third of a second
 };

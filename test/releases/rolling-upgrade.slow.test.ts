@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { lacks, missingLinux } from '@rserpool/testkit/needs';
 import { builtRelease } from '@rserpool/testkit/releases';
-import { afterAll, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, test } from 'vitest';
 import { CliProcess } from '@rserpool/testkit/cli-process';
 import { cleanUp, current, project } from './project.ts';
 import { credentialsOf, Group, registrarPair, rserpool, stateKeyOnly } from './rolling.ts';
@@ -29,12 +29,13 @@ const origins = [
   { from: '795df2c9 over TLS', old: fifth, size: 2, compatibility: '', secure: () => credentialsOf(fifth) },
 ];
 
+// Each test keeps up to seven processes busy under the default timeouts, so they run one at a time.
+afterEach(cleanUp);
+
 const onLinux = describe.skipIf(lacks(missingLinux('signals and jobs')));
 
 onLinux('a rolling upgrade of serve and connect under load, and back', () => {
-  afterAll(cleanUp);
-
-  test.concurrent.for(origins)(
+  test.for(origins)(
     'from $from: every call of old and new clients counts once',
     async ({ old, size, compatibility, secure }) => {
       const as = await secure();
@@ -72,9 +73,7 @@ onLinux('a rolling upgrade of serve and connect under load, and back', () => {
 });
 
 onLinux('a rolling upgrade of run under load', () => {
-  afterAll(cleanUp);
-
-  test.concurrent.for(origins)(
+  test.for(origins)(
     'from $from: old and new clients get the result of every job once',
     async ({ old, size, secure }) => {
       const as = await secure();
@@ -87,7 +86,7 @@ onLinux('a rolling upgrade of run under load', () => {
       // Until the upgrade is over, jobs are slow, so that both clients last through it.
       const folder = project(current, 'counter');
       const upgraded = join(folder, 'upgraded');
-      const values = Array.from({ length: 150 }, (_, index) => String(index));
+      const values = Array.from({ length: 300 }, (_, index) => String(index));
       const job = [`test -e ${upgraded} || sleep 1; echo {}`, ':::', ...values];
       const clients = [old, current].map((version) =>
         rserpool(version, 'run', ...flags, ...as('client').flags, '-k', '-j', '3', ...job),
@@ -96,7 +95,7 @@ onLinux('a rolling upgrade of run under load', () => {
 
       await registrars.rollTo(current);
       await machines.rollTo(current);
-      for (const client of clients) expect(client.stdout).not.toContain('149');
+      for (const client of clients) expect(client.stdout).not.toContain(values.at(-1));
       writeFileSync(upgraded, '');
 
       for (const client of clients)
@@ -106,11 +105,9 @@ onLinux('a rolling upgrade of run under load', () => {
 });
 
 onLinux('a rolling upgrade that skips a release', () => {
-  afterAll(cleanUp);
-
-  test.concurrent.for(['SCTP', 'TLS'])(
+  test.for(['SCTP', 'TLS'])(
     'from the first release and its key files, over %s: no ping is lost',
-    async (transport, { expect }) => {
+    async (transport) => {
       const files = project(current, '98d3a0a/files');
       const tls = transport === 'TLS' ? ['--tls-psk-file', join(files, 'tls-keys.txt')] : [];
       const { registrars, flags: where } = await registrarPair(tls);

@@ -31,7 +31,7 @@ for (const [pool, cause] of Object.entries(causes)) {
   });
   console.log(
     pool,
-    await connect(pool, { log: silent, timeoutMs: pool === 'operator' ? 20_000 : 5_000 })
+    await connect(pool, { log: silent, timeoutMs: pool === 'operator' ? 40_000 : 10_000 })
       .work()
       .catch((error) => error.code),
   );
