@@ -100,6 +100,18 @@ test('clearSession leaves nothing in the storage, and ends open calls', async ()
   }
 });
 
+test.each([0, 1, 2, 3])('a new journal ignores segment %d, stored just after a logout', async (index) => {
+  const { storage, world, tab } = await interrupted();
+  const [firstName, segment] = [...storage].find(([name]) => name.endsWith('#0')) ?? expect.unreachable();
+  storage.clear();
+  storage.setItem(firstName.replace(/0$/, String(index)), segment);
+
+  world.isDown = true;
+  expect(await failureOf(tab().checkOut('good'))).toEqual({ code: 'unfinished', unfinished: true });
+  world.isDown = false;
+  expect([await (await found(tab())).resume()]).toEqual(world.effects);
+});
+
 test('a resumed stream that is only awaited gets a warning', async () => {
   const { world, open } = appOf();
   const app = open().session();

@@ -145,6 +145,9 @@ export class StoredEntry {
 
   append(segments: string): void {
     this.onWrite?.();
+    // A write that races with another tab's logout leaves a segment of the old journal, which must not become part of this one.
+    const next = `#${this.journal.length + 1}`;
+    if (this.#get(next)) this.#remove(next);
     this.#set(`#${this.journal.length}`, segments);
     this.journal.push(segments);
   }
