@@ -1,8 +1,8 @@
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
-import type { ClientHook } from '../src/index.ts';
+import type { Call, ClientHook } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 import { until } from '@rserpool/testkit/until';
@@ -71,6 +71,53 @@ test.each(['running', 'complete'])(
     expect(JSON.stringify(warn.mock.calls)).toContain('becomes its last item');
   },
 );
+
+describe.each(['returns', 'throws'])('if a hook %s in the middle of a stream', (way) => {
+  async function cutShort(kind: 'object' | 'class' | 'steps', length: number) {
+    const [firstRead, released, closed] = [deferred(), deferred(), deferred<string>()];
+    async function* feed(_: undefined, call: Call, onItem?: () => void): AsyncGenerator<number> {
+      let end = 'cancelled';
+      try {
+        for (let item = 0; item < length; item++) {
+          if (kind === 'steps') await call.step(`item ${item}`, () => item);
+          onItem?.();
+          yield item;
+          await released.promise;
+        }
+        end = 'complete';
+      } finally {
+        closed.resolve(end);
+      }
+    }
+    class Counter {
+      count = 0;
+      async *feed(_: undefined, call: Call): AsyncGenerator<number> {
+        yield* feed(_, call, () => this.count++);
+      }
+    }
+    const around: ClientHook = async (_, next) => {
+      await Promise.race([next(), firstRead.promise]);
+      if (way === 'throws') throw new Error('too slow');
+      return 'end';
+    };
+    const client =
+      kind === 'object'
+        ? (await servedPool({ feed })).newClient({ around })
+        : (await servedPool(Counter, { unwind: true })).newClient({ around }).session();
+    const read = await all(client.feed(), () => firstRead.resolve()).catch(String);
+    expect(read).toEqual(way === 'throws' ? 'Error: too slow' : [0, 'end']);
+    released.resolve();
+    return closed.promise;
+  }
+
+  test.each(['object', 'class', 'steps'] as const)('an endless handler is cancelled: %s', async (kind) => {
+    expect(await cutShort(kind, Infinity)).toBe('cancelled');
+  });
+
+  test('a handler that does not wait for its reader completes', async () => {
+    expect(await cutShort('object', 20)).toBe('complete');
+  });
+});
 
 test("a hook that swallows a stream's error ends the stream, with a warning", async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();

@@ -249,9 +249,11 @@ export class PendingCall {
     this.#taken = taken;
     const isAwaited = this.#paced !== undefined || this.#takenTold < this.#takenAwaited;
     const credit = Math.min(taken, this.#handoverFilter?.maxCredit ?? Infinity);
-    if (credit - this.#takenTold < (isAwaited || credit < taken ? 1 : streamWindow / 2)) return;
-    this.#takenTold = credit;
-    this.#link?.send({ type: 'take', id: this.id, taken: credit });
+    if (credit - this.#takenTold >= (isAwaited || credit < taken ? 1 : streamWindow / 2)) {
+      this.#takenTold = credit;
+      this.#link?.send({ type: 'take', id: this.id, taken: credit });
+    }
+    if (this.#isOutOfCredit) this.observer.onBackpressure?.();
   }
 
   /**
@@ -452,6 +454,11 @@ export class PendingCall {
     const failure = typeof why === 'string' ? clientFailure(why, this.order.method) : why;
     const isUnknown = this.#attempts > 0 ? undefined : false;
     this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
+  }
+
+  get #isOutOfCredit(): boolean {
+    const window = this.#paced === undefined ? streamWindow : 1;
+    return this.#takenTold < this.#takenAwaited || (this.#items?.count ?? 0) >= this.#takenTold + window;
   }
 
   get #endsAtDeparture(): boolean {

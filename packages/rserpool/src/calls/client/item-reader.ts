@@ -25,6 +25,8 @@ export class ItemReader {
   hasLeft = false;
   /** The stream has ended with an error, so nothing reads the items of further tries. */
   hasFailed = false;
+  /** The application's loop has reached the end or the error. */
+  isExhausted = false;
   /** Its steps end behind the items that were read, so it gets none of those that have arrived ahead. */
   isCutShort = false;
   /** The call has turned out to be a stream. */
@@ -113,6 +115,12 @@ export class ItemReader {
     }
   }
 
+  #onExhausted(): void {
+    this.isExhausted = true;
+    // A hook's leftover try may already be waiting for credit.
+    if (this.call?.isSettled === false) this.call.onAsked();
+  }
+
   /** The items of a stream; for other methods the result. */
   #iterate(result: Promise<unknown>): AsyncIterator<unknown, undefined> {
     const queue = (this.#queue ??= itemQueue());
@@ -131,8 +139,11 @@ export class ItemReader {
       try {
         if (this.isCutShort) return await result.then(() => ({ done: true, value: undefined }));
         const item = await queue.next();
-        return item.done === true ? item : { done: false, value: item.value.value };
+        if (item.done !== true) return { done: false, value: item.value.value };
+        this.#onExhausted();
+        return item;
       } catch (thrown) {
+        this.#onExhausted();
         throw retraced(thrown, next);
       }
     };

@@ -178,6 +178,12 @@ export class OutgoingCall implements CallObserver {
     }
   }
 
+  /** If a hook has ended the reader's loop, no more credit will come, and the handler would keep its slot for ever. */
+  onBackpressure(): void {
+    if (this.#request.reader.isExhausted)
+      this.#giveUp(callFailures.closed, 'a hook has ended the stream, so nothing reads its remaining items');
+  }
+
   onJournal(): void {
     if (this.#hasDefaultTimeout) this.#timer?.refresh();
   }
