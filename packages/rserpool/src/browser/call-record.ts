@@ -5,7 +5,7 @@ import type { PageSession } from './page-session.ts';
 import { sameWhole } from './protocol.ts';
 import type { Lookup, PageRequest } from './protocol.ts';
 import { wholePart } from './stored-entry.ts';
-import type { Head, OpenSteps, StoredCall } from './stored-entry.ts';
+import type { Head, LogoutMarker, OpenSteps, StoredCall } from './stored-entry.ts';
 
 /**
  * Why a call is made.
@@ -33,6 +33,8 @@ export class CallRecord {
   readonly #removals: number;
   /** Identifies the call in the entry's checkpoint. */
   readonly #signature: string;
+  /** Defined until the session has an entry. */
+  #marker: LogoutMarker | undefined;
   #reader = randomName();
   #ownsJournal = false;
   #position: string | undefined;
@@ -48,6 +50,8 @@ export class CallRecord {
     this.#session = parts.session;
     this.#signature = `${parts.call.method} ${parts.call.input}`;
     this.#removals = parts.session.removals;
+    this.#marker = parts.session.entry.addMarker(this.#reader);
+    parts.ended.addEventListener('abort', () => this.#marker?.remove());
   }
 
   /** This call is the only one that may add to the entry's journal. */
@@ -93,7 +97,7 @@ export class CallRecord {
     if (purpose === 'resume' && !this.#ownsJournal && !this.isUnfinished)
       throw new CallError(
         'state-conflict',
-        'the call has already ended, perhaps in another tab. Read the state again.',
+        'the call has already ended, perhaps in another tab, or its session was cleared. Read the state again.',
       );
     const { changes, entry } = this.#session;
     const { token, steps } = entry.head;
@@ -120,12 +124,16 @@ export class CallRecord {
   /** Reads what other tabs have stored. @throws CallError if the call has lost its session */
   refresh(): void {
     const session = this.#session;
-    if (session.removals !== this.#removals)
+    if (this.#hasLostSession)
       throw new CallError(
         'closed',
         "the session's storage entry was removed, for example by a logout. The next call starts a new session.",
       );
     session.read();
+    if (this.#marker !== undefined && session.entry.id !== undefined) {
+      this.#marker.remove();
+      this.#marker = undefined;
+    }
     if (this.#ownsJournal && session.entry.head.steps?.reader !== this.#reader) throw conflict();
   }
 
@@ -155,7 +163,7 @@ export class CallRecord {
     this.#hasReaderLeft = true;
     this.#position = leave;
     if (leave !== undefined) return false;
-    if (this.#removals === this.#session.removals) this.#write({ result: 'null', spent });
+    if (!this.#hasLostSession) this.#write({ result: 'null', spent });
     return true;
   }
 
@@ -169,6 +177,10 @@ export class CallRecord {
     const { head } = this.#session.entry;
     if (head.steps?.reader === this.#reader)
       this.#session.write({ ...head, steps: { ...head.steps, leftAt: this.#position } });
+  }
+
+  get #hasLostSession(): boolean {
+    return this.#session.removals !== this.#removals || this.#marker?.isRemoved() === true;
   }
 
   /** Another call has changed the state since the run began. */
@@ -242,6 +254,7 @@ export class CallRecord {
 
   #storedSteps(): OpenSteps | undefined {
     try {
+      if (this.#hasLostSession) return undefined;
       this.#session.read();
     } catch {
       // The call reports a failing storage itself.

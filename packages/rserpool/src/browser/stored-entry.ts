@@ -37,6 +37,19 @@ const maxInlineLength = 90_000;
 const tailLength = 24;
 /** Keeps side entries apart from a program's own, such as `cart#0`. */
 const sideMark = '#rserpool';
+const markerPrefix = '#new';
+
+/** What `localStorage` and `sessionStorage` have beyond a {@link SessionStore}. */
+interface BrowserStorage extends SessionStore {
+  readonly length: number;
+  key(index: number): string | null;
+}
+
+/** A side entry that shows a logout to a call whose session has no entry yet. */
+export interface LogoutMarker {
+  isRemoved(): boolean;
+  remove(): void;
+}
 
 /**
  * A session in a storage (docs/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
@@ -133,9 +146,20 @@ export class StoredEntry {
   clear(): void {
     this.#remove('');
     this.#dropJournal();
-    for (const side of ['#a', '#b', '#id']) if (this.#get(side)) this.#remove(side);
+    for (const side of ['#a', '#b', '#id', ...this.#markers()]) if (this.#get(side)) this.#remove(side);
     this.head = { token: '' };
     this.#text = '';
+  }
+
+  /**
+   * Each call has its own marker, because tabs that wrote a shared one at once would each see a logout.
+   * @returns undefined if the entry exists, or for an application's own store, in which {@link clear} could not find the marker
+   */
+  addMarker(callId: string): LogoutMarker | undefined {
+    if (!this.#isOfBrowser || this.#get('')) return undefined;
+    const side = markerPrefix + callId;
+    this.#set(side, '1');
+    return { isRemoved: () => !this.#get(side), remove: () => this.#remove(side) };
   }
 
   /** Needs no turn, for which a page that is about to unload cannot wait. */
@@ -159,6 +183,14 @@ export class StoredEntry {
     if (!this.#get('#')) while (this.#get(`#${count}`)) count++;
     while (count-- > 0) this.#remove(`#${count}`);
     this.journal = [];
+  }
+
+  #markers(): string[] {
+    if (!this.#isOfBrowser) return [];
+    const storage = this.#storage as BrowserStorage;
+    const prefix = this.#keyOf(markerPrefix);
+    const keys = Array.from({ length: storage.length }, (_, index) => storage.key(index) ?? '');
+    return keys.filter((key) => key.startsWith(prefix)).map((key) => markerPrefix + key.slice(prefix.length));
   }
 
   #keyOf(side: string): string {

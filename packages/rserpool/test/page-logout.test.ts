@@ -1,0 +1,74 @@
+import { clearSession } from 'rserpool/browser';
+import { expect, test } from 'vitest';
+import { deferred } from '../src/waiting.ts';
+import { appOf, failureOf, itemsOf, Store, type Send } from './web-app.ts';
+
+/** One tab's `localStorage`. Tabs share the data, but not the object. */
+function localStorageOf(data: Store) {
+  return {
+    [Symbol.toStringTag]: 'Storage',
+    get length() {
+      return data.size;
+    },
+    key: (index: number) => [...data.keys()][index] ?? null,
+    getItem: (name: string) => data.getItem(name),
+    setItem: (name: string, text: string) => data.setItem(name, text),
+    removeItem: (name: string) => data.removeItem(name),
+  };
+}
+
+function browser() {
+  const { open, send, world } = appOf();
+  const [data, sent, released] = [new Store(), deferred(), deferred()];
+  const tab = (fetch = send) => open({ fetch }).session({ storage: localStorageOf(data) });
+  const delayed: Send = async (...request) => {
+    sent.resolve();
+    await released.promise;
+    return send(...request);
+  };
+  return { world, data, tab, slowTab: tab(delayed), sent, released };
+}
+
+test.each([
+  ['clearSession', 'before'],
+  ['clearSession', 'after'],
+  ['storage.clear', 'before'],
+  ['storage.clear', 'after'],
+])("%s in another tab ends first calls that are answered %s the next user's", async (logout, order) => {
+  const { world, data, tab, slowTab, sent, released } = browser();
+  const failures = Promise.all([failureOf(slowTab.checkOut('good')), failureOf(slowTab.add('tea'))]);
+  await sent.promise;
+  if (logout === 'clearSession') clearSession(tab());
+  else data.clear();
+  expect(data.size).toBe(0);
+  if (order === 'after') await tab().view();
+  released.resolve();
+  expect(await failures).toMatchObject([{ code: 'closed' }, { code: 'closed' }]);
+  expect([await tab().add('mug'), world.effects]).toEqual([1, []]);
+});
+
+test('first calls in two tabs share a session, and leave no marker', async () => {
+  const { data, tab, slowTab, sent, released } = browser();
+  const slow = slowTab.add('tea');
+  await sent.promise;
+  expect(await tab().add('mug')).toBe(1);
+  released.resolve();
+  expect(await slow).toBe(2);
+  expect([...data.keys()].join()).not.toContain('#new');
+});
+
+test('an aborted first call leaves the storage empty', async () => {
+  const { data, tab } = browser();
+  const failure = await failureOf(tab().add('tea', { signal: AbortSignal.abort() }));
+  expect([failure, data.size]).toMatchObject([{ code: 'aborted' }, 0]);
+});
+
+test("a logged-out stream does not report the next user's call as its own unfinished one", async () => {
+  const { world, data, tab } = browser();
+  const stream = tab().ask(5);
+  await stream[Symbol.asyncIterator]().next();
+  data.clear();
+  world.isDown = true;
+  expect(await failureOf(itemsOf(tab().ask(5)))).toMatchObject({ unfinished: true });
+  expect(await failureOf(itemsOf(stream))).toEqual({ code: 'closed' });
+});
