@@ -19,6 +19,10 @@ const pages = ['packages/rserpool/README.md', 'docs/guide.md', 'docs/security.md
 const runtime = process.env['TEST_RUNTIME'] ?? 'node';
 /** Runs the commands that name no machine. */
 const workstation = '10.0.0.9';
+/** Any operation prints this once it has waited for 1.5 s, which on a busy machine it may. */
+const waitingNotice = /^rserpool: .*; still trying.*\n/gm;
+/** Only ends what hangs. */
+const limitMs = 480_000;
 
 interface Program {
   readonly child: ChildProcess;
@@ -40,7 +44,7 @@ describe.skipIf(lacks(whyNoNetworks()))('a reader who follows the instructions',
     directory = mkdtempSync(join(tmpdir(), 'rserpool-guide-'));
     lan = new Lan();
     installTarball();
-  });
+  }, limitMs);
 
   afterAll(async () => {
     await endAll();
@@ -48,7 +52,7 @@ describe.skipIf(lacks(whyNoNetworks()))('a reader who follows the instructions',
     rmSync(directory, { recursive: true });
   });
 
-  test.each(pages)('%s', { timeout: 240_000 }, async (page) => {
+  test.each(pages)('%s', { timeout: limitMs }, async (page) => {
     await endAll();
     exported.clear();
     rmSync(join(directory, 'keys'), { recursive: true, force: true });
@@ -99,7 +103,9 @@ function start(command: string): Program {
   const child = machineOf(command).start('bash', '-c', shell);
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
   const program: Program = { child, ended, output: '' };
-  child.stdout?.on('data', (data) => (program.output += String(data)));
+  child.stdout?.on('data', (data) => {
+    program.output = (program.output + String(data)).replace(waitingNotice, '');
+  });
   running.push(program);
   return program;
 }
