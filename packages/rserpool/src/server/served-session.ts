@@ -426,7 +426,7 @@ export class ServedSession
     if (outcome === 'cancelled' && this.#endReason === 'closed' && readCount > 0 && !this.#hasSentSinceRead) {
       const cause = "the client closed the session, and its signal or a failed send then stopped 'serve'";
       const advice =
-        "to finish such work, set or raise 'processingTimeoutMs', and do not use session.send after the loop";
+        "to finish such work, set or raise 'processingTimeoutMs'; session.send fails once that time is over or the loop has ended";
       this.#log('warn', 'work cancelled', `${cause}; ${advice}`);
     }
     // A loop may outlive `serve`.

@@ -67,7 +67,7 @@ export function decodeResult(
   if (kind !== 'unserialisable') return decodeText(text);
   const { reason, isArray } = JSON.parse(text) as DroppedResult;
   const fail = (): never => {
-    const message = `step '${name}': ${reason}. Change the step to return plain data within the size limit, such as an id. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be abandoned with 'save({ abandon: true })'.`;
+    const message = `step '${name}': ${reason}. Change the step to return plain data within the size limit, such as an id, or use 'call.stream' for a stream. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be abandoned with 'save({ abandon: true })'.`;
     onMisuse(message);
     throw new TransportError('invalid-argument', message);
   };

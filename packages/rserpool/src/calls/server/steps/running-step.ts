@@ -126,7 +126,7 @@ export class RunningStep implements ParentCall {
     const parts = await source(this);
     if (!isIterable(parts))
       throw new TypeError(
-        "its source must return an iterable, such as a generator. For a single value, use 'call.step'.",
+        "its source must return an iterable, such as a generator or 'response.body'. For a single value, use 'call.step'.",
       );
     for await (const part of cancellableParts(parts, this.signal)) {
       if (isBehind()) yield part;
