@@ -2,7 +2,7 @@
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
+import { renewalOf, sealMethod } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-messages.ts';
 import { filterOf, handoverOf, wrongHandover } from '../compatibility/item-replay.ts';
@@ -19,6 +19,7 @@ import { clientFailure, maxLosses } from './client-failures.ts';
 import type { ClientFailureCode } from './client-failures.ts';
 import { HeldJournal } from './held-journal.ts';
 import type { Dispatch, LinkedSession, ServerLink } from './server-link.ts';
+import { StreamCredit } from './stream-credit.ts';
 import { UploadSender } from './upload-sender.ts';
 
 /** What a call on its way costs beside its input. */
@@ -94,11 +95,7 @@ export class PendingCall {
   /** It has a checkpoint, or an inner call whose key version 2 would not make. */
   #needsVersion3 = false;
 
-  /** Items that the application has taken, and the last such number that the server was told. */
-  #taken = 0;
-  #takenTold = 0;
-  /** The server waits to hear that this many are taken. */
-  #takenAwaited = 0;
+  readonly #credit = new StreamCredit();
   /** While the server loads the journal: the segments that it has been sent. */
   #segmentsSent: number | undefined;
   /** The present server has begun the journal, or has asked for it. */
@@ -136,7 +133,7 @@ export class PendingCall {
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#needsVersion3 = repeats.#needsVersion3;
-    this.#taken = repeats.#taken;
+    this.#credit.taken = repeats.#credit.taken;
     this.journal = repeats.journal;
   }
 
@@ -226,7 +223,7 @@ export class PendingCall {
 
   /** The application has asked for an item that has not come. */
   get awaitsItem(): boolean {
-    return this.#taken >= (this.#items?.count ?? 0);
+    return this.#credit.taken >= (this.#items?.count ?? 0);
   }
 
   get wantsPart(): boolean {
@@ -239,21 +236,18 @@ export class PendingCall {
       this.#deadlineMs = Infinity;
       // The call has left with its deadline, and may be waiting in the server's queue.
       if (this.#phase === 'sent' && (this.#link?.version ?? 0) >= versionWith.journals)
-        this.#link?.send({ type: 'take', id: this.id, taken: this.#takenTold });
+        this.#link?.send({ type: 'take', id: this.id, taken: this.#credit.sent });
     }
     this.session.exempt(this);
   }
 
   /** The application is through with this many items, and asks for the next one. */
   giveCredit(taken: number): void {
-    this.#taken = taken;
-    const isAwaited = this.#paced !== undefined || this.#takenTold < this.#takenAwaited;
-    const credit = Math.min(taken, this.#handoverFilter?.maxCredit ?? Infinity);
-    if (credit - this.#takenTold >= (isAwaited || credit < taken ? 1 : streamWindow / 2)) {
-      this.#takenTold = credit;
-      this.#link?.send({ type: 'take', id: this.id, taken: credit });
-    }
-    if (this.#isOutOfCredit) this.observer.onBackpressure?.();
+    this.#credit.taken = taken;
+    const isPaced = this.#paced !== undefined;
+    if (this.#credit.advance(isPaced, this.#handoverFilter?.maxCredit))
+      this.#link?.send({ type: 'take', id: this.id, taken: this.#credit.sent });
+    if (this.#credit.isUsedUp(isPaced, this.#items?.count ?? 0)) this.observer.onBackpressure?.();
   }
 
   /**
@@ -331,7 +325,7 @@ export class PendingCall {
       method: this.method,
       attempt: this.#attempts + 1,
       received: this.#items?.count ?? 0,
-      taken: this.#taken,
+      taken: this.#credit.taken,
       meta,
       session,
       checksum: this.#items?.text,
@@ -361,7 +355,7 @@ export class PendingCall {
     this.#attempts++;
     if (head.ranOld !== true)
       this.#oldAttempt = link.version < versionWith.journals ? this.#attempts : Infinity;
-    this.#takenTold = (handover?.head ?? head).taken;
+    this.#credit.sent = (handover?.head ?? head).taken;
     this.#itemsHere = this.#checkpointsHere = 0;
     this.#weightBytes = callBytes + (input?.length ?? 0);
   }
@@ -399,8 +393,8 @@ export class PendingCall {
     this.#sendSegments();
     if (delayed === true) this.observer.onStepDelayed?.();
     if (awaits === undefined) return;
-    this.#takenAwaited = Math.max(this.#takenAwaited, awaits);
-    this.giveCredit(this.#taken);
+    this.#credit.awaited = Math.max(this.#credit.awaited, awaits);
+    this.giveCredit(this.#credit.taken);
     this.#sendHeld();
     if (awaitsAll === true && this.#segmentsAtPage < journal.segments.length)
       this.observer.onAwaitsPage?.(idleAt === this.#segmentsAtPage);
@@ -426,7 +420,7 @@ export class PendingCall {
       this.#paced = head.paced;
       (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
       this.observer.onItem?.(value);
-      this.giveCredit(this.#taken); // the application may have asked ahead
+      this.giveCredit(this.#credit.taken); // the application may have asked ahead
     } else if (head.type === 'stream' && !wasStreaming) this.observer.onStream?.();
     if (!wasStreaming) this.session.exempt(this);
   }
@@ -456,11 +450,6 @@ export class PendingCall {
     this.session.end(this, { failure, done: failure.done === 'yes' || isUnknown, isRead });
   }
 
-  get #isOutOfCredit(): boolean {
-    const window = this.#paced === undefined ? streamWindow : 1;
-    return this.#takenTold < this.#takenAwaited || (this.#items?.count ?? 0) >= this.#takenTold + window;
-  }
-
   get #endsAtDeparture(): boolean {
     return this.#departure !== undefined && this.journal !== undefined;
   }
@@ -471,7 +460,7 @@ export class PendingCall {
       onCaughtUp: (items) => {
         this.#items = items;
         this.#handoverFilter = undefined;
-        this.giveCredit(this.#taken);
+        this.giveCredit(this.#credit.taken);
       },
       cancelRun: () => this.#link?.send({ type: 'cancel', id: this.id }),
     });
@@ -506,7 +495,7 @@ export class PendingCall {
     this.#departure = hasLeft ? { items } : undefined;
     this.#attempts = attempts;
     this.#items = items > 0 ? new ItemChecksum('bytes', items, checksum) : undefined;
-    this.#taken = items;
+    this.#credit.taken = items;
     this.#resume = resume;
     this.#needsVersion3 = hasCheckpoint;
   }
