@@ -88,7 +88,9 @@ test.skipIf(lacks(missingProgram('openssl'))).for(pairs)(
     await until(() => expect(client.output).toContain('result'));
     expect(client.output).toContain('result: whole');
     if (runtime?.includes('deno') === true) return; // it connects again
-    expect(client.output).not.toMatch(/failover|association/);
+    // Release 0.3.0 logs this if its first handshake takes over 500 ms, although it has lost no connection.
+    const falseAlarm = atOthers === '0.3.0' ? 'association down: expected protocol tcp, got sctp' : '';
+    expect(client.output.replace(falseAlarm, '')).not.toMatch(/failover|association/);
     expect(registrar.output + server.output + client.output).not.toMatch(/authority of '(?!stale)/);
   },
 );

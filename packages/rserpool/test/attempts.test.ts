@@ -4,7 +4,8 @@ import type { AsapMessage, MessageTransport } from '@rserpool/wire';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { denialCause } from '../../core/src/access/denial.ts';
 import { ElementAttempts } from '../src/client/element-attempts.ts';
-import { Network } from '../src/network/network.ts';
+import { preSharedKeyTls } from '../src/index.ts';
+import { Network, type NetworkOptions } from '../src/network/network.ts';
 import { RegistrarAttempts } from '../src/network/registrar-attempts.ts';
 
 const pool = poolHandle('Orders');
@@ -19,8 +20,8 @@ const ignore = (): void => undefined;
 const ignoring = { onUp: ignore, onMessage: ignore, onWritable: ignore, onDown: ignore };
 
 /** The records of a client, whose connections do what the test says. Nothing is sent. */
-async function newClient() {
-  const network = await Network.open({ environment: false });
+async function newClient(options: NetworkOptions = {}) {
+  const network = await Network.open({ environment: false, ...options });
   vi.spyOn(network.host, 'setTimer').mockReturnValue({ cancel: ignore });
   const registrars = new RegistrarAttempts(network);
   const tryRegistrar = (remote: MessageTransport): ChannelHandler<AsapMessage> => {
@@ -50,7 +51,7 @@ async function newClient() {
     selection = { ok: false, reason };
     elements.selector.select(pool, ignore, { exclude: new Set() });
   };
-  return { registrars, elements, tryRegistrar, tryElement, failToSelect };
+  return { network, registrars, elements, tryRegistrar, tryElement, failToSelect };
 }
 
 test('firewalls are named for what cannot be reached over UDP, and for nothing else', async () => {
@@ -64,6 +65,18 @@ test('firewalls are named for what cannot be reached over UDP, and for nothing e
   expect(texts()).toEqual([true, true]);
   for (const handler of handlers) handler.onUp();
   expect(texts()).toEqual([false, false]);
+});
+
+const key = new Uint8Array(32).fill(7);
+
+test.each<[string, NetworkOptions, string[]]>([
+  ['TCP', { transport: 'tcp' }, ['sctp']],
+  ['TLS', { tls: preSharedKeyTls({ identity: 'pool', key, keyOf: () => key }) }, []],
+])('a client on %s probes a registrar only with protocols that it supports', async (_, options, probes) => {
+  const { network, tryRegistrar } = await newClient(options);
+  const connect = vi.spyOn(network.transport, 'connect').mockReturnValue({} as Association);
+  tryRegistrar(at('tcp')).onDown('unreachable');
+  expect(connect.mock.calls.map(([remote]) => remote.protocol)).toEqual(probes);
 });
 
 test('a registrar that has answered and then hangs is named', async () => {

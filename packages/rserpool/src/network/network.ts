@@ -249,6 +249,11 @@ export class Network {
     return `${scheme}://${addressText(transport)}${udp}`;
   }
 
+  /** Whether the chosen transport can connect with this protocol. */
+  supports(remote: Protocol): boolean {
+    return unsupportedReason(this.#choice, schemeOf(this.#choice, remote)) === undefined;
+  }
+
   /** What to add to a message about endpoints that cannot be reached; empty if there is nothing to say. @internal */
   adviceOn(unreached: readonly Protocol[]): string {
     if (this.#choice.sctp !== 'sctp-udp' || unreached.every(({ protocol }) => protocol !== 'sctp')) return '';

@@ -133,6 +133,7 @@ export class RegistrarAttempts {
   /** A registrar that only speaks TCP stays silent towards SCTP clients, and the other way round. */
   #tryOtherProtocol(remote: MessageTransport, address: string): void {
     const other: MessageTransport = { ...remote, protocol: remote.protocol === 'sctp' ? 'tcp' : 'sctp' };
+    if (!this.#network.supports(other)) return;
     const association = this.#network.transport.connect(other, {
       onUp: () => {
         this.#note(address, `no answer, but there is one at ${this.#network.addressOf(other)}`);
