@@ -47,20 +47,22 @@ test.each([
   expect([await tab().add('mug'), world.effects]).toEqual([1, []]);
 });
 
-test('first calls in two tabs share a session, and leave no marker', async () => {
-  const { data, tab, slowTab, sent, released } = browser();
+test('first calls in two tabs share a session', async () => {
+  const { tab, slowTab, sent, released } = browser();
   const slow = slowTab.add('tea');
   await sent.promise;
   expect(await tab().add('mug')).toBe(1);
   released.resolve();
   expect(await slow).toBe(2);
-  expect([...data.keys()].join()).not.toContain('#new');
 });
 
-test('an aborted first call leaves the storage empty', async () => {
+test('failing first calls write only once, so tabs that react to storage events do not loop', async () => {
   const { data, tab } = browser();
-  const failure = await failureOf(tab().add('tea', { signal: AbortSignal.abort() }));
-  expect([failure, data.size]).toMatchObject([{ code: 'aborted' }, 0]);
+  data.room = 1;
+  for (const session of [tab(), tab(), tab()]) {
+    const failure = await failureOf(session.add('tea', { signal: AbortSignal.abort() }));
+    expect([failure, data.size]).toMatchObject([{ code: 'aborted' }, 1]);
+  }
 });
 
 test("a logged-out stream does not report the next user's call as its own unfinished one", async () => {

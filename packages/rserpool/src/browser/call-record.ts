@@ -5,7 +5,7 @@ import type { PageSession } from './page-session.ts';
 import { sameWhole } from './protocol.ts';
 import type { Lookup, PageRequest } from './protocol.ts';
 import { wholePart } from './stored-entry.ts';
-import type { Head, LogoutMarker, OpenSteps, StoredCall } from './stored-entry.ts';
+import type { Head, OpenSteps, StoredCall } from './stored-entry.ts';
 
 /**
  * Why a call is made.
@@ -33,8 +33,8 @@ export class CallRecord {
   readonly #removals: number;
   /** Identifies the call in the entry's checkpoint. */
   readonly #signature: string;
-  /** Defined until the session has an entry. */
-  #marker: LogoutMarker | undefined;
+  /** Defined if the session had no entry when the call was made. */
+  readonly #marker: string | undefined;
   #reader = randomName();
   #ownsJournal = false;
   #position: string | undefined;
@@ -50,8 +50,7 @@ export class CallRecord {
     this.#session = parts.session;
     this.#signature = `${parts.call.method} ${parts.call.input}`;
     this.#removals = parts.session.removals;
-    this.#marker = parts.session.entry.addMarker(this.#reader);
-    parts.ended.addEventListener('abort', () => this.#marker?.remove());
+    this.#marker = parts.session.entry.ensureMarker();
   }
 
   /** This call is the only one that may add to the entry's journal. */
@@ -130,10 +129,6 @@ export class CallRecord {
         "the session's storage entry was removed, for example by a logout. The next call starts a new session.",
       );
     session.read();
-    if (this.#marker !== undefined && session.entry.id !== undefined) {
-      this.#marker.remove();
-      this.#marker = undefined;
-    }
     if (this.#ownsJournal && session.entry.head.steps?.reader !== this.#reader) throw conflict();
   }
 
@@ -180,7 +175,8 @@ export class CallRecord {
   }
 
   get #hasLostSession(): boolean {
-    return this.#session.removals !== this.#removals || this.#marker?.isRemoved() === true;
+    const { removals, entry } = this.#session;
+    return removals !== this.#removals || (this.#marker !== undefined && !entry.hasMarker(this.#marker));
   }
 
   /** Another call has changed the state since the run began. */

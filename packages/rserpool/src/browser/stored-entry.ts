@@ -45,12 +45,6 @@ interface BrowserStorage extends SessionStore {
   key(index: number): string | null;
 }
 
-/** A side entry that shows a logout to a call whose session has no entry yet. */
-export interface LogoutMarker {
-  isRemoved(): boolean;
-  remove(): void;
-}
-
 /**
  * A session in a storage (docs/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
  * is large and seldom changes stands beside it: the whole cookie in the side entry `#a` or `#b`, and the journal in `#0` and following.
@@ -144,22 +138,29 @@ export class StoredEntry {
 
   /** Removes the entry and its side entries. */
   clear(): void {
+    // Markers go first, or another tab could pick an old one for a call of the next session.
+    for (const marker of this.#markers()) this.#remove(marker);
     this.#remove('');
     this.#dropJournal();
-    for (const side of ['#a', '#b', '#id', ...this.#markers()]) if (this.#get(side)) this.#remove(side);
+    for (const side of ['#a', '#b', '#id']) if (this.#get(side)) this.#remove(side);
     this.head = { token: '' };
     this.#text = '';
   }
 
   /**
-   * Each call has its own marker, because tabs that wrote a shared one at once would each see a logout.
-   * @returns undefined if the entry exists, or for an application's own store, in which {@link clear} could not find the marker
+   * A marker is a side entry that stays until the logout, and so shows that to calls whose session has no entry yet. Its name is random, so
+   * that tabs never overwrite each other's. Calls share it, because every write causes a `storage` event in other tabs.
+   * @returns undefined if the entry exists, or for an application's own store, whose keys cannot be listed
    */
-  addMarker(callId: string): LogoutMarker | undefined {
+  ensureMarker(): string | undefined {
     if (!this.#isOfBrowser || this.#get('')) return undefined;
-    const side = markerPrefix + callId;
-    this.#set(side, '1');
-    return { isRemoved: () => !this.#get(side), remove: () => this.#remove(side) };
+    const [marker = markerPrefix + Math.random().toString(36).slice(2)] = this.#markers();
+    if (!this.hasMarker(marker)) this.#set(marker, '1');
+    return marker;
+  }
+
+  hasMarker(marker: string): boolean {
+    return this.#get(marker) !== '';
   }
 
   /** Needs no turn, for which a page that is about to unload cannot wait. */
