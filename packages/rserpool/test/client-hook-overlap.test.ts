@@ -119,6 +119,58 @@ describe.each(['returns', 'throws'])('if a hook %s in the middle of a stream', (
   });
 });
 
+test('a hook that returns nothing ends a running stream, which neither commits nor restarts', async () => {
+  const [firstRead, lastTry] = [deferred(), deferred<unknown>()];
+  let runs = 0;
+  class Feed {
+    count = 0;
+    get(): number {
+      return this.count;
+    }
+    async *read(): AsyncGenerator<number> {
+      runs++;
+      for (;;) yield await Promise.resolve(++this.count);
+    }
+  }
+  const around: ClientHook = ({ method }, next) =>
+    method === 'get'
+      ? next()
+      : Promise.race([
+          next()
+            .catch(next)
+            .catch(next)
+            .catch((error: unknown) => lastTry.resolve(error)),
+          firstRead.promise,
+        ]);
+  const session = (await servedPool(Feed)).newClient({ around }).session();
+  expect(await all(session.read(), () => firstRead.resolve())).toEqual([1]);
+  expect([await lastTry.promise, runs]).toMatchObject([{ code: 'closed' }, 1]);
+  await ((await lastTry.promise) as CallError).done;
+  expect(await session.get()).toBe(0);
+});
+
+test('steps that need no reader complete after a hook has thrown', async () => {
+  const [charging, released, ended] = [deferred(), deferred(), deferred<unknown>()];
+  const ship = vi.fn();
+  async function* order(_: undefined, { step }: Call): AsyncGenerator<string> {
+    yield 'started';
+    await step('charge', () => {
+      charging.resolve();
+      return released.promise;
+    });
+    await step('ship', ship);
+  }
+  const around: ClientHook = async (_, next) => {
+    ended.resolve(next());
+    await charging.promise;
+    throw new Error('too slow');
+  };
+  await expect(all((await servedPool({ order })).newClient({ around }).order())).rejects.toThrow('too slow');
+  released.resolve();
+  expect(await ended.promise).toBeUndefined();
+  expect(ship).toHaveBeenCalledOnce();
+});
+
 test("a hook that swallows a stream's error ends the stream, with a warning", async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
   onTestFinished(() => warn.mockRestore());

@@ -10,4 +10,6 @@ export const versionWith = {
   journals: 4,
   /** Large binary items and parts in messages of their own, and a faster checksum for them. */
   bulk: 5,
+  /** A `cancel` can discard a stream's changes. */
+  discarding: 5,
 } as const;

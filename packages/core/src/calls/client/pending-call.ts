@@ -226,6 +226,11 @@ export class PendingCall {
     return this.#credit.taken >= (this.#items?.count ?? 0);
   }
 
+  /** Its server can cancel it without committing its changes. */
+  get canDiscard(): boolean {
+    return (this.#link?.version ?? 0) >= versionWith.discarding;
+  }
+
   get wantsPart(): boolean {
     return this.#link !== undefined && !this.#isCancelled && this.#upload?.wantsPart === true;
   }
@@ -254,9 +259,9 @@ export class PendingCall {
    * Nobody waits for it any more. It ends when it is known whether this was in time: a handler that runs already is told, and decides.
    * @param asked if its reader leaves: the items that it has asked for. A stream with steps then ends there, if need be at another server,
    * unless it is cancelled again.
-   * @param reason a timeout counts against the server, and shows in its metrics
+   * @param reason a timeout counts against the server, and shows in its metrics. `unread` discards the stream's changes.
    */
-  cancel(asked?: number, reason: 'cancelled' | 'timeout' = 'cancelled'): void {
+  cancel(asked?: number, reason: 'cancelled' | 'timeout' | 'unread' = 'cancelled'): void {
     if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
     const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
@@ -265,7 +270,8 @@ export class PendingCall {
     this.#departure = asked === undefined ? undefined : { items: Math.min(asked, received) };
     if (this.mustNotFinish) this.session.shelve(this);
     const timedOut = reason === 'timeout' || undefined;
-    this.#link?.send({ type: 'cancel', id: this.id, departure: this.#departure, timedOut });
+    const discard = reason === 'unread' || undefined;
+    this.#link?.send({ type: 'cancel', id: this.id, departure: this.#departure, timedOut, discard });
     if (this.#link === undefined && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
   }
 

@@ -25,8 +25,8 @@ export class ItemReader {
   hasLeft = false;
   /** The stream has ended with an error, so nothing reads the items of further tries. */
   hasFailed = false;
-  /** The application's loop has reached the end or the error. */
-  isExhausted = false;
+  /** `exhausted`: the application's loop has reached the end or the error. `cancelled`: a try has stalled since, so no other may start. */
+  loop: 'reading' | 'exhausted' | 'cancelled' = 'reading';
   /** Its steps end behind the items that were read, so it gets none of those that have arrived ahead. */
   isCutShort = false;
   /** The call has turned out to be a stream. */
@@ -95,13 +95,18 @@ export class ItemReader {
     const { call } = this;
     if (call === undefined) return value;
     // A hook may return without waiting for its try, whose items are still to come.
-    if (!call.isSettled && value === undefined) return this.#lastItemOf(await call.result);
+    if (!call.isSettled && !this.isStream && value === undefined) return this.#lastItemOf(await call.result);
     // Released programs may end their streams in these ways on purpose, so neither can be an error.
     try {
       const served = call.isSettled ? await call.result : undefined;
       if (this.isStream && served === undefined && value !== undefined)
         warnOnce(
           "a client's 'around' hook has returned its own value, which ends the stream and becomes its last item. To leave a stream unchanged, return the result of 'next'.",
+          'Warning',
+        );
+      else if (this.isStream && call.isRunning)
+        warnOnce(
+          "a client's 'around' hook has returned before its stream was complete, so its reader cannot tell that items are missing. Return the result of 'next'.",
           'Warning',
         );
       return value;
@@ -116,7 +121,7 @@ export class ItemReader {
   }
 
   #onExhausted(): void {
-    this.isExhausted = true;
+    if (this.loop === 'reading') this.loop = 'exhausted';
     // A hook's leftover try may already be waiting for credit.
     if (this.call?.isSettled === false) this.call.onAsked();
   }

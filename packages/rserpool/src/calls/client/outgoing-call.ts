@@ -28,6 +28,7 @@ export class OutgoingCall implements CallObserver {
   #listeners: Disposable[] | undefined;
   #pending: PendingCall | undefined;
   #isSettled = false;
+  #hasStreamed = false;
   /** The reader has left a stream with steps, which still has to end. This is its error then. */
   #departure: CallError | undefined;
   /** It may come long after the application has got an error. */
@@ -57,6 +58,7 @@ export class OutgoingCall implements CallObserver {
     if (options.signal !== undefined) this.#obey(options.signal);
     if (parent !== undefined) this.#obey(parent.innerSignal ?? parent.signal);
     if (reader.hasLeft) void this.leave();
+    if (reader.loop === 'cancelled') this.#cancelUnread();
     if (reader.hasFailed) this.onReaderFailed();
   }
 
@@ -66,6 +68,10 @@ export class OutgoingCall implements CallObserver {
 
   get isSettled(): boolean {
     return this.#isSettled;
+  }
+
+  get isRunning(): boolean {
+    return this.#pending !== undefined && !this.#isSettled;
   }
 
   get hasSteps(): boolean {
@@ -90,6 +96,7 @@ export class OutgoingCall implements CallObserver {
 
   /** @param earlier the try before this one @returns false if it has been given up already */
   begin(earlier?: OutgoingCall): boolean {
+    if (this.#request.reader.loop === 'cancelled') this.#cancelUnread();
     if (this.#isSettled) return false;
     const { target, method, isSave, input, options, key, keyOrder, upload, reader } = this.#request;
     const order = {
@@ -126,9 +133,10 @@ export class OutgoingCall implements CallObserver {
     reader.onStream?.();
   }
 
-  /** Stops a hook's leftover try of a stream with steps. It would wait for its reader for ever, and keep the call from being resumed. */
+  /** Stops a hook's leftover retry of a stream with steps, which would keep the application from resuming the call. */
   onReaderFailed(): void {
-    if (this.#isSettled || this.#request.lastBegun?.hasSteps !== true) return;
+    const { reader, lastBegun } = this.#request;
+    if (this.#isSettled || this.#hasStreamed || !reader.isStream || lastBegun?.hasSteps !== true) return;
     this.result.catch(() => undefined); // the reader already has its error
     this.#giveUp(callFailures.unfinished, 'the stream has already failed, so this try was stopped');
   }
@@ -180,8 +188,7 @@ export class OutgoingCall implements CallObserver {
 
   /** If a hook has ended the reader's loop, no more credit will come, and the handler would keep its slot for ever. */
   onBackpressure(): void {
-    if (this.#request.reader.isExhausted)
-      this.#giveUp(callFailures.closed, 'a hook has ended the stream, so nothing reads its remaining items');
+    if (this.#request.reader.loop !== 'reading' && this.#pending?.canDiscard === true) this.#cancelUnread();
   }
 
   onJournal(): void {
@@ -255,6 +262,11 @@ export class OutgoingCall implements CallObserver {
     }
   }
 
+  #cancelUnread(): void {
+    this.#request.reader.loop = 'cancelled';
+    this.#giveUp(callFailures.closed, 'a hook has ended the stream, so nothing reads its remaining items');
+  }
+
   #openTries(): OutgoingCall[] {
     return [...(this.#overlapped ?? []), this].filter((call) => !call.#isSettled);
   }
@@ -262,6 +274,7 @@ export class OutgoingCall implements CallObserver {
   /** Of overlapping tries, the first one that streams feeds the reader. The others are cancelled, and share its result. */
   #claimReader(): void {
     const { reader } = this.#request;
+    this.#hasStreamed = true;
     if (this.#isSettled || (reader.call === this && this.#overlapped === undefined)) return;
     const tries = (reader.call ?? this).#openTries();
     this.#overlapped = undefined;
@@ -321,7 +334,7 @@ export class OutgoingCall implements CallObserver {
       this.#stopTimer();
       this.#startTimer(target.pool.timeoutMs);
     }
-    const reason = code === ErrorCode.timeout || isTimeoutError(cause) ? 'timeout' : 'cancelled';
+    const reason = reader.loop === 'cancelled' ? 'unread' : cancelReasonOf(code, cause);
     if (this.#pending !== undefined) this.#pending.cancel(leaves ? reader.asked : undefined, reason);
     else this.onEnd({ failure: { code, message }, done: lastBegun === undefined ? false : undefined });
   }
@@ -359,6 +372,10 @@ export class OutgoingCall implements CallObserver {
     this.#request.target.pool.timers.clearTimeout(this.#timer);
     this.#timer = undefined;
   }
+}
+
+function cancelReasonOf(code: string, cause: unknown): 'timeout' | 'cancelled' {
+  return code === ErrorCode.timeout || isTimeoutError(cause) ? 'timeout' : 'cancelled';
 }
 
 /** Recognises the reason of `AbortSignal.timeout`, also from another realm. */
