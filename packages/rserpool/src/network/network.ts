@@ -249,7 +249,7 @@ export class Network {
     return `${scheme}://${addressText(transport)}${udp}`;
   }
 
-  /** Whether the chosen transport can connect with this protocol. */
+  /** Whether the chosen transport can connect with this protocol. @internal */
   supports(remote: Protocol): boolean {
     return unsupportedReason(this.#choice, schemeOf(this.#choice, remote)) === undefined;
   }
