@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call, ClientHook } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
@@ -72,81 +72,25 @@ test.each(['running', 'complete'])(
   },
 );
 
-describe.each(['returns', 'throws'])('if a hook %s in the middle of a stream', (way) => {
-  async function cutShort(kind: 'object' | 'class' | 'steps', length: number) {
-    const [firstRead, released, closed] = [deferred(), deferred(), deferred<string>()];
-    async function* feed(_: undefined, call: Call, onItem?: () => void): AsyncGenerator<number> {
-      let end = 'cancelled';
-      try {
-        for (let item = 0; item < length; item++) {
-          if (kind === 'steps') await call.step(`item ${item}`, () => item);
-          onItem?.();
-          yield item;
-          await released.promise;
-        }
-        end = 'complete';
-      } finally {
-        closed.resolve(end);
-      }
-    }
-    class Counter {
-      count = 0;
-      async *feed(_: undefined, call: Call): AsyncGenerator<number> {
-        yield* feed(_, call, () => this.count++);
-      }
-    }
-    const around: ClientHook = async (_, next) => {
-      await Promise.race([next(), firstRead.promise]);
-      if (way === 'throws') throw new Error('too slow');
-      return 'end';
-    };
-    const client =
-      kind === 'object'
-        ? (await servedPool({ feed })).newClient({ around })
-        : (await servedPool(Counter, { unwind: true })).newClient({ around }).session();
-    const read = await all(client.feed(), () => firstRead.resolve()).catch(String);
-    expect(read).toEqual(way === 'throws' ? 'Error: too slow' : [0, 'end']);
-    released.resolve();
-    return closed.promise;
-  }
-
-  test.each(['object', 'class', 'steps'] as const)('an endless handler is cancelled: %s', async (kind) => {
-    expect(await cutShort(kind, Infinity)).toBe('cancelled');
-  });
-
-  test('a handler that does not wait for its reader completes', async () => {
-    expect(await cutShort('object', 20)).toBe('complete');
-  });
-});
-
-test('a hook that returns nothing ends a running stream, which neither commits nor restarts', async () => {
-  const [firstRead, lastTry] = [deferred(), deferred<unknown>()];
-  let runs = 0;
+test('a hook that returns nothing ends the loop, and its try neither commits nor rejects', async () => {
+  const firstRead = deferred();
+  const onRejected = vi.fn();
   class Feed {
     count = 0;
     get(): number {
       return this.count;
     }
     async *read(): AsyncGenerator<number> {
-      runs++;
       for (;;) yield await Promise.resolve(++this.count);
     }
   }
   const around: ClientHook = ({ method }, next) =>
-    method === 'get'
-      ? next()
-      : Promise.race([
-          next()
-            .catch(next)
-            .catch(next)
-            .catch((error: unknown) => lastTry.resolve(error)),
-          firstRead.promise,
-        ]);
+    method === 'get' ? next() : Promise.race([next().catch(onRejected), firstRead.promise]);
   const session = (await servedPool(Feed)).newClient({ around }).session();
   expect(await all(session.read(), () => firstRead.resolve())).toEqual([1]);
-  expect([await lastTry.promise, runs]).toMatchObject([{ code: 'closed' }, 1]);
-  await ((await lastTry.promise) as CallError).done;
-  expect(await session.get()).toBe(0);
+  // These round trips give the stream time to stall.
+  for (let trip = 0; trip < 20; trip++) expect(await session.get()).toBe(0);
+  expect(onRejected).not.toHaveBeenCalled();
 });
 
 test('steps that need no reader complete after a hook has thrown', async () => {

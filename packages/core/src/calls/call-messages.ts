@@ -140,8 +140,6 @@ export type CallRequest =
       readonly departure?: Departure | undefined;
       /** The caller's time limit has expired, which the server may not have known. */
       readonly timedOut?: boolean | undefined;
-      /** The stream has run on without a reader, so its changes must not be committed. */
-      readonly discard?: boolean | undefined;
     }
   /** Carries the next segment of a journal that the server has asked for. */
   | { readonly type: 'segment'; readonly id: number }

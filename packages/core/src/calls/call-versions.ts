@@ -10,6 +10,4 @@ export const versionWith = {
   journals: 4,
   /** Large binary items and parts in messages of their own, and a faster checksum for them. */
   bulk: 5,
-  /** A `cancel` can discard a stream's changes. */
-  discarding: 5,
 } as const;

@@ -84,8 +84,6 @@ export interface CallObserver {
   onStream?(): void;
   /** The next item of a stream. The application gives credit when it is through with it. */
   onItem?(value: unknown): void;
-  /** The server cannot continue the stream until the application reads more of it. */
-  onBackpressure?(): void;
   /** The session's state has changed before the call's end: by a checkpoint, or by the defaults of new fields. */
   onCommit?(): void;
   /** The call has steps, and its journal has begun or grown. If this cancels the call, no further step starts. */

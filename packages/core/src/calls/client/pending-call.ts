@@ -2,7 +2,7 @@
 import type { FailoverReason } from '../../session/session-handler.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
-import { renewalOf, sealMethod } from '../call-messages.ts';
+import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';
 import type { Answer, CallHead, CallStatus, Departure, Received } from '../call-messages.ts';
 import { filterOf, handoverOf, wrongHandover } from '../compatibility/item-replay.ts';
@@ -19,7 +19,6 @@ import { clientFailure, maxLosses } from './client-failures.ts';
 import type { ClientFailureCode } from './client-failures.ts';
 import { HeldJournal } from './held-journal.ts';
 import type { Dispatch, LinkedSession, ServerLink } from './server-link.ts';
-import { StreamCredit } from './stream-credit.ts';
 import { UploadSender } from './upload-sender.ts';
 
 /** What a call on its way costs beside its input. */
@@ -95,7 +94,11 @@ export class PendingCall {
   /** It has a checkpoint, or an inner call whose key version 2 would not make. */
   #needsVersion3 = false;
 
-  readonly #credit = new StreamCredit();
+  /** Items that the application has taken, and the last such number that the server was told. */
+  #taken = 0;
+  #takenTold = 0;
+  /** The server waits to hear that this many are taken. */
+  #takenAwaited = 0;
   /** While the server loads the journal: the segments that it has been sent. */
   #segmentsSent: number | undefined;
   /** The present server has begun the journal, or has asked for it. */
@@ -133,7 +136,7 @@ export class PendingCall {
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;
     this.#needsVersion3 = repeats.#needsVersion3;
-    this.#credit.taken = repeats.#credit.taken;
+    this.#taken = repeats.#taken;
     this.journal = repeats.journal;
   }
 
@@ -223,12 +226,7 @@ export class PendingCall {
 
   /** The application has asked for an item that has not come. */
   get awaitsItem(): boolean {
-    return this.#credit.taken >= (this.#items?.count ?? 0);
-  }
-
-  /** Its server can cancel it without committing its changes. */
-  get canDiscard(): boolean {
-    return (this.#link?.version ?? 0) >= versionWith.discarding;
+    return this.#taken >= (this.#items?.count ?? 0);
   }
 
   get wantsPart(): boolean {
@@ -241,27 +239,28 @@ export class PendingCall {
       this.#deadlineMs = Infinity;
       // The call has left with its deadline, and may be waiting in the server's queue.
       if (this.#phase === 'sent' && (this.#link?.version ?? 0) >= versionWith.journals)
-        this.#link?.send({ type: 'take', id: this.id, taken: this.#credit.sent });
+        this.#link?.send({ type: 'take', id: this.id, taken: this.#takenTold });
     }
     this.session.exempt(this);
   }
 
   /** The application is through with this many items, and asks for the next one. */
   giveCredit(taken: number): void {
-    this.#credit.taken = taken;
-    const isPaced = this.#paced !== undefined;
-    if (this.#credit.advance(isPaced, this.#handoverFilter?.maxCredit))
-      this.#link?.send({ type: 'take', id: this.id, taken: this.#credit.sent });
-    if (this.#credit.isUsedUp(isPaced, this.#items?.count ?? 0)) this.observer.onBackpressure?.();
+    this.#taken = taken;
+    const isAwaited = this.#paced !== undefined || this.#takenTold < this.#takenAwaited;
+    const credit = Math.min(taken, this.#handoverFilter?.maxCredit ?? Infinity);
+    if (credit - this.#takenTold < (isAwaited || credit < taken ? 1 : streamWindow / 2)) return;
+    this.#takenTold = credit;
+    this.#link?.send({ type: 'take', id: this.id, taken: credit });
   }
 
   /**
    * Nobody waits for it any more. It ends when it is known whether this was in time: a handler that runs already is told, and decides.
    * @param asked if its reader leaves: the items that it has asked for. A stream with steps then ends there, if need be at another server,
    * unless it is cancelled again.
-   * @param reason a timeout counts against the server, and shows in its metrics. `unread` discards the stream's changes.
+   * @param reason a timeout counts against the server, and shows in its metrics
    */
-  cancel(asked?: number, reason: 'cancelled' | 'timeout' | 'unread' = 'cancelled'): void {
+  cancel(asked?: number, reason: 'cancelled' | 'timeout' = 'cancelled'): void {
     if (this.#isCancelled && (asked !== undefined || !this.#endsAtDeparture)) return;
     const received = this.#items?.count ?? 0;
     this.#isCancelled = true;
@@ -270,8 +269,7 @@ export class PendingCall {
     this.#departure = asked === undefined ? undefined : { items: Math.min(asked, received) };
     if (this.mustNotFinish) this.session.shelve(this);
     const timedOut = reason === 'timeout' || undefined;
-    const discard = reason === 'unread' || undefined;
-    this.#link?.send({ type: 'cancel', id: this.id, departure: this.#departure, timedOut, discard });
+    this.#link?.send({ type: 'cancel', id: this.id, departure: this.#departure, timedOut });
     if (this.#link === undefined && !this.#endsAtDeparture) this.fail(callFailures.withdrawn);
   }
 
@@ -331,7 +329,7 @@ export class PendingCall {
       method: this.method,
       attempt: this.#attempts + 1,
       received: this.#items?.count ?? 0,
-      taken: this.#credit.taken,
+      taken: this.#taken,
       meta,
       session,
       checksum: this.#items?.text,
@@ -361,7 +359,7 @@ export class PendingCall {
     this.#attempts++;
     if (head.ranOld !== true)
       this.#oldAttempt = link.version < versionWith.journals ? this.#attempts : Infinity;
-    this.#credit.sent = (handover?.head ?? head).taken;
+    this.#takenTold = (handover?.head ?? head).taken;
     this.#itemsHere = this.#checkpointsHere = 0;
     this.#weightBytes = callBytes + (input?.length ?? 0);
   }
@@ -399,8 +397,8 @@ export class PendingCall {
     this.#sendSegments();
     if (delayed === true) this.observer.onStepDelayed?.();
     if (awaits === undefined) return;
-    this.#credit.awaited = Math.max(this.#credit.awaited, awaits);
-    this.giveCredit(this.#credit.taken);
+    this.#takenAwaited = Math.max(this.#takenAwaited, awaits);
+    this.giveCredit(this.#taken);
     this.#sendHeld();
     if (awaitsAll === true && this.#segmentsAtPage < journal.segments.length)
       this.observer.onAwaitsPage?.(idleAt === this.#segmentsAtPage);
@@ -426,7 +424,7 @@ export class PendingCall {
       this.#paced = head.paced;
       (this.#items ??= new ItemChecksum(this.#algorithm)).add(encoded);
       this.observer.onItem?.(value);
-      this.giveCredit(this.#credit.taken); // the application may have asked ahead
+      this.giveCredit(this.#taken); // the application may have asked ahead
     } else if (head.type === 'stream' && !wasStreaming) this.observer.onStream?.();
     if (!wasStreaming) this.session.exempt(this);
   }
@@ -466,7 +464,7 @@ export class PendingCall {
       onCaughtUp: (items) => {
         this.#items = items;
         this.#handoverFilter = undefined;
-        this.giveCredit(this.#credit.taken);
+        this.giveCredit(this.#taken);
       },
       cancelRun: () => this.#link?.send({ type: 'cancel', id: this.id }),
     });
@@ -501,7 +499,7 @@ export class PendingCall {
     this.#departure = hasLeft ? { items } : undefined;
     this.#attempts = attempts;
     this.#items = items > 0 ? new ItemChecksum('bytes', items, checksum) : undefined;
-    this.#credit.taken = items;
+    this.#taken = items;
     this.#resume = resume;
     this.#needsVersion3 = hasCheckpoint;
   }

@@ -38,7 +38,7 @@ export interface LinkedCall extends ScheduledCall {
   onCredit(taken: number): void;
   onAck(): void;
   onPart(part: Received<unknown>, done: boolean): void;
-  cancel(departure?: Departure, hasTimedOut?: boolean, discardsChanges?: boolean): void;
+  cancel(departure?: Departure, hasTimedOut?: boolean): void;
   abandon(failure?: CallFailure): void;
 }
 

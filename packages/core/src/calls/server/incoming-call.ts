@@ -51,7 +51,6 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
   #deadlineMs: number;
   #room: Room | undefined;
   #cancelledAtMs = Infinity;
-  #discardsChanges = false;
   #departure: Departure | undefined;
   /** It counts as refused, whether it then fails or moves. */
   #isShed = false;
@@ -185,8 +184,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     const { options, dialect } = this.#link;
     const isGivenUp =
       this.#phase === 'streaming' && this.#cancelledAtMs < Infinity && this.#departure === undefined;
-    const undoes = this.#discardsChanges || options.service.undoesTimedOutStreams === true;
-    return isGivenUp && dialect.keepsJournals && undoes;
+    return isGivenUp && dialect.keepsJournals && options.service.undoesTimedOutStreams === true;
   }
 
   get #isOver(): boolean {
@@ -282,8 +280,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     this.#handler?.onPart?.(part);
   }
 
-  cancel(departure?: Departure, hasTimedOut = false, discardsChanges = false): void {
-    this.#discardsChanges = discardsChanges;
+  cancel(departure?: Departure, hasTimedOut = false): void {
     this.#tally.count(hasTimedOut ? 'timeout' : 'cancelled');
     this.#departure = departure;
     if (this.journal?.isUnused === true && (departure?.items ?? 0) === 0) {

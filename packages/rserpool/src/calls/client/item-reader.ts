@@ -25,8 +25,6 @@ export class ItemReader {
   hasLeft = false;
   /** The stream has ended with an error, so nothing reads the items of further tries. */
   hasFailed = false;
-  /** `exhausted`: the application's loop has reached the end or the error. `cancelled`: a try has stalled since, so no other may start. */
-  loop: 'reading' | 'exhausted' | 'cancelled' = 'reading';
   /** Its steps end behind the items that were read, so it gets none of those that have arrived ahead. */
   isCutShort = false;
   /** The call has turned out to be a stream. */
@@ -120,12 +118,6 @@ export class ItemReader {
     }
   }
 
-  #onExhausted(): void {
-    if (this.loop === 'reading') this.loop = 'exhausted';
-    // A hook's leftover try may already be waiting for credit.
-    if (this.call?.isSettled === false) this.call.onAsked();
-  }
-
   /** The items of a stream; for other methods the result. */
   #iterate(result: Promise<unknown>): AsyncIterator<unknown, undefined> {
     const queue = (this.#queue ??= itemQueue());
@@ -144,11 +136,8 @@ export class ItemReader {
       try {
         if (this.isCutShort) return await result.then(() => ({ done: true, value: undefined }));
         const item = await queue.next();
-        if (item.done !== true) return { done: false, value: item.value.value };
-        this.#onExhausted();
-        return item;
+        return item.done === true ? item : { done: false, value: item.value.value };
       } catch (thrown) {
-        this.#onExhausted();
         throw retraced(thrown, next);
       }
     };

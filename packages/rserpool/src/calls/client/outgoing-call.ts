@@ -58,7 +58,6 @@ export class OutgoingCall implements CallObserver {
     if (options.signal !== undefined) this.#obey(options.signal);
     if (parent !== undefined) this.#obey(parent.innerSignal ?? parent.signal);
     if (reader.hasLeft) void this.leave();
-    if (reader.loop === 'cancelled') this.#cancelUnread();
     if (reader.hasFailed) this.onReaderFailed();
   }
 
@@ -96,7 +95,6 @@ export class OutgoingCall implements CallObserver {
 
   /** @param earlier the try before this one @returns false if it has been given up already */
   begin(earlier?: OutgoingCall): boolean {
-    if (this.#request.reader.loop === 'cancelled') this.#cancelUnread();
     if (this.#isSettled) return false;
     const { target, method, isSave, input, options, key, keyOrder, upload, reader } = this.#request;
     const order = {
@@ -186,11 +184,6 @@ export class OutgoingCall implements CallObserver {
     }
   }
 
-  /** If a hook has ended the reader's loop, no more credit will come, and the handler would keep its slot for ever. */
-  onBackpressure(): void {
-    if (this.#request.reader.loop !== 'reading' && this.#pending?.canDiscard === true) this.#cancelUnread();
-  }
-
   onJournal(): void {
     if (this.#hasDefaultTimeout) this.#timer?.refresh();
   }
@@ -262,11 +255,6 @@ export class OutgoingCall implements CallObserver {
     }
   }
 
-  #cancelUnread(): void {
-    this.#request.reader.loop = 'cancelled';
-    this.#giveUp(callFailures.closed, 'a hook has ended the stream, so nothing reads its remaining items');
-  }
-
   #openTries(): OutgoingCall[] {
     return [...(this.#overlapped ?? []), this].filter((call) => !call.#isSettled);
   }
@@ -334,7 +322,7 @@ export class OutgoingCall implements CallObserver {
       this.#stopTimer();
       this.#startTimer(target.pool.timeoutMs);
     }
-    const reason = reader.loop === 'cancelled' ? 'unread' : cancelReasonOf(code, cause);
+    const reason = code === ErrorCode.timeout || isTimeoutError(cause) ? 'timeout' : 'cancelled';
     if (this.#pending !== undefined) this.#pending.cancel(leaves ? reader.asked : undefined, reason);
     else this.onEnd({ failure: { code, message }, done: lastBegun === undefined ? false : undefined });
   }
@@ -372,10 +360,6 @@ export class OutgoingCall implements CallObserver {
     this.#request.target.pool.timers.clearTimeout(this.#timer);
     this.#timer = undefined;
   }
-}
-
-function cancelReasonOf(code: string, cause: unknown): 'timeout' | 'cancelled' {
-  return code === ErrorCode.timeout || isTimeoutError(cause) ? 'timeout' : 'cancelled';
 }
 
 /** Recognises the reason of `AbortSignal.timeout`, also from another realm. */
