@@ -127,6 +127,15 @@ test("a hook that swallows a stream's error ends the stream, with a warning", as
   expect(JSON.stringify(warn.mock.calls)).toContain('Rethrow the error');
 });
 
+test('a hook that deduplicates streams leaves the second one empty, with a warning', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockReturnValue();
+  onTestFinished(() => warn.mockRestore());
+  let shared: Promise<unknown> | undefined;
+  const pool = (await servedPool({ list })).newClient({ around: (_, next) => (shared ??= next()) });
+  expect(await Promise.all([all(pool.list()), all(pool.list())])).toEqual([[1, 2, 3, 4], []]);
+  expect(JSON.stringify(warn.mock.calls)).toContain('the stream is empty');
+});
+
 const put = (parts: AsyncIterable<unknown>): Promise<unknown[]> => all(parts);
 
 test('an upload is complete if a client hook hedges in the middle of it', async () => {

@@ -76,6 +76,8 @@ export class CallRequest {
   isSave = false;
   /** The try whose key and progress a hook's next try takes over. Undefined until one has begun. */
   lastBegun: OutgoingCall | undefined;
+  /** Its hooks have thrown, so the application will not see the result of a try that is still open. */
+  hasFailed = false;
 
   /** @throws TransportError for an input that cannot travel */
   constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {

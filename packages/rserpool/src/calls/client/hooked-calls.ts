@@ -1,7 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { callFailures } from '@rserpool/core';
 import { clearTimeout, setTimeout } from '@rserpool/transport';
+import { warnOnce } from '../../compatibility/deprecations.ts';
 import { deferred } from '../../waiting.ts';
+import { CallError } from '../call-error.ts';
 import type { CallRequest } from './call-request.ts';
 import { ClientCall, checkMeta } from '../hooks.ts';
 import type { ClientHook } from '../hooks.ts';
@@ -71,6 +73,7 @@ export class HookedCalls {
     const result = new Promise((resolve) =>
       resolve(request.isSave || isOurs ? next() : this.#around(call, next)),
     );
+    result.catch(() => (request.hasFailed = true));
     if (request.reader.call === undefined) warnIfStalled(request, result);
     return result;
   }
@@ -135,6 +138,37 @@ function triesOf(
     if (isExclusive && reader.call?.isSettled === false) return reader.call.result.catch(next);
     const outgoing = new OutgoingCall(request, call);
     ready = begin(outgoing, ready);
-    return outgoing.result;
+    return isExclusive ? outgoing.result : resultOfHedgedTry(request, outgoing);
   };
+}
+
+/**
+ * A try that leaves the call unfinished shares the result of a later one that is still open. That one may complete the call, and a caller
+ * who then repeated it in order to resume it would run all steps again.
+ */
+function resultOfHedgedTry(request: CallRequest, outgoing: OutgoingCall): Promise<unknown> {
+  const result = outgoing.result.then(onSuccess, async (thrown: unknown) => {
+    const { call: latest, isStream } = request.reader;
+    const isUnfinished = thrown instanceof CallError && thrown.unfinished === true;
+    if (!isUnfinished || isStream || latest?.isSettled !== false) return fail(thrown);
+    // The error of a try that was never sent says nothing about the steps.
+    return latest.result.catch(() => (request.lastBegun ?? outgoing).result).catch(fail);
+  });
+  return result;
+
+  function onSuccess(value: unknown): unknown {
+    // Released programs may let a call complete in the background on purpose, so it is not cancelled.
+    if (request.hasFailed && outgoing.hasSteps)
+      warnOnce(
+        "a call with steps has completed after a client's 'around' hook threw, so repeating it would run its steps again. Await every 'next()' in the hook, and limit the call with 'timeoutMs' or 'signal'.",
+        'Warning',
+      );
+    return value;
+  }
+
+  function fail(thrown: unknown): never {
+    // Closing a client must not crash the process because a hook has not awaited its try.
+    if (thrown instanceof CallError && thrown.code === callFailures.closed) result.catch(() => undefined);
+    throw thrown;
+  }
 }

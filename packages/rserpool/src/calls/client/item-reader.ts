@@ -91,7 +91,14 @@ export class ItemReader {
   /** @param value what the hooks have returned, or without hooks the server's result */
   async #lastItemOf(value: unknown): Promise<unknown> {
     const { call } = this;
-    if (call === undefined) return value;
+    if (call === undefined) {
+      if (value === undefined)
+        warnOnce(
+          "a client's 'around' hook has returned nothing without calling 'next', so the stream is empty. Exclude streams from a hook that caches or deduplicates calls.",
+          'Warning',
+        );
+      return value;
+    }
     // A hook may return without waiting for its try, whose items are still to come.
     if (!call.isSettled && !this.isStream && value === undefined) return this.#lastItemOf(await call.result);
     // Released programs may end their streams in these ways on purpose, so neither can be an error.
