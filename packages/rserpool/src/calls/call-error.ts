@@ -66,7 +66,7 @@ export class CallError extends Error {
   declare method?: string;
   /** True if the call has steps and is not finished, whatever the code. If it had a session or a `key`, repeating it resumes it. */
   declare unfinished?: boolean;
-  readonly #done: Promise<boolean | undefined> | undefined;
+  #done: Promise<boolean | undefined> | undefined;
 
   static {
     hide(this.prototype, origin, 'application');
@@ -124,6 +124,12 @@ export class CallError extends Error {
     }
     // Releases up to 0.2 lack the symbol.
     return origin in value || (types.isNativeError(value) && value.name === 'CallError' && 'done' in value);
+  }
+
+  /** Makes the error of one try report the outcome of the call's last try, which may still complete it. @internal */
+  static withDoneOf(error: CallError, last: CallError): CallError {
+    error.#done = last.#done ?? error.#done;
+    return error;
   }
 
   /** Whether an error, or one of its causes, is of a call that is not known to be undone. @internal */

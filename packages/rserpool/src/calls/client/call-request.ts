@@ -78,6 +78,10 @@ export class CallRequest {
   lastBegun: OutgoingCall | undefined;
   /** Its hooks have thrown, so the application will not see the result of a try that is still open. */
   hasFailed = false;
+  /** A try has failed after it started a step, and no other has finished the steps since. */
+  isUnfinished = false;
+  /** Resolves when the last try that failed has stopped waiting for the others. It keeps their errors in order, for `Promise.race`. */
+  lastHeldFailure: Promise<void> | undefined;
 
   /** @throws TransportError for an input that cannot travel */
   constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {

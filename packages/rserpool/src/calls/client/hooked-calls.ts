@@ -143,24 +143,36 @@ function triesOf(
 }
 
 /**
- * A try that leaves the call unfinished shares the result of a later one that is still open. That one may complete the call, and a caller
+ * A try that leaves the call unfinished shares the result of another one that is still open. That one may complete the call, and a caller
  * who then repeated it in order to resume it would run all steps again.
  */
 function resultOfHedgedTry(request: CallRequest, outgoing: OutgoingCall): Promise<unknown> {
-  const result = outgoing.result.then(onSuccess, async (thrown: unknown) => {
-    const { call: latest, isStream } = request.reader;
-    const isUnfinished = thrown instanceof CallError && thrown.unfinished === true;
-    if (!isUnfinished || isStream || latest?.isSettled !== false) return fail(thrown);
-    // The error of a try that was never sent says nothing about the steps.
-    return latest.result.catch(() => (request.lastBegun ?? outgoing).result).catch(fail);
-  });
+  const result: Promise<unknown> = outgoing.result.then(onSuccess, onFailure);
   return result;
+
+  async function onFailure(thrown: unknown): Promise<unknown> {
+    if (!isUnfinished(thrown) || request.reader.isStream) return fail(thrown);
+    const others = request.reader.call?.openTries() ?? [];
+    const earlierFailure = request.lastHeldFailure;
+    const released = deferred();
+    request.lastHeldFailure = released.promise;
+    try {
+      // If all fail, the last try that was sent knows most about the steps.
+      const lastResult = (): Promise<unknown> => (request.lastBegun ?? outgoing).result;
+      return await Promise.any(others.map((other) => other.result)).catch(lastResult);
+    } catch (last) {
+      await earlierFailure;
+      return fail(isUnfinished(last) ? CallError.withDoneOf(thrown, last) : last);
+    } finally {
+      released.resolve();
+    }
+  }
 
   function onSuccess(value: unknown): unknown {
     // Released programs may let a call complete in the background on purpose, so it is not cancelled.
     if (request.hasFailed && outgoing.hasSteps)
       warnOnce(
-        "a call with steps has completed after a client's 'around' hook threw, so repeating it would run its steps again. Await every 'next()' in the hook, and limit the call with 'timeoutMs' or 'signal'.",
+        `${request.method}: a call with steps has completed after a client's 'around' hook threw, so repeating it would run its steps again. Await every 'next()' in the hook, and limit the call with 'timeoutMs' or 'signal'.`,
         'Warning',
       );
     return value;
@@ -171,4 +183,8 @@ function resultOfHedgedTry(request: CallRequest, outgoing: OutgoingCall): Promis
     if (thrown instanceof CallError && thrown.code === callFailures.closed) result.catch(() => undefined);
     throw thrown;
   }
+}
+
+function isUnfinished(thrown: unknown): thrown is CallError {
+  return thrown instanceof CallError && thrown.unfinished === true;
 }

@@ -49,7 +49,7 @@ export class OutgoingCall implements CallObserver {
     this.#isDeadlineExplicit = options.timeoutMs !== undefined || leftMs < Infinity;
     this.#deadlineMs =
       this.#isDeadlineExplicit || request.upload === undefined ? performance.now() + timeoutMs : Infinity;
-    this.#overlapped = reader.call && reader.call.#openTries();
+    this.#overlapped = reader.call?.openTries();
     reader.call = this;
     parent?.countInner(1);
     parent?.countInnerEffects?.(1);
@@ -215,6 +215,7 @@ export class OutgoingCall implements CallObserver {
     const { parent, target } = this.#request;
     this.#outcome = outcome;
     this.#ended?.resolve(outcome);
+    if (this.isFinished || doneOf(outcome) === true) this.#request.isUnfinished = false;
     if (doneOf(arrived) === false) parent?.countInner(-1);
     if ('saved' in arrived || arrived.isRead === true) parent?.countInnerEffects?.(-1);
     if (this.#isSettled) return;
@@ -255,7 +256,8 @@ export class OutgoingCall implements CallObserver {
     }
   }
 
-  #openTries(): OutgoingCall[] {
+  /** Of this try and the earlier ones, those that have no result yet. */
+  openTries(): OutgoingCall[] {
     return [...(this.#overlapped ?? []), this].filter((call) => !call.#isSettled);
   }
 
@@ -264,7 +266,7 @@ export class OutgoingCall implements CallObserver {
     const { reader } = this.#request;
     this.#hasStreamed = true;
     if (this.#isSettled || (reader.call === this && this.#overlapped === undefined)) return;
-    const tries = (reader.call ?? this).#openTries();
+    const tries = (reader.call ?? this).openTries();
     this.#overlapped = undefined;
     reader.call = this.#request.lastBegun = this;
     for (const other of tries) if (other !== this) other.#follow(this);
@@ -328,7 +330,8 @@ export class OutgoingCall implements CallObserver {
   }
 
   #reject(error: CallError): void {
-    if (this.#pending?.journal !== undefined) markUnfinished(error);
+    if (this.#pending?.journal !== undefined) this.#request.isUnfinished = true;
+    if (this.#request.isUnfinished) markUnfinished(error);
     this.#result.reject(error);
     // Closing a client must not crash the process because a hook has not awaited its try.
     if (this.#hooked !== undefined && error.code === callFailures.closed) this.result.catch(() => undefined);
