@@ -8,7 +8,7 @@ import type { OrderState } from './step-support.ts';
 describe('a result that cannot be serialised', () => {
   test.each([
     ['a Response', () => new Response('sent')],
-    ['too large', () => 'x'.repeat(1_100_000)],
+    ['too large', () => ({ body: 'x'.repeat(1_100_000) })],
   ])('can be ignored, also in a replay: %s', async (_, result) => {
     const send = vi.fn<() => unknown>(result);
     const ship = vi.fn(() => Promise.resolve('shipped')).mockImplementationOnce(unavailable);
@@ -39,6 +39,19 @@ describe('a result that cannot be serialised', () => {
       await expect(order.run()).rejects.toThrow("step 'mail': value is an instance of Response");
     expect([await order.view(), send.mock.calls.length]).toEqual([0, 1]);
   });
+});
+
+test.each([
+  ['an oversized string', 'x'.repeat(1_100_000)],
+  ['a function', () => 1],
+])('%s fails its step, so that the handler never sees the wrong type', async (_, result) => {
+  const load = vi.fn<(key: string) => unknown>(() => 'short').mockReturnValueOnce(result);
+  const { order } = await servedOrder(
+    async (call) => typeof (await call.step('load', ({ key }) => load(key))),
+  );
+  await expect(order.run()).rejects.toMatchObject({ code: 'unfinished' });
+  expect(await order.run()).toBe('string');
+  expect(load.mock.calls[1]).toEqual(load.mock.calls[0]);
 });
 
 test('a result that loses its class causes one warning', async () => {

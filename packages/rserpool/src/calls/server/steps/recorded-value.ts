@@ -28,14 +28,15 @@ interface DroppedResult {
 }
 
 /**
- * A step that has succeeded is always recorded, or it would run again.
- * @throws TransportError if the value shows that the step's work is not done
+ * An object that cannot be serialised is dropped, so that its step counts as a success and does not run again.
+ * @throws TransportError if the value shows that the step's work is not done, or if no placeholder can replace it
  */
 export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
   try {
     return { kind: 'value', text: serialise(value, 'value', warn) };
   } catch (thrown) {
-    if (isPendingWork(value)) throw thrown;
+    // The placeholder of a string would silently give wrong answers to `typeof` and `===`.
+    if (typeof value !== 'object' || value === null || isPendingWork(value)) throw thrown;
     const dropped: DroppedResult = {
       reason: messageOf(thrown).slice(0, 1_000),
       isArray: Array.isArray(value),
@@ -48,8 +49,7 @@ export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
 }
 
 /** A generator has not even started, and `items.map(send)` without `Promise.all` may still fail. */
-function isPendingWork(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return false;
+function isPendingWork(value: object): boolean {
   if (types.isGeneratorObject(value)) return true;
   const isCollection = Array.isArray(value) || Reflect.getPrototypeOf(value) === Object.prototype;
   return (
