@@ -76,12 +76,8 @@ export class CallRequest {
   isSave = false;
   /** The try whose key and progress a hook's next try takes over. Undefined until one has begun. */
   lastBegun: OutgoingCall | undefined;
-  /** Its hooks have thrown, so the application will not see the result of a try that is still open. */
-  hasFailed = false;
   /** A try has failed after it started a step, and no other has finished the steps since. */
   isUnfinished = false;
-  /** Resolves when the last try that failed has stopped waiting for the others. It keeps their errors in order, for `Promise.race`. */
-  lastHeldFailure: Promise<void> | undefined;
 
   /** @throws TransportError for an input that cannot travel */
   constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {

@@ -1,6 +1,6 @@
 import { callFailures } from '@rserpool/core';
 import type { FailoverCompleted } from '@rserpool/core';
-import { callback, check, checkOptions, milliseconds, poolName } from '../../options/check-options.ts';
+import { callback, check, checkOptions, flag, milliseconds, poolName } from '../../options/check-options.ts';
 import type { Checks } from '../../options/check-options.ts';
 import { callRulesOf } from '../../compatibility/call-table.ts';
 import type { AnyIfCompared, UnknownIfCompared } from '../../compatibility/hand-made-types.ts';
@@ -12,7 +12,9 @@ import { CallError } from '../call-error.ts';
 import type { Methods } from '../call-types.ts';
 import { CallingPool } from './calling-pool.ts';
 import { outsideHooks } from './hooked-calls.ts';
-import { hookOrList, nested } from '../hooks.ts';
+import { lenientChain, strictChain } from './hook-chain.ts';
+import type { HookChain } from './hook-chain.ts';
+import { hookOrList } from '../hooks.ts';
 import type { ClientHook } from '../hooks.ts';
 import { remoteObject } from './remote-object.ts';
 import type { RemoteParts } from './remote-object.ts';
@@ -44,6 +46,11 @@ export interface ConnectOptions extends PoolUserOptions {
    * Default: none.
    */
   readonly around?: ClientHook | readonly ClientHook[] | undefined;
+  /**
+   * Recommended with `around`. When a hook ends, its open tries are cancelled, and a later `next()` is not sent. A stream fails if a hook has
+   * skipped it, cut it short or caught its error. Default: false.
+   */
+  readonly strictHooks?: boolean | undefined;
 }
 
 /**
@@ -175,6 +182,7 @@ const connectChecks: Checks<ConnectOptions> = {
   silenceTimeoutMs: milliseconds,
   onFailover: callback,
   around: hookOrList,
+  strictHooks: flag,
 };
 const resumeChecks: Checks<ResumeOptions> = {
   from: check("a token from 'save'", (value) => typeof value === 'string' || value === null),
@@ -222,6 +230,7 @@ export function clientOf(pool: string, given: ConnectOptions, sharedUser?: PoolU
     silenceTimeoutMs = 5_000,
     onFailover,
     around,
+    strictHooks = false,
     ...user
   } = checkOptions('connect', given, connectChecks);
   const rules = callRulesOf(user);
@@ -234,13 +243,14 @@ export function clientOf(pool: string, given: ConnectOptions, sharedUser?: PoolU
     rules,
     background: backgroundContext(user),
   });
-  return { pool: calling, session: undefined, around: around && nested(around) };
+  const chainOf = strictHooks ? strictChain : lenientChain;
+  return { pool: calling, session: undefined, around: around && chainOf(around) };
 }
 
 /** @internal */
 export function sessionOf(
   pool: CallingPool,
-  around: ClientHook | undefined,
+  around: HookChain | undefined,
   given: ResumeOptions | undefined,
 ): RemoteParts {
   // Whoever passes a token or a visitor's name expects to get that session back.

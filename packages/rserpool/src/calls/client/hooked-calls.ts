@@ -1,13 +1,9 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { callFailures } from '@rserpool/core';
 import { clearTimeout, setTimeout } from '@rserpool/transport';
-import { warnOnce } from '../../compatibility/deprecations.ts';
 import { deferred } from '../../waiting.ts';
-import { CallError } from '../call-error.ts';
 import type { CallRequest } from './call-request.ts';
-import { ClientCall, checkMeta } from '../hooks.ts';
-import type { ClientHook } from '../hooks.ts';
-import { OutgoingCall } from './outgoing-call.ts';
+import { CallTries } from './call-tries.ts';
+import type { HookChain } from './hook-chain.ts';
 
 /** The turn of the call whose hook is running. */
 interface Turn {
@@ -33,10 +29,10 @@ export function outsideHooks<Result>(work: () => Result): Result {
  * again. So a call of a session is sent only when the hooks of those before it have ended.
  */
 export class HookedCalls {
-  readonly #around: ClientHook;
+  readonly #around: HookChain;
   readonly #queue: Queue = { last: undefined };
 
-  constructor(around: ClientHook) {
+  constructor(around: HookChain) {
     this.#around = around;
   }
 
@@ -62,8 +58,7 @@ export class HookedCalls {
   }
 
   #run(request: CallRequest, before: Promise<unknown> | undefined): Promise<unknown> {
-    const call = new ClientCall(request.target.pool.name, request.method, request.options.meta);
-    const next = triesOf(request, call, before);
+    const tries = new CallTries(request, before);
     const { methods, hasOwnSave } = request.target.pool.client.survey;
     const isOurs =
       request.method === 'save' &&
@@ -71,9 +66,9 @@ export class HookedCalls {
       methods !== undefined &&
       !hasOwnSave;
     const result = new Promise((resolve) =>
-      resolve(request.isSave || isOurs ? next() : this.#around(call, next)),
+      resolve(request.isSave || isOurs ? tries.start() : this.#around(tries)),
     );
-    result.catch(() => (request.hasFailed = true));
+    result.catch(() => tries.onHooksFailed());
     if (request.reader.call === undefined) warnIfStalled(request, result);
     return result;
   }
@@ -97,94 +92,4 @@ function warnIfStalled(
   }, waitMs).unref();
   const stop = (): void => clearTimeout(timer);
   result.then(stop, stop);
-}
-
-/** The `next` of a hook. All its tries have the same key, and together they change the state at most once. */
-function triesOf(
-  request: CallRequest,
-  call: ClientCall,
-  before: Promise<unknown> | undefined,
-): () => Promise<unknown> {
-  const { session } = request.target;
-  let ready = before;
-  let stateBefore: number | undefined;
-  const begin = async (outgoing: OutgoingCall, turn: typeof ready): Promise<void> => {
-    if (turn !== undefined) await turn;
-    const earlier = request.lastBegun;
-    const isOrdered = session !== undefined || request.reader.isIterated || earlier?.hasSteps === true;
-    const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
-    const hasCounted = outcome !== undefined && 'result' in outcome && session?.stateNumber !== stateBefore;
-    // A stream that was cancelled has ended early, so its result does not say that the reader has all of it.
-    if (hasCounted && request.reader.isIterated) {
-      const message = `${request.method}: a hook cannot retry a stream that has changed the state. Make a new call instead of calling 'next' again.`;
-      outgoing.onEnd({ failure: { code: callFailures.stateConflict, message }, done: true });
-    } else if (hasCounted || (outcome !== undefined && earlier?.isFinished === true)) outgoing.onEnd(outcome);
-    else if (request.upload?.hasBegun === true) {
-      const cause = await earlier?.result.then(
-        () => undefined,
-        (thrown: unknown) => thrown,
-      );
-      outgoing.failWithoutUpload(cause);
-    } else if (outgoing.begin(earlier)) {
-      stateBefore = session?.stateNumber;
-      request.lastBegun = outgoing;
-    }
-  };
-  return function next(): Promise<unknown> {
-    checkMeta(call.meta);
-    const { reader } = request;
-    // Only one try can feed the reader or read the upload. An overlapping one is needed only if that fails.
-    const isExclusive = reader.isIterated || reader.isStream || request.upload !== undefined;
-    if (isExclusive && reader.call?.isSettled === false) return reader.call.result.catch(next);
-    const outgoing = new OutgoingCall(request, call);
-    ready = begin(outgoing, ready);
-    return isExclusive ? outgoing.result : resultOfHedgedTry(request, outgoing);
-  };
-}
-
-/**
- * A try that leaves the call unfinished shares the result of another one that is still open. That one may complete the call, and a caller
- * who then repeated it in order to resume it would run all steps again.
- */
-function resultOfHedgedTry(request: CallRequest, outgoing: OutgoingCall): Promise<unknown> {
-  const result: Promise<unknown> = outgoing.result.then(onSuccess, onFailure);
-  return result;
-
-  async function onFailure(thrown: unknown): Promise<unknown> {
-    if (!isUnfinished(thrown) || request.reader.isStream) return fail(thrown);
-    const others = request.reader.call?.openTries() ?? [];
-    const earlierFailure = request.lastHeldFailure;
-    const released = deferred();
-    request.lastHeldFailure = released.promise;
-    try {
-      // If all fail, the last try that was sent knows most about the steps.
-      const lastResult = (): Promise<unknown> => (request.lastBegun ?? outgoing).result;
-      return await Promise.any(others.map((other) => other.result)).catch(lastResult);
-    } catch (last) {
-      await earlierFailure;
-      return fail(isUnfinished(last) ? CallError.withDoneOf(thrown, last) : last);
-    } finally {
-      released.resolve();
-    }
-  }
-
-  function onSuccess(value: unknown): unknown {
-    // Released programs may let a call complete in the background on purpose, so it is not cancelled.
-    if (request.hasFailed && outgoing.hasSteps)
-      warnOnce(
-        `${request.method}: a call with steps has completed after a client's 'around' hook threw, so repeating it would run its steps again. Await every 'next()' in the hook, and limit the call with 'timeoutMs' or 'signal'.`,
-        'Warning',
-      );
-    return value;
-  }
-
-  function fail(thrown: unknown): never {
-    // Closing a client must not crash the process because a hook has not awaited its try.
-    if (thrown instanceof CallError && thrown.code === callFailures.closed) result.catch(() => undefined);
-    throw thrown;
-  }
-}
-
-function isUnfinished(thrown: unknown): thrown is CallError {
-  return thrown instanceof CallError && thrown.unfinished === true;
 }

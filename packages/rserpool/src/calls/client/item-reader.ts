@@ -29,6 +29,8 @@ export class ItemReader {
   isCutShort = false;
   /** The call has turned out to be a stream. */
   onStream: (() => void) | undefined;
+  /** With `strictHooks`, replaces the result of the hooks. It rejects unless the stream is complete. */
+  verifyEnd: (() => Promise<unknown>) | undefined;
   /** Items that the application has asked for. */
   asked = 0;
   #queue: ItemQueue | undefined;
@@ -77,7 +79,7 @@ export class ItemReader {
   /** Resolves when no more items will arrive, with a last one if there is any. It must watch the hooks from the stream's start. */
   #endOf(result: Promise<unknown>): Promise<unknown> {
     return (this.#end ??= result.then(
-      (value) => this.#lastItemOf(value),
+      (value) => this.verifyEnd?.() ?? this.#lastItemOf(value),
       (thrown: unknown) => this.#fail(thrown),
     ));
   }
@@ -141,7 +143,7 @@ export class ItemReader {
       this.asked++;
       this.call?.onAsked();
       try {
-        if (this.isCutShort) return await result.then(() => ({ done: true, value: undefined }));
+        if (this.isCutShort) return await this.#endOf(result).then(() => ({ done: true, value: undefined }));
         const item = await queue.next();
         return item.done === true ? item : { done: false, value: item.value.value };
       } catch (thrown) {

@@ -139,6 +139,12 @@ export class OutgoingCall implements CallObserver {
     this.#giveUp(callFailures.unfinished, 'the stream has already failed, so this try was stopped');
   }
 
+  /** With `strictHooks`. As after a timeout, a call with steps stays unfinished. */
+  onHookEnded(): void {
+    const text = "the call was cancelled, because an 'around' hook ended first. Return the result of 'next'.";
+    this.#giveUp(ErrorCode.aborted, text, undefined, { mayCommit: false });
+  }
+
   /** The application leaves a stream. What that has changed so far counts before its next call, or this rejects. */
   async leave(): Promise<void> {
     const paced = this.#pending?.paced;
@@ -302,8 +308,16 @@ export class OutgoingCall implements CallObserver {
     this.#giveUp(ErrorCode.timeout, `no answer after ${timeoutMs} ms: ${obstacle}${explanation}`);
   }
 
-  /** The application need not wait until the server has said whether the call was done. */
-  #giveUp(code: string, text: string, cause?: unknown): void {
+  /**
+   * The application need not wait until the server has said whether the call was done. With `mayCommit`, a stream ends as if its reader had
+   * left the loop.
+   */
+  #giveUp(
+    code: string,
+    text: string,
+    cause?: unknown,
+    { mayCommit } = { mayCommit: code === ErrorCode.aborted },
+  ): void {
     if (this.#isSettled) return;
     const { method, reader, parent, target, lastBegun } = this.#request;
     const message = `${method}: ${text}`;
@@ -314,7 +328,7 @@ export class OutgoingCall implements CallObserver {
         : this.outcome.then(doneOf);
     const error = errorOfCall(this.#request, new CallError(code, message, { done, cause }));
     const isStream = reader.isIterated || this.#pending?.phase === 'streaming';
-    const leaves = code === ErrorCode.aborted && isStream && parent?.isInterrupted !== true;
+    const leaves = mayCommit && isStream && parent?.isInterrupted !== true;
     if (!leaves || this.#pending?.journal === undefined) {
       this.#settle();
       this.#reject(error);

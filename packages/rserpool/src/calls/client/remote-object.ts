@@ -7,7 +7,7 @@ import type { CallTarget } from './call-request.ts';
 import type { CallOptions } from '../call-types.ts';
 import type { SaveOptions } from './connect.ts';
 import { HookedCalls } from './hooked-calls.ts';
-import type { ClientHook } from '../hooks.ts';
+import type { HookChain } from './hook-chain.ts';
 import { ItemReader } from './item-reader.ts';
 import type { Answer } from './item-reader.ts';
 import { OutgoingCall } from './outgoing-call.ts';
@@ -33,7 +33,7 @@ const probedNames: ReadonlySet<string> = new Set([
 const likelyNames: ReadonlySet<string> = new Set(['inspect', 'pipe', 'subscribe', 'dispose']);
 
 export interface RemoteParts extends CallTarget {
-  readonly around: ClientHook | undefined;
+  readonly around: HookChain | undefined;
   /** Every call fails with this. */
   readonly refusal?: CallError | undefined;
   /** The method `session` of a pool. */
