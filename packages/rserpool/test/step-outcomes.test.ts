@@ -31,6 +31,7 @@ describe('a result that cannot be serialised', () => {
     ],
     ['returned', (response) => response],
     ['returned in an object', (response) => ({ response })],
+    ['thrown as data', (data) => Promise.reject(new CallError('declined', '', { data }))],
     ['stored', (response, state) => void (state.value = response)],
   ])('fails the call when it is %s, and its step still runs once', async (_, use) => {
     const send = vi.fn(() => new Response('sent'));
@@ -43,6 +44,7 @@ describe('a result that cannot be serialised', () => {
 
 test.each([
   ['an oversized string', 'x'.repeat(1_100_000)],
+  ['an oversized Buffer', Buffer.alloc(800_000)],
   ['a function', () => 1],
 ])('%s fails its step, so that the handler never sees the wrong type', async (_, result) => {
   const load = vi.fn<(key: string) => unknown>(() => 'short').mockReturnValueOnce(result);

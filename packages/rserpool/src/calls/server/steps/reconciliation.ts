@@ -80,8 +80,7 @@ export function isBug(thrown: unknown, log: StepLog): boolean {
   // The handler has awaited a promise that it shares with another call, whose run was discarded.
   if (isCausedByDiscard(thrown)) return true;
   // `structuredClone` rejects the placeholder of an unserialisable result without using its traps.
-  if (Reflect.get(thrown, 'name') === 'DataCloneError')
-    return log.startedSteps.some((name) => log.outcomesOf(name)[0]?.kind === 'unserialisable');
+  if (Reflect.get(thrown, 'name') === 'DataCloneError') return log.hasDroppedResult;
   // By name, because Jest and `node:vm` have their own copies of these classes.
   const { constructor }: { constructor: unknown } = thrown;
   return typeof constructor === 'function' && ['TypeError', 'ReferenceError'].includes(constructor.name);

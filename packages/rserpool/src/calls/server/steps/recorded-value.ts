@@ -1,7 +1,7 @@
 // How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
 import { types } from 'node:util';
 import { TransportError, decodeText, textOfValue, withinLimit } from '@rserpool/core';
-import { messageOf } from '../../call-error.ts';
+import { CallError, messageOf } from '../../call-error.ts';
 import type { EncodedOutcome } from './step-log.ts';
 
 /** Reports something that the recorded copy of an outcome lacks. */
@@ -35,8 +35,7 @@ export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
   try {
     return { kind: 'value', text: serialise(value, 'value', warn) };
   } catch (thrown) {
-    // The placeholder of a string would silently give wrong answers to `typeof` and `===`.
-    if (typeof value !== 'object' || value === null || isPendingWork(value)) throw thrown;
+    if (!canHavePlaceholder(value) || isPendingWork(value)) throw thrown;
     const dropped: DroppedResult = {
       reason: messageOf(thrown).slice(0, 1_000),
       isArray: Array.isArray(value),
@@ -46,6 +45,16 @@ export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
     );
     return { kind: 'unserialisable', text: JSON.stringify(dropped) };
   }
+}
+
+/** Operators read strings, and native code reads bytes, without the traps of a proxy. The handler could silently take the wrong branch. */
+function canHavePlaceholder(value: unknown): value is object {
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    !ArrayBuffer.isView(value) &&
+    !types.isAnyArrayBuffer(value)
+  );
 }
 
 /** A generator has not even started, and `items.map(send)` without `Promise.all` may still fail. */
@@ -81,4 +90,13 @@ export function decodeResult(
     getOwnPropertyDescriptor: fail,
     getPrototypeOf: fail,
   });
+}
+
+/** Makes a placeholder in the `data` of a handler's error report its misuse. When the error is sent, the call is already finished. */
+export function detectPlaceholders(thrown: unknown): void {
+  try {
+    if (thrown instanceof CallError) textOfValue(thrown.data, 'data');
+  } catch {
+    // Other data that cannot be serialised is reported when the error is sent.
+  }
 }

@@ -64,6 +64,11 @@ export class StepLog {
     return names;
   }
 
+  /** A step's result could not be serialised, so the handler gets a placeholder. */
+  get hasDroppedResult(): boolean {
+    return this.startedSteps.some((name) => this.outcomesOf(name)[0]?.kind === 'unserialisable');
+  }
+
   /** The steps that a run must have replayed before it may execute a step or return. */
   get requiredSteps(): ReadonlySet<string> {
     return this.#required;

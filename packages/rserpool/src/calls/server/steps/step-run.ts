@@ -7,7 +7,7 @@ import { haltError } from './halt-error.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { divergenceOf, isBug, requireCompensations } from './reconciliation.ts';
 import { decodeError } from './recorded-error.ts';
-import { decodeResult } from './recorded-value.ts';
+import { decodeResult, detectPlaceholders } from './recorded-value.ts';
 import { ReplayQueue } from './replay-queue.ts';
 import type { Source } from './running-step.ts';
 import { checkStepArguments } from './step-arguments.ts';
@@ -152,6 +152,7 @@ export class StepRun implements ExecutorOwner {
       this.halt(
         "the call started with steps, but this server's handler ran none. Deploy a version of the handler that has those steps.",
       );
+    if ('thrown' in end && this.#context.log.hasDroppedResult) detectPlaceholders(end.thrown);
     this.#compare('its end', 'value' in end ? end.value : messageOf(end.thrown));
     if (this.#phase.name !== 'running') return;
     this.#phase = { name: 'ending', end };
