@@ -11,6 +11,12 @@ function firstOnly(hook: ClientHook): ClientHook {
   return vi.fn<ClientHook>((_, next) => next()).mockImplementationOnce(hook);
 }
 
+function failAt(timeout: Promise<void>): ClientHook {
+  return firstOnly((_, next) => Promise.race([next(), timeout.then(unavailable)]));
+}
+
+const retry: ClientHook = (_, next) => next().catch(next);
+
 describe('a unary call with strictHooks', () => {
   async function checkout(around: ClientHook[], firstShipment: (step: { signal: AbortSignal }) => unknown) {
     const charge = vi.fn();
@@ -44,18 +50,48 @@ describe('a unary call with strictHooks', () => {
 
   test("is cancelled at a hook's own timeout, and an outer retry resumes it", async () => {
     const timeout = deferred();
-    const retry: ClientHook = (_, next) => next().catch(next);
-    const limit = firstOnly((_, next) => Promise.race([next(), timeout.promise.then(unavailable)]));
-    const { order, charge } = await checkout([retry, limit], async ({ signal }) => {
+    const { order, charge } = await checkout([retry, failAt(timeout.promise)], async ({ signal }) => {
       timeout.resolve();
       await once(signal, 'abort');
     });
     expect([await order.run(), charge.mock.calls.length]).toEqual(['shipped', 1]);
   });
 
+  test('can be retried if it was cancelled just before its first step', async () => {
+    const [timeout, charge] = [deferred(), vi.fn(() => 'paid')];
+    const body = (call: Call): Promise<unknown> => {
+      timeout.resolve();
+      return call.step('charge', charge);
+    };
+    const around = [retry, failAt(timeout.promise)];
+    const { order } = await servedOrder(body, {}, { around, strictHooks: true });
+    expect([await order.run(), charge.mock.calls.length]).toEqual(['paid', 1]);
+  });
+
+  test('does not rerun a once method that its cancellation made throw', async () => {
+    const timeout = deferred();
+    let sent = 0;
+    async function send(_: undefined, { signal }: Call): Promise<void> {
+      timeout.resolve();
+      if (++sent === 1) await once(signal, 'abort');
+      signal.throwIfAborted();
+    }
+    const tries: Promise<unknown>[] = [];
+    const record: ClientHook = (_, next) => (tries[tries.length] = next());
+    const retryWhenKnown: ClientHook = (_, next) =>
+      next().catch(async () => {
+        await tries[0]?.catch((error: unknown) => (error as CallError).done);
+        return next();
+      });
+    const around = [retryWhenKnown, failAt(timeout.promise), record];
+    const pool = (await servedPool({ send }, { once: ['send'] })).newClient({ around, strictHooks: true });
+    await expect(pool.send()).rejects.toMatchObject({ code: 'perhaps-done' });
+    expect(sent).toBe(1);
+  });
+
   test('fails if a hook forgets to return its try', async () => {
     const { order } = await checkout([(_, next) => void next()], () => 'shipped');
-    await expect(order.run()).rejects.toThrow("Return the result of 'next'");
+    await expect(order.run()).rejects.toThrow("without waiting for 'next'");
   });
 
   test.each<[string, ClientHook, unknown]>([
@@ -88,9 +124,12 @@ describe('a stream with strictHooks', () => {
     ['returns a cached value', () => [1], '', ['aborted']],
     ['catches its error', (_, next) => next().catch(() => 'fallback'), 'sold-out', [1, 'sold-out']],
     ['wraps its result', async (_, next) => ({ data: await next() }), '', [1, 2]],
+    ['retries it after its end', (_, next) => next().then(next), '', [1, 2]],
     ['hedges it', (_, next) => Promise.race([next(), next()]), '', [1, 2]],
-  ])('is complete or fails if a hook %s', async (_, around, failure, expected) => {
+  ])('is complete or fails if a hook %s', async (name, around, failure, expected) => {
+    let runs = 0;
     async function* list(): AsyncGenerator<number> {
+      if (++runs > 1 && name.startsWith('retries')) throw new Error('a complete stream ran again');
       yield await Promise.resolve(1);
       if (failure !== '') throw new CallError(failure, '');
       yield 2;

@@ -1,4 +1,5 @@
 import { callFailures } from '@rserpool/core';
+import type { CallOutcome } from '@rserpool/core';
 import { warnOnce } from '../../compatibility/deprecations.ts';
 import { ErrorCode } from '../../rserpool-error.ts';
 import { deferred } from '../../waiting.ts';
@@ -40,7 +41,7 @@ export class CallTries {
       return reader.call.result.catch(() => this.start(scope));
     const outgoing = new OutgoingCall(this.request, this.call);
     scope?.add(outgoing);
-    this.#ready = this.#begin(outgoing, this.#ready);
+    this.#ready = this.#begin(outgoing, this.#ready, scope);
     return isExclusive ? outgoing.result : this.#resultOf(outgoing);
   }
 
@@ -48,7 +49,7 @@ export class CallTries {
     this.#haveHooksFailed = true;
   }
 
-  async #begin(outgoing: OutgoingCall, turn: Promise<unknown> | undefined): Promise<void> {
+  async #begin(outgoing: OutgoingCall, turn: Promise<unknown> | undefined, scope?: HookScope): Promise<void> {
     const { request } = this;
     const { session } = request.target;
     if (turn !== undefined) await turn;
@@ -57,11 +58,14 @@ export class CallTries {
     const outcome = earlier !== undefined && isOrdered ? await earlier.outcome : undefined;
     const hasCounted =
       outcome !== undefined && 'result' in outcome && session?.stateNumber !== this.#stateBefore;
-    // A stream that was cancelled has ended early, so its result does not say that the reader has all of it.
-    if (hasCounted && request.reader.isIterated) {
-      const message = `${request.method}: a hook cannot retry a stream that has changed the state. Make a new call instead of calling 'next' again.`;
+    const hasFinishedSteps = outcome !== undefined && earlier?.isFinished === true && !isWithdrawn(outcome);
+    const isCompleteStream = request.reader.isStream && earlier?.hasSucceeded === true;
+    if (scope !== undefined && isCompleteStream) outgoing.onEnd(await earlier.outcome);
+    else if (hasCounted && request.reader.isIterated) {
+      // A stream that was cancelled has ended early, so its result does not say that the reader has all of it.
+      const message = `${request.method}: a hook cannot retry a stream that has changed the state. Read the state before you make a new call.`;
       outgoing.onEnd({ failure: { code: callFailures.stateConflict, message }, done: true });
-    } else if (hasCounted || (outcome !== undefined && earlier?.isFinished === true)) outgoing.onEnd(outcome);
+    } else if (hasCounted || hasFinishedSteps) outgoing.onEnd(outcome);
     else if (request.upload?.hasBegun === true) {
       const cause = await earlier?.result.then(
         () => undefined,
@@ -127,6 +131,11 @@ export class CallTries {
 
 export function isClosedError(thrown: unknown): boolean {
   return thrown instanceof CallError && thrown.code === callFailures.closed;
+}
+
+/** The try was cancelled before its first step. An application's own error with this code comes with an effect. */
+function isWithdrawn(outcome: CallOutcome): boolean {
+  return 'failure' in outcome && outcome.failure.code === callFailures.withdrawn && outcome.isRead === true;
 }
 
 function isUnfinished(thrown: unknown): thrown is CallError {

@@ -73,6 +73,11 @@ export class OutgoingCall implements CallObserver {
     return this.#pending !== undefined && !this.#isSettled;
   }
 
+  /** The server has completed it without being cancelled. */
+  get hasSucceeded(): boolean {
+    return this.#outcome !== undefined && 'result' in this.#outcome && this.#pending?.isCancelled === false;
+  }
+
   get hasSteps(): boolean {
     return this.isFinished || this.#pending?.journal !== undefined;
   }
@@ -141,7 +146,8 @@ export class OutgoingCall implements CallObserver {
 
   /** With `strictHooks`. As after a timeout, a call with steps stays unfinished. */
   onHookEnded(): void {
-    const text = "the call was cancelled, because an 'around' hook ended first. Return the result of 'next'.";
+    const text =
+      "'strictHooks' cancelled the call, because a hook returned or threw without waiting for 'next'";
     this.#giveUp(ErrorCode.aborted, text, undefined, { mayCommit: false });
   }
 
