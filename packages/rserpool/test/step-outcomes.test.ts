@@ -1,4 +1,5 @@
 // What a handler gets from its steps, and which of its own exceptions finish the call.
+import { PassThrough, Readable, Writable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
@@ -8,6 +9,7 @@ import type { OrderState } from './step-support.ts';
 describe('a result that cannot be serialised', () => {
   test.each([
     ['a Response', () => new Response('sent')],
+    ['with a stream that has ended', () => ({ request: new Writable().end() })],
     ['too large', () => ({ body: 'x'.repeat(1_100_000) })],
   ])('can be ignored, also in a replay: %s', async (_, result) => {
     const send = vi.fn<() => unknown>(result);
@@ -46,7 +48,13 @@ test.each([
   ['an oversized string', 'x'.repeat(1_100_000)],
   ['an oversized Buffer', Buffer.alloc(800_000)],
   ['a function', () => 1],
-])('%s fails its step, so that the handler never sees the wrong type', async (_, result) => {
+  ['a nested promise', { response: new Response(), sent: [Promise.resolve()] }],
+  ['a Map of promises', new Map([[1, Promise.resolve()]])],
+  ['an open pipe', new PassThrough().pipe(new Writable())],
+  ['an unread stream', Readable.from([1])],
+  ['a web stream', new ReadableStream()],
+  ['a rejection in allSettled', [{ status: 'rejected', reason: new Error('503') }]],
+])('%s fails its step, which runs again with the same key', async (_, result) => {
   const load = vi.fn<(key: string) => unknown>(() => 'short').mockReturnValueOnce(result);
   const { order } = await servedOrder(
     async (call) => typeof (await call.step('load', ({ key }) => load(key))),
@@ -54,6 +62,24 @@ test.each([
   await expect(order.run()).rejects.toMatchObject({ code: 'unfinished' });
   expect(await order.run()).toBe('string');
   expect(load.mock.calls[1]).toEqual(load.mock.calls[0]);
+});
+
+test.each([
+  ['result', () => false],
+  ['CallError', () => Promise.reject(new CallError('bad-response', ''))],
+])("the %s of a step that has caught a placeholder's error is not recorded", async (_, fallback) => {
+  const charge = vi.fn(() => new Response('paid'));
+  const { order } = await servedOrder(async (call) => {
+    const response = await call.step('charge', charge);
+    return call.step('check', () =>
+      Promise.resolve()
+        .then(() => response.ok)
+        .catch(fallback),
+    );
+  });
+  for (let attempt = 0; attempt < 2; attempt++)
+    await expect(order.run()).rejects.toMatchObject({ code: 'unfinished' });
+  expect(charge).toHaveBeenCalledOnce();
 });
 
 test('a result that loses its class causes one warning', async () => {

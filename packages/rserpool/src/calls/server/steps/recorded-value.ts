@@ -1,7 +1,7 @@
 // How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
-import { types } from 'node:util';
 import { TransportError, decodeText, textOfValue, withinLimit } from '@rserpool/core';
 import { CallError, messageOf } from '../../call-error.ts';
+import { isDroppable } from './droppable-result.ts';
 import type { EncodedOutcome } from './step-log.ts';
 
 /** Reports something that the recorded copy of an outcome lacks. */
@@ -35,7 +35,7 @@ export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
   try {
     return { kind: 'value', text: serialise(value, 'value', warn) };
   } catch (thrown) {
-    if (!canHavePlaceholder(value) || isPendingWork(value)) throw thrown;
+    if (!isDroppable(value)) throw thrown;
     const dropped: DroppedResult = {
       reason: messageOf(thrown).slice(0, 1_000),
       isArray: Array.isArray(value),
@@ -45,26 +45,6 @@ export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
     );
     return { kind: 'unserialisable', text: JSON.stringify(dropped) };
   }
-}
-
-/** Operators read strings, and native code reads bytes, without the traps of a proxy. The handler could silently take the wrong branch. */
-function canHavePlaceholder(value: unknown): value is object {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    !ArrayBuffer.isView(value) &&
-    !types.isAnyArrayBuffer(value)
-  );
-}
-
-/** A generator has not even started, and `items.map(send)` without `Promise.all` may still fail. */
-function isPendingWork(value: object): boolean {
-  if (types.isGeneratorObject(value)) return true;
-  const isCollection = Array.isArray(value) || Reflect.getPrototypeOf(value) === Object.prototype;
-  return (
-    isCollection &&
-    Object.values(Object.getOwnPropertyDescriptors(value)).some((member) => types.isPromise(member.value))
-  );
 }
 
 /** For a result that was dropped, this is a placeholder that can be awaited and ignored. Any other use calls `onMisuse`, and throws. */

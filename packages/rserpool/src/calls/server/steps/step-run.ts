@@ -55,6 +55,8 @@ export class StepRun implements ExecutorOwner {
   readonly #names = new Set<string>();
   /** How many things must end before the call may: steps, even if nobody awaits them, the reader of a stream, and checks in tests. */
   #openTasks = 0;
+  /** Any running step may have caught the placeholder's error. If its outcome were recorded, a replay would continue with that. */
+  #hasUsedPlaceholder = false;
   #isScheduled = false;
   #advances = 0;
   /** The journal index of the last outcome that `call.step` has delivered. */
@@ -75,7 +77,7 @@ export class StepRun implements ExecutorOwner {
   }
 
   get recordsOutcomes(): boolean {
-    return this.#phase.name !== 'over';
+    return this.#phase.name !== 'over' && !this.#hasUsedPlaceholder;
   }
 
   get #isTested(): boolean {
@@ -358,7 +360,10 @@ export class StepRun implements ExecutorOwner {
 
   /** @throws CallError the recorded one */
   #decode(name: string, outcome: Outcome): unknown {
-    const onMisuse = (message: string): void => this.halt(message);
+    const onMisuse = (message: string): void => {
+      this.#hasUsedPlaceholder = true;
+      this.halt(message);
+    };
     if (outcome.kind === 'error') throw decodeError(outcome, this.#context.warnerOf(name), onMisuse);
     return decodeResult(name, outcome, onMisuse);
   }
