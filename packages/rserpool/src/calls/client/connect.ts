@@ -47,8 +47,9 @@ export interface ConnectOptions extends PoolUserOptions {
    */
   readonly around?: ClientHook | readonly ClientHook[] | undefined;
   /**
-   * Recommended with `around`. When a hook ends, its open tries are cancelled, and a later `next()` is not sent. A stream fails if a hook has
-   * skipped it, cut it short or caught its error. Default: false.
+   * When an `around` hook ends, its open tries are cancelled, and a later `next()` is not sent. A stream fails if a hook has skipped it, cut
+   * it short or caught its error. Recommended, unless a hook refreshes a cache in the background or shares `next()` among callers.
+   * Default: false.
    */
   readonly strictHooks?: boolean | undefined;
 }
