@@ -96,6 +96,7 @@ export class ValueWriter {
   #visitObject(value: object, place: Place): unknown {
     if (Array.isArray(value)) {
       if (this.#isState) this.#checkBuiltIn(value, place, 'Array');
+      this.#reportClass(value, 'Array');
       return this.#visitArray(value, place);
     }
     const prototype = prototypeOf(value);
@@ -119,8 +120,8 @@ export class ValueWriter {
     return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
   }
 
-  #reportClass(value: object): void {
-    if (this.#onClassLost !== undefined && classOf(value) !== 'Object') this.#onClassLost(classOf(value));
+  #reportClass(value: object, plainClass = 'Object'): void {
+    if (this.#onClassLost !== undefined && classOf(value) !== plainClass) this.#onClassLost(classOf(value));
   }
 
   /** What a subclass or an assignment has added to a collection would not arrive. */
