@@ -1,4 +1,6 @@
 // What a handler gets from its steps, and which of its own exceptions finish the call.
+import { ChildProcess } from 'node:child_process';
+import { get } from 'node:http';
 import { PassThrough, Readable, Writable } from 'node:stream';
 import { describe, expect, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
@@ -10,7 +12,6 @@ describe('a result that cannot be serialised', () => {
   test.each([
     ['a Response', () => new Response('sent')],
     ['with a stream that has ended', () => ({ request: new Writable().end() })],
-    ['too large', () => ({ body: 'x'.repeat(1_100_000) })],
   ])('can be ignored, also in a replay: %s', async (_, result) => {
     const send = vi.fn<() => unknown>(result);
     const ship = vi.fn(() => Promise.resolve('shipped')).mockImplementationOnce(unavailable);
@@ -34,6 +35,10 @@ describe('a result that cannot be serialised', () => {
     ['returned', (response) => response],
     ['returned in an object', (response) => ({ response })],
     ['thrown as data', (data) => Promise.reject(new CallError('declined', '', { data }))],
+    // oxlint-disable-next-line typescript/prefer-promise-reject-errors -- some frameworks throw responses
+    ['thrown', (response) => Promise.reject(response)],
+    ['thrown as a cause', (cause) => Promise.reject(new CallError('declined', '', { cause }))],
+    ['thrown in a list', (response) => Promise.reject(new AggregateError([response]))],
     ['stored', (response, state) => void (state.value = response)],
   ])('fails the call when it is %s, and its step still runs once', async (_, use) => {
     const send = vi.fn(() => new Response('sent'));
@@ -47,7 +52,10 @@ describe('a result that cannot be serialised', () => {
 test.each([
   ['an oversized string', 'x'.repeat(1_100_000)],
   ['an oversized Buffer', Buffer.alloc(800_000)],
+  ['an oversized object', { body: 'x'.repeat(1_100_000) }],
   ['a function', () => 1],
+  ['a child process', new ChildProcess()],
+  ['an HTTP request', get({ createConnection: () => undefined })],
   ['a nested promise', { response: new Response(), sent: [Promise.resolve()] }],
   ['a Map of promises', new Map([[1, Promise.resolve()]])],
   ['an open pipe', new PassThrough().pipe(new Writable())],
@@ -80,6 +88,23 @@ test.each([
   for (let attempt = 0; attempt < 2; attempt++)
     await expect(order.run()).rejects.toMatchObject({ code: 'unfinished' });
   expect(charge).toHaveBeenCalledOnce();
+});
+
+test('an exception that cannot be read fails only its call', async () => {
+  const { proxy, revoke } = Proxy.revocable({}, {});
+  revoke();
+  const { order } = await servedOrder(() => Promise.reject(new Error('declined', { cause: proxy })));
+  await expect(order.run()).rejects.toMatchObject({ code: 'failed' });
+  expect(await order.view()).toBe(0);
+});
+
+test('a subclass of Array causes a warning, since it loses its properties', async () => {
+  class Rows extends Array {
+    count = 0;
+  }
+  const { order, logged } = await servedOrder((call) => call.step('update', () => new Rows()));
+  expect(await order.run()).toEqual([]);
+  expect(logged('step outcome changed')[0]?.['text']).toContain('An instance of Rows');
 });
 
 test('a result that loses its class causes one warning', async () => {

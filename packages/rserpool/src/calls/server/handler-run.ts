@@ -88,7 +88,7 @@ export class HandlerRun {
       this.#served.done(result === streamEnd ? undefined : result);
     } catch (thrown) {
       this.#restIfIdle();
-      this.#served.fail(this.#failureOf(thrown));
+      this.#served.fail(this.#safeFailureOf(thrown));
       if (this.#running !== undefined) this.#call.onCancel();
     }
     this.#isOver = true;
@@ -250,6 +250,15 @@ export class HandlerRun {
     if (invocation.isDiscarded) return;
     this.#last = 'returned';
     this.#hasReturned = true;
+  }
+
+  /** Reading an exception can throw too, as with a getter or a proxy. That must not crash the server. */
+  #safeFailureOf(thrown: unknown): CallFailure {
+    try {
+      return this.#failureOf(thrown);
+    } catch (unreadable) {
+      return { ...this.#failureOf(unreadable), done: 'perhaps' };
+    }
   }
 
   #failureOf(thrown: unknown): CallFailure {

@@ -1,26 +1,36 @@
+// Whether a step that has returned an unserialisable value may count as a success, with a placeholder as its result.
 import { types } from 'node:util';
 
-/** Whether a step that has returned this unserialisable value may count as a success, with a placeholder as its result. */
-export function isDroppable(result: unknown): boolean {
-  // Operators read strings, and native code reads bytes, without the traps of a proxy. The handler could silently take the wrong branch.
-  if (!isObject(result) || ArrayBuffer.isView(result) || types.isAnyArrayBuffer(result)) return false;
-  const found = new Set([result]);
-  for (const value of found) {
-    if (isPendingWork(value) || types.isNativeError(value) || value instanceof Error) return false;
-    for (const member of membersOf(value)) if (isObject(member)) found.add(member);
-  }
-  return true;
+/** Operators read primitives, and native code reads bytes, without the traps of a proxy. The handler could silently take the wrong branch. */
+export function canHavePlaceholder(result: unknown): result is object {
+  return isObject(result) && !ArrayBuffer.isView(result) && !types.isAnyArrayBuffer(result);
 }
 
-/** A generator has not even started, and `items.map(send)` without `Promise.all`, or `source.pipe(sink)`, may still fail. */
-function isPendingWork(value: object): boolean {
+/** Names the first part of a result which shows that the step's work has failed or is still running. */
+export function signOfIncompleteWork(result: object): string | undefined {
+  const found = new Set([result]);
+  for (const value of found) {
+    const sign = signOf(value);
+    if (sign !== undefined) return sign;
+    for (const member of membersOf(value)) if (isObject(member)) found.add(member);
+  }
+  return undefined;
+}
+
+function signOf(value: object): string | undefined {
+  const get = (name: PropertyKey): unknown => Reflect.get(value, name);
+  const hasMethod = (name: PropertyKey): boolean => typeof get(name) === 'function';
+  if (types.isNativeError(value) || value instanceof Error) return 'an Error';
+  if (hasMethod('then')) return 'a promise that was not awaited';
+  if (hasMethod('kill') && get('exitCode') === null && get('signalCode') === null)
+    return 'a running child process';
+  if (hasMethod('flushHeaders') && get('res') === null) return 'an HTTP request without a response';
+  const streamEnds = [get('readableEnded'), get('writableEnded')];
+  if (streamEnds.includes(false)) return 'an open stream';
   // The result of an HTTP client often includes a Node stream that has ended.
-  const streamEnds: unknown[] = [Reflect.get(value, 'readableEnded'), Reflect.get(value, 'writableEnded')];
-  if (streamEnds.some((hasEnded) => typeof hasEnded === 'boolean')) return streamEnds.includes(false);
-  const hasMethod = (name: PropertyKey): boolean => typeof Reflect.get(value, name) === 'function';
-  return (
-    hasMethod('then') || hasMethod(Symbol.asyncIterator) || (hasMethod('next') && hasMethod(Symbol.iterator))
-  );
+  if (streamEnds.includes(true)) return undefined;
+  const isLazy = hasMethod(Symbol.asyncIterator) || (hasMethod('next') && hasMethod(Symbol.iterator));
+  return isLazy ? 'an unread stream or iterator' : undefined;
 }
 
 /** The members of a collection. An instance of another class may hold promises or sockets that have nothing to do with the step. */

@@ -1,7 +1,7 @@
 // How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
 import { TransportError, decodeText, textOfValue, withinLimit } from '@rserpool/core';
 import { CallError, messageOf } from '../../call-error.ts';
-import { isDroppable } from './droppable-result.ts';
+import { canHavePlaceholder, signOfIncompleteWork } from './droppable-result.ts';
 import type { EncodedOutcome } from './step-log.ts';
 
 /** Reports something that the recorded copy of an outcome lacks. */
@@ -16,7 +16,7 @@ export function serialise(value: unknown, what: string, warn: WarnOfLoss): strin
   withinLimit(text, what);
   for (const name of lostClasses)
     warn(
-      `An instance of ${name} is recorded as plain data, or as its toJSON(), so the handler gets it without its class. Convert it inside the step.`,
+      `An instance of ${name} is recorded as plain data, or as its toJSON(), so the handler gets it without its class, and may miss some of its properties. Convert it inside the step.`,
     );
   return text;
 }
@@ -35,13 +35,21 @@ export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
   try {
     return { kind: 'value', text: serialise(value, 'value', warn) };
   } catch (thrown) {
-    if (!isDroppable(value)) throw thrown;
+    // A placeholder that depended on the size would first appear in production.
+    const isTooLarge = thrown instanceof TransportError && thrown.code === 'message-size';
+    if (isTooLarge || !canHavePlaceholder(value)) throw thrown;
+    const sign = signOfIncompleteWork(value);
+    if (sign !== undefined)
+      throw new TransportError(
+        'invalid-argument',
+        `${messageOf(thrown)}. The step counts as failed, because its result has ${sign}.`,
+      );
     const dropped: DroppedResult = {
       reason: messageOf(thrown).slice(0, 1_000),
       isArray: Array.isArray(value),
     };
     warn(
-      `The step is recorded as a success without its result: ${dropped.reason}. Return plain data within the size limit, such as an id, or nothing.`,
+      `The step is recorded as a success without its result: ${dropped.reason}. Return plain data, such as an id, or nothing.`,
     );
     return { kind: 'unserialisable', text: JSON.stringify(dropped) };
   }
@@ -56,7 +64,7 @@ export function decodeResult(
   if (kind !== 'unserialisable') return decodeText(text);
   const { reason, isArray } = JSON.parse(text) as DroppedResult;
   const fail = (): never => {
-    const message = `step '${name}': ${reason}. Change the step to return plain data within the size limit, such as an id, or use 'call.stream' for a stream. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be abandoned with 'save({ abandon: true })'.`;
+    const message = `step '${name}': ${reason}. Change the step to return plain data, such as an id, or use 'call.stream' for a stream. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be abandoned with 'save({ abandon: true })'.`;
     onMisuse(message);
     throw new TransportError('invalid-argument', message);
   };
@@ -72,9 +80,11 @@ export function decodeResult(
   });
 }
 
-/** Makes a placeholder in the `data` of a handler's error report its misuse. When the error is sent, the call is already finished. */
+/** Makes a placeholder in a handler's exception report its misuse, by reading what the reply will read once the call is finished. */
 export function detectPlaceholders(thrown: unknown): void {
   try {
+    messageOf(thrown);
+    CallError.mayBeDone(thrown);
     if (thrown instanceof CallError) textOfValue(thrown.data, 'data');
   } catch {
     // Other data that cannot be serialised is reported when the error is sent.

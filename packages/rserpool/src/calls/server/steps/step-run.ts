@@ -155,6 +155,7 @@ export class StepRun implements ExecutorOwner {
         "the call started with steps, but this server's handler ran none. Deploy a version of the handler that has those steps.",
       );
     if ('thrown' in end && this.#context.log.hasDroppedResult) detectPlaceholders(end.thrown);
+    if (this.#hasUsedPlaceholder) return;
     this.#compare('its end', 'value' in end ? end.value : messageOf(end.thrown));
     if (this.#phase.name !== 'running') return;
     this.#phase = { name: 'ending', end };
