@@ -98,6 +98,19 @@ test('an exception that cannot be read fails only its call', async () => {
   expect(await order.view()).toBe(0);
 });
 
+test('an exception whose cause is a throwing getter fails only its call, also after a step', async () => {
+  class Unreadable extends Error {
+    override get cause(): never {
+      throw new Error('no cause');
+    }
+  }
+  const { order } = await servedOrder(async (call) => {
+    await call.step('charge', () => 1);
+    throw new Unreadable();
+  });
+  await expect(order.run()).rejects.toMatchObject({ code: 'failed' });
+});
+
 test('a subclass of Array causes a warning, since it loses its properties', async () => {
   class Rows extends Array {
     count = 0;

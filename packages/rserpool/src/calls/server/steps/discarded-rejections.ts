@@ -38,7 +38,11 @@ export function newDiscardError(): Error {
 export function isCausedByDiscard(reason: unknown, depth = 0): boolean {
   if (typeof reason !== 'object' || reason === null || depth > maxCauseDepth) return false;
   if (types.isProxy(reason)) return false; // the placeholder of an unserialisable result throws when it is read
-  return discardErrors.has(reason) || isCausedByDiscard(Reflect.get(reason, 'cause'), depth + 1);
+  try {
+    return discardErrors.has(reason) || isCausedByDiscard(Reflect.get(reason, 'cause'), depth + 1);
+  } catch {
+    return false; // a getter has thrown
+  }
 }
 
 function installFilter(): void {
