@@ -4,7 +4,7 @@ import { CallError } from '../src/index.ts';
 import type { Call, ClientHook } from '../src/index.ts';
 import { deferred } from '../src/waiting.ts';
 import { servedPool } from './calls-world.ts';
-import { servedOrder, unavailable } from './step-support.ts';
+import { errorOf, servedOrder, unavailable } from './step-support.ts';
 
 /** Applies a hook to the first call only. */
 function firstOnly(hook: ClientHook): ClientHook {
@@ -102,6 +102,18 @@ describe('a unary call with strictHooks', () => {
     const { order } = await checkout([around], () => undefined);
     expect(await order.run()).toBe(expected);
   });
+});
+
+test('without strictHooks, a once method that throws at its cancellation is not done', async () => {
+  const stop = new AbortController();
+  async function send(_: undefined, { signal }: Call): Promise<void> {
+    stop.abort();
+    await once(signal, 'abort');
+    signal.throwIfAborted();
+  }
+  const pool = (await servedPool({ send }, { once: ['send'] })).newClient({});
+  const error = await errorOf(pool.send(undefined, { signal: stop.signal }));
+  expect(await error.done).toBe(false);
 });
 
 describe('a stream with strictHooks', () => {

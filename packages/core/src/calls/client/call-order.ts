@@ -28,6 +28,8 @@ export interface CallOrder {
   readonly upload?: string | undefined;
   /** Defined if this client only relays the call. */
   readonly page?: PageOrder | undefined;
+  /** For a retry: the earlier try counts as an attempt although it was reported as not done, so a `once` method does not run again. */
+  readonly countsEarlierTry?: boolean | undefined;
 }
 
 /** What a web page has of its call. */

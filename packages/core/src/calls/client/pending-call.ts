@@ -132,6 +132,7 @@ export class PendingCall {
     this.#keyOrder = repeats.#keyOrder;
     // An overlapping try that is still queued will be sent too. Only one may be the first attempt, or a `once` method would run twice.
     this.#attempts = repeats.#attempts + Number(repeats.#phase === 'queued');
+    if (order.countsEarlierTry === true) this.#attempts++;
     this.#oldAttempt = repeats.#oldAttempt;
     this.#items = repeats.#items;
     this.#resume = repeats.#resume;

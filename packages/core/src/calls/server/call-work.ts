@@ -198,9 +198,7 @@ export class CallWork {
     const beyondState = this.#identity?.isKeyUsed === true ? 'perhaps' : undefined;
     return (
       (isUndone ? beyondState : failure.done) ??
-      (this.hasCheckpoint || this.#journal !== undefined || this.#isInterruptedOnceCall
-        ? 'perhaps'
-        : undefined)
+      (this.hasCheckpoint || this.#journal !== undefined ? 'perhaps' : undefined)
     );
   }
 
@@ -270,14 +268,6 @@ export class CallWork {
     this.#acks = 0;
     this.#items?.onResumed();
     for (const onEnd of held) onEnd('held');
-  }
-
-  /** The cancellation itself can make a handler throw after its side effect, as in an aborted `fetch`. A retry must then not run it again. */
-  get #isInterruptedOnceCall(): boolean {
-    const { service, host } = this.#link.options;
-    const { method, phase, cancelledAtMs, deadlineMs } = this.#call;
-    const hasRun = phase === 'running' || phase === 'streaming';
-    return service.once.has(method) && hasRun && Math.min(cancelledAtMs, deadlineMs) <= host.nowMs();
   }
 
   #adopt(journal: Journal | CallFailure | undefined): CallFailure | undefined {

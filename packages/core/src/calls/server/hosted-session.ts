@@ -16,8 +16,6 @@ export type CallPhase = 'waiting' | 'starting' | 'running' | 'streaming' | 'over
 
 /** A call as its session sees it. */
 export interface HostedCall extends ScheduledCall {
-  /** Infinity unless it was cancelled while its handler ran. */
-  readonly cancelledAtMs: number;
   readonly head: CallHead;
   readonly kind: CallKind | undefined;
   readonly phase: CallPhase;

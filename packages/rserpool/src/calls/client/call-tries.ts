@@ -41,7 +41,7 @@ export class CallTries {
       return reader.call.result.catch(() => this.start(scope));
     const outgoing = new OutgoingCall(this.request, this.call);
     scope?.add(outgoing);
-    this.#ready = this.#begin(outgoing, this.#ready, scope);
+    this.#ready = this.#begin(outgoing, this.#ready, scope !== undefined);
     return isExclusive ? outgoing.result : this.#resultOf(outgoing);
   }
 
@@ -49,7 +49,7 @@ export class CallTries {
     this.#haveHooksFailed = true;
   }
 
-  async #begin(outgoing: OutgoingCall, turn: Promise<unknown> | undefined, scope?: HookScope): Promise<void> {
+  async #begin(outgoing: OutgoingCall, turn: Promise<unknown> | undefined, isStrict: boolean): Promise<void> {
     const { request } = this;
     const { session } = request.target;
     if (turn !== undefined) await turn;
@@ -60,7 +60,7 @@ export class CallTries {
       outcome !== undefined && 'result' in outcome && session?.stateNumber !== this.#stateBefore;
     const hasFinishedSteps = outcome !== undefined && earlier?.isFinished === true && !isWithdrawn(outcome);
     const isCompleteStream = request.reader.isStream && earlier?.hasSucceeded === true;
-    if (scope !== undefined && isCompleteStream) outgoing.onEnd(await earlier.outcome);
+    if (isStrict && isCompleteStream) outgoing.onEnd(await earlier.outcome);
     else if (hasCounted && request.reader.isIterated) {
       // A stream that was cancelled has ended early, so its result does not say that the reader has all of it.
       const message = `${request.method}: a hook cannot retry a stream that has changed the state. Read the state before you make a new call.`;
@@ -72,7 +72,7 @@ export class CallTries {
         (thrown: unknown) => thrown,
       );
       outgoing.failWithoutUpload(cause);
-    } else if (outgoing.begin(earlier)) {
+    } else if (outgoing.begin(earlier, isStrict && earlier?.threwAfterCancel)) {
       this.#stateBefore = session?.stateNumber;
       request.lastBegun = outgoing;
     }

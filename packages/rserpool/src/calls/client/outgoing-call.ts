@@ -78,6 +78,14 @@ export class OutgoingCall implements CallObserver {
     return this.#outcome !== undefined && 'result' in this.#outcome && this.#pending?.isCancelled === false;
   }
 
+  /** Its server reported it as not done, but the cancellation may have made the handler throw after a side effect, as in an aborted `fetch`. */
+  get threwAfterCancel(): boolean {
+    if (this.#pending?.isCancelled !== true || this.#outcome === undefined || !('failure' in this.#outcome))
+      return false;
+    const { isReply, done, code } = this.#outcome.failure;
+    return isReply === true && done === undefined && code !== callFailures.withdrawn;
+  }
+
   get hasSteps(): boolean {
     return this.isFinished || this.#pending?.journal !== undefined;
   }
@@ -99,7 +107,7 @@ export class OutgoingCall implements CallObserver {
   }
 
   /** @param earlier the try before this one @returns false if it has been given up already */
-  begin(earlier?: OutgoingCall): boolean {
+  begin(earlier?: OutgoingCall, countsEarlierTry = false): boolean {
     if (this.#isSettled) return false;
     const { target, method, isSave, input, options, key, keyOrder, upload, reader } = this.#request;
     const order = {
@@ -113,6 +121,7 @@ export class OutgoingCall implements CallObserver {
       deadlineMs: this.#deadlineMs,
       isDeadlineExplicit: this.#isDeadlineExplicit,
       upload: upload?.property,
+      countsEarlierTry,
     };
     this.#pending = (target.session ?? target.pool.client).call(order, this, earlier && earlier.#pending);
     if (reader.isIterated) this.onAsked();
