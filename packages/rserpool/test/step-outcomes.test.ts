@@ -53,6 +53,8 @@ test.each([
   ['an oversized string', 'x'.repeat(1_100_000)],
   ['an oversized Buffer', Buffer.alloc(800_000)],
   ['an oversized object', { body: 'x'.repeat(1_100_000) }],
+  ['an array with too many holes', Array(100_001)],
+  ['a deeply nested array', JSON.parse('['.repeat(1_001) + ']'.repeat(1_001)) as unknown],
   ['a function', () => 1],
   ['a child process', new ChildProcess()],
   ['an HTTP request', get({ createConnection: () => undefined })],

@@ -30,7 +30,7 @@ export type { StateKey, StateSealing } from './server/state-cookies.ts';
 export { isPlainJson } from './state-fields.ts';
 export * from './value-codec.ts';
 export { jsonCopy } from './value-notes.ts';
-export { maxDepth as maxValueDepth } from './value-writer.ts';
+export { isValueLimitError, maxDepth as maxValueDepth } from './value-writer.ts';
 export {
   canonicalForm,
   decodeText,

@@ -81,7 +81,7 @@ export class ValueWriter {
 
   #visitOnce(value: object, parent: Place | undefined, key: string | number): unknown {
     const place: Place = { parent, key, depth: (parent?.depth ?? 0) + 1, json: undefined };
-    if (place.depth > maxDepth) throw this.#refusal(place, `nested more than ${maxDepth} deep`);
+    if (place.depth > maxDepth) throw this.#limitError(place, `nested more than ${maxDepth} deep`);
     const first = this.#top?.value === value ? this.#top.place : this.#places?.get(value);
     if (first === undefined) {
       if (this.#top === undefined) this.#top = { value, place };
@@ -166,9 +166,15 @@ export class ValueWriter {
     this.#pathsLength += lengthOf(path) + (type === 'same' ? lengthOf(more) : 0);
     // An array that was indexed by a large identifier has billions of holes.
     if (this.#notes.length === maxNotes || this.#pathsLength > maxPathsLength)
-      throw this.#refusal(step, 'beyond what fits into a message');
+      throw this.#limitError(step, 'beyond what fits into a message');
     this.#notes.push(more === undefined ? [type, path] : [type, path, more]);
     return json;
+  }
+
+  #limitError(step: Step, what: string): TransportError {
+    const error = this.#refusal(step, what);
+    limitErrors.add(error);
+    return error;
   }
 
   #refusal(step: Step, what: string, remedy?: string): TransportError {
@@ -182,6 +188,14 @@ type Step = Pick<Place, 'parent' | 'key'>;
 const maxNotes = 100_000;
 /** Each note repeats its whole path, so a small value with a long key or deep nesting can have gigabytes of notes. */
 const maxPathsLength = 4 * 1_048_576;
+
+/** Released programs see these with the code 'invalid-argument', like the errors for unsupported types. */
+const limitErrors = new WeakSet<TransportError>();
+
+/** Whether serialising a value failed because of its size or depth. */
+export function isValueLimitError(thrown: unknown): boolean {
+  return thrown instanceof TransportError && (thrown.code === 'message-size' || limitErrors.has(thrown));
+}
 
 function lengthOf(path: Path = []): number {
   let length = 0;

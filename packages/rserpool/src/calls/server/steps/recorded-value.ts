@@ -1,5 +1,5 @@
 // How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
-import { TransportError, decodeText, textOfValue, withinLimit } from '@rserpool/core';
+import { TransportError, decodeText, isValueLimitError, textOfValue, withinLimit } from '@rserpool/core';
 import { CallError, messageOf } from '../../call-error.ts';
 import { canHavePlaceholder, signOfIncompleteWork } from './droppable-result.ts';
 import type { EncodedOutcome } from './step-log.ts';
@@ -36,8 +36,7 @@ export function encodeResult(value: unknown, warn: WarnOfLoss): EncodedOutcome {
     return { kind: 'value', text: serialise(value, 'value', warn) };
   } catch (thrown) {
     // A placeholder that depended on the size would first appear in production.
-    const isTooLarge = thrown instanceof TransportError && thrown.code === 'message-size';
-    if (isTooLarge || !canHavePlaceholder(value)) throw thrown;
+    if (isValueLimitError(thrown) || !canHavePlaceholder(value)) throw thrown;
     const sign = signOfIncompleteWork(value);
     if (sign !== undefined)
       throw new TransportError(
