@@ -100,17 +100,24 @@ test('an exception that cannot be read fails only its call', async () => {
   expect(await order.view()).toBe(0);
 });
 
-test('an exception whose cause is a throwing getter fails only its call, also after a step', async () => {
-  class Unreadable extends Error {
-    override get cause(): never {
-      throw new Error('no cause');
-    }
-  }
-  const { order } = await servedOrder(async (call) => {
-    await call.step('charge', () => 1);
-    throw new Unreadable();
+describe.each(['cause', 'message', 'name', 'constructor'])('an exception whose %s getter throws', (name) => {
+  const fail = (): never => {
+    throw Object.defineProperty(new Error('declined'), name, {
+      get() {
+        throw new Error('unreadable');
+      },
+    });
+  };
+
+  test('fails only its call after a step', async () => {
+    const { order } = await servedOrder((call) => call.step('charge', () => 1).then(fail));
+    expect([(await errorOf(order.run())).code, await order.view()]).toEqual(['failed', 0]);
   });
-  await expect(order.run()).rejects.toMatchObject({ code: 'failed' });
+
+  test('leaves its call unfinished inside a step', async () => {
+    const { order } = await servedOrder((call) => call.step('charge', fail));
+    expect([(await errorOf(order.run())).unfinished, await order.view()]).toEqual([true, 0]);
+  });
 });
 
 test('a subclass of Array causes a warning, since it loses its properties', async () => {

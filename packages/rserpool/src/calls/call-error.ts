@@ -205,11 +205,16 @@ function hide(target: object, name: PropertyKey, value: string | boolean): void 
   Object.defineProperty(target, name, { value, writable: true, configurable: true });
 }
 
+/** Never throws, even for a getter or a proxy that does. */
 export function messageOf(thrown: unknown): string {
-  const message = ownMessageOf(thrown);
-  // Node throws an AggregateError without a message if it cannot connect to any address of a host.
-  const errors: unknown = message === '' && types.isNativeError(thrown) && Reflect.get(thrown, 'errors');
-  return Array.isArray(errors) ? errors.slice(0, maxListedErrors).map(ownMessageOf).join('; ') : message;
+  try {
+    const message = ownMessageOf(thrown);
+    // Node throws an AggregateError without a message if it cannot connect to any address of a host.
+    const errors: unknown = message === '' && types.isNativeError(thrown) && Reflect.get(thrown, 'errors');
+    return Array.isArray(errors) ? errors.slice(0, maxListedErrors).map(ownMessageOf).join('; ') : message;
+  } catch {
+    return 'an exception whose message cannot be read';
+  }
 }
 
 const maxListedErrors = 5;

@@ -79,9 +79,13 @@ export function isBug(thrown: unknown, log: StepLog): boolean {
   if (typeof thrown !== 'object' || thrown === null) return false;
   // The handler has awaited a promise that it shares with another call, whose run was discarded.
   if (isCausedByDiscard(thrown)) return true;
-  // `structuredClone` rejects the placeholder of an unserialisable result without using its traps.
-  if (Reflect.get(thrown, 'name') === 'DataCloneError') return log.hasDroppedResult;
-  // By name, because Jest and `node:vm` have their own copies of these classes.
-  const { constructor }: { constructor: unknown } = thrown;
-  return typeof constructor === 'function' && ['TypeError', 'ReferenceError'].includes(constructor.name);
+  try {
+    // `structuredClone` rejects the placeholder of an unserialisable result without using its traps.
+    if (Reflect.get(thrown, 'name') === 'DataCloneError') return log.hasDroppedResult;
+    // By name, because Jest and `node:vm` have their own copies of these classes.
+    const { constructor }: { constructor: unknown } = thrown;
+    return typeof constructor === 'function' && ['TypeError', 'ReferenceError'].includes(constructor.name);
+  } catch {
+    return false; // a getter or a proxy has thrown
+  }
 }
