@@ -47,6 +47,36 @@ describe('a result that cannot be serialised', () => {
       await expect(order.run()).rejects.toThrow("step 'mail': value is an instance of Response");
     expect([await order.view(), send.mock.calls.length]).toEqual([0, 1]);
   });
+
+  // Vitest fails the run at any uncaught exception or unhandled rejection that reaches the process.
+  describe.each<[string, (read: () => unknown) => void]>([
+    ['a timer', (read) => void setTimeout(read)],
+    ['a promise that nothing awaits', (read) => void Promise.resolve().then(read)],
+  ])('does not end the process when it is read in %s', (_, defer) => {
+    test.each([false, true])('during the call, with unwind: %s', async (unwind) => {
+      const { order } = await servedOrder(
+        async (call) => {
+          const response = await call.step('mail', () => new Response());
+          return new Promise((resolve) => defer(() => resolve(response.ok)));
+        },
+        { unwind },
+      );
+      expect([(await errorOf(order.run())).code, await order.view()]).toEqual(['unfinished', 0]);
+    });
+
+    test('after the call', async () => {
+      let response: Response;
+      const { order, logged } = await servedOrder(async (call) => {
+        response = await call.step('mail', () => new Response());
+        return 'sent';
+      });
+      expect(await order.run()).toBe('sent');
+      defer(() => response.ok);
+      await expect
+        .poll(() => logged('step outcome unavailable'))
+        .toMatchObject([{ level: 'error', step: 'mail' }]);
+    });
+  });
 });
 
 test.each([

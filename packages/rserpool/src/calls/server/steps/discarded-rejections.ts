@@ -1,5 +1,6 @@
 // Keeps a discarded run from ending the process. Its steps reject, and so does every promise that the handler has derived from them. If the
-// handler has not awaited one of those yet, it never will, and we cannot reach that promise to mark it as handled.
+// handler has not awaited one of those yet, it never will, and we cannot reach that promise to mark it as handled. Likewise, the
+// placeholder of a step's result discards its run by throwing, and may do so in a timer, where nothing catches it.
 //
 // A listener for 'unhandledRejection' would not do: it would disable Node's default for all other rejections, and the application's own
 // listener would still exit. So `process.emit` is wrapped, from the first discarded run on, and passes on everything else.
@@ -26,10 +27,13 @@ let filteringEmit: Emit | undefined;
 
 /** Creates the error with which the steps of a discarded run reject. */
 export function newDiscardError(): Error {
-  const error = new DOMException(
-    'This run of the handler was discarded, and starts no more steps.',
-    'AbortError',
+  return asDiscardError(
+    new DOMException('This run of the handler was discarded, and starts no more steps.', 'AbortError'),
   );
+}
+
+/** Marks an error that only stops the code of a run. It does not end the process if nothing catches it. */
+export function asDiscardError(error: Error): Error {
   discardErrors.add(error);
   installFilter();
   return error;
@@ -66,6 +70,7 @@ function rethrowOthers(reason: unknown, promise: unknown): void {
 
 function absorbs(event: string | symbol, [first, second]: readonly unknown[]): boolean {
   if (event === 'rejectionHandled') return absorbedPromises.has(first as object);
+  if (event === 'uncaughtException' && isCausedByDiscard(first)) return true;
   // With --unhandled-rejections=strict, a rejection is first raised as an exception.
   const isRaised = event === 'uncaughtException' && second === 'unhandledRejection';
   if (event !== 'unhandledRejection' && !isRaised) return false;

@@ -1,6 +1,7 @@
 // How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
 import { TransportError, decodeText, isValueLimitError, textOfValue, withinLimit } from '@rserpool/core';
 import { CallError, messageOf } from '../../call-error.ts';
+import { asDiscardError } from './discarded-rejections.ts';
 import { canHavePlaceholder, signOfIncompleteWork } from './droppable-result.ts';
 import type { EncodedOutcome } from './step-log.ts';
 
@@ -65,7 +66,7 @@ export function decodeResult(
   const fail = (): never => {
     const message = `step '${name}': ${reason}. Change the step to return plain data, such as an id, or use 'call.stream' for a stream. In this call it has succeeded and will not run again, so the handler must ignore its result, or the call must be abandoned with 'save({ abandon: true })'.`;
     onMisuse(message);
-    throw new TransportError('invalid-argument', message);
+    throw asDiscardError(new TransportError('invalid-argument', message));
   };
   // `console.log` prints the target without using the traps.
   const target = Object.assign(isArray ? [] : {}, { unserialisableResultOfStep: name });

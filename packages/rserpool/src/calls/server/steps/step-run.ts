@@ -362,6 +362,10 @@ export class StepRun implements ExecutorOwner {
   /** @throws CallError the recorded one */
   #decode(name: string, outcome: Outcome): unknown {
     const onMisuse = (message: string): void => {
+      const { host, method, key } = this.#context.served;
+      // The call may have ended already, and then only the log can report this.
+      if (!this.#hasUsedPlaceholder)
+        host.log('error', 'step outcome unavailable', { text: message, method, key, step: name });
       this.#hasUsedPlaceholder = true;
       this.halt(message);
     };
