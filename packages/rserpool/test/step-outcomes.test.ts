@@ -48,33 +48,32 @@ describe('a result that cannot be serialised', () => {
     expect([await order.view(), send.mock.calls.length]).toEqual([0, 1]);
   });
 
-  // Vitest fails the run at any uncaught exception or unhandled rejection that reaches the process.
-  describe.each<[string, (read: () => unknown) => void]>([
-    ['a timer', (read) => void setTimeout(read)],
-    ['a promise that nothing awaits', (read) => void Promise.resolve().then(read)],
-  ])('does not end the process when it is read in %s', (_, defer) => {
+  // Vitest fails the run at any unhandled rejection that reaches the process.
+  describe('does not end the process when it is read in a promise that nothing awaits', () => {
+    const audit = (response: Response): void => void Promise.resolve().then(() => response.ok);
+
     test.each([false, true])('during the call, with unwind: %s', async (unwind) => {
+      const ship = vi.fn();
       const { order } = await servedOrder(
         async (call) => {
-          const response = await call.step('mail', () => new Response());
-          return new Promise((resolve) => defer(() => resolve(response.ok)));
+          audit(await call.step('mail', () => new Response()));
+          await call.step('ship', ship);
         },
         { unwind },
       );
-      expect([(await errorOf(order.run())).code, await order.view()]).toEqual(['unfinished', 0]);
+      expect([(await errorOf(order.run())).code, ship.mock.calls.length]).toEqual(['unfinished', 0]);
     });
 
     test('after the call', async () => {
-      let response: Response;
+      const responses: Response[] = [];
       const { order, logged } = await servedOrder(async (call) => {
-        response = await call.step('mail', () => new Response());
+        responses.push(await call.step('mail', () => new Response()));
         return 'sent';
       });
       expect(await order.run()).toBe('sent');
-      defer(() => response.ok);
-      await expect
-        .poll(() => logged('step outcome unavailable'))
-        .toMatchObject([{ level: 'error', step: 'mail' }]);
+      responses.forEach(audit);
+      expect(await order.view()).toBe(0);
+      expect(logged('step outcome unavailable')).toMatchObject([{ level: 'error', step: 'mail' }]);
     });
   });
 });

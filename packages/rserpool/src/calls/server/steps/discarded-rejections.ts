@@ -1,6 +1,8 @@
 // Keeps a discarded run from ending the process. Its steps reject, and so does every promise that the handler has derived from them. If the
 // handler has not awaited one of those yet, it never will, and we cannot reach that promise to mark it as handled. Likewise, the
-// placeholder of a step's result discards its run by throwing, and may do so in a timer, where nothing catches it.
+// placeholder of a step's result discards its run by throwing, and may do so in a promise that nothing awaits.
+//
+// Uncaught exceptions must pass. One that interrupts a driver's parser corrupts its connection, and other callers would get wrong replies.
 //
 // A listener for 'unhandledRejection' would not do: it would disable Node's default for all other rejections, and the application's own
 // listener would still exit. So `process.emit` is wrapped, from the first discarded run on, and passes on everything else.
@@ -32,7 +34,7 @@ export function newDiscardError(): Error {
   );
 }
 
-/** Marks an error that only stops the code of a run. It does not end the process if nothing catches it. */
+/** Marks an error that only stops the code of a run. As an unhandled rejection, it does not end the process. */
 export function asDiscardError(error: Error): Error {
   discardErrors.add(error);
   installFilter();
@@ -70,7 +72,6 @@ function rethrowOthers(reason: unknown, promise: unknown): void {
 
 function absorbs(event: string | symbol, [first, second]: readonly unknown[]): boolean {
   if (event === 'rejectionHandled') return absorbedPromises.has(first as object);
-  if (event === 'uncaughtException' && isCausedByDiscard(first)) return true;
   // With --unhandled-rejections=strict, a rejection is first raised as an exception.
   const isRaised = event === 'uncaughtException' && second === 'unhandledRejection';
   if (event !== 'unhandledRejection' && !isRaised) return false;
