@@ -340,6 +340,18 @@ test.each<[string, (call: Call) => Promise<unknown>]>([
   expect([message, unfinished]).toEqual([expect.stringContaining(text), true]);
 });
 
+test("as in 0.4.0, an error has no methods of its subclass without 'instanceof'", async () => {
+  const { order, logged } = await servedOrder(({ step }) =>
+    step('charge', () => Promise.reject(new CapturedError('captured', ''))).catch((error: unknown) => [
+      (error as Partial<CapturedError>).needsRefund?.() ?? 'unknown',
+      'needsRefund' in (error as object),
+      error instanceof CallError,
+    ]),
+  );
+  expect(await order.run()).toEqual(['unknown', false, true]);
+  expect(logged('step outcome changed')[0]?.['text']).toContain("after 'error instanceof CapturedError'");
+});
+
 test('as in 0.4.0, a stray third argument is ignored, a name stays CallError, and a DataCloneError ends the call', async () => {
   const seen: unknown[] = [];
   const named = Object.assign(new CallError('sold-out', ''), { name: 'SoldOut' }) as Error;

@@ -59,7 +59,7 @@ export function decodeError(
 ): CallError {
   const { code, message, data, classes = [], fields = {} } = decodeText(text) as ErrorRecord;
   const error = new CallError(code, message, { data });
-  Reflect.setPrototypeOf(error, withMissingMethods(CallError.prototype, classes, onMisuse));
+  Reflect.setPrototypeOf(error, prototypeBeforeMatch(classes, warn));
   const matches = (Class: ErrorClass): boolean => {
     const depth = classes.findIndex(({ name }) => name === Class.name);
     if (depth < 0 || (thrown === undefined && Class.name === '')) return false;
@@ -78,6 +78,22 @@ export function decodeError(
   });
 }
 
+/** Until `instanceof` has matched a subclass, its methods are undefined. Programs for release 0.4 can rely on that, so it only causes a warning. */
+function prototypeBeforeMatch(classes: readonly ClassRecord[], warn: WarnOfLoss): object {
+  if (classes.every(({ methods }) => methods.length === 0)) return CallError.prototype;
+  return new Proxy(Object.create(CallError.prototype) as object, {
+    get(target, property, receiver): unknown {
+      const owner = classes.find(({ methods }) => methods.some((method) => method === property));
+      if (owner !== undefined) warn(missingMethodText(owner.name, String(property)));
+      return Reflect.get(target, property, receiver);
+    },
+  });
+}
+
+function missingMethodText(className: string, method: string): string {
+  return `the method '${method}' of a step's error is only available after 'error instanceof ${className}'. Add that check, or use a field or a getter.`;
+}
+
 /** Extends a prototype by classes that are known only by name. Their methods fail, so that neither an overridden one runs nor `?.()` skips one. */
 function withMissingMethods(
   base: object,
@@ -88,7 +104,7 @@ function withMissingMethods(
   for (const { name, methods } of classes.toReversed())
     for (const method of methods) {
       const fail = (): never => {
-        const message = `the method '${method}' of a step's error is only available after 'error instanceof ${name}'. Add that check, or use a field or a getter.`;
+        const message = missingMethodText(name, method);
         onMisuse(message);
         throw new TypeError(message);
       };
