@@ -22,7 +22,7 @@ const service = {
   },
 };
 const siteOf = (instances: number, more = {}) =>
-  appOf<typeof service>(instances, { methods: ['run', 'overlap'], ...more }, service);
+  appOf<typeof service>(instances, { methods: ['run', 'overlap'], unwind: true, ...more }, service);
 
 describe('behind a load balancer', () => {
   test.each([1, 2, 8, 40, Infinity])(
@@ -93,7 +93,7 @@ describe('behind a load balancer', () => {
       if (level === 'warn') events.push(event);
     };
     const [first, second] = [0, 1].map(() =>
-      handler(service, { pool: 'app', key, methods: ['run'], context: new World(), log }),
+      handler(service, { pool: 'app', key, methods: ['run'], context: new World(), unwind: true, log }),
     );
     for (const [home, other] of [
       [first, second],
@@ -174,6 +174,24 @@ describe('behind a load balancer', () => {
     const around = vi.fn((_: Call, next: () => Promise<unknown>) => next());
     await siteOf(4, { around, unwind }).open().run({ steps: 3 });
     expect(around).toHaveBeenCalledTimes(runs);
+  });
+
+  test('without unwind, a handler that holds a resource across steps releases it, as in 0.4.0', async () => {
+    const events: string[] = [];
+    const till = {
+      async pay(_: undefined, call: Call) {
+        events.push('acquire');
+        try {
+          for (const name of ['charge', 'ship']) await call.step(name, () => 1);
+        } finally {
+          events.push('release');
+        }
+      },
+    };
+    await appOf<typeof till>(2, { methods: ['pay'] }, till)
+      .open()
+      .pay();
+    expect(events).toEqual(['acquire', 'release']);
   });
 
   test.each([

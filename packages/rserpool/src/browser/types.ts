@@ -27,7 +27,10 @@ export interface PageOptions extends Omit<ConnectOptions, 'headers'> {
   readonly onReconnect?: ((isReconnecting: boolean, cause?: Error) => void) | undefined;
   /** A call with steps fails with `unfinished` when this many requests in a row are cut off without a new result or item. Default 5. */
   readonly maxStepAttempts?: number | undefined;
-  /** Up to this size of input, token and journal, a call with steps is resent to any instance, instead of searching for the one that runs it. Default 100,000. */
+  /**
+   * Up to this size of input, token and journal, a call with steps is resent to any instance, instead of searching for the one that runs it.
+   * That requires `unwind` on the server. Default 100,000.
+   */
   readonly maxResendBytes?: number | undefined;
 }
 

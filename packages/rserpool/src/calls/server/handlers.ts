@@ -74,7 +74,6 @@ export class Handlers implements CallService {
           ? undefined
           : "steps cannot be used with a hook that iterates streams, or with compatibility '0.1'. Set the option 'strict', and change items with 'mapItems'.",
         unwinds: options.unwind === true,
-        hasHooks: outer.length + hooks.length > 0,
         testing,
         monitor: this.steps,
         resumesByHand: rules.resumesByHand,

@@ -27,7 +27,6 @@ export interface StepSettings {
   /** Why the method can have no steps, if that is so. */
   readonly whyNoSteps: string | undefined;
   readonly unwinds: boolean;
-  readonly hasHooks: boolean;
   /** Defined under `testPool`. */
   readonly testing: StepTestOptions | undefined;
   readonly monitor: StepMonitor;
@@ -183,7 +182,7 @@ export class CallSteps implements InvocationOwner {
       journal,
       log: new StepLog(journal),
       cancellation: this.#cancellation,
-      toleratesMoves: this.unwinds || !this.#settings.hasHooks,
+      toleratesMoves: this.unwinds,
       status: this.#reportStatus(),
       checks: testing && new TestChecks(testing),
       stopError: () => this.stopError,

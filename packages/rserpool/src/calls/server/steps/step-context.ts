@@ -15,7 +15,7 @@ export interface StepContext {
   readonly log: StepLog;
   /** The cancellation of the whole call. */
   readonly cancellation: Cancellation;
-  /** False if hooks would see a discarded run as a failure, and the program has not prepared for that with `unwind`. */
+  /** Requires `unwind`. Without it, each discarded run would keep its locks and connections forever. */
   readonly toleratesMoves: boolean;
   readonly status: StatusReporter;
   /** Defined only under `testPool`. */
