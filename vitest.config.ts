@@ -37,7 +37,7 @@ const socketTests: Selection = {
     // They choose their transports themselves, or expect the default's addresses.
     'packages/rserpool/test/{address,advertise,announce,bad-input,http-server,mistakes,probes}.*',
     'packages/rserpool/test/{idle-connections,send-queue-limit,server-metrics,several-transports,transport-choice}.*',
-    'packages/rserpool/test/{each-transport,message-programs}.*',
+    'packages/rserpool/test/{each-transport,message-programs,stream-range}.*',
     'packages/rserpool/test/system/**',
     'packages/rserpool/test/{call-source,calls-types}.*', // they use none
     'packages/rserpool/test/*-versions.*', // release 6cb51ea1 reads no such variables

@@ -39,11 +39,11 @@ export class ElementLink {
     return this.#congested;
   }
 
-  /** @returns false if the association is congested now */
+  /** @returns false if the association is congested now @throws if it cannot carry the message */
   send(message: Message): boolean {
+    this.#congested = !this.connection.association.send(message);
     if (this.#unanswered?.push(message) === false) this.#unanswered = undefined;
     this.#messagesSent++;
-    this.#congested = !this.connection.association.send(message);
     return !this.#congested;
   }
 

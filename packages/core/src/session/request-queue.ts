@@ -9,6 +9,8 @@ export interface SessionRequest {
    * @param reply undefined if `maxDeliveryAttempts` elements in a row have failed before they answered
    */
   onReply(reply: Message | undefined): void;
+  /** Called instead of `onReply` if the element's association cannot carry the message, for example because it lacks the stream. */
+  onSendError?(thrown: unknown): void;
 }
 
 /**
@@ -41,12 +43,16 @@ export class RequestQueue {
     this.#messages.add(request.message);
   }
 
-  /** The request to send now, if any. From then on, the next message is its reply. */
-  startNext(): Message | undefined {
-    const [first] = this.#requests;
-    if (this.#firstIsSent || first === undefined) return undefined;
-    this.#firstIsSent = true;
-    return first.message;
+  /** Sends the oldest request, unless it is sent already. From then on, the next message is its reply. */
+  sendNext(transmit: (message: Message) => void): void {
+    while (!this.#firstIsSent && this.#requests[0] !== undefined) {
+      this.#firstIsSent = true;
+      try {
+        transmit(this.#requests[0].message);
+      } catch (thrown) {
+        this.finish()?.onSendError?.(thrown);
+      }
+    }
   }
 
   /** Removes the request that was sent. */

@@ -49,6 +49,8 @@ export class SessionEngine {
   readonly #handler: SessionHandler;
   readonly #search: ElementSearch;
   readonly #outbox: Outbox;
+  /** Queued messages that an association has rejected. They are reported when the session ends. */
+  readonly #unsendable: Message[] = [];
   readonly #requests: RequestQueue;
   readonly #watchdog: SilenceWatchdog;
   readonly #cookies: CookieStore;
@@ -422,20 +424,31 @@ export class SessionEngine {
   }
 
   #transmit(link: ElementLink, message: Message): boolean {
+    const uncongested = link.send(message);
     this.#counts.messagesSent++;
     this.#counts.bytesSent += message.data.length;
-    return link.send(message);
+    return uncongested;
   }
 
   #flush(link: ElementLink): void {
     while (!link.congested && this.#outbox.length > 0) {
       const message = this.#outbox.shift();
-      if (message !== undefined) this.#transmit(link, message);
+      if (message !== undefined) this.#transmitQueued(link, message);
     }
     if (this.#phase === 'closing' && this.#outbox.length === 0) link.connection.association.close();
-    const request = this.#phase === 'open' && !link.congested ? this.#requests.startNext() : undefined;
-    if (request !== undefined) this.#transmit(link, request);
+    if (this.#phase === 'open' && !link.congested)
+      this.#requests.sendNext((message) => this.#transmit(link, message));
     this.#watch();
+  }
+
+  /** Only the association knows its streams, so it can reject a message that `send` has accepted. */
+  #transmitQueued(link: ElementLink, message: Message): void {
+    try {
+      this.#transmit(link, message);
+    } catch (thrown) {
+      this.#unsendable.push(message);
+      this.#options.host.log('warn', 'messages not delivered', { text: String(thrown) });
+    }
   }
 
   #notifyWritable(): void {
@@ -463,7 +476,10 @@ export class SessionEngine {
     this.#phase = 'closed';
     this.#closeWatchdog?.stop();
     this.#closeRetryTimer?.cancel();
-    this.#handler.onClosed({ code, undelivered: [...undelivered, ...this.#outbox.takeAll()] });
+    this.#handler.onClosed({
+      code,
+      undelivered: [...this.#unsendable, ...undelivered, ...this.#outbox.takeAll()],
+    });
   }
 
   #newOutbox(): Outbox {

@@ -232,7 +232,11 @@ export class Session
     let cancel: (() => void) | undefined;
     this.#requests.add(reply);
     try {
-      cancel = this.#engine.request({ message: outgoingMessage(data, sendOptions), onReply });
+      cancel = this.#engine.request({
+        message: outgoingMessage(data, sendOptions),
+        onReply,
+        onSendError: (thrown) => reply.reject(RSerPoolError.from(thrown)),
+      });
       const wait = { what, timeoutMs, signal, obstacle: () => this.#noReply(), explainAfterMs: Infinity };
       return applicationMessage(await waitFor(this.#host, reply.promise, wait));
     } catch (thrown) {

@@ -1,0 +1,45 @@
+// A message for a stream that the SCTP association lacks must affect no other message.
+import { until } from '@rserpool/testkit/until';
+import { expect, test } from 'vitest';
+import { ask, newUser, startElement, startRegistrar } from './world.ts';
+
+const sctp = { transport: 'sctp-udp' } as const;
+const missingStream = { streamId: 256 };
+
+async function openSession() {
+  const received: string[] = [];
+  const warnings: string[] = [];
+  const registrar = await startRegistrar(sctp);
+  await startElement([registrar], {
+    ...sctp,
+    async serve(served) {
+      for await (const message of served) {
+        received.push(message.text());
+        await served.send(message.data);
+      }
+    },
+  });
+  const log = (level: string, event: string) => level === 'warn' && warnings.push(event);
+  const user = newUser([registrar], { ...sctp, log });
+  const session = await user.openSession('TestPool', { retryDelayMs: { min: 1, max: 20 } });
+  return { session, received, warnings };
+}
+
+test('a request is rejected, whether it is sent at once or queued', async () => {
+  const { session } = await openSession();
+  const askInvalid = () => session.request('x', missingStream).catch((error: unknown) => error);
+  const invalid = { code: 'invalid-argument' };
+  const replies = await Promise.all([askInvalid(), ask(session, 'a'), askInvalid(), ask(session, 'b')]);
+  expect(replies).toMatchObject([invalid, 'a', invalid, 'b']);
+  expect(session.state).toMatchObject({ failovers: 0, messagesSent: 2 });
+});
+
+test('a message that was queued during a failover is reported as undelivered', async () => {
+  const { session, received, warnings } = await openSession();
+  session.failover();
+  await Promise.all([session.send('x', missingStream), session.send('a')]);
+  await until(() => expect(received).toEqual(['a']));
+  expect(warnings).toContain('messages not delivered');
+  const { undelivered } = await session.close();
+  expect(undelivered.map(({ data }) => Buffer.from(data).toString())).toEqual(['x']);
+});
