@@ -57,6 +57,32 @@ describe('delivery', () => {
     await until(() => warnings.includes('messages not read'));
   });
 
+  test.each([
+    [false, ['reply after close']],
+    [true, []],
+  ])("replies to closed clients, with an 'end' listener: %s, log %o", async (listens, expected) => {
+    const warnings: string[] = [];
+    const registrar = await startRegistrar();
+    const element = await startElement([registrar], {
+      processingTimeoutMs: 100_000,
+      log: (level, event) => level === 'warn' && warnings.push(event),
+      async serve(served) {
+        if (listens) served.on('end', ignore);
+        for await (const message of served) {
+          await until(() => served.endReason === 'closed');
+          await served.send(message.data);
+        }
+      },
+    });
+    for (const text of ['first', 'second']) {
+      const session = await newUser([registrar]).openSession('TestPool');
+      await session.send(text);
+      await session.close();
+    }
+    await element.drain();
+    expect(warnings).toEqual(expected);
+  });
+
   test('with processingTimeoutMs a slow last message finishes, and a drain waits for its commit', async () => {
     const registrar = await startRegistrar();
     const done: string[] = [];

@@ -37,6 +37,9 @@ export interface SessionSettings extends ServedSessionOptions {
   readonly processingTimeoutMs?: number;
 }
 
+/** All sessions of a server share one object of settings. */
+const serversWithLateReplies = new WeakSet<SessionSettings>();
+
 /** How a session has ended at its server. */
 export type ServedSessionEndReason =
   /** The client has closed the session gracefully, so all of its messages to this server have arrived. */
@@ -296,6 +299,7 @@ export class ServedSession
     const hasEndListener = this.listenerCount('end') > 1; // the first is that of the session's owner
     const acceptsLateSends = this.#endReason === 'closed' || hasEndListener;
     if (this.#lateSends === undefined || !acceptsLateSends) return this.#sending.send(message);
+    if (!hasEndListener) this.#reportLateReply();
     this.#lateSends.add(message);
     return Promise.resolve();
   }
@@ -432,6 +436,15 @@ export class ServedSession
     // A loop may outlive `serve`.
     const hasStoppedReading = outcome !== 'returned' || !isReading;
     this.#reportUnread(hasStoppedReading ? unreadCount : 0);
+  }
+
+  /** Clients leave all the time, so each server warns only once. */
+  #reportLateReply(): void {
+    if (serversWithLateReplies.has(this.#options)) return;
+    serversWithLateReplies.add(this.#options);
+    const text =
+      "a message was sent after the client had closed, and is dropped; if that matters, check session.endReason before you send, or listen for 'end', which lists such messages";
+    this.#log('warn', 'reply after close', text);
   }
 
   #reportSkippedState(): void {
