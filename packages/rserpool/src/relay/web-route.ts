@@ -153,7 +153,11 @@ function callOf(
     );
   // No form can send this type, and no foreign script without a preflight.
   if (body === null || headers['content-type'] !== requestType)
-    throw new ApiError(415, 'wrong-type', "expected a request of 'rserpool/browser'");
+    throw new ApiError(
+      415,
+      'wrong-type',
+      "expected a request of 'rserpool/browser', got another Content-Type. If you wrap 'fetch', copy its headers with 'new Headers(init.headers)'.",
+    );
   if (!hasKey) {
     const text =
       "the handler has no state key, and all instances need the same secret key. Make one with 'openssl rand -hex 32', and set RSERPOOL_KEY to it";
