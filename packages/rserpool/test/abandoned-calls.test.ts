@@ -7,7 +7,11 @@ import { deferred } from '../src/waiting.ts';
 import { errorOf, recordingLog, servedOrder } from './step-support.ts';
 import { appOf } from './web-app.ts';
 
-describe.each([1, 3, Infinity])('with %d instances', (instances) => {
+const deployments = [1, 3, Infinity].flatMap((instances) =>
+  [false, true].map((unwind) => ({ instances, unwind })),
+);
+
+describe.each(deployments)('with $instances instances and unwind: $unwind', ({ instances, unwind }) => {
   test('a closed tab and its return are logged once each, and an ordinary call is not', async () => {
     const { log, logged } = recordingLog();
     const charge = vi.fn<(step: { key: string }) => unknown>();
@@ -18,7 +22,7 @@ describe.each([1, 3, Infinity])('with %d instances', (instances) => {
         await call.step('ship', () => 1);
       }
     }
-    const { open, storage } = appOf<typeof Cart>(instances, { log, methods: ['checkOut'] }, Cart);
+    const { open, storage } = appOf<typeof Cart>(instances, { log, unwind, methods: ['checkOut'] }, Cart);
     const tab = open();
     await tab.session({ storage }).checkOut();
     charge.mockImplementationOnce(() =>

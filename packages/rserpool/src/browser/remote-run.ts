@@ -48,6 +48,8 @@ export class RemoteRun {
   #patienceMs = 0;
   /** How many of the call's runs were given up for silence since a relay last answered. */
   #silentRuns = 0;
+  /** False while the call is new, and every lookup has missed. Its server then has no interruption to report. */
+  #mayHaveStartedSteps: boolean;
 
   constructor(link: PageLink, url: string, request: PageRequest & Lookup, previous: RemoteRun | undefined) {
     const { maxResendBytes = 100_000 } = link.options;
@@ -59,6 +61,7 @@ export class RemoteRun {
       this.#silentRuns = previous.#silentRuns;
       if (previous.#state.name === 'left') this.#fallback = previous.#state.paused;
     }
+    this.#mayHaveStartedSteps = journal !== '';
     this.#name = request.run;
     this.#link = link;
     this.#endpoint = { http: link.http, url, signal: this.#closing.signal };
@@ -87,7 +90,7 @@ export class RemoteRun {
   }
 
   get #isCallInterrupted(): boolean {
-    return this.#request.interrupted === true || this.isInterrupted;
+    return this.#request.interrupted === true || (this.isInterrupted && this.#mayHaveStartedSteps);
   }
 
   /** Asking for a frame confirms all frames before it. They end if the call needs a new run. @throws RequestFailure */
@@ -96,6 +99,7 @@ export class RemoteRun {
       if (this.#state.name === 'running') yield* this.#start();
       while (this.#state.name === 'paused') yield* this.#confirm(this.#state.pause);
     } catch (thrown) {
+      this.#mayHaveStartedSteps = true;
       if (thrown instanceof RequestFailure && thrown.reason.type === 'silence') this.#silentRuns++;
       const isRejection = thrown instanceof RequestFailure && thrown.reason.type === 'rejected';
       if (isRejection && this.#state.name === 'paused') this.#rejectedLookups++;
@@ -138,6 +142,7 @@ export class RemoteRun {
 
   async *#search(lookup: Lookup): AsyncGenerator<RunFrame, MissFrame['miss'] | undefined> {
     const startMs = performance.now();
+    let failure: RequestFailure | undefined;
     for (let lookups = 0; lookups < searchLookups.proven; lookups++) {
       const elapsedMs = performance.now() - startMs;
       // A run that is not found keeps its slot for seconds, which costs more than further quick lookups.
@@ -146,12 +151,18 @@ export class RemoteRun {
       // Under round robin, clients that search in lockstep keep reaching each other's relay. Jitter separates them.
       if (lookups > 0 && lookups % search.roundLookups === 0)
         await sleep(Math.random() * Math.min(elapsedMs, search.maxWaitMs), this.#closing.signal);
+      let miss: MissFrame['miss'] | undefined = 'elsewhere';
       try {
-        const miss = yield* this.#send(lookup);
-        if (miss !== 'elsewhere') return miss;
+        miss = yield* this.#send(lookup);
       } catch (thrown) {
         if (this.#state.name !== 'paused' || !mayBeOtherRelay(thrown)) throw thrown;
+        failure = thrown;
+        this.#mayHaveStartedSteps = true;
       }
+      if (miss === 'elsewhere') continue;
+      // The run's own relay no longer has the pause, so the failed lookup has probably reached it, and was cut off.
+      if (miss !== undefined && failure !== undefined) throw failure;
+      return miss;
     }
     this.#link.onSearchFailed();
     return 'elsewhere';
@@ -176,6 +187,7 @@ export class RemoteRun {
   }
 
   #onFound(): void {
+    this.#mayHaveStartedSteps = true;
     this.#state = { name: 'running' };
     this.#rejectedLookups = 0;
     this.#link.onRunFound();
@@ -257,7 +269,7 @@ function mayBeTooLarge(thrown: unknown): boolean {
 }
 
 /** Whether a lookup may have failed only because the load balancer chose another relay, which is down. */
-function mayBeOtherRelay(thrown: unknown): boolean {
+function mayBeOtherRelay(thrown: unknown): thrown is RequestFailure {
   if (!(thrown instanceof RequestFailure)) return false;
   return (
     thrown.reason.type === 'network' || (thrown.reason.type === 'bad-gateway' && thrown.retryAfterMs === 0)
