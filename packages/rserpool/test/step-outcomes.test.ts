@@ -206,6 +206,28 @@ test('a subclass of CallError is the same in the first run and in a replay', asy
   expect(logged('step outcome changed')[0]?.['text']).toContain("SoldOut without its property 'response'");
 });
 
+test('the fields of an error stay out of logs, and survive a rethrow in another step', async () => {
+  class Declined extends CallError {
+    readonly cents = 5n;
+    readonly #token = 'secret';
+    get token(): string {
+      return this.#token;
+    }
+  }
+  const { order, logged } = await servedOrder(async ({ step }) => {
+    const first = await errorOf(step('charge', () => Promise.reject(new Declined('declined', ''))));
+    const second = await errorOf(step('rethrow', () => Promise.reject(first)));
+    return [first, second].map((error: CallError & { cents?: bigint; token?: string }) => [
+      JSON.stringify(error),
+      error.cents,
+      error.token,
+    ]);
+  });
+  const plainJson = JSON.stringify(new CallError('declined', ''));
+  expect(await order.run()).toEqual(Array(2).fill([plainJson, 5n, 'secret']));
+  expect(logged('step outcome changed')).toEqual([]);
+});
+
 describe('an exception between steps', () => {
   /** Runs a checkout once for each function, which stands between the charge and the shipment. */
   async function checkOut(versions: readonly (() => void)[], refunds = false) {

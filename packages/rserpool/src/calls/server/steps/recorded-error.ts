@@ -39,7 +39,9 @@ export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome 
     );
   let record: ErrorRecord = { code, message, data, classes };
   serialise(record, 'error', warn);
-  for (const name of [...Object.keys(error), ...prototypes.flatMap(getterNamesOf)]) {
+  const isFromEarlierStep = Object.hasOwn(error, matchesSubclass);
+  const fieldNames = isFromEarlierStep ? Object.getOwnPropertyNames(error) : Object.keys(error);
+  for (const name of [...fieldNames, ...prototypes.flatMap(getterNamesOf)]) {
     if (standardProperties.has(name)) continue;
     try {
       const larger = { ...record, fields: { ...record.fields, [name]: Reflect.get(error, name) as unknown } };
@@ -72,10 +74,10 @@ export function decodeError(
     Reflect.setPrototypeOf(error, withMissingMethods(Class.prototype, classes.slice(0, depth), onMisuse));
     return true;
   };
-  return Object.defineProperties(error, {
-    ...Object.getOwnPropertyDescriptors(fields),
-    [matchesSubclass]: { value: matches },
-  });
+  // Not enumerable, or loggers would print what the class hides behind a getter or its `toJSON`.
+  for (const [name, value] of Object.entries(fields))
+    Object.defineProperty(error, name, { value, writable: true, configurable: true });
+  return Object.defineProperty(error, matchesSubclass, { value: matches });
 }
 
 /** Until `instanceof` has matched a subclass, its methods are undefined. Programs for release 0.4 can rely on that, so it only causes a warning. */
