@@ -2,6 +2,7 @@
 import { ChildProcess } from 'node:child_process';
 import { get } from 'node:http';
 import { PassThrough, Readable, Writable } from 'node:stream';
+import { inspect } from 'node:util';
 import { describe, expect, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
@@ -227,6 +228,37 @@ test('the fields of an error stay out of logs, and survive a rethrow in another 
   expect(await order.run()).toEqual(Array(2).fill([plainJson, 5n, 'secret']));
   expect(logged('step outcome changed')).toEqual([]);
 });
+
+test.each([
+  ['private', JSON.stringify(new CallError('declined', 'no')), 'CallError: no'],
+  ['public', '"card 42"', 'card 42'],
+])(
+  "an error whose formatters read a %s field can be logged after 'instanceof'",
+  async (field, json, text) => {
+    class Declined extends CallError {
+      readonly card = 42;
+      readonly #card = 42;
+      toJSON(): string {
+        return `card ${field === 'private' ? this.#card : this.card}`;
+      }
+      override toString(): string {
+        return Declined.prototype.toJSON.call(this);
+      }
+      [inspect.custom](): string {
+        return Declined.prototype.toJSON.call(this);
+      }
+    }
+    const { order } = await servedOrder(async ({ step }) => {
+      const error = await errorOf(step('charge', () => Promise.reject(new Declined('declined', 'no'))));
+      return error instanceof Declined && [JSON.stringify(error), String(error), inspect(error)];
+    });
+    expect(await order.run()).toEqual([
+      json,
+      text,
+      expect.stringContaining(field === 'private' ? "code: 'declined'" : text),
+    ]);
+  },
+);
 
 describe('an exception between steps', () => {
   /** Runs a checkout once for each function, which stands between the charge and the shipment. */

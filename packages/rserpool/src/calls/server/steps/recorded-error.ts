@@ -1,5 +1,6 @@
 // How the CallError of a step is written to the journal, and thrown again. A replay may run in a process that has never seen the error's
 // class, so classes are recorded by name, and are matched when the handler uses `instanceof`.
+import { inspect } from 'node:util';
 import { decodeText, textOfValue } from '@rserpool/core';
 import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
 import type { ErrorClass } from '../../call-error.ts';
@@ -42,7 +43,7 @@ export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome 
   const isFromEarlierStep = Object.hasOwn(error, matchesSubclass);
   const fieldNames = isFromEarlierStep ? Object.getOwnPropertyNames(error) : Object.keys(error);
   for (const name of [...fieldNames, ...prototypes.flatMap(getterNamesOf)]) {
-    if (standardProperties.has(name)) continue;
+    if (standardProperties.has(name) || plainFormatters.has(name)) continue;
     try {
       const larger = { ...record, fields: { ...record.fields, [name]: Reflect.get(error, name) as unknown } };
       serialise(larger, 'error', warn);
@@ -72,6 +73,7 @@ export function decodeError(
       return false;
     }
     Reflect.setPrototypeOf(error, withMissingMethods(Class.prototype, classes.slice(0, depth), onMisuse));
+    guardFormatters(error);
     return true;
   };
   // Not enumerable, or loggers would print what the class hides behind a getter or its `toJSON`.
@@ -90,6 +92,29 @@ function prototypeBeforeMatch(classes: readonly ClassRecord[], warn: WarnOfLoss)
       return Reflect.get(target, property, receiver);
     },
   });
+}
+
+/** The methods that loggers call, and what gives the same output as their absence. */
+const plainFormatters = new Map<PropertyKey, (error: CallError) => unknown>([
+  ['toJSON', (error) => Object.fromEntries(Object.entries(error))],
+  ['toString', (error) => Error.prototype.toString.call(error)],
+  [inspect.custom, (error) => error],
+]);
+
+/** A class's formatter throws if it reads a `#private` field, which the copy lacks. A log line must not prevent a compensation. */
+function guardFormatters(error: CallError): void {
+  for (const [name, formatPlain] of plainFormatters) {
+    const format: unknown = Reflect.get(Object.getPrototypeOf(error) as object, name);
+    if (typeof format !== 'function' || format === Reflect.get(CallError.prototype, name)) continue;
+    const value = (...args: unknown[]): unknown => {
+      try {
+        return Reflect.apply(format, error, args);
+      } catch {
+        return formatPlain(error);
+      }
+    };
+    Reflect.defineProperty(error, name, { value, writable: true, configurable: true });
+  }
 }
 
 function missingMethodText(className: string, method: string): string {
