@@ -1,9 +1,9 @@
 // How the CallError of a step is written to the journal, and thrown again. A replay may run in a process that has never seen the error's
 // class, so classes are recorded by name, and are matched when the handler uses `instanceof`.
-import { inspect } from 'node:util';
 import { decodeText, textOfValue } from '@rserpool/core';
 import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
 import type { ErrorClass } from '../../call-error.ts';
+import { formatterNamesOf, guardFormatters } from './error-formatters.ts';
 import { serialise } from './recorded-value.ts';
 import type { WarnOfLoss } from './recorded-value.ts';
 import type { EncodedOutcome } from './step-log.ts';
@@ -11,6 +11,7 @@ import type { EncodedOutcome } from './step-log.ts';
 interface ClassRecord {
   readonly name: string;
   readonly methods: readonly string[];
+  readonly formatters?: readonly string[];
 }
 
 interface ErrorRecord {
@@ -21,7 +22,22 @@ interface ErrorRecord {
   readonly classes?: readonly ClassRecord[];
   /** Its other enumerable properties, and the values of its subclasses' getters. */
   readonly fields?: Readonly<Record<string, unknown>>;
+  /** The names in `fields` that belong to getters. */
+  readonly getters?: readonly string[];
 }
+
+/** What an error's classes contribute to its record. */
+interface ErrorShape {
+  readonly classes: readonly ClassRecord[];
+  readonly getters: readonly string[];
+  /** Fields of a copy, which may not be enumerable. */
+  readonly copiedFields: readonly string[];
+  /** The instance that the application constructed. Undefined in a replay. */
+  readonly original: EncodedOutcome['thrown'];
+}
+
+/** A later step may throw a copy again, whose prototypes do not show its classes. */
+const shapesOfCopies = new WeakMap<CallError, ErrorShape>();
 
 /** These are not recorded as fields. `name` stays 'CallError', as its type promises and as programs test it. */
 const standardProperties = new Set(['name', 'code', 'message', 'data', 'stack', 'cause']);
@@ -29,21 +45,15 @@ const standardProperties = new Set(['name', 'code', 'message', 'data', 'stack', 
 /** @throws TransportError if `error.data` cannot be serialised */
 export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome {
   const { code, message, data } = error;
-  const prototypes = subclassPrototypesOf(error);
-  const classes = prototypes.map((prototype) => ({
-    name: prototype.constructor.name,
-    methods: methodNamesOf(prototype),
-  }));
+  const { classes, getters, copiedFields, original } = shapesOfCopies.get(error) ?? shapeOf(error);
   if (classes.some(({ name }) => name === ''))
     warn(
       "A subclass of CallError has no name, so 'instanceof' cannot recognise it in a replay. Name the class.",
     );
-  let record: ErrorRecord = { code, message, data, classes };
+  let record: ErrorRecord = { code, message, data, classes, getters };
   serialise(record, 'error', warn);
-  const isFromEarlierStep = Object.hasOwn(error, matchesSubclass);
-  const fieldNames = isFromEarlierStep ? Object.getOwnPropertyNames(error) : Object.keys(error);
-  for (const name of [...fieldNames, ...prototypes.flatMap(getterNamesOf)]) {
-    if (standardProperties.has(name) || plainFormatters.has(name)) continue;
+  for (const name of new Set([...copiedFields, ...Object.keys(error), ...getters])) {
+    if (standardProperties.has(name)) continue;
     try {
       const larger = { ...record, fields: { ...record.fields, [name]: Reflect.get(error, name) as unknown } };
       serialise(larger, 'error', warn);
@@ -52,7 +62,18 @@ export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome 
       warn(`The handler gets ${error.constructor.name} without its property '${name}': ${messageOf(thrown)}`);
     }
   }
-  return { kind: 'error', text: textOfValue(record, 'error'), thrown: error };
+  return { kind: 'error', text: textOfValue(record, 'error'), thrown: original };
+}
+
+function shapeOf(error: CallError): ErrorShape {
+  const prototypes = subclassPrototypesOf(error);
+  const classes = prototypes.map((prototype) => ({
+    name: prototype.constructor.name,
+    methods: methodNamesOf(prototype),
+    formatters: formatterNamesOf(prototype),
+  }));
+  const getters = prototypes.flatMap(getterNamesOf).filter((name) => !Object.hasOwn(error, name));
+  return { classes, getters, copiedFields: [], original: error };
 }
 
 export function decodeError(
@@ -60,8 +81,10 @@ export function decodeError(
   warn: WarnOfLoss,
   onMisuse: (message: string) => void,
 ): CallError {
-  const { code, message, data, classes = [], fields = {} } = decodeText(text) as ErrorRecord;
+  const { code, message, data, classes = [], fields = {}, getters = [] } = decodeText(text) as ErrorRecord;
   const error = new CallError(code, message, { data });
+  const fieldNames = Object.keys(fields).filter((name) => !getters.includes(name));
+  shapesOfCopies.set(error, { classes, getters, copiedFields: fieldNames, original: thrown });
   Reflect.setPrototypeOf(error, prototypeBeforeMatch(classes, warn));
   const matches = (Class: ErrorClass): boolean => {
     const depth = classes.findIndex(({ name }) => name === Class.name);
@@ -72,11 +95,14 @@ export function decodeError(
       );
       return false;
     }
-    Reflect.setPrototypeOf(error, withMissingMethods(Class.prototype, classes.slice(0, depth), onMisuse));
-    guardFormatters(error);
+    const unmatched = classes.slice(0, depth);
+    Reflect.setPrototypeOf(error, withMissingMethods(Class.prototype, unmatched, onMisuse));
+    for (const name of fieldNames)
+      if (Object.hasOwn(error, name)) Reflect.defineProperty(error, name, { enumerable: true });
+    guardFormatters(error, { unmatched, fieldNames, warn });
     return true;
   };
-  // Not enumerable, or loggers would print what the class hides behind a getter or its `toJSON`.
+  // Not enumerable before a match, or loggers would print what the class's `toJSON` redacts.
   for (const [name, value] of Object.entries(fields))
     Object.defineProperty(error, name, { value, writable: true, configurable: true });
   return Object.defineProperty(error, matchesSubclass, { value: matches });
@@ -92,29 +118,6 @@ function prototypeBeforeMatch(classes: readonly ClassRecord[], warn: WarnOfLoss)
       return Reflect.get(target, property, receiver);
     },
   });
-}
-
-/** The methods that loggers call, and what gives the same output as their absence. */
-const plainFormatters = new Map<PropertyKey, (error: CallError) => unknown>([
-  ['toJSON', (error) => Object.fromEntries(Object.entries(error))],
-  ['toString', (error) => Error.prototype.toString.call(error)],
-  [inspect.custom, (error) => error],
-]);
-
-/** A class's formatter throws if it reads a `#private` field, which the copy lacks. A log line must not prevent a compensation. */
-function guardFormatters(error: CallError): void {
-  for (const [name, formatPlain] of plainFormatters) {
-    const format: unknown = Reflect.get(Object.getPrototypeOf(error) as object, name);
-    if (typeof format !== 'function' || format === Reflect.get(CallError.prototype, name)) continue;
-    const value = (...args: unknown[]): unknown => {
-      try {
-        return Reflect.apply(format, error, args);
-      } catch {
-        return formatPlain(error);
-      }
-    };
-    Reflect.defineProperty(error, name, { value, writable: true, configurable: true });
-  }
 }
 
 function missingMethodText(className: string, method: string): string {

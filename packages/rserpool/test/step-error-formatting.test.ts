@@ -1,0 +1,96 @@
+// The copy of a step's error is compared with the original, in the first run and in a replay.
+import { inspect } from 'node:util';
+import { describe, expect, test } from 'vitest';
+import { CallError } from '../src/index.ts';
+import { errorOf, servedOrder, unavailable } from './step-support.ts';
+
+const spread = (value: object): object => ({ ...value });
+
+class ShopError extends CallError {
+  readonly cents = 5;
+  readonly #token = 'secret';
+  constructor() {
+    super('declined', 'no');
+  }
+  get token(): string {
+    return this.#token;
+  }
+}
+class Spreading extends ShopError {
+  toJSON(): object {
+    return spread(this);
+  }
+}
+class Inheriting extends Spreading {
+  readonly sku = 'tea';
+}
+class Redacting extends Spreading {
+  readonly card = 'secret';
+  override toJSON(): object {
+    return { ...super.toJSON(), card: '***' };
+  }
+  [inspect.custom](): string {
+    return 'redacted';
+  }
+}
+class Private extends ShopError {
+  readonly card = 'secret';
+  readonly #last = 42;
+  toJSON(): object {
+    return { last: this.#last };
+  }
+  [inspect.custom](): string {
+    return `card ${this.#last}`;
+  }
+}
+class Large extends ShopError {
+  readonly total = 5n;
+}
+
+describe.each([{ steps: ['charge'] }, { steps: ['charge', 'rethrow'] }])(
+  'an error from $steps',
+  ({ steps }) => {
+    async function observe(original: CallError, read: (error: object) => unknown) {
+      const seen: unknown[] = [];
+      const { order, logged } = await servedOrder(async ({ step }) => {
+        let error = original;
+        const fail = () => Promise.reject(error);
+        for (const name of steps) error = await errorOf(step(name, fail));
+        seen.push(read(error));
+        await step('refund', () => seen.length === 1 && unavailable());
+      });
+      await errorOf(order.run());
+      await order.run();
+      expect(seen[1]).toEqual(seen[0]);
+      return { value: seen[0], warnings: logged('step outcome changed').map(({ text }) => text) };
+    }
+
+    test.each([
+      [ShopError, [ShopError]],
+      [Spreading, [Spreading]],
+      [Inheriting, [Spreading]],
+      [Redacting, [ShopError, Redacting, Spreading]],
+    ])('has the JSON and the fields of the original: %o', async (Class, checks) => {
+      const read = (error: object) => [
+        checks.map((Checked) => error instanceof Checked),
+        JSON.stringify(error),
+        spread(error),
+      ];
+      expect(await observe(new Class(), read)).toEqual({ value: read(new Class()), warnings: [] });
+    });
+
+    test.each([
+      [Private, Private, 'public fields and getters only'],
+      [Redacting, Spreading, "Check 'error instanceof Redacting'"],
+      [Large, Large, 'BigInt'],
+    ])('is logged as a plain CallError, with a warning: %o', async (Class, Checked, advice) => {
+      const { value, warnings } = await observe(new Class(), (error) => [
+        error instanceof Checked,
+        JSON.stringify(error),
+        inspect(error).includes('secret'),
+      ]);
+      expect(value).toEqual([true, JSON.stringify(new CallError('declined', 'no')), false]);
+      expect(warnings[0]).toContain(advice);
+    });
+  },
+);
