@@ -6,7 +6,7 @@ import { ask, newUser, startElement, startRegistrar } from './world.ts';
 const sctp = { transport: 'sctp-udp' } as const;
 const missingStream = { streamId: 256 };
 
-async function openSession() {
+async function openSession(options = {}) {
   const received: string[] = [];
   const warnings: string[] = [];
   const registrar = await startRegistrar(sctp);
@@ -21,7 +21,7 @@ async function openSession() {
   });
   const log = (level: string, event: string) => level === 'warn' && warnings.push(event);
   const user = newUser([registrar], { ...sctp, log });
-  const session = await user.openSession('TestPool', { retryDelayMs: { min: 1, max: 20 } });
+  const session = await user.openSession('TestPool', { retryDelayMs: { min: 1, max: 20 }, ...options });
   return { session, received, warnings };
 }
 
@@ -42,4 +42,16 @@ test('a message that was queued during a failover is reported as undelivered', a
   expect(warnings).toContain('messages not delivered');
   const { undelivered } = await session.close();
   expect(undelivered.map(({ data }) => Buffer.from(data).toString())).toEqual(['x']);
+});
+
+test('such messages are kept only up to the queue limit, and each is logged', async () => {
+  const { session, warnings } = await openSession({ maxQueuedMessages: 2 });
+  for (const text of ['x', 'y', 'z']) {
+    session.failover();
+    await session.send(text, missingStream);
+    await ask(session, 'a');
+  }
+  expect(warnings.filter((event) => event === 'messages not delivered')).toHaveLength(3);
+  const { undelivered } = await session.close();
+  expect(undelivered.map(({ data }) => Buffer.from(data).toString())).toEqual(['x', 'y']);
 });

@@ -6,7 +6,8 @@ export interface SessionRequest {
   readonly message: Message;
   /**
    * Called once, unless the request is cancelled or the session ends first.
-   * @param reply undefined if `maxDeliveryAttempts` elements in a row have failed before they answered
+   * @param reply undefined if `maxDeliveryAttempts` elements in a row have failed before they answered, or if the message
+   * cannot be sent and there is no `onSendError`
    */
   onReply(reply: Message | undefined): void;
   /** Called instead of `onReply` if the element's association cannot carry the message, for example because it lacks the stream. */
@@ -50,7 +51,9 @@ export class RequestQueue {
       try {
         transmit(this.#requests[0].message);
       } catch (thrown) {
-        this.finish()?.onSendError?.(thrown);
+        const request = this.finish();
+        if (request?.onSendError === undefined) request?.onReply(undefined);
+        else request.onSendError(thrown);
       }
     }
   }

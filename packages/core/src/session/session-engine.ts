@@ -49,8 +49,8 @@ export class SessionEngine {
   readonly #handler: SessionHandler;
   readonly #search: ElementSearch;
   readonly #outbox: Outbox;
-  /** Queued messages that an association has rejected. They are reported when the session ends. */
-  readonly #unsendable: Message[] = [];
+  /** Queued messages that an association has rejected. Each is logged, and those within the queue limits are returned at the end. */
+  readonly #unsendable: Outbox;
   readonly #requests: RequestQueue;
   readonly #watchdog: SilenceWatchdog;
   readonly #cookies: CookieStore;
@@ -81,6 +81,7 @@ export class SessionEngine {
       onGivenUp: (reason) => this.#finish(reason, []),
     });
     this.#outbox = this.#newOutbox();
+    this.#unsendable = this.#newOutbox();
     this.#watchdog = new SilenceWatchdog(host, silenceTimeoutMs, () => this.#leave('silent', true));
     this.#cookies = new CookieStore(host, this.#options.maxCookieBytes);
     this.#attempts = new DeliveryAttempts(this.#options.maxDeliveryAttempts);
@@ -478,7 +479,7 @@ export class SessionEngine {
     this.#closeRetryTimer?.cancel();
     this.#handler.onClosed({
       code,
-      undelivered: [...this.#unsendable, ...undelivered, ...this.#outbox.takeAll()],
+      undelivered: [...this.#unsendable.takeAll(), ...undelivered, ...this.#outbox.takeAll()],
     });
   }
 

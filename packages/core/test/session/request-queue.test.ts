@@ -1,0 +1,14 @@
+import { expect, test, vi } from 'vitest';
+import { DeliveryAttempts } from '../../src/session/delivery-attempts.ts';
+import { RequestQueue } from '../../src/session/request-queue.ts';
+import { message } from './support/messages.ts';
+
+test('a request without onSendError is given up if it cannot be sent', () => {
+  const queue = new RequestQueue(new DeliveryAttempts(3));
+  const onReply = vi.fn();
+  queue.push({ message: message('x'), onReply });
+  queue.sendNext(() => {
+    throw new RangeError('no such stream');
+  });
+  expect([onReply.mock.calls, queue.awaitsReply]).toEqual([[[undefined]], false]);
+});
