@@ -156,7 +156,9 @@ function callOf(
     throw new ApiError(
       415,
       'wrong-type',
-      "expected a request of 'rserpool/browser', got another Content-Type. If you wrap 'fetch', copy its headers with 'new Headers(init.headers)'.",
+      headers['content-type'] === requestType
+        ? "expected a request of 'rserpool/browser', got no body. If you wrap or copy the request, pass its body on."
+        : "expected a request of 'rserpool/browser', got another Content-Type. If you wrap 'fetch', copy its headers with 'new Headers(init.headers)'.",
     );
   if (!hasKey) {
     const text =
