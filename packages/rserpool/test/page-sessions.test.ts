@@ -164,6 +164,14 @@ test.each([
   expect(response.status).toBe(status);
 });
 
+test('a handler says that a request has lost its body', async () => {
+  const route = handler(App, { pool: 'app', key, methods: ['add'] });
+  const response = await route(
+    new Request(`${url}/add`, { method: 'POST', headers: { 'content-type': requestType } }),
+  );
+  expect([response.status, await response.text()]).toEqual([415, expect.stringContaining('got no body')]);
+});
+
 test('a handler says what its options lack', async () => {
   expect(() => handler(App, { methods: ['add'] } as never)).toThrow('pool');
   expect(() => handler(App, { pool: 'app' } as never)).toThrow('methods');
