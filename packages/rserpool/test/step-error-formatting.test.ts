@@ -1,5 +1,5 @@
 // The copy of a step's error is compared with the original, in the first run and in a replay.
-import { inspect } from 'node:util';
+import { format, inspect } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
@@ -65,6 +65,43 @@ describe.each([{ steps: ['charge'] }, { steps: ['charge', 'rethrow'] }])(
       return { value: seen[0], warnings: logged('step outcome changed').map(({ text }) => text) };
     }
 
+    test("logs a field that the handler assigns, and no getter's value", async () => {
+      const read = (error: object) => [
+        spread(Object.assign(error, { cents: 7 })),
+        format('%o', error).includes('secret'),
+      ];
+      expect((await observe(new ShopError(), read)).value).toEqual([
+        expect.objectContaining({ cents: 7 }),
+        false,
+      ]);
+    });
+
+    test('keeps inherited and non-enumerable properties', async () => {
+      class SoldOut extends ShopError {}
+      Object.assign(SoldOut.prototype, { status: 409 });
+      const original = Object.defineProperty(new SoldOut(), 'refundable', { value: true });
+      const read = (error: { status?: number; refundable?: boolean }) => [
+        error.status,
+        error.refundable,
+        error instanceof ShopError && spread(error),
+      ];
+      expect((await observe(original, read)).value).toEqual([409, true, spread(original)]);
+    });
+
+    // Vitest fails the run at any unhandled rejection.
+    test('survives getters whose promises reject', async () => {
+      class Lazy extends ShopError {
+        get body(): Promise<unknown> {
+          return new Response(this.message).json();
+        }
+        get details(): object {
+          return { bodies: [this.body] };
+        }
+      }
+      const { value, warnings } = await observe(new Lazy(), (error) => error instanceof Lazy && error.cents);
+      expect([value, warnings[0]]).toEqual([5, expect.stringContaining("without its property 'body'")]);
+    });
+
     test.each([
       [ShopError, [ShopError]],
       [Spreading, [Spreading]],
@@ -94,3 +131,20 @@ describe.each([{ steps: ['charge'] }, { steps: ['charge', 'rethrow'] }])(
     });
   },
 );
+
+test("a static member never has the base class's value by mistake", async () => {
+  class Base extends ShopError {
+    static refundable = false;
+  }
+  class SoldOut extends Base {
+    static override refundable = true;
+  }
+  let Checked = Base;
+  const { order } = await servedOrder(async ({ step }) => {
+    const error = await errorOf(step('ship', () => Promise.reject(new SoldOut())));
+    return error instanceof Checked && (error.constructor as typeof Base).refundable;
+  });
+  await expect(order.run()).rejects.toThrow("static member 'refundable'");
+  Checked = SoldOut;
+  expect(await order.run()).toBe(true);
+});

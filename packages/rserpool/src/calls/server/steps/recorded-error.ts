@@ -1,5 +1,6 @@
 // How the CallError of a step is written to the journal, and thrown again. A replay may run in a process that has never seen the error's
 // class, so classes are recorded by name, and are matched when the handler uses `instanceof`.
+import { types } from 'node:util';
 import { decodeText, textOfValue } from '@rserpool/core';
 import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
 import type { ErrorClass } from '../../call-error.ts';
@@ -12,6 +13,7 @@ interface ClassRecord {
   readonly name: string;
   readonly methods: readonly string[];
   readonly formatters?: readonly string[];
+  readonly statics?: readonly string[];
 }
 
 interface ErrorRecord {
@@ -20,16 +22,16 @@ interface ErrorRecord {
   readonly data: unknown;
   /** The error's subclasses of CallError, most derived first. Release 0.4 wrote neither these nor `fields`. */
   readonly classes?: readonly ClassRecord[];
-  /** Its other enumerable properties, and the values of its subclasses' getters. */
+  /** The values of its other properties, including those of its subclasses' prototypes. */
   readonly fields?: Readonly<Record<string, unknown>>;
-  /** The names in `fields` that belong to getters. */
-  readonly getters?: readonly string[];
+  /** The names in `fields` that loggers do not see: getters, and inherited or non-enumerable properties. */
+  readonly hidden?: readonly string[];
 }
 
 /** What an error's classes contribute to its record. */
 interface ErrorShape {
   readonly classes: readonly ClassRecord[];
-  readonly getters: readonly string[];
+  readonly hidden: readonly string[];
   /** Fields of a copy, which may not be enumerable. */
   readonly copiedFields: readonly string[];
   /** The instance that the application constructed. Undefined in a replay. */
@@ -41,21 +43,22 @@ const shapesOfCopies = new WeakMap<CallError, ErrorShape>();
 
 /** These are not recorded as fields. `name` stays 'CallError', as its type promises and as programs test it. */
 const standardProperties = new Set(['name', 'code', 'message', 'data', 'stack', 'cause']);
+const functionProperties = new Set(['length', 'name', 'prototype']);
 
 /** @throws TransportError if `error.data` cannot be serialised */
 export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome {
   const { code, message, data } = error;
-  const { classes, getters, copiedFields, original } = shapesOfCopies.get(error) ?? shapeOf(error);
+  const { classes, hidden, copiedFields, original } = shapesOfCopies.get(error) ?? shapeOf(error);
   if (classes.some(({ name }) => name === ''))
     warn(
       "A subclass of CallError has no name, so 'instanceof' cannot recognise it in a replay. Name the class.",
     );
-  let record: ErrorRecord = { code, message, data, classes, getters };
+  let record: ErrorRecord = { code, message, data, classes, hidden };
   serialise(record, 'error', warn);
-  for (const name of new Set([...copiedFields, ...Object.keys(error), ...getters])) {
+  for (const name of new Set([...copiedFields, ...Object.keys(error), ...hidden])) {
     if (standardProperties.has(name)) continue;
     try {
-      const larger = { ...record, fields: { ...record.fields, [name]: Reflect.get(error, name) as unknown } };
+      const larger = { ...record, fields: { ...record.fields, [name]: readProperty(error, name) } };
       serialise(larger, 'error', warn);
       record = larger;
     } catch (thrown) {
@@ -65,15 +68,41 @@ export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome 
   return { kind: 'error', text: textOfValue(record, 'error'), thrown: original };
 }
 
+/** A lazy getter may return a promise. The application has not asked for it, so its rejection must not end the process. */
+function readProperty(error: CallError, name: string): unknown {
+  const value: unknown = Reflect.get(error, name);
+  const reachable = new Set([value]);
+  for (const item of reachable) {
+    if (types.isPromise(item)) void Promise.prototype.then.call(item, undefined, () => undefined);
+    else if (isPlainContainer(item))
+      for (const property of Object.values(Object.getOwnPropertyDescriptors(item)))
+        reachable.add(property.value);
+  }
+  return value;
+}
+
+function isPlainContainer(value: unknown): value is object {
+  if (typeof value !== 'object' || value === null || types.isProxy(value)) return false;
+  return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+}
+
 function shapeOf(error: CallError): ErrorShape {
   const prototypes = subclassPrototypesOf(error);
   const classes = prototypes.map((prototype) => ({
     name: prototype.constructor.name,
     methods: methodNamesOf(prototype),
     formatters: formatterNamesOf(prototype),
+    statics: Object.getOwnPropertyNames(prototype.constructor).filter(
+      (name) => !functionProperties.has(name),
+    ),
   }));
-  const getters = prototypes.flatMap(getterNamesOf).filter((name) => !Object.hasOwn(error, name));
-  return { classes, getters, copiedFields: [], original: error };
+  // A plain CallError may come from another pool, and its hidden properties describe that call.
+  const owners = prototypes.length === 0 ? [] : [error, ...prototypes];
+  const visible = new Set(Object.keys(error));
+  const hidden = owners
+    .flatMap(valueNamesOf)
+    .filter((name) => !visible.has(name) && !standardProperties.has(name));
+  return { classes, hidden, copiedFields: [], original: error };
 }
 
 export function decodeError(
@@ -81,10 +110,10 @@ export function decodeError(
   warn: WarnOfLoss,
   onMisuse: (message: string) => void,
 ): CallError {
-  const { code, message, data, classes = [], fields = {}, getters = [] } = decodeText(text) as ErrorRecord;
+  const { code, message, data, classes = [], fields = {}, hidden = [] } = decodeText(text) as ErrorRecord;
   const error = new CallError(code, message, { data });
-  const fieldNames = Object.keys(fields).filter((name) => !getters.includes(name));
-  shapesOfCopies.set(error, { classes, getters, copiedFields: fieldNames, original: thrown });
+  const fieldNames = Object.keys(fields).filter((name) => !hidden.includes(name));
+  shapesOfCopies.set(error, { classes, hidden, copiedFields: fieldNames, original: thrown });
   Reflect.setPrototypeOf(error, prototypeBeforeMatch(classes, warn));
   const matches = (Class: ErrorClass): boolean => {
     const depth = classes.findIndex(({ name }) => name === Class.name);
@@ -96,16 +125,26 @@ export function decodeError(
       return false;
     }
     const unmatched = classes.slice(0, depth);
-    Reflect.setPrototypeOf(error, withMissingMethods(Class.prototype, unmatched, onMisuse));
+    Reflect.setPrototypeOf(error, withMissingMembers(Class.prototype, unmatched, onMisuse));
     for (const name of fieldNames)
-      if (Object.hasOwn(error, name)) Reflect.defineProperty(error, name, { enumerable: true });
+      if (Object.hasOwn(error, name)) defineVisible(error, name, Reflect.get(error, name));
     guardFormatters(error, { unmatched, fieldNames, warn });
     return true;
   };
-  // Not enumerable before a match, or loggers would print what the class's `toJSON` redacts.
+  // Hidden before a match, or loggers would print what the class redacts. What the handler assigns is visible, as on any error.
   for (const [name, value] of Object.entries(fields))
-    Object.defineProperty(error, name, { value, writable: true, configurable: true });
+    Object.defineProperty(error, name, {
+      get: () => value,
+      set(this: object, assigned: unknown) {
+        defineVisible(this, name, assigned);
+      },
+      configurable: true,
+    });
   return Object.defineProperty(error, matchesSubclass, { value: matches });
+}
+
+function defineVisible(target: object, name: string, value: unknown): void {
+  Reflect.defineProperty(target, name, { value, enumerable: true, writable: true, configurable: true });
 }
 
 /** Until `instanceof` has matched a subclass, its methods are undefined. Programs for release 0.4 can rely on that, so it only causes a warning. */
@@ -114,32 +153,45 @@ function prototypeBeforeMatch(classes: readonly ClassRecord[], warn: WarnOfLoss)
   return new Proxy(Object.create(CallError.prototype) as object, {
     get(target, property, receiver): unknown {
       const owner = classes.find(({ methods }) => methods.some((method) => method === property));
-      if (owner !== undefined) warn(missingMethodText(owner.name, String(property)));
+      if (owner !== undefined) warn(missingMemberText(owner.name, `method '${String(property)}'`));
       return Reflect.get(target, property, receiver);
     },
   });
 }
 
-function missingMethodText(className: string, method: string): string {
-  return `the method '${method}' of a step's error is only available after 'error instanceof ${className}'. Add that check, or use a field or a getter.`;
+function missingMemberText(className: string, member: string): string {
+  return `the ${member} of a step's error is only available after 'error instanceof ${className}'. Add that check, or use an instance field or a getter.`;
 }
 
-/** Extends a prototype by classes that are known only by name. Their methods fail, so that neither an overridden one runs nor `?.()` skips one. */
-function withMissingMethods(
+/**
+ * Extends a prototype by classes that are known only by name. Their methods and static members fail, so that neither an overridden one is
+ * used nor `?.()` skips one.
+ */
+function withMissingMembers(
   base: object,
   classes: readonly ClassRecord[],
   onMisuse: (message: string) => void,
 ): object {
+  const fail = (className: string, member: string): never => {
+    const message = missingMemberText(className, member);
+    onMisuse(message);
+    throw new TypeError(message);
+  };
   const stubs: PropertyDescriptorMap = {};
   for (const { name, methods } of classes.toReversed())
-    for (const method of methods) {
-      const fail = (): never => {
-        const message = missingMethodText(name, method);
-        onMisuse(message);
-        throw new TypeError(message);
-      };
-      stubs[method] = { value: fail, writable: true };
-    }
+    for (const method of methods)
+      stubs[method] = { value: () => fail(name, `method '${method}'`), writable: true };
+  if (classes.some(({ statics = [] }) => statics.length > 0)) {
+    const value = new Proxy(base.constructor, {
+      get(Base, property): unknown {
+        const owner = classes.find(({ statics }) => statics?.some((name) => name === property));
+        return owner === undefined
+          ? Reflect.get(Base, property)
+          : fail(owner.name, `static member '${String(property)}'`);
+      },
+    });
+    Object.assign(stubs, { constructor: { value, writable: true } });
+  }
   return Object.keys(stubs).length === 0 ? base : (Object.create(base, stubs) as object);
 }
 
@@ -159,8 +211,9 @@ function subclassPrototypesOf(value: object): object[] {
   return isSubclass ? [prototype, ...subclassPrototypesOf(prototype)] : [];
 }
 
-function getterNamesOf(prototype: object): string[] {
-  return Object.entries(Object.getOwnPropertyDescriptors(prototype))
-    .filter(([, property]) => property.get !== undefined)
+/** The getters and data properties of an object, without its methods. */
+function valueNamesOf(object: object): string[] {
+  return Object.entries(Object.getOwnPropertyDescriptors(object))
+    .filter(([, { value }]) => typeof value !== 'function')
     .map(([name]) => name);
 }
