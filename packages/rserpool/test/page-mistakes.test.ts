@@ -25,6 +25,19 @@ test('`from` warns only if it discards a stored unfinished call', async () => {
   expect(warnings).toEqual([expect.stringContaining("'from' has replaced")]);
 });
 
+test('`from` warns if it replaces a newer session, or is empty', async () => {
+  const warnings = watchWarnings();
+  const { open, storage } = appOf(1);
+  const from = await open().session().save();
+  const [first, second] = [open().session({ storage, from }), open().session({ storage, from })];
+  const empty = () => open().session({ storage, from: '' });
+  expect([await first.add('a'), await second.add('b'), await empty().add('c')]).toEqual([1, 1, 1]);
+  expect(warnings).toEqual([
+    expect.stringContaining('in the meantime'),
+    expect.stringContaining('not a session token'),
+  ]);
+});
+
 test('`unfinished` warns of a call in a token, which its method resumes', async () => {
   const warnings = watchWarnings();
   const { open, world } = appOf(1);
