@@ -45,7 +45,7 @@ export interface SessionOptions extends OrUndefined<
   readonly deriveState?: DeriveState | undefined;
   /**
    * Emits 'disconnect' and 'failover' only after the loop has read the messages of the previous server. The failover itself does not wait.
-   * Default: false, so that a listener can send or close before the next server gets anything.
+   * Default: false, so that a 'disconnect' listener can send or close before the next server gets anything.
    */
   readonly orderFailoverEvents?: boolean | undefined;
   /** Gives up opening the session, or aborts the session once it is open. Default: none. */
