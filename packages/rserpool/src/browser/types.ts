@@ -85,7 +85,7 @@ export interface SessionOptions {
    * session in `storage`, or else a new session.
    */
   readonly from?: string | null | undefined;
-  /** A session token to start from only if `storage` has no session. Several tabs can pass it at once. An empty string is ignored. */
+  /** A session token to start from only if `storage` has no session. Several tabs can pass it at once. An empty string is ignored. Default: none. */
   readonly initialToken?: string | null | undefined;
   /**
    * Where the session is persisted, usually `localStorage`. All tabs and components that open the same entry share the session, and
