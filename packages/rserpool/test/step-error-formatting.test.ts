@@ -148,3 +148,15 @@ test("a static member never has the base class's value by mistake", async () => 
   Checked = SoldOut;
   expect(await order.run()).toBe(true);
 });
+
+test('as in 0.4.0, large fields of errors do not fill the journal', async () => {
+  const fail = () => Promise.reject(Object.assign(new ShopError(), { body: 'x'.repeat(900_000) }));
+  const { order, logged } = await servedOrder(async ({ step }) => {
+    let cents = 0;
+    for (let row = 0; row < 20; row++)
+      cents += ((await errorOf(step(`row ${row}`, fail))) as ShopError).cents;
+    return cents;
+  });
+  expect(await order.run()).toBe(100);
+  expect(logged('step outcome changed')[0]?.['text']).toContain("without its property 'body'");
+});

@@ -258,7 +258,7 @@ export class Journal {
     this.#segments++;
     this.#sizeBytes += segment.length;
     if (this.#sizeBytes <= maxJournalBytes) return true;
-    const text = `the journal of the call's steps would exceed ${maxJournalBytes} bytes. Return smaller results from steps, such as an id instead of the data.`;
+    const text = `the journal of the call's steps would exceed ${maxJournalBytes} bytes. Return smaller results and errors from steps, such as an id instead of the data.`;
     this.#fail(callFailures.stateTooLarge, text);
     return false;
   }

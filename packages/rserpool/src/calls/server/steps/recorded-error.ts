@@ -45,8 +45,15 @@ const shapesOfCopies = new WeakMap<CallError, ErrorShape>();
 const standardProperties = new Set(['name', 'code', 'message', 'data', 'stack', 'cause']);
 const functionProperties = new Set(['length', 'name', 'prototype']);
 
-/** @throws TransportError if `error.data` cannot be serialised */
-export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome {
+/** Once a call's errors exceed the first limit, only short fields are recorded, so that unread response bodies do not fill the journal. */
+const maxErrorChars = 2_000_000;
+const maxShortFieldChars = 256;
+
+/**
+ * @param recordedChars the total length of the call's earlier errors
+ * @throws TransportError if `error.data` cannot be serialised
+ */
+export function encodeError(error: CallError, recordedChars: number, warn: WarnOfLoss): EncodedOutcome {
   const { code, message, data } = error;
   const { classes, hidden, copiedFields, original } = shapesOfCopies.get(error) ?? shapeOf(error);
   if (classes.some(({ name }) => name === ''))
@@ -58,7 +65,12 @@ export function encodeError(error: CallError, warn: WarnOfLoss): EncodedOutcome 
   for (const name of new Set([...copiedFields, ...Object.keys(error), ...hidden])) {
     if (standardProperties.has(name)) continue;
     try {
-      const larger = { ...record, fields: { ...record.fields, [name]: readProperty(error, name) } };
+      const value = readProperty(error, name);
+      if (recordedChars > maxErrorChars && textOfValue(value, name).length > maxShortFieldChars)
+        throw new RangeError(
+          `the call's errors exceed ${maxErrorChars} characters. Shorten the property, or move it to 'data'.`,
+        );
+      const larger = { ...record, fields: { ...record.fields, [name]: value } };
       serialise(larger, 'error', warn);
       record = larger;
     } catch (thrown) {

@@ -179,7 +179,7 @@ export class StepExecutor {
     } catch (thrown) {
       if (!this.#isOutcomeValid(execution)) return undefined;
       if (!isTerminalError(thrown)) throw thrown;
-      return encodeError(thrown, warn);
+      return encodeError(thrown, this.#context.log.errorChars, warn);
     }
   }
 

@@ -42,6 +42,7 @@ export class StepLog {
   /** The last step that was reached: the items before it, and its index. */
   #furthest: StopPoint = { items: 0, index: 0 };
   #stop: StopPoint | undefined;
+  #errorChars = 0;
 
   constructor(journal: Journal) {
     this.#journal = journal;
@@ -54,6 +55,11 @@ export class StepLog {
 
   get stop(): StopPoint | undefined {
     return this.#stop;
+  }
+
+  /** The total length of the recorded errors. */
+  get errorChars(): number {
+    return this.#errorChars;
   }
 
   /** The steps that may have started. Sources run ahead of the reader, so they count only until the reader leaves. */
@@ -137,6 +143,7 @@ export class StepLog {
       if (Number(text) >= this.#furthest.items) this.#furthest = { items: Number(text), index };
     } else {
       const outcome = { kind: kind as Outcome['kind'], text, index };
+      if (kind === 'error') this.#errorChars += text.length;
       const earlier = this.#outcomes.get(name);
       if (earlier === undefined) this.#outcomes.set(name, [outcome]);
       else earlier.push(outcome);
