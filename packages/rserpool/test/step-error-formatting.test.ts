@@ -76,6 +76,14 @@ describe.each([{ steps: ['charge'] }, { steps: ['charge', 'rethrow'] }])(
       ]);
     });
 
+    test('causes a warning if it loses its name', async () => {
+      const original = Object.defineProperty(new ShopError(), 'name', { value: 'SoldOut' });
+      expect(await observe(original, (error) => (error as Error).name)).toEqual({
+        value: 'CallError',
+        warnings: [expect.stringContaining("instead of 'SoldOut'")],
+      });
+    });
+
     test('keeps inherited and non-enumerable properties', async () => {
       class SoldOut extends ShopError {}
       Object.assign(SoldOut.prototype, { status: 409 });
@@ -153,8 +161,10 @@ test('as in 0.4.0, large fields of errors do not fill the journal', async () => 
   const fail = () => Promise.reject(Object.assign(new ShopError(), { body: 'x'.repeat(900_000) }));
   const { order, logged } = await servedOrder(async ({ step }) => {
     let cents = 0;
-    for (let row = 0; row < 20; row++)
-      cents += ((await errorOf(step(`row ${row}`, fail))) as ShopError).cents;
+    for (let row = 0; row < 20; row++) {
+      const error = await errorOf(step(`row ${row}`, fail));
+      if (error instanceof ShopError) cents += error.cents;
+    }
     return cents;
   });
   expect(await order.run()).toBe(100);

@@ -60,6 +60,11 @@ export function encodeError(error: CallError, recordedChars: number, warn: WarnO
     warn(
       "A subclass of CallError has no name, so 'instanceof' cannot recognise it in a replay. Name the class.",
     );
+  const ownName: unknown = Object.getOwnPropertyDescriptor(error, 'name')?.value;
+  if (typeof ownName === 'string' && ownName !== 'CallError')
+    warn(
+      `The handler gets this error with the name 'CallError' instead of '${ownName}'. Compare 'error.code', and do not set 'name'.`,
+    );
   let record: ErrorRecord = { code, message, data, classes, hidden };
   serialise(record, 'error', warn);
   for (const name of new Set([...copiedFields, ...Object.keys(error), ...hidden])) {
