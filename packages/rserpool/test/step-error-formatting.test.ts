@@ -84,6 +84,11 @@ describe.each([{ steps: ['charge'] }, { steps: ['charge', 'rethrow'] }])(
       });
     });
 
+    test("has its own class's name after a check for the base class", async () => {
+      const read = (error: object) => error instanceof ShopError && error.constructor.name;
+      expect(await observe(new Inheriting(), read)).toEqual({ value: 'Inheriting', warnings: [] });
+    });
+
     test('keeps inherited and non-enumerable properties', async () => {
       class SoldOut extends ShopError {}
       Object.assign(SoldOut.prototype, { status: 409 });

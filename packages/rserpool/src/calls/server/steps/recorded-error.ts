@@ -189,27 +189,27 @@ function withMissingMembers(
   classes: readonly ClassRecord[],
   onMisuse: (message: string) => void,
 ): object {
+  if (classes.length === 0) return base;
   const fail = (className: string, member: string): never => {
     const message = missingMemberText(className, member);
     onMisuse(message);
     throw new TypeError(message);
   };
-  const stubs: PropertyDescriptorMap = {};
-  for (const { name, methods } of classes.toReversed())
+  class StandIn extends (base.constructor as typeof CallError) {}
+  for (const { name, methods, statics = [] } of classes.toReversed()) {
+    Object.defineProperty(StandIn, 'name', { value: name });
     for (const method of methods)
-      stubs[method] = { value: () => fail(name, `method '${method}'`), writable: true };
-  if (classes.some(({ statics = [] }) => statics.length > 0)) {
-    const value = new Proxy(base.constructor, {
-      get(Base, property): unknown {
-        const owner = classes.find(({ statics }) => statics?.some((name) => name === property));
-        return owner === undefined
-          ? Reflect.get(Base, property)
-          : fail(owner.name, `static member '${String(property)}'`);
-      },
-    });
-    Object.assign(stubs, { constructor: { value, writable: true } });
+      Object.defineProperty(StandIn.prototype, method, {
+        value: () => fail(name, `method '${method}'`),
+        writable: true,
+      });
+    for (const member of statics)
+      Object.defineProperty(StandIn, member, {
+        get: () => fail(name, `static member '${member}'`),
+        configurable: true,
+      });
   }
-  return Object.keys(stubs).length === 0 ? base : (Object.create(base, stubs) as object);
+  return StandIn.prototype;
 }
 
 /** Without those that loggers and the language call on any object. */
