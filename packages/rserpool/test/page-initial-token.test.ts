@@ -25,6 +25,12 @@ test.each(['', 'truncated'])("'%s' leaves a stored session alone", async (text) 
   expect(await start(text).add('c')).toBe(3);
 });
 
+test('a text that is no token fails the call, and is not stored', async () => {
+  const { start } = await appWithToken();
+  await expect(start('undefined').add('b')).rejects.toThrow('expected a session token');
+  expect(await start().add('b')).toBe(2);
+});
+
 test('an unused session does not restore its token after a logout', async () => {
   const { start, storage } = await appWithToken();
   const beforeClear = start();

@@ -35,6 +35,7 @@ const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
 /** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
 const outdatedMs = 2_000;
 const lookAgainMs = 5;
+const tokenPrefix = /^\s*s\d\./;
 const tokenWithJournal = /^(s2\.[^.]+|s3\.[^.]+\.[^.]+)\.(.+)/;
 
 /** A token that the session's next turn stores. */
@@ -161,6 +162,8 @@ export class PageSession {
       this.#start = undefined;
       return;
     }
+    if (start.option === 'initialToken' && !tokenPrefix.test(start.token))
+      throw new TypeError("initialToken: expected a session token from 'save'");
     const head = this.entry.parse(start.token);
     const [, token = head.token, journal] = tokenWithJournal.exec(head.token) ?? [];
     const bare = { ...head, token, steps: undefined };
@@ -170,7 +173,8 @@ export class PageSession {
       );
     if (this.entry.head.steps && journal !== this.entry.journal.join('.'))
       warnOfReplacement('with an unfinished call, whose side effects may now happen twice');
-    else if (hasEntry && !/^s\d\./.test(token)) warnOfReplacement('with a text that is not a session token');
+    else if (hasEntry && !tokenPrefix.test(token))
+      warnOfReplacement('with a text that is not a session token');
     else if (hasEntry && start.option === 'from' && start.wasEntryMissing)
       warnOfReplacement('that another tab or component had started in the meantime');
     try {

@@ -81,11 +81,14 @@ export interface CallOptions {
 /** Options of {@link Sessions.session}. */
 export interface SessionOptions {
   /**
-   * A session token from `save`, of this client or the Node client. It replaces the session in `storage` at the first call. Default: the
-   * session in `storage`, or else a new session.
+   * A session token from `save`, of this client or the Node client. It replaces the session in `storage` at the first call or `unfinished`.
+   * Default: the session in `storage`, or else a new session.
    */
   readonly from?: string | null | undefined;
-  /** A session token to start from only if `storage` has no session. Several tabs can pass it at once. An empty string is ignored. Default: none. */
+  /**
+   * A session token that is stored on opening, unless `storage` already has a session. Give each user their own `name`, since any stored
+   * session takes precedence. An empty string is ignored. It cannot be combined with `from`. Default: none.
+   */
   readonly initialToken?: string | null | undefined;
   /**
    * Where the session is persisted, usually `localStorage`. All tabs and components that open the same entry share the session, and
