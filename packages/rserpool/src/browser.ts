@@ -96,7 +96,7 @@ export async function unfinished(session: Closable): Promise<ResumableCall | und
   endTurn();
   if (holder.hasUnknownJournal)
     warnOnce(
-      "the session's token has an unfinished call, which 'unfinished' cannot read. To resume it, call its method with the same input.",
+      "the token in 'from' has an unfinished call, which 'unfinished' cannot read. To resume it, call its method with the same input.",
     );
   const { call, leftAt } = holder.entry.head.steps ?? {};
   if (call === undefined || leftAt !== undefined) return undefined;

@@ -16,7 +16,6 @@ export const connectOptionTypes: OptionTypes<PageOptions> = {
 };
 export const sessionOptionTypes: OptionTypes<SessionOptions> = {
   from: ['string'],
-  initialToken: ['string'],
   storage: ['object'],
   name: ['string'],
 };

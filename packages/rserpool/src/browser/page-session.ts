@@ -35,15 +35,8 @@ const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
 /** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
 const outdatedMs = 2_000;
 const lookAgainMs = 5;
-const tokenPrefix = /^\s*s\d\./;
+const tokenPrefix = /^s\d\./;
 const tokenWithJournal = /^(s2\.[^.]+|s3\.[^.]+\.[^.]+)\.(.+)/;
-
-/** A token that the session's next turn stores. */
-type StartToken =
-  /** Replaces the entry. */
-  | { readonly option: 'from'; readonly token: string; readonly wasEntryMissing: boolean }
-  /** Is dropped if there is an entry, or if one has been removed since the session was opened. */
-  | { readonly option: 'initialToken'; readonly token: string; readonly removals: number };
 
 /** One user's access to a session: its turns, and what others have done to it meanwhile. */
 export class PageSession {
@@ -55,24 +48,18 @@ export class PageSession {
   readonly #name: string;
   readonly #shared: Shared;
   readonly #locks: Locks | undefined;
-  #start: StartToken | undefined;
+  /** Replaces the entry at the first turn. */
+  #from: string | undefined;
+  /** The session was opened with `from` while the storage had no entry. */
+  readonly #expectsNoEntry: boolean;
 
-  constructor(url = '', { from, initialToken, storage, name = url }: SessionOptions = {}) {
+  constructor(url = '', { from, storage, name = url }: SessionOptions = {}) {
     this.entry = new StoredEntry(storage, name);
     this.#name = name;
+    this.#from = from ?? undefined;
+    this.#expectsNoEntry = this.#from !== undefined && isMissing(this.entry);
     this.#shared = storage ? sharedOf(storage, name) : { removals: 0, onClear: new Set() };
     this.#locks = storage && page.document && !isOfTab(storage) ? page.navigator?.locks : undefined;
-    if (from !== undefined && from !== null) {
-      if (initialToken) throw new TypeError("session: pass either 'from' or 'initialToken', not both");
-      this.#start = { option: 'from', token: from, wasEntryMissing: isMissing(this.entry) };
-    } else if (initialToken && this.entry.id === undefined) {
-      this.#start = { option: 'initialToken', token: initialToken, removals: this.removals };
-      // Stored at once, so that a logout removes it. If that fails, the first call tries again and reports the error.
-      this.turn().then(
-        (endTurn) => endTurn(),
-        () => undefined,
-      );
-    }
   }
 
   /** Grows when the entry is removed, as at a logout. What was begun before must not go on in the next user's session. */
@@ -87,7 +74,7 @@ export class PageSession {
   /** The session has a journal that has come in a token, which does not show its call. */
   get hasUnknownJournal(): boolean {
     const { steps } = this.entry.head;
-    if (this.#start !== undefined) return tokenWithJournal.test(this.#start.token);
+    if (this.#from !== undefined) return tokenWithJournal.test(this.#from);
     return steps !== undefined && steps.call === undefined;
   }
 
@@ -106,7 +93,7 @@ export class PageSession {
         }
         const replaced = new Set<string>();
         entry.onWrite = held && (() => replaced.add(entry.stamp));
-        if (this.#start !== undefined) this.#begin(this.#start);
+        if (this.#from !== undefined) this.#beginFrom(this.#from);
         await new Promise<void>((end) => onTurn(end));
         if (held) replaced.delete(entry.stamp);
         for (const stamp of replaced) markOutdated(held, stamp);
@@ -144,7 +131,7 @@ export class PageSession {
   /** Ends the session. It takes no turn, since a logout must not wait for a call. */
   clear(): void {
     this.entry.clear();
-    this.#start = undefined;
+    this.#from = undefined;
     this.#shared.id = undefined;
     this.#shared.removals++;
     for (const onClear of this.#shared.onClear) onClear();
@@ -156,49 +143,34 @@ export class PageSession {
     ended.addEventListener('abort', () => this.#shared.onClear.delete(onClear));
   }
 
-  #begin(start: StartToken): void {
-    const hasEntry = this.entry.head.token !== '';
-    if (start.option === 'initialToken' && (hasEntry || start.removals !== this.removals)) {
-      this.#start = undefined;
-      return;
-    }
-    if (start.option === 'initialToken' && !tokenPrefix.test(start.token))
-      throw new TypeError("initialToken: expected a session token from 'save'");
-    const head = this.entry.parse(start.token);
+  #beginFrom(from: string): void {
+    const head = this.entry.parse(from);
     const [, token = head.token, journal] = tokenWithJournal.exec(head.token) ?? [];
     const bare = { ...head, token, steps: undefined };
     if (head.steps)
       throw new TypeError(
-        `${start.option}: expected a token from 'save', got a storage entry, which lacks the journal of its unfinished call`,
+        "from: expected a token from 'save', got a storage entry, which lacks the journal of its unfinished call",
       );
+    const isReplaced = this.entry.head.token !== '' && this.entry.head.token !== token;
     if (this.entry.head.steps && journal !== this.entry.journal.join('.'))
-      warnOfReplacement('with an unfinished call, whose side effects may now happen twice');
-    else if (hasEntry && !tokenPrefix.test(token))
+      warnOfReplacement('that had an unfinished call, whose side effects may now happen twice');
+    else if (isReplaced && !tokenPrefix.test(token))
       warnOfReplacement('with a text that is not a session token');
-    else if (hasEntry && start.option === 'from' && start.wasEntryMissing)
+    else if (isReplaced && this.#expectsNoEntry)
       warnOfReplacement('that another tab or component had started in the meantime');
-    try {
-      this.write(bare, true);
-      if (journal) {
-        this.write({ ...bare, steps: {} });
-        this.entry.append(journal);
-      }
-    } catch (thrown) {
-      // An entry without its journal would count as a stored session, and the unfinished call would be lost.
-      if (start.option === 'initialToken') {
-        this.entry.clear();
-        this.#shared.id = undefined;
-      }
-      throw thrown;
+    this.write(bare, true);
+    if (journal) {
+      this.write({ ...bare, steps: {} });
+      this.entry.append(journal);
     }
-    this.#start = undefined;
+    this.#from = undefined;
     this.read();
   }
 }
 
 function warnOfReplacement(details: string): void {
   warnOnce(
-    `'from' has replaced a stored session ${details}. To keep a stored session, use 'initialToken' instead.`,
+    `'from' has replaced a stored session ${details}. Import a token once, such as at login, and omit 'from' everywhere else.`,
   );
 }
 

@@ -86,11 +86,6 @@ export interface SessionOptions {
    */
   readonly from?: string | null | undefined;
   /**
-   * A session token that is stored on opening, unless `storage` already has a session. Give each user their own `name`, since any stored
-   * session takes precedence. An empty string is ignored. It cannot be combined with `from`. Default: none.
-   */
-  readonly initialToken?: string | null | undefined;
-  /**
    * Where the session is persisted, usually `localStorage`. All tabs and components that open the same entry share the session, and
    * removing the entry ends it.
    */
