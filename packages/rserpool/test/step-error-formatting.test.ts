@@ -175,3 +175,28 @@ test('as in 0.4.0, large fields of errors do not fill the journal', async () => 
   expect(await order.run()).toBe(100);
   expect(logged('step outcome changed')[0]?.['text']).toContain("without its property 'body'");
 });
+
+test.each([false, true])(
+  'a replay stops instead of confusing two classes of one name, with unwind: %s',
+  async (unwind) => {
+    const coupons = { NotFound: class extends CallError {} };
+    const stock = { NotFound: class extends CallError {} };
+    const effects: string[] = [];
+    let isSoldOut = (error: CallError): boolean => error instanceof stock.NotFound;
+    const { order } = await servedOrder(
+      async ({ step }) => {
+        const error = await errorOf(
+          step('coupon', () => Promise.reject(new coupons.NotFound('no-coupon', ''))),
+        );
+        const name = isSoldOut(error) ? 'refund' : 'ship';
+        await step(name, () => effects.push(name) === 1 && unavailable());
+        return name;
+      },
+      { unwind },
+    );
+    await errorOf(order.run());
+    await expect(order.run()).rejects.toThrow("Two subclasses of CallError are named 'NotFound'");
+    isSoldOut = ({ code }) => code === 'sold-out';
+    expect([await order.run(), effects]).toEqual(['ship', ['ship', 'ship']]);
+  },
+);

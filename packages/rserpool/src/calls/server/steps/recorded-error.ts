@@ -4,6 +4,7 @@ import { types } from 'node:util';
 import { decodeText, textOfValue } from '@rserpool/core';
 import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
 import type { ErrorClass } from '../../call-error.ts';
+import { asDiscardError } from './discarded-rejections.ts';
 import { formatterNamesOf, guardFormatters } from './error-formatters.ts';
 import { serialise } from './recorded-value.ts';
 import type { WarnOfLoss } from './recorded-value.ts';
@@ -122,10 +123,17 @@ function shapeOf(error: CallError): ErrorShape {
   return { classes, hidden, copiedFields: [], original: error };
 }
 
+/** The class names that the first run has found to be shared by two classes. They are kept in the journal. */
+interface AmbiguousNames {
+  has(className: string): boolean;
+  add(className: string): void;
+}
+
 export function decodeError(
   { text, thrown }: EncodedOutcome,
   warn: WarnOfLoss,
   onMisuse: (message: string) => void,
+  ambiguousNames: AmbiguousNames,
 ): CallError {
   const { code, message, data, classes = [], fields = {}, hidden = [] } = decodeText(text) as ErrorRecord;
   const error = new CallError(code, message, { data });
@@ -136,10 +144,13 @@ export function decodeError(
     const depth = classes.findIndex(({ name }) => name === Class.name);
     if (depth < 0 || (thrown === undefined && Class.name === '')) return false;
     if (thrown !== undefined && !Object.prototype.isPrototypeOf.call(Class.prototype, thrown)) {
-      warn(
-        `Two subclasses of CallError are named '${Class.name}', so 'instanceof' confuses them in a replay. Rename one, or compare 'error.code'.`,
-      );
+      warn(sharedNameText(Class.name));
+      ambiguousNames.add(Class.name);
       return false;
+    }
+    if (thrown === undefined && ambiguousNames.has(Class.name)) {
+      onMisuse(sharedNameText(Class.name));
+      throw asDiscardError(new TypeError(sharedNameText(Class.name)));
     }
     const unmatched = classes.slice(0, depth);
     Reflect.setPrototypeOf(error, withMissingMembers(Class.prototype, unmatched, onMisuse));
@@ -158,6 +169,10 @@ export function decodeError(
       configurable: true,
     });
   return Object.defineProperty(error, matchesSubclass, { value: matches });
+}
+
+function sharedNameText(className: string): string {
+  return `Two subclasses of CallError are named '${className}', so 'instanceof' cannot tell them apart in a replay. Compare 'error.code' instead.`;
 }
 
 function defineVisible(target: object, name: string, value: unknown): void {

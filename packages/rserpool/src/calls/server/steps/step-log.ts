@@ -26,8 +26,11 @@ export interface StopPoint {
   readonly index?: number | undefined;
 }
 
-/** A fact about the whole call. `retried`: its caller has made it again. `diverged`: it has returned without some of its started steps. */
-type Mark = 'retried' | 'diverged';
+/**
+ * A fact about the call. `retried`: its caller has made it again. `diverged`: it has returned without some of its started steps.
+ * `ambiguous INDEX NAME`: the error at that index was tested against another class of the same name.
+ */
+type Mark = 'retried' | 'diverged' | `ambiguous ${number} ${string}`;
 
 /** Reads and writes the entries of one journal. Entries that release 0.4 must ignore have the name `null`, which no step can have. */
 export class StepLog {

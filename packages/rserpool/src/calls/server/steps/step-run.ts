@@ -369,8 +369,14 @@ export class StepRun implements ExecutorOwner {
       this.#hasUsedPlaceholder = true;
       this.halt(message);
     };
-    if (outcome.kind === 'error') throw decodeError(outcome, this.#context.warnerOf(name), onMisuse);
-    return decodeResult(name, outcome, onMisuse);
+    if (outcome.kind !== 'error') return decodeResult(name, outcome, onMisuse);
+    const { log } = this.#context;
+    throw decodeError(outcome, this.#context.warnerOf(name), onMisuse, {
+      has: (className) => log.hasMark(`ambiguous ${outcome.index} ${className}`),
+      add: (className) => {
+        if (this.startsSteps) log.mark(`ambiguous ${outcome.index} ${className}`);
+      },
+    });
   }
 
   async #keepOpen<T>(task: Promise<T>): Promise<T> {
