@@ -89,6 +89,15 @@ describe.each([{ steps: ['charge'] }, { steps: ['charge', 'rethrow'] }])(
       expect(await observe(new Inheriting(), read)).toEqual({ value: 'Inheriting', warnings: [] });
     });
 
+    test('causes a warning if it loses a symbol property', async () => {
+      const brand = Symbol('brand');
+      const original = Object.assign(new ShopError(), { [brand]: true });
+      expect(await observe(original, (error) => brand in error)).toEqual({
+        value: false,
+        warnings: [expect.stringContaining('Symbol(brand)')],
+      });
+    });
+
     test('keeps inherited and non-enumerable properties', async () => {
       class SoldOut extends ShopError {}
       Object.assign(SoldOut.prototype, { status: 409 });
@@ -200,3 +209,17 @@ test.each([false, true])(
     expect([await order.run(), effects]).toEqual(['ship', ['ship', 'ship']]);
   },
 );
+
+test('two classes of one name cause a warning even if only a replay checks them', async () => {
+  const warehouse = { Rejected: class extends CallError {} };
+  const payments = { Rejected: class extends CallError {} };
+  let runs = 0;
+  const { order, logged } = await servedOrder(async ({ step }) => {
+    const error = await errorOf(step('ship', () => Promise.reject(new warehouse.Rejected('sold-out', ''))));
+    await step('release', () => ++runs === 1 && unavailable());
+    return error instanceof payments.Rejected;
+  });
+  await errorOf(order.run());
+  await order.run();
+  expect(logged('step outcome changed')[0]?.['text']).toContain("are named 'Rejected'");
+});

@@ -186,6 +186,7 @@ export class CallSteps implements InvocationOwner {
       status: this.#reportStatus(),
       checks: testing && new TestChecks(testing),
       stopError: () => this.stopError,
+      errorClasses: monitor.errorClasses,
       warnerOf: (step) => (text) => monitor.warnOfLoss(served.method, step, text),
       runFunction: (step, run) => this.#runFunction(step, run),
     };

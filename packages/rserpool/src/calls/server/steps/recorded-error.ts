@@ -6,6 +6,8 @@ import { CallError, matchesSubclass, messageOf } from '../../call-error.ts';
 import type { ErrorClass } from '../../call-error.ts';
 import { asDiscardError } from './discarded-rejections.ts';
 import { formatterNamesOf, guardFormatters } from './error-formatters.ts';
+import { sharedNameText } from './known-error-classes.ts';
+import type { KnownErrorClasses } from './known-error-classes.ts';
 import { serialise } from './recorded-value.ts';
 import type { WarnOfLoss } from './recorded-value.ts';
 import type { EncodedOutcome } from './step-log.ts';
@@ -54,7 +56,12 @@ const maxShortFieldChars = 256;
  * @param recordedChars the total length of the call's earlier errors
  * @throws TransportError if `error.data` cannot be serialised
  */
-export function encodeError(error: CallError, recordedChars: number, warn: WarnOfLoss): EncodedOutcome {
+export function encodeError(
+  error: CallError,
+  recordedChars: number,
+  knownClasses: KnownErrorClasses,
+  warn: WarnOfLoss,
+): EncodedOutcome {
   const { code, message, data } = error;
   const { classes, hidden, copiedFields, original } = shapesOfCopies.get(error) ?? shapeOf(error);
   if (classes.some(({ name }) => name === ''))
@@ -66,6 +73,9 @@ export function encodeError(error: CallError, recordedChars: number, warn: WarnO
     warn(
       `The handler gets this error with the name 'CallError' instead of '${ownName}'. Compare 'error.code', and do not set 'name'.`,
     );
+  for (const symbol of Object.getOwnPropertySymbols(error))
+    if (Object.prototype.propertyIsEnumerable.call(error, symbol))
+      warn(`The handler gets this error without its property ${String(symbol)}. Use a string as its key.`);
   let record: ErrorRecord = { code, message, data, classes, hidden };
   serialise(record, 'error', warn);
   for (const name of new Set([...copiedFields, ...Object.keys(error), ...hidden])) {
@@ -83,6 +93,8 @@ export function encodeError(error: CallError, recordedChars: number, warn: WarnO
       warn(`The handler gets ${error.constructor.name} without its property '${name}': ${messageOf(thrown)}`);
     }
   }
+  if (original === error)
+    for (const prototype of subclassPrototypesOf(error)) knownClasses.add(prototype, warn);
   return { kind: 'error', text: textOfValue(record, 'error'), thrown: original };
 }
 
@@ -123,17 +135,17 @@ function shapeOf(error: CallError): ErrorShape {
   return { classes, hidden, copiedFields: [], original: error };
 }
 
-/** The class names that the first run has found to be shared by two classes. They are kept in the journal. */
-interface AmbiguousNames {
-  has(className: string): boolean;
-  add(className: string): void;
+interface DecodeOptions {
+  readonly warn: WarnOfLoss;
+  readonly onMisuse: (message: string) => void;
+  readonly knownClasses: KnownErrorClasses;
+  /** The class names that the first run has found to be shared by two classes. They are kept in the journal. */
+  readonly ambiguousNames: { has(className: string): boolean; add(className: string): void };
 }
 
 export function decodeError(
   { text, thrown }: EncodedOutcome,
-  warn: WarnOfLoss,
-  onMisuse: (message: string) => void,
-  ambiguousNames: AmbiguousNames,
+  { warn, onMisuse, knownClasses, ambiguousNames }: DecodeOptions,
 ): CallError {
   const { code, message, data, classes = [], fields = {}, hidden = [] } = decodeText(text) as ErrorRecord;
   const error = new CallError(code, message, { data });
@@ -152,6 +164,7 @@ export function decodeError(
       onMisuse(sharedNameText(Class.name));
       throw asDiscardError(new TypeError(sharedNameText(Class.name)));
     }
+    knownClasses.add(Class.prototype, warn);
     const unmatched = classes.slice(0, depth);
     Reflect.setPrototypeOf(error, withMissingMembers(Class.prototype, unmatched, onMisuse));
     for (const name of fieldNames)
@@ -169,10 +182,6 @@ export function decodeError(
       configurable: true,
     });
   return Object.defineProperty(error, matchesSubclass, { value: matches });
-}
-
-function sharedNameText(className: string): string {
-  return `Two subclasses of CallError are named '${className}', so 'instanceof' cannot tell them apart in a replay. Compare 'error.code' instead.`;
 }
 
 function defineVisible(target: object, name: string, value: unknown): void {

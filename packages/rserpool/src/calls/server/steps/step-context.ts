@@ -6,6 +6,7 @@ import type { StatusReporter } from './status-reporter.ts';
 import type { StepDefinition } from './step-execution.ts';
 import type { StepLog } from './step-log.ts';
 import type { TestChecks } from './test-checks.ts';
+import type { KnownErrorClasses } from './known-error-classes.ts';
 
 /** What all runs of one call with steps share at one server. */
 export interface StepContext {
@@ -13,6 +14,7 @@ export interface StepContext {
   readonly call: CallFacts;
   readonly journal: Journal;
   readonly log: StepLog;
+  readonly errorClasses: KnownErrorClasses;
   /** The cancellation of the whole call. */
   readonly cancellation: Cancellation;
   /** Requires `unwind`. Without it, each discarded run would keep its locks and connections forever. */

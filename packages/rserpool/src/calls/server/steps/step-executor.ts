@@ -179,7 +179,7 @@ export class StepExecutor {
     } catch (thrown) {
       if (!this.#isOutcomeValid(execution)) return undefined;
       if (!isTerminalError(thrown)) throw thrown;
-      return encodeError(thrown, this.#context.log.errorChars, warn);
+      return encodeError(thrown, this.#context.log.errorChars, this.#context.errorClasses, warn);
     }
   }
 

@@ -1,4 +1,5 @@
 import type { Log } from '../../../log.ts';
+import { KnownErrorClasses } from './known-error-classes.ts';
 
 /** Warnings can contain property names, so their number must be bounded. */
 const maxRememberedWarnings = 1_000;
@@ -16,6 +17,7 @@ export interface StepMeter {
 
 /** What one server knows about the steps of all its calls. */
 export class StepMonitor {
+  readonly errorClasses = new KnownErrorClasses();
   meter: StepMeter | undefined;
   /** Fires when the server stops. Connections that end afterwards were probably ended by the server. */
   stopSignal: AbortSignal | undefined;

@@ -371,10 +371,15 @@ export class StepRun implements ExecutorOwner {
     };
     if (outcome.kind !== 'error') return decodeResult(name, outcome, onMisuse);
     const { log } = this.#context;
-    throw decodeError(outcome, this.#context.warnerOf(name), onMisuse, {
-      has: (className) => log.hasMark(`ambiguous ${outcome.index} ${className}`),
-      add: (className) => {
-        if (this.startsSteps) log.mark(`ambiguous ${outcome.index} ${className}`);
+    throw decodeError(outcome, {
+      warn: this.#context.warnerOf(name),
+      onMisuse,
+      knownClasses: this.#context.errorClasses,
+      ambiguousNames: {
+        has: (className) => log.hasMark(`ambiguous ${outcome.index} ${className}`),
+        add: (className) => {
+          if (this.startsSteps) log.mark(`ambiguous ${outcome.index} ${className}`);
+        },
       },
     });
   }
