@@ -121,7 +121,8 @@ export interface ResumeOptions {
 export interface SaveOptions {
   /**
    * Returns a token with the same state but new idempotency keys (a new history). Use it after a final rejection, such as a declined
-   * card, and for each person who gets a copy of a session. Default: false, so a repeated request repeats its keys.
+   * card, and for each person who gets a copy of a session. The session itself continues with the keys of the returned token.
+   * Default: false, so a repeated request repeats its keys.
    */
   readonly fresh?: boolean | undefined;
   /**
@@ -143,6 +144,8 @@ export interface Savable {
    * declare const cart: Savable;
    *
    * export const tokenToShare = await cart.save({ fresh: true });
+   * // The session now has the shared token's keys, so it needs new ones too.
+   * export const ownToken = await cart.save({ fresh: true });
    * ```
    */
   // eslint-disable-next-line @typescript-eslint/unified-signatures -- programs pass `save` as a callback, whatever that gets
