@@ -29,7 +29,7 @@ async function openShop(route: string, kind = 'localStorage') {
   expect(await tab.pressAndWait('add', 'tea')).toMatchObject({ result: 1 });
   const openAt = (host: string) =>
     Tab.open(context, `${site.origin.replace('shop.test', host)}/?route=${route}&kind=${kind}`);
-  return { tab, openAt, request: await request };
+  return { tab, context, openAt, request: await request };
 }
 
 const fill = (kind: string): string => `
@@ -134,9 +134,17 @@ async function raceTabs(): Promise<void> {
   }
 }
 
+/** Delivers `storage` events late, as an overloaded browser does. */
+const delayStorageEvents = `addEventListener('storage', (event) => {
+  if (!event.isTrusted) return;
+  event.stopImmediatePropagation();
+  setTimeout(() => dispatchEvent(new StorageEvent('storage', event)), 2500);
+})`;
+
 /** The other tab's write crosses the logout, and that tab then stands still, as under `alert`. */
-async function logOutBesideBlockedTab(logOut: string): Promise<void> {
-  const { tab, openAt } = await openShop('handler');
+async function logOutBesideBlockedTab(logOut: string, initScript = ''): Promise<void> {
+  const { tab, context, openAt } = await openShop('handler');
+  await context.addInitScript(initScript);
   const other = await openAt('shop.test');
   await other.evaluate(`
     const { setItem } = Storage.prototype;
@@ -151,9 +159,27 @@ async function logOutBesideBlockedTab(logOut: string): Promise<void> {
   await tab.evaluate(`addEventListener('storage', () => localStorage.${logOut}, { once: true })`);
   await other.pressAndWait('add', 'mug');
   await expect
-    .poll(() => tab.evaluate("localStorage.getItem('/handler/shop')"), { timeout: 5_000 })
+    .poll(() => tab.evaluate("localStorage.getItem('/handler/shop')"), { timeout: 15_000 })
     .toBeNull();
   expect((await viewOf(tab)).cart).toEqual([]);
+}
+
+async function restoreBesideIdleTab(remove: string): Promise<void> {
+  const { tab, openAt } = await openShop('handler');
+  const other = await openAt('shop.test');
+  await other.pressAndWait('add', 'mug');
+  await other.evaluate(`(async () => {
+    for (const ms of [10, 2100]) await new Promise((resolve) => setTimeout(resolve, ms));
+  })()`);
+  for (let round = 0; round < 20; round++) {
+    await tab.evaluate(`{
+      const kept = localStorage.getItem('/handler/shop');
+      localStorage.${remove};
+      localStorage.setItem('/handler/shop', kept);
+    }`);
+    await sleep(50);
+  }
+  expect((await viewOf(tab)).cart).toEqual(['tea', 'mug']);
 }
 
 async function stopWithoutTurn(): Promise<void> {
@@ -179,10 +205,12 @@ describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLin
 
     test('Stop counts although the page is reloaded before it gets the lock', stopWithoutTurn);
     test('two tabs lose no click, and bring nothing back that one has cleared', raceTabs, 300_000);
-    test.each(['clear()', "removeItem('/handler/shop')"])(
-      'a blocked tab does not undo %s',
-      logOutBesideBlockedTab,
-    );
+    describe.each(['clear()', "removeItem('/handler/shop')"])('%s', (remove) => {
+      test('is not undone by a blocked tab', () => logOutBesideBlockedTab(remove));
+      test('is not undone by a tab that gets the event late', () =>
+        logOutBesideBlockedTab(remove, delayStorageEvents));
+      test('keeps a session whose entry the application puts back', () => restoreBesideIdleTab(remove));
+    });
 
     describe.each([
       ['gateway', 'sessionStorage'],

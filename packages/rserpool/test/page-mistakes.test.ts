@@ -10,7 +10,7 @@ function watchWarnings(): string[] {
   return warnings;
 }
 
-test('`from` warns only if it discards a stored unfinished call', async () => {
+test('`from` warns if it discards a stored unfinished call', async () => {
   const warnings = watchWarnings();
   const { open, storage, world } = appOf(1);
   const from = await open().session({ storage }).save();

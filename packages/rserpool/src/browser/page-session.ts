@@ -1,4 +1,5 @@
 import { warnOnce } from './check-options.ts';
+import { LogoutGuard } from './logout-guard.ts';
 import { StoredEntry } from './stored-entry.ts';
 import type { Head } from './stored-entry.ts';
 import { sleep } from './timers.ts';
@@ -14,10 +15,7 @@ interface Shared {
   removals: number;
   /** Each fails an open call, when the session is cleared. */
   readonly onClear: Set<() => void>;
-  /** Until then, the news of a logout may have raced with this page's last write; 0 if that write made a new entry. */
-  raceEndMs?: number;
-  /** The entry's at that write. */
-  writtenId?: string | undefined;
+  readonly logoutGuard?: LogoutGuard;
 }
 
 interface Locks {
@@ -29,7 +27,6 @@ const page = globalThis as {
   document?: unknown;
   sessionStorage?: unknown;
   navigator?: { locks?: Locks };
-  addEventListener?(type: 'storage', listener: (event: Record<string, unknown>) => void): void;
 };
 const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
 /** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
@@ -120,11 +117,12 @@ export class PageSession {
 
   write(head: Head, isChange = false, beginsJournal = false): void {
     const shared = this.#shared;
-    shared.raceEndMs = this.entry.head.token ? Infinity : 0;
-    // A blocked page hears no news, so the time counts from when it runs again.
-    setTimeout(() => (shared.raceEndMs &&= performance.now() + outdatedMs), lookAgainMs);
-    this.entry.write(head, beginsJournal);
-    shared.id = shared.writtenId = this.entry.id;
+    const { entry } = this;
+    const isUpdate = entry.head.token !== '';
+    entry.write(head, beginsJournal);
+    shared.id = entry.id;
+    if (isUpdate) shared.logoutGuard?.onUpdate(shared.id, entry.text);
+    else shared.logoutGuard?.onCreate();
     if (isChange) this.changes++;
   }
 
@@ -184,19 +182,11 @@ function isMissing(entry: StoredEntry): boolean {
 
 function sharedOf(storage: SessionStore, name: string): Shared {
   const byName = sharedByStorage.get(storage) ?? new Map<string, Shared>();
-  const shared = byName.get(name) ?? { removals: 0, onClear: new Set() };
-  // A logout takes no lock, so a write of this tab may have crossed it, and brought the entry back.
-  if (!byName.has(name))
-    page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
-      const isRecent = performance.now() < (shared.raceEndMs ?? 0);
-      if (storageArea !== storage || (key ?? name) !== name || newValue || !isRecent) return;
-      const entry = new StoredEntry(storage, name);
-      const { id } = entry;
-      if (id === undefined || (id !== '' && id !== shared.writtenId)) return;
-      entry.read();
-      storage.removeItem?.(name);
-      markOutdated(page.navigator?.locks, entry.stamp);
-    });
+  const shared = byName.get(name) ?? {
+    removals: 0,
+    onClear: new Set(),
+    logoutGuard: new LogoutGuard(storage, name, (stamp) => markOutdated(page.navigator?.locks, stamp)),
+  };
   sharedByStorage.set(storage, byName.set(name, shared));
   return shared;
 }

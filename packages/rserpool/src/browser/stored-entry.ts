@@ -64,6 +64,10 @@ export class StoredEntry {
     this.#name = name;
   }
 
+  get text(): string {
+    return this.#text;
+  }
+
   /** Differs after each write. */
   get stamp(): string {
     const { token, position, steps } = this.head;
