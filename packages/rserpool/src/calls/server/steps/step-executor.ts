@@ -5,7 +5,7 @@ import { messageOf } from '../../call-error.ts';
 import { isTerminalError } from '../inner-errors.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { ReconciliationRequired, checkKeyAge } from './reconciliation.ts';
-import { encodeError } from './recorded-error.ts';
+import { encodeError } from './encode-error.ts';
 import { encodeResult, serialise } from './recorded-value.ts';
 import { RunningStep } from './running-step.ts';
 import type { Source } from './running-step.ts';

@@ -6,7 +6,7 @@ import { messageOf } from '../../call-error.ts';
 import { haltError } from './halt-error.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { divergenceOf, isBug, requireCompensations } from './reconciliation.ts';
-import { decodeError } from './recorded-error.ts';
+import { decodeError } from './decode-error.ts';
 import { decodeResult, detectPlaceholders } from './recorded-value.ts';
 import { ReplayQueue } from './replay-queue.ts';
 import type { Source } from './running-step.ts';
