@@ -2,6 +2,7 @@
 import { format, inspect } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
+import { deferred } from '../src/waiting.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 
 const spread = (value: object): object => ({ ...value });
@@ -119,6 +120,12 @@ describe.each([{ steps: ['charge'] }, { steps: ['charge', 'rethrow'] }])(
         get details(): object {
           return { bodies: [this.body] };
         }
+        get collections(): object {
+          return new Map([['bodies', new Set([this.body])]]);
+        }
+        get wrapped(): object {
+          return Object.assign(new ShopError(), { body: this.body });
+        }
       }
       const { value, warnings } = await observe(new Lazy(), (error) => error instanceof Lazy && error.cents);
       expect([value, warnings[0]]).toEqual([5, expect.stringContaining("without its property 'body'")]);
@@ -183,6 +190,22 @@ test('as in 0.4.0, large fields of errors do not fill the journal', async () => 
   });
   expect(await order.run()).toBe(100);
   expect(logged('step outcome changed')[0]?.['text']).toContain("without its property 'body'");
+});
+
+test('large fields of errors do not fill the journal if their steps fail at once', async () => {
+  const rows = Array.from({ length: 20 }, (_, row) => `row ${row}`);
+  const outage = deferred();
+  let started = 0;
+  const fail = async () => {
+    if (++started === rows.length) outage.resolve();
+    await outage.promise;
+    throw Object.assign(new ShopError(), { body: 'x'.repeat(900_000) });
+  };
+  const { order } = await servedOrder(async ({ step }) => {
+    const errors = await Promise.all(rows.map((row) => errorOf(step(row, fail))));
+    return errors.map((error) => error instanceof ShopError && error.cents);
+  });
+  expect(await order.run()).toEqual(rows.map(() => 5));
 });
 
 test.each([false, true])(

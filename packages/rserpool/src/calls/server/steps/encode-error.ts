@@ -17,6 +17,8 @@ const functionProperties = new Set(['length', 'name', 'prototype']);
 /** Once a call's errors exceed the first limit, only short fields are recorded, so that unread response bodies do not fill the journal. */
 const maxErrorChars = 2_000_000;
 const maxShortFieldChars = 256;
+/** A getter's value may refer to much of the heap, for example through a socket. */
+const maxSearchedValues = 10_000;
 
 /**
  * @param recordedChars the total length of the call's earlier errors
@@ -67,19 +69,21 @@ export function encodeError(
 /** A lazy getter may return a promise. The application has not asked for it, so its rejection must not end the process. */
 function readProperty(error: CallError, name: string): unknown {
   const value: unknown = Reflect.get(error, name);
+  if (Object.getOwnPropertyDescriptor(error, name)?.value === value) return value; // no getter has run
   const reachable = new Set([value]);
   for (const item of reachable) {
     if (types.isPromise(item)) void Promise.prototype.then.call(item, undefined, () => undefined);
-    else if (isPlainContainer(item))
-      for (const property of Object.values(Object.getOwnPropertyDescriptors(item)))
-        reachable.add(property.value);
+    else if (reachable.size < maxSearchedValues) for (const child of childrenOf(item)) reachable.add(child);
   }
   return value;
 }
 
-function isPlainContainer(value: unknown): value is object {
-  if (typeof value !== 'object' || value === null || types.isProxy(value)) return false;
-  return Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+/** Runs no getter and no proxy trap. */
+function childrenOf(value: unknown): Iterable<unknown> {
+  if (typeof value !== 'object' || value === null || types.isProxy(value) || ArrayBuffer.isView(value))
+    return [];
+  if (types.isMap(value) || types.isSet(value)) return value.values();
+  return Object.values(Object.getOwnPropertyDescriptors(value)).map((property): unknown => property.value);
 }
 
 function shapeOf(error: CallError): ErrorShape {

@@ -1,7 +1,7 @@
 import { redactCredentials, textOfValue } from '@rserpool/core';
 import { formatThrown } from '../../../format-thrown.ts';
 import { deferred } from '../../../waiting.ts';
-import { messageOf } from '../../call-error.ts';
+import { CallError, messageOf } from '../../call-error.ts';
 import { isTerminalError } from '../inner-errors.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { ReconciliationRequired, checkKeyAge } from './reconciliation.ts';
@@ -138,7 +138,7 @@ export class StepExecutor {
     status.onStepStart(definition);
     try {
       const outcome = await this.#outcomeOf(execution, action);
-      if (outcome !== undefined) this.#run.onOutcome(definition.name, outcome);
+      if (outcome !== undefined) this.#record(definition.name, outcome);
     } catch (thrown) {
       await this.#onFailure(definition, thrown);
     }
@@ -169,7 +169,7 @@ export class StepExecutor {
   async #outcomeOf(
     execution: StepExecution,
     action: (step: RunningStep) => Promise<unknown>,
-  ): Promise<EncodedOutcome | undefined> {
+  ): Promise<EncodedOutcome | CallError | undefined> {
     const { definition } = execution;
     const warn = this.#context.warnerOf(definition.name);
     try {
@@ -179,8 +179,18 @@ export class StepExecutor {
     } catch (thrown) {
       if (!this.#isOutcomeValid(execution)) return undefined;
       if (!isTerminalError(thrown)) throw thrown;
-      return encodeError(thrown, this.#context.log.errorChars, this.#context.errorClasses, warn);
+      return thrown;
     }
+  }
+
+  /** An error is encoded only now, so that its size limit counts other steps that have failed at the same time. */
+  #record(name: string, outcome: EncodedOutcome | CallError): void {
+    const { log, errorClasses } = this.#context;
+    const encoded =
+      outcome instanceof CallError
+        ? encodeError(outcome, log.errorChars, errorClasses, this.#context.warnerOf(name))
+        : outcome;
+    this.#run.onOutcome(name, encoded);
   }
 
   /** A function that has noticed its cancellation may return early, or turn the abort into a CallError. */
