@@ -1,13 +1,16 @@
 // Steps that take longer than their call's default timeout, in real time.
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import pLimit from 'p-limit';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { connect } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
 import { deferred, never } from '../src/waiting.ts';
 import { servedPool } from './calls-world.ts';
+import { TestProcess } from './process.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 import { appOf } from './web-app.ts';
+import { startRegistrar } from './world.ts';
 
 const timeoutMs = 3_000;
 const client = { timeoutMs, silenceTimeoutMs: 60_000 };
@@ -43,6 +46,19 @@ test("a step's own limits hold the default timeout of both clients, but not a ca
   expect(await Promise.all(outcomes)).toMatchObject(
     pools.map(() => ['done', 'done', timedOut, { unfinished: true }]),
   );
+});
+
+test("a step that ends while the client's event loop is blocked restarts the default timeout", async () => {
+  const registrars = [(await startRegistrar({ timers: {} })).asapAddress];
+  const server = new TestProcess('two-steps', { registrars });
+  await server.report();
+  const pool = connect<{ run(stepMs: number): string }>('Steps', { registrars, ...client });
+  onTestFinished(() => pool.close());
+  const result = pool.run(500);
+  await server.report();
+  await nextTurn();
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, timeoutMs + 200);
+  expect(await result).toBe('done');
 });
 
 test.each(['class', 'object'])(

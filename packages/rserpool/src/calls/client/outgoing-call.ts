@@ -25,6 +25,8 @@ export class OutgoingCall implements CallObserver {
   /** The application has set the deadline, so it also holds for streams and uploads. */
   readonly #isDeadlineExplicit: boolean;
   #timer: NodeJS.Timeout | undefined;
+  /** Changes when the timer is restarted or stopped, which invalidates an expiry that has not been handled yet. */
+  #timerVersion = 0;
   #listeners: Disposable[] | undefined;
   #pending: PendingCall | undefined;
   #isSettled = false;
@@ -206,12 +208,12 @@ export class OutgoingCall implements CallObserver {
   }
 
   onJournal(): void {
-    if (this.#hasDefaultTimeout) this.#timer?.refresh();
+    if (this.#hasDefaultTimeout) this.#restartTimer();
   }
 
   /** Also restarts a timer that has expired during the hold. */
   onTimeoutHold(isHeld: boolean): void {
-    if (!isHeld && this.#hasDefaultTimeout) this.#timer?.refresh();
+    if (!isHeld && this.#hasDefaultTimeout) this.#restartTimer();
   }
 
   onPull(): void {
@@ -219,7 +221,7 @@ export class OutgoingCall implements CallObserver {
     const { upload } = this.#request;
     if (pending === undefined || upload === undefined) return;
     const onPart = (): void => {
-      if (!this.#isDeadlineExplicit) this.#timer?.refresh();
+      if (!this.#isDeadlineExplicit) this.#restartTimer();
     };
     const feeding = this.context.run(() => upload.feed(pending, onPart));
     feeding.catch((thrown: unknown) => {
@@ -381,14 +383,21 @@ export class OutgoingCall implements CallObserver {
     const isHeld = (): boolean => this.#hasDefaultTimeout && this.#pending?.status.holdsTimeout === true;
     this.#timer = timers.setTimeout(() => {
       if (isHeld()) return;
-      // While the event loop was blocked an answer may have arrived: it is read first.
+      // While the event loop was blocked, an answer or progress may have arrived. It is read first.
+      const version = this.#timerVersion;
       timers.setImmediate(() => {
-        if (!isHeld()) this.#timeOut(timeoutMs);
+        if (!isHeld() && version === this.#timerVersion) this.#timeOut(timeoutMs);
       });
     }, timeoutMs);
   }
 
+  #restartTimer(): void {
+    this.#timerVersion++;
+    this.#timer?.refresh();
+  }
+
   #stopTimer(): void {
+    this.#timerVersion++;
     this.#request.target.pool.timers.clearTimeout(this.#timer);
     this.#timer = undefined;
   }
