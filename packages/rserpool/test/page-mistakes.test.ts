@@ -25,6 +25,16 @@ test('`from` warns if it discards a stored unfinished call', async () => {
   expect(warnings).toEqual([expect.stringContaining("'from' has replaced")]);
 });
 
+test('`from` rejects a promise of a token, and keeps the stored session', async () => {
+  watchWarnings();
+  const { open, storage } = appOf(1);
+  const app = open().session({ storage });
+  await app.add('a');
+  const mistaken = open().session({ storage, from: app.save() as never });
+  await expect(mistaken.add('b')).rejects.toThrow("expected the string from 'await session.save()'");
+  expect(await app.add('c')).toBe(2);
+});
+
 test('`from` warns if it replaces a newer session, or is empty', async () => {
   const warnings = watchWarnings();
   const { open, storage } = appOf(1);

@@ -142,6 +142,8 @@ export class PageSession {
   }
 
   #beginFrom(from: string): void {
+    if (typeof from.trim !== 'function')
+      throw new TypeError(`from: expected the string from 'await session.save()', got ${typeof from}`);
     const head = this.entry.parse(from);
     const [, token = head.token, journal] = tokenWithJournal.exec(head.token) ?? [];
     const bare = { ...head, token, steps: undefined };
