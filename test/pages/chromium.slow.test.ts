@@ -164,21 +164,20 @@ async function logOutBesideBlockedTab(logOut: string, initScript = ''): Promise<
   expect((await viewOf(tab)).cart).toEqual([]);
 }
 
-async function restoreBesideIdleTab(remove: string): Promise<void> {
+/** The other tab is blocked meanwhile, so it already sees the restored entry when it gets the event of the removal. */
+async function restoreAfterWrite(remove: string): Promise<void> {
   const { tab, openAt } = await openShop('handler');
   const other = await openAt('shop.test');
   await other.pressAndWait('add', 'mug');
-  await other.evaluate(`(async () => {
-    for (const ms of [10, 2100]) await new Promise((resolve) => setTimeout(resolve, ms));
-  })()`);
-  for (let round = 0; round < 20; round++) {
-    await tab.evaluate(`{
-      const kept = localStorage.getItem('/handler/shop');
-      localStorage.${remove};
-      localStorage.setItem('/handler/shop', kept);
-    }`);
-    await sleep(50);
-  }
+  await viewOf(tab);
+  const blocked = other.evaluate('for (const end = Date.now() + 500; Date.now() < end; );');
+  await tab.evaluate(`{
+    const kept = { ...localStorage };
+    localStorage.${remove};
+    Object.assign(localStorage, kept);
+  }`);
+  await blocked;
+  await sleep(200);
   expect((await viewOf(tab)).cart).toEqual(['tea', 'mug']);
 }
 
@@ -209,7 +208,7 @@ describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLin
       test('is not undone by a blocked tab', () => logOutBesideBlockedTab(remove));
       test('is not undone by a tab that gets the event late', () =>
         logOutBesideBlockedTab(remove, delayStorageEvents));
-      test('keeps a session whose entry the application puts back', () => restoreBesideIdleTab(remove));
+      test('keeps a session whose entry the application puts back', () => restoreAfterWrite(remove));
     });
 
     describe.each([

@@ -1,13 +1,13 @@
 import { StoredEntry } from './stored-entry.ts';
 import type { SessionStore } from './types.ts';
 
-/** A removal that is reported this soon after a write is assumed to have raced with it. */
+/** A removal that is reported this soon after a write may have raced with it, even if the entry has changed since. */
 const raceMs = 2_000;
 /** Lets the page handle the `storage` events that are already queued. */
 const queuedEventsMs = 20;
 
 const page = globalThis as {
-  addEventListener?(type: 'storage', listener: (event: Record<string, unknown>) => void): void;
+  addEventListener?(type: 'storage' | 'pagehide', listener: (event: Record<string, unknown>) => void): void;
 };
 
 interface Update {
@@ -16,24 +16,36 @@ interface Update {
   raceEndMs: number;
 }
 
-/** A logout in another tab takes no lock, so a write of this tab can race with it and bring the entry back. This removes it again. */
+/** Keeps the calls of all tabs from using an entry that may have come back. */
+interface CallBarrier {
+  blockUntil(decided: Promise<void>): void;
+  markOutdated(stamp: string): void;
+}
+
+/**
+ * A logout in another tab takes no lock, so a write of this tab can race with it and bring the entry back. This removes it again.
+ *
+ * The entry also exists after a removal if the other tab has restored it. Only then does an event follow that reports its creation.
+ */
 export class LogoutGuard {
   readonly #storage: SessionStore;
   readonly #name: string;
-  readonly #onRemove: (stamp: string) => void;
+  readonly #barrier: CallBarrier;
   /** This page's last write. Undefined if that started a new session. */
   #update: Update | undefined;
-  #recheck: ReturnType<typeof setTimeout> | undefined;
+  /** Defined while it is unknown who has brought the entry back. */
+  #decide: ((verdict: 'keep' | 'remove') => void) | undefined;
 
-  constructor(storage: SessionStore, name: string, onRemove: (stamp: string) => void) {
+  constructor(storage: SessionStore, name: string, barrier: CallBarrier) {
     this.#storage = storage;
     this.#name = name;
-    this.#onRemove = onRemove;
-    page.addEventListener?.('storage', ({ storageArea, key, newValue }) => {
+    this.#barrier = barrier;
+    page.addEventListener?.('storage', ({ storageArea, key, oldValue, newValue }) => {
       if (storageArea !== storage || (key ?? name) !== name) return;
-      clearTimeout(this.#recheck);
       if (!newValue) this.#onRemoval();
+      else if (!oldValue) this.#decide?.('keep');
     });
+    page.addEventListener?.('pagehide', () => this.#decide?.('remove'));
   }
 
   onCreate(): void {
@@ -48,25 +60,29 @@ export class LogoutGuard {
   }
 
   #onRemoval(): void {
-    if (performance.now() < (this.#update?.raceEndMs ?? 0)) this.#remove();
-    // Either the event is late, or the application has put the entry back. In that case the next event cancels the timer.
-    else if (this.#holdsOwnWrite)
-      this.#recheck = setTimeout(() => {
-        if (this.#holdsOwnWrite) this.#remove();
-      }, queuedEventsMs);
+    const update = this.#update;
+    const text = this.#storage.getItem(this.#name);
+    if (!update || !text || this.#decide) return;
+    if (text !== update.text && performance.now() > update.raceEndMs) return;
+    const timer = setTimeout(() => this.#decide?.('remove'), queuedEventsMs);
+    const decided = new Promise<void>((resolve) => {
+      this.#decide = (verdict) => {
+        this.#decide = undefined;
+        clearTimeout(timer);
+        resolve();
+        if (verdict === 'remove') this.#remove(update.id);
+      };
+    });
+    this.#barrier.blockUntil(decided);
   }
 
-  get #holdsOwnWrite(): boolean {
-    return this.#storage.getItem(this.#name) === this.#update?.text;
-  }
-
-  #remove(): void {
+  #remove(writtenId: string | undefined): void {
     const entry = new StoredEntry(this.#storage, this.#name);
     const { id } = entry;
     // `localStorage.clear()` also removes the id. Any other id belongs to the next session.
-    if (id === undefined || (id !== '' && id !== this.#update?.id)) return;
+    if (id === undefined || (id !== '' && id !== writtenId)) return;
     entry.read();
     this.#storage.removeItem?.(this.#name);
-    this.#onRemove(entry.stamp);
+    this.#barrier.markOutdated(entry.stamp);
   }
 }

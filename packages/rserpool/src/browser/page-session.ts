@@ -85,7 +85,7 @@ export class PageSession {
         for (;;) {
           const outdated = (await held?.query())?.held;
           this.read();
-          if (!outdated?.some(({ name }) => name === entry.stamp)) break;
+          if (!outdated?.some(({ name }) => name === entry.stamp || name === logoutLockOf(this.#name))) break;
           await sleep(lookAgainMs);
         }
         const replaced = new Set<string>();
@@ -187,7 +187,10 @@ function sharedOf(storage: SessionStore, name: string): Shared {
   const shared = byName.get(name) ?? {
     removals: 0,
     onClear: new Set(),
-    logoutGuard: new LogoutGuard(storage, name, (stamp) => markOutdated(page.navigator?.locks, stamp)),
+    logoutGuard: new LogoutGuard(storage, name, {
+      blockUntil: (decided) => holdShared(page.navigator?.locks, logoutLockOf(name), () => decided),
+      markOutdated: (stamp) => markOutdated(page.navigator?.locks, stamp),
+    }),
   };
   sharedByStorage.set(storage, byName.set(name, shared));
   return shared;
@@ -195,7 +198,15 @@ function sharedOf(storage: SessionStore, name: string): Shared {
 
 /** Makes other tabs wait while their copy of the storage still has this version of the entry. */
 function markOutdated(locks: Locks | undefined, stamp: string): void {
-  locks?.request(stamp, { mode: 'shared' }, () => sleep(outdatedMs)).catch(() => undefined); // a sandbox rejects locks
+  holdShared(locks, stamp, () => sleep(outdatedMs));
+}
+
+function logoutLockOf(name: string): string {
+  return `rserpool-logout ${name}`;
+}
+
+function holdShared(locks: Locks | undefined, name: string, hold: () => Promise<unknown>): void {
+  locks?.request(name, { mode: 'shared' }, hold).catch(() => undefined); // a sandbox rejects locks
 }
 
 function isOfTab(storage: SessionStore): boolean {
