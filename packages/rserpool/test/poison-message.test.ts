@@ -5,6 +5,7 @@ import { poolHandle, textBytes } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { Network } from '../src/network/network.ts';
+import { newUser, startElement, startRegistrar } from './world.ts';
 
 const deaf: AssociationHandler = {
   onUp: () => undefined,
@@ -74,3 +75,26 @@ test.each(['TCP', 'SCTP'])(
     expect(failovers.map(({ notResent }) => notResent)).toEqual([[], [], [poison]]);
   },
 );
+
+test('a poison request is given up although serve awaits close in finally', async () => {
+  const registrar = await startRegistrar();
+  const received: string[] = [];
+  for (let count = 0; count < 3; count++)
+    await startElement([registrar], {
+      pool: 'Parsers',
+      async serve(session) {
+        try {
+          for await (const message of session) {
+            received.push(message.text());
+            await session.send(typeof JSON.parse(message.text()));
+          }
+        } finally {
+          await session.close();
+        }
+      },
+    });
+  const session = await newUser([registrar]).openSession('Parsers', { maxDeliveryAttempts: 2 });
+  await expect(session.request('{')).rejects.toMatchObject({ code: 'no-element' });
+  expect((await session.request('1')).text()).toBe('number');
+  expect(received).toEqual(['{', '{', '1']);
+});

@@ -124,7 +124,9 @@ export class ServedSession
   #stateParts: StateParts | undefined;
   /** The application has read the restored state from a getter. */
   #wasStateRead = false;
-  #hasSavedState = false;
+  /** How many messages had been read at the last `saveState`. */
+  #readCountAtSave: number | undefined;
+  #hasSent = false;
   #layer: ServedSessionHandler | undefined;
   #onError: ((thrown: unknown) => void) | undefined;
   #endReason: ServedSessionEndReason | undefined;
@@ -152,7 +154,8 @@ export class ServedSession
     );
     // A late listener must neither restore a state that a getter has delivered, nor roll back processed messages.
     const isStateCurrent = (wasHeard: boolean): boolean =>
-      !this.#wasStateRead && (this.#inbox.readCount === 0 || !(wasHeard || this.#hasSavedState));
+      !this.#wasStateRead &&
+      (this.#inbox.readCount === 0 || !(wasHeard || this.#readCountAtSave !== undefined));
     this.#engine = new ServedSessionEngine(association, options, () => ({
       onState: (state, origin, change, parts) => {
         this.#state = state;
@@ -295,6 +298,7 @@ export class ServedSession
   send(data: Uint8Array | string, options: SendOptions = {}): Promise<void> {
     const message = outgoingMessage(data, options);
     this.#checkSendOptions(options);
+    this.#hasSent = true;
     this.#hasSentSinceRead ||= !this.signal.aborted && !this.#hasEmittedEnd;
     const hasEndListener = this.listenerCount('end') > 1; // the first is that of the session's owner
     const acceptsLateSends = this.#endReason === 'closed' || hasEndListener;
@@ -314,7 +318,7 @@ export class ServedSession
    * has parts although there are no state keys.
    */
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
-    this.#hasSavedState = true;
+    this.#readCountAtSave = this.#inbox.readCount;
     if (isBytes(state)) {
       if (this.#engine.sendCookie(state) === 'too-large') throw stateTooLarge(state.length);
       return;
@@ -356,7 +360,7 @@ export class ServedSession
 
   /**
    * Delivers what was sent, then ends the session here. A user that has not finished continues at another element. The promise resolves with
-   * the undelivered messages, and never rejects.
+   * the undelivered messages, and never rejects. If `serve` has not answered any message that it has read, it resolves at once.
    * @typeParam Result is inferred, so that a function that returns `void` can return this call
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- released programs use the result as `void`
@@ -365,8 +369,22 @@ export class ServedSession
   // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- as above
   close<Result extends void>(): Result;
   close(): Promise<ServedSessionClosed> {
+    const mayBeFailing = this.#mayBeFailing;
     this.#engine.close();
-    return this.#down.promise;
+    return mayBeFailing
+      ? Promise.resolve({ reason: 'closed-by-server', undelivered: [] })
+      : this.#down.promise;
+  }
+
+  /**
+   * `serve` has left a message unanswered, and may be closing in `finally`. Its exception must abort the session before the close completes,
+   * or the client would not count a poison message against `maxDeliveryAttempts`.
+   */
+  get #mayBeFailing(): boolean {
+    const isOpen = this.#endReason === undefined && !this.#engine.wasEndedHere;
+    return (
+      isOpen && this.#isServing && !this.#hasSent && this.#inbox.readCount > (this.#readCountAtSave ?? 0)
+    );
   }
 
   /** Ends the session at once. The client treats this as a server failure, and fails over. */
