@@ -233,7 +233,7 @@ export class Session
     this.#requests.add(reply);
     try {
       cancel = this.#engine.request({
-        message: outgoingMessage(data, sendOptions),
+        message: outgoingMessage(data, sendOptions, 'request'),
         onReply,
         onSendError: (thrown) => reply.reject(RSerPoolError.from(thrown)),
       });

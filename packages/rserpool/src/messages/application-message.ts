@@ -75,10 +75,10 @@ export function ignoredSignalCheck(
  * Copies a message for an engine. A text is sent as UTF-8.
  * @throws RSerPoolError invalid-argument
  */
-export function outgoingMessage(data: Uint8Array | string, options: SendOptions): Message {
+export function outgoingMessage(data: Uint8Array | string, options: SendOptions, method = 'send'): Message {
   const bytes = copyMessageData(data);
   if (bytes === undefined || bytes.length === 0)
-    throw wrongArgument('send', 'a non-empty string or Uint8Array', data);
+    throw wrongArgument(method, 'a non-empty string or Uint8Array', data);
   return {
     payloadProtocolId: options.payloadProtocolId ?? 0,
     streamId: options.streamId ?? 0,
