@@ -53,7 +53,7 @@ export interface TransportTiming {
   readonly heartbeatIntervalMs: number;
   /**
    * A peer that is silent for this long counts as lost, which is noticed at most two heartbeat intervals later. SCTP with data under way
-   * needs only about half the time. To find a dead host within three seconds, set this to 2,000 and `heartbeatIntervalMs` to 500. The time
+   * needs only a third to a half of it. To find a dead host within three seconds, set this to 2,000 and `heartbeatIntervalMs` to 500. The time
    * must be longer than any peer blocks its event loop, or a busy peer counts as dead. 0 turns the check off.
    */
   readonly heartbeatTimeoutMs: number;

@@ -31,7 +31,7 @@ export interface ConnectOptions extends PoolUserOptions {
   /**
    * If a server with pending calls sends nothing for this time, the calls fail over to another server, which gets more time. A server
    * sends heartbeats during slow calls, unless a handler blocks its event loop. So keep this value above the longest such block, and
-   * `timing.heartbeatTimeoutMs` above twice that block. Lower it to detect a dead host sooner. Default: 5,000.
+   * `timing.heartbeatTimeoutMs` at four times that block. Lower this value to detect a dead host sooner. Default: 5,000.
    */
   readonly silenceTimeoutMs?: number | undefined;
   /**
