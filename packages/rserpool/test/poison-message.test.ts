@@ -86,6 +86,7 @@ test('a poison request is given up although serve awaits close in finally', asyn
         try {
           for await (const message of session) {
             received.push(message.text());
+            session.saveState(message.data);
             await session.send(typeof JSON.parse(message.text()));
           }
         } finally {

@@ -124,8 +124,7 @@ export class ServedSession
   #stateParts: StateParts | undefined;
   /** The application has read the restored state from a getter. */
   #wasStateRead = false;
-  /** How many messages had been read at the last `saveState`. */
-  #readCountAtSave: number | undefined;
+  #hasSavedState = false;
   #hasSent = false;
   #layer: ServedSessionHandler | undefined;
   #onError: ((thrown: unknown) => void) | undefined;
@@ -154,8 +153,7 @@ export class ServedSession
     );
     // A late listener must neither restore a state that a getter has delivered, nor roll back processed messages.
     const isStateCurrent = (wasHeard: boolean): boolean =>
-      !this.#wasStateRead &&
-      (this.#inbox.readCount === 0 || !(wasHeard || this.#readCountAtSave !== undefined));
+      !this.#wasStateRead && (this.#inbox.readCount === 0 || !(wasHeard || this.#hasSavedState));
     this.#engine = new ServedSessionEngine(association, options, () => ({
       onState: (state, origin, change, parts) => {
         this.#state = state;
@@ -318,7 +316,7 @@ export class ServedSession
    * has parts although there are no state keys.
    */
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
-    this.#readCountAtSave = this.#inbox.readCount;
+    this.#hasSavedState = true;
     if (isBytes(state)) {
       if (this.#engine.sendCookie(state) === 'too-large') throw stateTooLarge(state.length);
       return;
@@ -382,9 +380,7 @@ export class ServedSession
    */
   get #mayBeFailing(): boolean {
     const isOpen = this.#endReason === undefined && !this.#engine.wasEndedHere;
-    return (
-      isOpen && this.#isServing && !this.#hasSent && this.#inbox.readCount > (this.#readCountAtSave ?? 0)
-    );
+    return isOpen && this.#isServing && !this.#hasSent && this.#inbox.readCount > 0;
   }
 
   /** Ends the session at once. The client treats this as a server failure, and fails over. */
