@@ -181,6 +181,32 @@ async function restoreAfterWrite(remove: string): Promise<void> {
   expect((await viewOf(tab)).cart).toEqual(['tea', 'mug']);
 }
 
+/** A tab that is blocked, as under `confirm`, learns of the other tab's write only after its own logout. */
+async function logOutAfterUnseenWrite(remove: string): Promise<void> {
+  const { tab, openAt } = await openShop('handler');
+  const other = await openAt('shop.test');
+  const loggedOut = tab.evaluate(
+    `for (const end = Date.now() + 3000; Date.now() < end; ); localStorage.${remove}`,
+  );
+  await other.pressAndWait('add', 'mug');
+  await loggedOut;
+  await sleep(200);
+  await expect.poll(async () => (await viewOf(tab)).cart, { timeout: 15_000 }).not.toContain('tea');
+}
+
+async function restoreOnlyToken(): Promise<void> {
+  const { tab, openAt } = await openShop('handler');
+  await tab.evaluate(`{
+    const kept = localStorage.getItem('/handler/shop');
+    localStorage.clear();
+    localStorage.setItem('/handler/shop', kept);
+  }`);
+  const other = await openAt('shop.test');
+  await other.pressAndWait('add', 'mug');
+  await sleep(200);
+  expect((await viewOf(tab)).cart).toEqual(['tea', 'mug']);
+}
+
 async function stopWithoutTurn(): Promise<void> {
   const { tab } = await openShop('handler');
   const hold: Hold = (site.outside.hold = { what: 'word', skips: 12 });
@@ -204,7 +230,9 @@ describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLin
 
     test('Stop counts although the page is reloaded before it gets the lock', stopWithoutTurn);
     test('two tabs lose no click, and bring nothing back that one has cleared', raceTabs, 300_000);
+    test('two tabs continue a session whose token alone the application puts back', restoreOnlyToken);
     describe.each(['clear()', "removeItem('/handler/shop')"])('%s', (remove) => {
+      test('is not undone by an earlier write', () => logOutAfterUnseenWrite(remove));
       test('is not undone by a blocked tab', () => logOutBesideBlockedTab(remove));
       test('is not undone by a tab that gets the event late', () =>
         logOutBesideBlockedTab(remove, delayStorageEvents));

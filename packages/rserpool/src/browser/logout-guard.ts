@@ -23,9 +23,13 @@ interface CallBarrier {
 }
 
 /**
- * A logout in another tab takes no lock, so a write of this tab can race with it and bring the entry back. This removes it again.
+ * A logout takes no lock, so a write in another tab can race with it and bring the entry back. This removes it again.
  *
- * The entry also exists after a removal if the other tab has restored it. Only then does an event follow that reports its creation.
+ * - If the write reaches the storage after the logout, the writing tab gets the event of a removal, but still finds the entry.
+ * - If it arrives just before `localStorage.clear()`, Chromium still applies it to the clearing tab's cached copy. That tab gets the event
+ *   of an update, but no longer finds the session's id.
+ *
+ * Both can also happen if another tab clears and restores the storage. Then an event follows that reports the entry's creation.
  */
 export class LogoutGuard {
   readonly #storage: SessionStore;
@@ -33,6 +37,8 @@ export class LogoutGuard {
   readonly #barrier: CallBarrier;
   /** This page's last write. Undefined if that started a new session. */
   #update: Update | undefined;
+  /** Whether the id existed at the last write or event. */
+  #hadId: boolean;
   /** Defined while it is unknown who has brought the entry back. */
   #decide: ((verdict: 'keep' | 'remove') => void) | undefined;
 
@@ -40,21 +46,27 @@ export class LogoutGuard {
     this.#storage = storage;
     this.#name = name;
     this.#barrier = barrier;
+    const entry = new StoredEntry(storage, name);
+    this.#hadId = entry.hasId;
     page.addEventListener?.('storage', ({ storageArea, key, oldValue, newValue }) => {
       if (storageArea !== storage || (key ?? name) !== name) return;
       if (!newValue) this.#onRemoval();
       else if (!oldValue) this.#decide?.('keep');
+      else if (this.#hadId && !entry.hasId) this.#removeUnlessRestored('');
+      this.#hadId = entry.hasId;
     });
     page.addEventListener?.('pagehide', () => this.#decide?.('remove'));
   }
 
   onCreate(): void {
     this.#update = undefined;
+    this.#hadId = true;
   }
 
   onUpdate(id: string | undefined, text: string): void {
     const update = { id, text, raceEndMs: Infinity };
     this.#update = update;
+    this.#hadId = true;
     // A blocked page gets no events, so the time counts from when it runs again.
     setTimeout(() => (update.raceEndMs = performance.now() + raceMs), 0);
   }
@@ -62,15 +74,19 @@ export class LogoutGuard {
   #onRemoval(): void {
     const update = this.#update;
     const text = this.#storage.getItem(this.#name);
-    if (!update || !text || this.#decide) return;
-    if (text !== update.text && performance.now() > update.raceEndMs) return;
+    if (!update || !text) return;
+    if (text === update.text || performance.now() < update.raceEndMs) this.#removeUnlessRestored(update.id);
+  }
+
+  #removeUnlessRestored(writtenId: string | undefined): void {
+    if (this.#decide) return;
     const timer = setTimeout(() => this.#decide?.('remove'), queuedEventsMs);
     const decided = new Promise<void>((resolve) => {
       this.#decide = (verdict) => {
         this.#decide = undefined;
         clearTimeout(timer);
         resolve();
-        if (verdict === 'remove') this.#remove(update.id);
+        if (verdict === 'remove') this.#remove(writtenId);
       };
     });
     this.#barrier.blockUntil(decided);

@@ -80,6 +80,11 @@ export class StoredEntry {
     return this.#get('') ? (this.#isOfBrowser ? this.#get('#id') : '') : undefined;
   }
 
+  /** True after every write to a browser's storage. If the application or release 0.3 has stored the session, the id is empty. */
+  get hasId(): boolean {
+    return this.#isOfBrowser && this.#storage?.getItem(this.#keyOf('#id')) !== null;
+  }
+
   get #isOfBrowser(): boolean {
     return Object.prototype.toString.call(this.#storage) === '[object Storage]';
   }
@@ -123,6 +128,7 @@ export class StoredEntry {
       );
     this.onWrite?.();
     if (!this.#text && this.#isOfBrowser) this.#set('#id', String(Math.random()));
+    if (this.#isOfBrowser && !this.hasId) this.#set('#id', '');
     let slot = '';
     const isInCall = !!(steps ?? position) && token.startsWith('s3');
     if (this.#hasSideEntries && (isInCall || token.length > maxInlineLength)) {
@@ -146,7 +152,8 @@ export class StoredEntry {
     for (const marker of this.#markers()) this.#remove(marker);
     this.#remove('');
     this.#dropJournal();
-    for (const side of ['#a', '#b', '#id']) if (this.#get(side)) this.#remove(side);
+    for (const side of ['#a', '#b']) if (this.#get(side)) this.#remove(side);
+    if (this.hasId) this.#remove('#id');
     this.head = { token: '' };
     this.#text = '';
   }
