@@ -60,8 +60,7 @@ export class Tab {
     );
     devTools.on('Runtime.consoleAPICalled', ({ type, args }) => {
       if (type !== 'debug') return;
-      const { id, ...shown } = JSON.parse(String(args[0]?.value)) as { id: number };
-      Object.assign(this.#clicks[id] ?? {}, shown);
+      this.#update(JSON.parse(String(args[0]?.value)) as { id: number });
     });
   }
 
@@ -122,6 +121,10 @@ export class Tab {
     return this.#page.close();
   }
 
+  #update({ id, ...shown }: { id: number }): void {
+    Object.assign(this.#clicks[id] ?? {}, shown);
+  }
+
   async #pressAll(clicks: readonly Click[], text: string): Promise<void> {
     const presses = clicks.map(
       (click) =>
@@ -136,6 +139,10 @@ export class Tab {
     let shown: unknown;
     await this.evaluate(`window.shown = undefined; void setTimeout(() => ${script})`);
     await until(async () => (shown = await this.evaluate('window.shown')) !== undefined);
+    const lastClicks = await this.evaluate(
+      "{ const { lastClicks = '[]' } = sessionStorage; delete sessionStorage.lastClicks; JSON.parse(lastClicks) }",
+    );
+    for (const click of lastClicks as { id: number }[]) this.#update(click);
     return shown;
   }
 }
