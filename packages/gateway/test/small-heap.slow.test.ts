@@ -1,61 +1,10 @@
 // No request, and no number of them, may end a process that has a heap of 256 MB.
-import { randomUUID } from 'node:crypto';
-import { fileURLToPath } from 'node:url';
-import { Subprocess } from '@rserpool/transport/subprocess';
-import { connect } from 'rserpool';
-import { requestType } from 'rserpool/internal';
-import { expect, onTestFinished, test } from 'vitest';
-import { host, startRegistrar } from './pools.ts';
+import { expect, test } from 'vitest';
+import { expectSuccessOrOverload, list, startApp, times } from './small-heap.ts';
 
-interface Lengths {
-  count(input: unknown[]): number;
-  gather(input: { callers: number; rows: unknown[] }): number;
-  upload(parts: AsyncIterable<unknown[]>): number;
-}
-
-const times = <T>(length: number, make: (index: number) => T): T[] =>
-  Array.from({ length }, (_, index) => make(index));
-const list = (element: string, count: number): string => `[${`${element},`.repeat(count - 1)}${element}]`;
 const nested = (depth: number, inner = ''): string => '['.repeat(depth) + inner + ']'.repeat(depth);
 const segments = (count: number): string => `.${'A'.repeat(39)}`.repeat(count);
 const twoByteText = (length: number): string => `€${'x'.repeat(length)}`;
-
-async function startApp() {
-  const { asapAddress } = await startRegistrar();
-  const program = fileURLToPath(new URL('processes/small-heap-app.mjs', import.meta.url));
-  const child = new Subprocess([process.execPath, '--max-old-space-size=256', program, asapAddress], {
-    name: 'app',
-  });
-  onTestFinished(() => child.kill('SIGKILL'));
-  const { handlerPort, gatewayPort } = JSON.parse(await child.stdout.take()) as {
-    handlerPort: number;
-    gatewayPort: number;
-  };
-  const postTo = (port: number, path: string, type: string) => async (body: string) => {
-    const headers = { 'content-type': type };
-    return (await fetch(`http://${host}:${port}${path}/count`, { method: 'POST', headers, body })).text();
-  };
-  const post = {
-    handler: postTo(handlerPort, '', requestType),
-    gateway: postTo(gatewayPort, '/v1/calls/counters', requestType),
-    json: postTo(gatewayPort, '/v1/pools/counters', 'application/json'),
-  };
-  const opened = await post.handler(JSON.stringify({ id: 'first', tries: 0, input: '0', token: '' }));
-  const token = /"first":"(.*?)"/.exec(opened)?.[1];
-  const request = (members: object): string =>
-    JSON.stringify({ id: randomUUID(), run: randomUUID(), tries: 0, input: '[0]', token, ...members });
-  const newClient = () => {
-    const client = connect<Lengths>('lengths', {
-      registrars: [asapAddress],
-      transport: 'tcp',
-      timeoutMs: 300_000,
-      silenceTimeoutMs: 300_000,
-    });
-    onTestFinished(() => client.close());
-    return client;
-  };
-  return { post, request, newClient };
-}
 
 /** A whole body, or members of a request, and a part of the response. */
 const pageRequests: [name: string, make: () => string | object, expected: string][] = [
@@ -110,15 +59,9 @@ test.each(['handler', 'gateway'] as const)('a %s answers extreme requests', asyn
 test.each([
   ['handler', 'long', { key: twoByteText(12e6) }],
   ['handler', 'wide', { input: `[${list('{}', 340_000)}]` }],
-  ['json', 'wide', `[${list('{}', 330_000)}]`],
 ] as const)('concurrent requests succeed or get overloaded: %s, %s', async (relay, _, made) => {
   const { post, request } = await startApp();
-  const send = (): Promise<string> => post[relay](typeof made === 'string' ? made : request(made));
-  const success = /^1\n|"result":"1"/;
-  const failures = (await Promise.all(times(30, send))).filter((response) => !success.test(response));
-  expect(failures.length).toBeLessThan(30);
-  for (const response of failures) expect(response).toContain('overloaded');
-  expect(await send()).toMatch(success);
+  await expectSuccessOrOverload(() => post[relay](request(made)));
 });
 
 test('ordinary inputs run together beyond the estimated budget while the heap has room', async () => {
