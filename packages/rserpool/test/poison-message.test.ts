@@ -76,7 +76,7 @@ test.each(['TCP', 'SCTP'])(
   },
 );
 
-test('a poison request is given up although serve awaits close in finally', async () => {
+test.each([1, 2])('a poison request is given up despite %i awaited closes in finally', async (closes) => {
   const registrar = await startRegistrar();
   const received: string[] = [];
   for (let count = 0; count < 3; count++)
@@ -90,7 +90,7 @@ test('a poison request is given up although serve awaits close in finally', asyn
             await session.send(typeof JSON.parse(message.text()));
           }
         } finally {
-          await session.close();
+          for (let done = 0; done < closes; done++) await session.close();
         }
       },
     });

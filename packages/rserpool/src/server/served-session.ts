@@ -117,6 +117,7 @@ export class ServedSession
   readonly #checkSendOptions = ignoredSignalCheck((event, text) => this.#log('warn', event, text));
   /** `serve` has been called, and has not returned yet. */
   #isServing = false;
+  #closeResult: Promise<ServedSessionClosed> | undefined;
   #hasEmittedEnd = false;
   #hasReportedBacklog = false;
   #hasReportedSkippedState = false;
@@ -367,11 +368,11 @@ export class ServedSession
   // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- as above
   close<Result extends void>(): Result;
   close(): Promise<ServedSessionClosed> {
-    const mayBeFailing = this.#mayBeFailing;
-    this.#engine.close();
-    return mayBeFailing
+    this.#closeResult ??= this.#mayBeFailing
       ? Promise.resolve({ reason: 'closed-by-server', undelivered: [] })
       : this.#down.promise;
+    this.#engine.close();
+    return this.#closeResult;
   }
 
   /**
