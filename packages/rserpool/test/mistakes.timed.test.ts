@@ -112,6 +112,10 @@ const mistakes: readonly (readonly [title: string, code: string])[] = [
     "const session = await new PoolUser({ registrars }).openSession('Orders');\nawait session.send({ order: 1 });",
   ],
   [
+    'An empty request',
+    "const session = await new PoolUser({ registrars }).openSession('Orders');\nawait session.request('');",
+  ],
+  [
     'A closed session',
     "const session = await new PoolUser({ registrars }).openSession('Orders');\nawait session.close();\nawait session.send('order 1');",
   ],
