@@ -150,6 +150,7 @@ async function logOutBesideBlockedTab(logOut: string, initScript = ''): Promise<
     const { setItem } = Storage.prototype;
     const block = (ms) => { for (const end = Date.now() + ms; Date.now() < end; ); };
     Storage.prototype.setItem = function (name, text) {
+      if (name !== '/handler/shop') return setItem.call(this, name, text);
       Storage.prototype.setItem = setItem;
       this.setItem('writes', 'soon');
       block(1000);
@@ -191,7 +192,40 @@ async function logOutAfterUnseenWrite(remove: string): Promise<void> {
   await other.pressAndWait('add', 'mug');
   await loggedOut;
   await sleep(200);
-  await expect.poll(async () => (await viewOf(tab)).cart, { timeout: 15_000 }).not.toContain('tea');
+  // On a busy machine, the click can come after the logout and start the next session.
+  await expect.poll(async () => (await viewOf(tab)).cart, { timeout: 15_000 }).toBeOneOf([[], ['mug']]);
+}
+
+/** The other tab writes the entry alone, as an application or a client of release 0.4 does. */
+async function replaceTokenAfterClear(): Promise<void> {
+  const { tab, openAt } = await openShop('handler');
+  const other = await openAt('shop.test');
+  const read = "localStorage.getItem('/handler/shop')";
+  const store = (token: unknown): string => `localStorage.setItem('/handler/shop', ${JSON.stringify(token)})`;
+  const first = await tab.evaluate(read);
+  await tab.pressAndWait('add', 'mug');
+  const second = await tab.evaluate(read);
+  await expect.poll(() => other.evaluate(read)).toBe(second);
+  await tab.evaluate(`localStorage.clear(); ${store(first)}`);
+  await expect.poll(() => other.evaluate(read)).toBe(first);
+  await other.evaluate(store(second));
+  await sleep(200);
+  expect((await viewOf(tab)).cart).toEqual(['tea', 'mug']);
+}
+
+async function storeTokenAfterUnseenWrite(): Promise<void> {
+  const { tab, openAt } = await openShop('handler');
+  const other = await openAt('shop.test');
+  const stored = tab.evaluate(`{
+    const kept = localStorage.getItem('/handler/shop');
+    for (const end = Date.now() + 3000; Date.now() < end; );
+    localStorage.clear();
+    localStorage.setItem('/handler/shop', kept);
+  }`);
+  await other.pressAndWait('add', 'mug');
+  await stored;
+  await sleep(200);
+  expect((await viewOf(tab)).cart).toContain('tea');
 }
 
 async function restoreOnlyToken(): Promise<void> {
@@ -231,6 +265,8 @@ describe.skipIf(lacks(missingProgram('chromium', 'nginx', 'openssl'), missingLin
     test('Stop counts although the page is reloaded before it gets the lock', stopWithoutTurn);
     test('two tabs lose no click, and bring nothing back that one has cleared', raceTabs, 300_000);
     test('two tabs continue a session whose token alone the application puts back', restoreOnlyToken);
+    test('a token that another tab stores after clear() stays', replaceTokenAfterClear);
+    test('a token that is stored after clear() outlasts an earlier write', storeTokenAfterUnseenWrite);
     describe.each(['clear()', "removeItem('/handler/shop')"])('%s', (remove) => {
       test('is not undone by an earlier write', () => logOutAfterUnseenWrite(remove));
       test('is not undone by a blocked tab', () => logOutBesideBlockedTab(remove));

@@ -1,7 +1,7 @@
 import { clearSession } from 'rserpool/browser';
 import { expect, test } from 'vitest';
 import { deferred } from '../src/waiting.ts';
-import { appOf, failureOf, itemsOf, Store, type Send } from './web-app.ts';
+import { appOf, failureOf, itemsOf, Store, type Send, url } from './web-app.ts';
 
 /** One tab's `localStorage`. Tabs share the data, but not the object. */
 function localStorageOf(data: Store) {
@@ -73,4 +73,26 @@ test("a logged-out stream does not report the next user's call as its own unfini
   world.isDown = true;
   expect(await failureOf(itemsOf(tab().ask(5)))).toMatchObject({ unfinished: true });
   expect(await failureOf(itemsOf(stream))).toEqual({ code: 'closed' });
+});
+
+test('a storage that cannot be read fails the first call, not the opening of the session', async () => {
+  const { open, storage } = appOf();
+  const getItem = (): never => {
+    throw new Error('access denied');
+  };
+  const app = open().session({ storage: { ...localStorageOf(storage), getItem } });
+  await expect(app.add('tea')).rejects.toThrow('access denied');
+});
+
+test('a session continues in a storage that has no room for another entry', async () => {
+  const { open, storage } = appOf();
+  const local = localStorageOf(storage);
+  const app = open().session({ storage: local });
+  await app.add('tea');
+  storage.removeItem(`${url}#rserpool#update`);
+  local.setItem = (name, text) => {
+    if (!storage.getItem(name)) throw new Error('quota exceeded');
+    storage.setItem(name, text);
+  };
+  expect(await app.add('mug')).toBe(2);
 });

@@ -27,7 +27,7 @@ interface CallBarrier {
  *
  * - If the write reaches the storage after the logout, the writing tab gets the event of a removal, but still finds the entry.
  * - If it arrives just before `localStorage.clear()`, Chromium still applies it to the clearing tab's cached copy. That tab gets the event
- *   of an update, but no longer finds the session's id.
+ *   of an update, but no longer finds the session's id. This counts only for announced updates, since other writers may not store an id.
  *
  * Both can also happen if another tab clears and restores the storage. Then an event follows that reports the entry's creation.
  */
@@ -37,8 +37,8 @@ export class LogoutGuard {
   readonly #barrier: CallBarrier;
   /** This page's last write. Undefined if that started a new session. */
   #update: Update | undefined;
-  /** Whether the id existed at the last write or event. */
-  #hadId: boolean;
+  /** Another tab's client has announced the entry's next event. */
+  #isAnnounced = false;
   /** Defined while it is unknown who has brought the entry back. */
   #decide: ((verdict: 'keep' | 'remove') => void) | undefined;
 
@@ -47,26 +47,26 @@ export class LogoutGuard {
     this.#name = name;
     this.#barrier = barrier;
     const entry = new StoredEntry(storage, name);
-    this.#hadId = entry.hasId;
     page.addEventListener?.('storage', ({ storageArea, key, oldValue, newValue }) => {
-      if (storageArea !== storage || (key ?? name) !== name) return;
+      if (storageArea !== storage) return;
+      if (key === entry.announcementKey) this.#isAnnounced = !!newValue;
+      if ((key ?? name) !== name) return;
       if (!newValue) this.#onRemoval();
       else if (!oldValue) this.#decide?.('keep');
-      else if (this.#hadId && !entry.hasId) this.#removeUnlessRestored('');
-      this.#hadId = entry.hasId;
+      else if (this.#isAnnounced && !entry.hasId && storage.getItem(name) === newValue)
+        this.#removeUnlessRestored('');
+      this.#isAnnounced = false;
     });
     page.addEventListener?.('pagehide', () => this.#decide?.('remove'));
   }
 
   onCreate(): void {
     this.#update = undefined;
-    this.#hadId = true;
   }
 
   onUpdate(id: string | undefined, text: string): void {
     const update = { id, text, raceEndMs: Infinity };
     this.#update = update;
-    this.#hadId = true;
     // A blocked page gets no events, so the time counts from when it runs again.
     setTimeout(() => (update.raceEndMs = performance.now() + raceMs), 0);
   }
