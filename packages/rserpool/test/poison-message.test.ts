@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { SessionEngine } from '@rserpool/core';
 import type { AssociationHandler, ElementSelector, FailoverStarted } from '@rserpool/core';
 import { until } from '@rserpool/testkit/until';
@@ -98,4 +99,22 @@ test.each([1, 2])('a poison request is given up despite %i awaited closes in fin
   await expect(session.request('{')).rejects.toMatchObject({ code: 'no-element' });
   expect((await session.request('1')).text()).toBe('number');
   expect(received).toEqual(['{', '{', '1']);
+});
+
+test('a request is given up if serve fails before it reads, and closes in finally', async () => {
+  const registrar = await startRegistrar();
+  for (let count = 0; count < 3; count++)
+    await startElement([registrar], {
+      pool: 'Orders',
+      async serve(session) {
+        try {
+          await sleep(50);
+          throw new Error('the database is down');
+        } finally {
+          await session.close();
+        }
+      },
+    });
+  const session = await newUser([registrar]).openSession('Orders', { maxDeliveryAttempts: 2 });
+  await expect(session.request('tea')).rejects.toThrow('every server failed on the request');
 });

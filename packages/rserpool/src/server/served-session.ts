@@ -359,7 +359,7 @@ export class ServedSession
 
   /**
    * Delivers what was sent, then ends the session here. A user that has not finished continues at another element. The promise resolves with
-   * the undelivered messages, and never rejects. If `serve` has not answered any message that it has read, it resolves at once.
+   * the undelivered messages, and never rejects. If `serve` is running and has sent nothing, it resolves at once.
    * @typeParam Result is inferred, so that a function that returns `void` can return this call
    */
   // oxlint-disable-next-line typescript/no-invalid-void-type, typescript/no-unnecessary-type-parameters -- released programs use the result as `void`
@@ -376,12 +376,12 @@ export class ServedSession
   }
 
   /**
-   * `serve` has left a message unanswered, and may be closing in `finally`. Its exception must abort the session before the close completes,
+   * `serve` has sent nothing, and may be closing in `finally`. Its exception must abort the session before the close completes,
    * or the client would not count a poison message against `maxDeliveryAttempts`.
    */
   get #mayBeFailing(): boolean {
     const isOpen = this.#endReason === undefined && !this.#engine.wasEndedHere;
-    return isOpen && this.#isServing && !this.#hasSent && this.#inbox.readCount > 0;
+    return isOpen && this.#isServing && !this.#hasSent;
   }
 
   /** Ends the session at once. The client treats this as a server failure, and fails over. */
