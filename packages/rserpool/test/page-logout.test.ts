@@ -1,7 +1,7 @@
 import { clearSession } from 'rserpool/browser';
 import { expect, test } from 'vitest';
 import { deferred } from '../src/waiting.ts';
-import { appOf, failureOf, itemsOf, Store, type Send, url } from './web-app.ts';
+import { appOf, failureOf, itemsOf, Store, type Send } from './web-app.ts';
 
 /** One tab's `localStorage`. Tabs share the data, but not the object. */
 function localStorageOf(data: Store) {
@@ -84,15 +84,11 @@ test('a storage that cannot be read fails the first call, not the opening of the
   await expect(app.add('tea')).rejects.toThrow('access denied');
 });
 
-test('a session continues in a storage that has no room for another entry', async () => {
+test('a call changes only one entry, so calls from storage listeners do not multiply', async () => {
   const { open, storage } = appOf();
-  const local = localStorageOf(storage);
-  const app = open().session({ storage: local });
+  const app = open().session({ storage: localStorageOf(storage), name: 'cart' });
   await app.add('tea');
-  storage.removeItem(`${url}#rserpool#update`);
-  local.setItem = (name, text) => {
-    if (!storage.getItem(name)) throw new Error('quota exceeded');
-    storage.setItem(name, text);
-  };
-  expect(await app.add('mug')).toBe(2);
+  const before = new Map(storage);
+  await app.add('mug');
+  expect([...storage.keys()].filter((name) => storage.get(name) !== before.get(name))).toEqual(['cart']);
 });

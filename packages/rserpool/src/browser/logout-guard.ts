@@ -1,12 +1,25 @@
 import { StoredEntry } from './stored-entry.ts';
+import { sleep } from './timers.ts';
 import type { SessionStore } from './types.ts';
+import { holdShared, logoutLockOf, markOutdated } from './web-locks.ts';
+import type { Locks } from './web-locks.ts';
 
 /** A removal that is reported this soon after a write may have raced with it, even if the entry has changed since. */
 const raceMs = 2_000;
 /** Lets the page handle the `storage` events that are already queued. */
 const queuedEventsMs = 20;
+/** How long calls wait for an announcement that arrives after its `storage` event. */
+const announcementDelayMs = 100;
+
+export interface Channel {
+  postMessage(text: string): void;
+  addEventListener(type: 'message', listener: (event: { data: unknown }) => void): void;
+  /** Exists in Node, where a channel would keep a test with a simulated DOM running. */
+  unref?(): void;
+}
 
 const page = globalThis as {
+  navigator?: { locks?: Locks };
   addEventListener?(type: 'storage' | 'pagehide', listener: (event: Record<string, unknown>) => void): void;
 };
 
@@ -14,12 +27,6 @@ interface Update {
   readonly id: string | undefined;
   readonly text: string;
   raceEndMs: number;
-}
-
-/** Keeps the calls of all tabs from using an entry that may have come back. */
-interface CallBarrier {
-  blockUntil(decided: Promise<void>): void;
-  markOutdated(stamp: string): void;
 }
 
 /**
@@ -34,28 +41,35 @@ interface CallBarrier {
 export class LogoutGuard {
   readonly #storage: SessionStore;
   readonly #name: string;
-  readonly #barrier: CallBarrier;
   /** This page's last write. Undefined if that started a new session. */
   #update: Update | undefined;
-  /** Another tab's client has announced the entry's next event. */
-  #isAnnounced = false;
+  /** Announces the client's updates to other tabs. A side entry would double the application's `storage` events. */
+  readonly #channel: Channel | undefined;
+  #announcedText: unknown;
+  /** The last event's update, if the id was missing then. */
+  #textWithoutId: unknown;
   /** Defined while it is unknown who has brought the entry back. */
   #decide: ((verdict: 'keep' | 'remove') => void) | undefined;
 
-  constructor(storage: SessionStore, name: string, barrier: CallBarrier) {
+  constructor(storage: SessionStore, name: string, channel: Channel | undefined) {
     this.#storage = storage;
     this.#name = name;
-    this.#barrier = barrier;
-    const entry = new StoredEntry(storage, name);
+    this.#channel = channel;
+    channel?.unref?.();
+    channel?.addEventListener('message', ({ data }) => {
+      this.#announcedText = data;
+      this.#removeIfAnnounced();
+    });
     page.addEventListener?.('storage', ({ storageArea, key, oldValue, newValue }) => {
-      if (storageArea !== storage) return;
-      if (key === entry.announcementKey) this.#isAnnounced = !!newValue;
-      if ((key ?? name) !== name) return;
+      if (storageArea !== storage || (key ?? name) !== name) return;
+      this.#textWithoutId = undefined;
       if (!newValue) this.#onRemoval();
       else if (!oldValue) this.#decide?.('keep');
-      else if (this.#isAnnounced && !entry.hasId && storage.getItem(name) === newValue)
-        this.#removeUnlessRestored('');
-      this.#isAnnounced = false;
+      else if (!new StoredEntry(storage, name).hasId) {
+        this.#textWithoutId = newValue;
+        this.#blockCallsUntil(sleep(announcementDelayMs));
+        this.#removeIfAnnounced();
+      }
     });
     page.addEventListener?.('pagehide', () => this.#decide?.('remove'));
   }
@@ -67,8 +81,15 @@ export class LogoutGuard {
   onUpdate(id: string | undefined, text: string): void {
     const update = { id, text, raceEndMs: Infinity };
     this.#update = update;
+    this.#channel?.postMessage(text);
     // A blocked page gets no events, so the time counts from when it runs again.
     setTimeout(() => (update.raceEndMs = performance.now() + raceMs), 0);
+  }
+
+  #removeIfAnnounced(): void {
+    const text = this.#textWithoutId;
+    if (text === this.#announcedText && text === this.#storage.getItem(this.#name))
+      this.#removeUnlessRestored('');
   }
 
   #onRemoval(): void {
@@ -89,7 +110,12 @@ export class LogoutGuard {
         if (verdict === 'remove') this.#remove(writtenId);
       };
     });
-    this.#barrier.blockUntil(decided);
+    this.#blockCallsUntil(decided);
+  }
+
+  /** Keeps the calls of all tabs from using an entry that may have come back. */
+  #blockCallsUntil(decided: Promise<unknown>): void {
+    holdShared(page.navigator?.locks, logoutLockOf(this.#name), () => decided);
   }
 
   #remove(writtenId: string | undefined): void {
@@ -99,6 +125,6 @@ export class LogoutGuard {
     if (id === undefined || (id !== '' && id !== writtenId)) return;
     entry.read();
     this.#storage.removeItem?.(this.#name);
-    this.#barrier.markOutdated(entry.stamp);
+    markOutdated(page.navigator?.locks, entry.stamp);
   }
 }

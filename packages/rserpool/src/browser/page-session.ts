@@ -1,9 +1,12 @@
 import { warnOnce } from './check-options.ts';
 import { LogoutGuard } from './logout-guard.ts';
+import type { Channel } from './logout-guard.ts';
 import { StoredEntry } from './stored-entry.ts';
 import type { Head } from './stored-entry.ts';
 import { sleep } from './timers.ts';
 import type { SessionOptions, SessionStore } from './types.ts';
+import { logoutLockOf, markOutdated } from './web-locks.ts';
+import type { Locks } from './web-locks.ts';
 
 /** What the sessions of one entry share within a page. */
 interface Shared {
@@ -18,19 +21,14 @@ interface Shared {
   readonly logoutGuard?: LogoutGuard;
 }
 
-interface Locks {
-  request(name: string, options: { mode?: 'shared' }, hold: () => Promise<unknown>): Promise<unknown>;
-  query(): Promise<{ held: { name: string }[] }>;
-}
-
-const page = globalThis as {
+const page = globalThis as unknown as {
+  BroadcastChannel?: new (name: string) => Channel;
   document?: unknown;
+  localStorage?: unknown;
   sessionStorage?: unknown;
   navigator?: { locks?: Locks };
 };
 const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
-/** A tab can get a lock before it sees what the last holder has stored. So for this long, that one keeps a lock named after what it has replaced. */
-const outdatedMs = 2_000;
 const lookAgainMs = 5;
 const tokenPrefix = /^s\d\./;
 const tokenWithJournal = /^(s2\.[^.]+|s3\.[^.]+\.[^.]+)\.(.+)/;
@@ -56,7 +54,8 @@ export class PageSession {
     this.#from = from ?? undefined;
     this.#expectsNoEntry = this.#from !== undefined && isMissing(this.entry);
     this.#shared = storage ? sharedOf(storage, name) : { removals: 0, onClear: new Set() };
-    this.#locks = storage && page.document && !isOfTab(storage) ? page.navigator?.locks : undefined;
+    this.#locks =
+      storage && page.document && !isBuiltIn(storage, 'sessionStorage') ? page.navigator?.locks : undefined;
   }
 
   /** Grows when the entry is removed, as at a logout. What was begun before must not go on in the next user's session. */
@@ -187,31 +186,21 @@ function sharedOf(storage: SessionStore, name: string): Shared {
   const shared = byName.get(name) ?? {
     removals: 0,
     onClear: new Set(),
-    logoutGuard: new LogoutGuard(storage, name, {
-      blockUntil: (decided) => holdShared(page.navigator?.locks, logoutLockOf(name), () => decided),
-      markOutdated: (stamp) => markOutdated(page.navigator?.locks, stamp),
-    }),
+    logoutGuard: new LogoutGuard(storage, name, openChannel(storage, name)),
   };
   sharedByStorage.set(storage, byName.set(name, shared));
   return shared;
 }
 
-/** Makes other tabs wait while their copy of the storage still has this version of the entry. */
-function markOutdated(locks: Locks | undefined, stamp: string): void {
-  holdShared(locks, stamp, () => sleep(outdatedMs));
+/** Undefined unless other tabs share the storage. */
+function openChannel(storage: SessionStore, name: string): Channel | undefined {
+  if (!page.document || !isBuiltIn(storage, 'localStorage')) return undefined;
+  return page.BroadcastChannel && new page.BroadcastChannel(`rserpool ${name}`);
 }
 
-function logoutLockOf(name: string): string {
-  return `rserpool-logout ${name}`;
-}
-
-function holdShared(locks: Locks | undefined, name: string, hold: () => Promise<unknown>): void {
-  locks?.request(name, { mode: 'shared' }, hold).catch(() => undefined); // a sandbox rejects locks
-}
-
-function isOfTab(storage: SessionStore): boolean {
+function isBuiltIn(storage: SessionStore, kind: 'localStorage' | 'sessionStorage'): boolean {
   try {
-    return storage === page.sessionStorage;
+    return storage === page[kind];
   } catch {
     return false; // the browser blocks its storages, so this is the application's own
   }

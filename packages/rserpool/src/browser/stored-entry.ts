@@ -85,11 +85,6 @@ export class StoredEntry {
     return this.#isOfBrowser && this.#storage?.getItem(this.#keyOf('#id')) !== null;
   }
 
-  /** Changes before each update, so that other tabs can tell the client's writes from the application's. */
-  get announcementKey(): string {
-    return this.#keyOf('#update');
-  }
-
   get #isOfBrowser(): boolean {
     return Object.prototype.toString.call(this.#storage) === '[object Storage]';
   }
@@ -142,10 +137,8 @@ export class StoredEntry {
       if (!isThere) this.#set(slot, whole.slice(0, -tailLength));
     }
     const first = slot ? token.replace(wholePart, `$1${slot}${whole.slice(-tailLength)}`) : token;
-    const text = [first, call, position, JSON.stringify(steps)].join('\n').trimEnd();
-    if (this.#isOfBrowser && this.#text && text !== this.#text) this.#announceUpdate();
     if (beginsJournal) this.#dropJournal();
-    this.#set('', text);
+    this.#set('', [first, call, position, JSON.stringify(steps)].join('\n').trimEnd());
     this.#text = this.#get('');
     this.head = { ...head, token };
     if (!steps) this.#dropJournal();
@@ -159,7 +152,7 @@ export class StoredEntry {
     for (const marker of this.#markers()) this.#remove(marker);
     this.#remove('');
     this.#dropJournal();
-    for (const side of ['#a', '#b', '#update']) if (this.#get(side)) this.#remove(side);
+    for (const side of ['#a', '#b']) if (this.#get(side)) this.#remove(side);
     if (this.hasId) this.#remove('#id');
     this.head = { token: '' };
     this.#text = '';
@@ -193,14 +186,6 @@ export class StoredEntry {
     if (this.#get(next)) this.#remove(next);
     this.#set(`#${this.journal.length}`, segments);
     this.journal.push(segments);
-  }
-
-  #announceUpdate(): void {
-    try {
-      this.#set('#update', String(Math.random()));
-    } catch {
-      // A full storage may still have room for the update itself.
-    }
   }
 
   /** From its end, so that whatever remains of it can be found. */
