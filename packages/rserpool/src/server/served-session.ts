@@ -411,7 +411,7 @@ export class ServedSession
     const { readCount, unreadCount } = this.#inbox;
     if (!this.#isServing || this.#wasRejected || readCount === 0 || unreadCount > 0) return;
     const text =
-      "the drain has ended before 'serve' returned; its work is lost if the process exits first, so raise the drain's timeout or 'processingTimeoutMs'";
+      "the drain has ended before 'serve' returned; its work is lost if the process exits first, so raise the drain's timeout or 'processingTimeoutMs'; if 'serve' itself awaits the drain, remove that 'await'";
     this.#log('warn', 'work unfinished', text);
   }
 
