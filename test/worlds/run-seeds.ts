@@ -13,7 +13,7 @@ export const huntOptions = {
 
 /** What a worker is asked to run. */
 export interface SeedTask {
-  readonly worlds: 'mixed' | 'sctp' | 'calls' | 'steps' | 'protection';
+  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'steps' | 'protection';
   readonly seed: number;
   /** Mixed worlds: minutes with faults; calls and steps: seconds; SCTP: a factor. */
   readonly length: number;

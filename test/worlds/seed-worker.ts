@@ -1,4 +1,4 @@
-import { compareProtection, runCallWorld, runMixedWorld, runSctpWorld } from '@rserpool/testkit';
+import { compareProtection, runCallWorld, runMixedWorld, runPartitionWorld, runSctpWorld } from '@rserpool/testkit';
 import { WorldViolation } from '@rserpool/world';
 import type { VirtualClock } from '@rserpool/world';
 import type { SeedOutcome, SeedTask } from './run-seeds.ts';
@@ -20,6 +20,7 @@ const runWorld = {
         return {};
       },
     }),
+  partitions: (seed: number) => runPartitionWorld(seed),
   sctp: (seed: number, length: number, digest: boolean) => runSctpWorld(seed, { length, digest }),
   calls: (seed: number, seconds: number) => runCallWorld(seed, { seconds }),
   protection: (seed: number) => compareProtection(seed),

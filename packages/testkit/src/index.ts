@@ -16,3 +16,5 @@ export * from './sctp-world/run-sctp-world.ts';
 export { sctpWorldTrace } from './sctp-world/sctp-world-trace.ts';
 export { noCounts, sctpCountNames } from './sctp-world/sctp-world-statistics.ts';
 export type { SctpWorldCounts } from './sctp-world/sctp-world-statistics.ts';
+export { enumeratedPartitions } from './partition-world/partition-plan.ts';
+export * from './partition-world/run-partition-world.ts';

@@ -26,6 +26,13 @@ export interface CallCounts {
   repeated: number;
 }
 
+export function noCallCounts(): CallCounts {
+  return {
+    ...{ done: 0, failed: 0, withdrawn: 0, doneLate: 0, gaveUp: 0, unknown: 0, perhapsDone: 0 },
+    ...{ items: 0, repeated: 0, thrown: 0, refused: 0, failovers: 0 },
+  };
+}
+
 export const brokenServer = { code: 'failed', message: 'the server is broken' };
 
 export const itemsOfStream = 100;

@@ -6,7 +6,7 @@ import { ailments } from './ailments.ts';
 import { CallLedger } from './call-ledger.ts';
 import { currentSide, timeouts, version1Side } from './calling-sides.ts';
 import { CountingCaller } from './counting-caller.ts';
-import { CountingCalls } from './counting-calls.ts';
+import { CountingCalls, noCallCounts } from './counting-calls.ts';
 import type { CallCounts, CallMethod } from './counting-calls.ts';
 
 export interface CallWorldOptions {
@@ -58,12 +58,7 @@ class CallWorld {
   readonly #isOverSctp: boolean;
   readonly #invitesComparison: boolean;
   readonly #sessions: CountingCaller[] = [];
-  readonly #counts: CallCounts = {
-    ...{ done: 0, failed: 0, withdrawn: 0, doneLate: 0, gaveUp: 0, unknown: 0, perhapsDone: 0 },
-    ...{ items: 0, repeated: 0, thrown: 0 },
-    refused: 0,
-    failovers: 0,
-  };
+  readonly #counts = noCallCounts();
   /** Has another key than the others, so that no session can move from them to it. */
   readonly #stranger: string | undefined;
   #isDisturbed = true;

@@ -5,16 +5,15 @@ import type {
   PoolWorld,
   ProcessChange,
   ProcessEvent,
+  RegistrarProcess,
   UserProcess,
   WorldProcess,
 } from '@rserpool/world';
 import { Invariant } from './invariant.ts';
 import type { WorldRules } from './invariant.ts';
+import { ReachableServers } from './reachable-servers.ts';
 import type { LedgerEntry, SessionLedger } from './session-ledger.ts';
 import { servingElements } from './views.ts';
-
-/** Nothing is due in less. */
-const worthALookMs = 10_000;
 
 /** What answers told a user of one pool. */
 interface Listing {
@@ -24,12 +23,18 @@ interface Listing {
   readonly news: number[];
 }
 
+/** A reason why a session must make progress. */
+interface Grant {
+  readonly sinceMs: number;
+  /** The longest wait for an answer that began at this time. */
+  boundMs(waitsSinceMs: number): number;
+}
+
 /**
- * Also while there are faults: a session makes progress where the world grants it. It does where for a whole bound
+ * A session makes progress during faults, if its client can reach a serving server that does not send it away. There are two bounds:
  *
- * - its user was not suspended, and had the same home registrar,
- * - and one element of its pool served, was not suspended, was listed by every answer that the user got, did not send the user
- *   away, and nothing befell the paths between the two.
+ * - One holds whatever the client was told: it is connected to the server, or can reach a registrar that lists it.
+ * - A shorter one holds if the client has kept its home registrar, and every answer has listed the server.
  *
  * What happens to all others does not matter. Any answer is progress.
  */
@@ -37,24 +42,25 @@ export class ProgressUnderFaults extends Invariant {
   readonly name = 'progress-under-faults';
   readonly #ledger: SessionLedger;
   readonly #rules: WorldRules;
-  /** When a process started, or went on after it was suspended. */
-  readonly #undisturbedSinceMs = new WeakMap<WorldProcess, number>();
+  readonly #reachable: ReachableServers;
   readonly #homeSinceMs = new WeakMap<WorldProcess, number>();
   readonly #listings = new WeakMap<WorldProcess, Map<string, Listing>>();
   /** By session and element: when the element last sent it away. */
   readonly #sentAwayMs = new WeakMap<LedgerEntry, Map<number, number>>();
-  /** How often a session was looked at that had been granted progress for more than its bound. */
-  looks = 0;
 
   constructor(world: PoolWorld, ledger: SessionLedger, rules: WorldRules) {
     super(world);
     this.#ledger = ledger;
     this.#rules = rules;
+    this.#reachable = new ReachableServers(world);
   }
 
   override onProcess(process: WorldProcess, change: ProcessChange): void {
-    if (change === 'started' || change === 'resumed')
-      this.#undisturbedSinceMs.set(process, this.world.clock.nowMs);
+    this.#reachable.onProcess(process, change);
+  }
+
+  override afterRegistrarEvent(registrar: RegistrarProcess): void {
+    this.#reachable.afterRegistrarEvent(registrar);
   }
 
   override onEvent(by: WorldProcess, event: ProcessEvent): void {
@@ -83,66 +89,74 @@ export class ProgressUnderFaults extends Invariant {
 
   override now(): void {
     if (this.#rules.mangled) return;
-    const serving = servingElements(this.world).filter(({ node }) => !node.holding);
+    const serving = servingElements(this.world);
     for (const entry of this.#ledger.entries.values()) {
-      const { user, pool } = entry;
-      if (!user.alive || user.node.holding || user.engine.state.home === undefined) continue;
-      for (const element of serving) if (element.options.pool === pool) this.#check(entry, element);
-    }
-  }
-
-  #check(entry: LedgerEntry, element: ElementProcess): void {
-    const { user, open, pool, application, number } = entry;
-    const { nowMs } = this.world.clock;
-    const listing = this.#listings.get(user)?.get(pool);
-    const grantedSinceMs = this.#grantedSinceMs(entry, element, listing);
-    if (listing === undefined || nowMs - grantedSinceMs < worthALookMs) return;
-    const [[request, askedMs] = [0, Infinity]] = open;
-    const waitsSinceMs = Math.max(grantedSinceMs, askedMs, entry.answeredMs);
-    const toTry = listing.sinceMs.size + listing.news.filter((newsMs) => newsMs >= waitsSinceMs).length;
-    const boundMs = this.#boundMs(user, number, toTry);
-    if (nowMs - grantedSinceMs > boundMs) this.looks++;
-    if (nowMs - waitsSinceMs <= boundMs) return;
-    const waitedMs = (nowMs - waitsSinceMs).toFixed(0);
-    this.violated(
-      `request ${request} of ${application.lineage} (${pool}) waits, though ${element.name} was there for ${waitedMs} ms`,
-    );
-  }
-
-  #grantedSinceMs(entry: LedgerEntry, element: ElementProcess, listing: Listing | undefined): number {
-    const { user } = entry;
-    return Math.max(
-      listing?.sinceMs.get(element.elementId) ?? Infinity,
-      this.#homeSinceMs.get(user) ?? Infinity,
-      this.#undisturbedSinceMs.get(user) ?? Infinity,
-      this.#undisturbedSinceMs.get(element) ?? Infinity,
-      this.#sentAwayMs.get(entry)?.get(element.elementId) ?? -Infinity,
-      this.#pathsSinceMs(user, element),
-    );
-  }
-
-  /** Since when nothing has befallen any path between two processes; Infinity where something does now. */
-  #pathsSinceMs(user: WorldProcess, element: WorldProcess): number {
-    let sinceMs = -Infinity;
-    for (const near of user.node.addresses) {
-      for (const far of element.node.addresses) {
-        const link = this.world.network.link(near, far);
-        if (link.isCut || !link.isPlain) return Infinity;
-        sinceMs = Math.max(sinceMs, link.changedAtMs);
+      if (!entry.user.alive || entry.open.size === 0) continue;
+      const servers = serving.filter(({ options }) => options.pool === entry.pool);
+      for (const element of servers) {
+        this.#check(entry, element, this.#grantOfWorld(entry, element, servers.length));
+        this.#check(entry, element, this.#grantOfAnswers(entry, element));
       }
     }
-    return sinceMs;
   }
 
-  /** An element is lost or silent, a round of all others fails, and one of the wait between two rounds; by clocks that differ. */
-  #boundMs(user: UserProcess, session: number, toTry: number): number {
-    const { requestTimeoutMs } = { ...poolUserDefaults, ...user.options };
-    const { connectTimeoutMs, retryDelayMs, silenceTimeoutMs } = {
-      ...sessionDefaults,
-      ...user.optionsOf(session),
-    };
-    const { failureDetectionMs } = this.world.network;
-    const roundMs = toTry * (connectTimeoutMs + requestTimeoutMs);
-    return 1.02 * (failureDetectionMs + silenceTimeoutMs + roundMs + retryDelayMs.max) + 5_000;
+  #check(entry: LedgerEntry, element: ElementProcess, grant: Grant | undefined): void {
+    if (grant === undefined) return;
+    const { open, pool, application, answeredMs } = entry;
+    const [[request, askedMs] = [0, Infinity]] = open;
+    const sentAwayMs = this.#sentAwayMs.get(entry)?.get(element.elementId) ?? -Infinity;
+    const waitsSinceMs = Math.max(grant.sinceMs, sentAwayMs, askedMs, answeredMs);
+    const waitedMs = this.world.clock.nowMs - waitsSinceMs;
+    if (waitedMs <= grant.boundMs(waitsSinceMs)) return;
+    this.violated(
+      `request ${request} of ${application.lineage} (${pool}) waits, though ${element.name} was there for ${waitedMs.toFixed(0)} ms`,
+    );
   }
+
+  /** The client may have to try every server, and to look for a registrar. */
+  #grantOfWorld(entry: LedgerEntry, element: ElementProcess, serverCount: number): Grant {
+    const { user, pool } = entry;
+    const connectedSinceMs = [...this.#ledger.entries.values()].flatMap((other) => {
+      const isThere = other.application.session.state.element?.elementId === element.elementId;
+      return other.user === user && other.pool === pool && isThere ? other.connectedMs : [];
+    });
+    const { huntTimeoutMs } = { ...poolUserDefaults, ...user.options };
+    return {
+      sinceMs: this.#reachable.sinceMs(user, element, Math.min(...connectedSinceMs)),
+      boundMs: (waitsSinceMs) =>
+        huntTimeoutMs + boundMs(user, entry.number, serverCount + this.#newsSince(entry, waitsSinceMs)),
+    };
+  }
+
+  #grantOfAnswers(entry: LedgerEntry, element: ElementProcess): Grant | undefined {
+    const { user, pool } = entry;
+    const listing = this.#listings.get(user)?.get(pool);
+    if (listing === undefined || user.engine.state.home === undefined) return undefined;
+    return {
+      sinceMs: Math.max(
+        listing.sinceMs.get(element.elementId) ?? Infinity,
+        this.#homeSinceMs.get(user) ?? Infinity,
+        this.#reachable.linkedSinceMs(user, element),
+      ),
+      boundMs: (waitsSinceMs) =>
+        boundMs(user, entry.number, listing.sinceMs.size + this.#newsSince(entry, waitsSinceMs)),
+    };
+  }
+
+  #newsSince({ user, pool }: LedgerEntry, sinceMs: number): number {
+    const news = this.#listings.get(user)?.get(pool)?.news ?? [];
+    return news.filter((newsMs) => newsMs >= sinceMs).length;
+  }
+}
+
+/** An element is lost or silent, a round of all others fails, and one of the wait between two rounds; by clocks that differ. */
+function boundMs(user: UserProcess, session: number, toTry: number): number {
+  const { requestTimeoutMs } = { ...poolUserDefaults, ...user.options };
+  const { connectTimeoutMs, retryDelayMs, silenceTimeoutMs } = {
+    ...sessionDefaults,
+    ...user.optionsOf(session),
+  };
+  const { failureDetectionMs } = user.world.network;
+  const roundMs = toTry * (connectTimeoutMs + requestTimeoutMs);
+  return 1.02 * (failureDetectionMs + silenceTimeoutMs + roundMs + retryDelayMs.max) + 5_000;
 }
