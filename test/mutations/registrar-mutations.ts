@@ -20,14 +20,14 @@ export const registrarMutations: readonly Mutation[] = [
     name: 'removal-not-replicated',
     broken: 'peers are not told of deregistrations and dead elements',
     file: 'registrar/element-changes.ts',
-    from: '    if (element.homeRegistrarId === this.#core.id) this.#core.enrp.updates.delete(element);\n',
+    from: '    if (element.homeRegistrarId === this.#core.id) this.#core.enrp.updates.delete(element, isLost);\n',
     to: '',
   },
   {
     name: 'removal-by-home-ignored',
     broken: 'removals that a peer announces are not carried out',
     file: 'registrar/enrp/handle-update.ts',
-    from: "    else if (element !== undefined) this.#core.changes.remove(element, 'removed-by-home');\n",
+    from: "    else if (element !== undefined)\n      this.#core.changes.remove(element, 'removed-by-home', message.isLost === true);\n",
     to: '',
   },
   {

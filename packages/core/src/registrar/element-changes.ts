@@ -8,6 +8,7 @@ import { elementBytes } from './message-size.ts';
 import type { RegistrarCore } from './registrar-core.ts';
 import type { RemovalReason } from './registrar-event.ts';
 import { workInSlices } from './sliced-work.ts';
+import { isWithdrawal } from './withdrawals.ts';
 
 const inconsistencies: readonly number[] = [
   CauseCode.inconsistentPolicy,
@@ -75,10 +76,13 @@ export class ElementChanges {
     this.#core.enrp.updates.add(element);
   }
 
-  /** Removes an element. Tells the peers if it is an own one. */
-  remove(element: Element, reason: RemovalReason): void {
+  /**
+   * Removes an element. Tells the peers if it is an own one.
+   * @param isLost the element may still be serving, out of its registrar's reach
+   */
+  remove(element: Element, reason: RemovalReason, isLost = !isWithdrawal(reason)): void {
     this.#core.handlespace.remove(element);
-    this.left(element, reason);
+    this.left(element, reason, isLost);
   }
 
   /**
@@ -101,8 +105,9 @@ export class ElementChanges {
   }
 
   /** An element has just left the handlespace. */
-  left(element: Element, reason: RemovalReason): void {
-    if (element.homeRegistrarId === this.#core.id) this.#core.enrp.updates.delete(element);
+  left(element: Element, reason: RemovalReason, isLost = !isWithdrawal(reason)): void {
+    if (element.homeRegistrarId === this.#core.id) this.#core.enrp.updates.delete(element, isLost);
+    this.#core.withdrawals.elementLeft(element, isLost);
     this.#core.asap.subscriptions.poolChanged(element.pool.handle);
     this.#core.asap.elementLeft(element, reason);
     if (!isUnfit(element)) this.#reportRemoval(element, reason);

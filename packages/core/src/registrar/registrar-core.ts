@@ -6,6 +6,7 @@ import { ElementChanges } from './element-changes.ts';
 import { EnrpSide } from './enrp/enrp-side.ts';
 import type { RegistrarHost, RegistrarSettings } from './registrar-options.ts';
 import { RegistrarStatistics } from './registrar-statistics.ts';
+import { Withdrawals } from './withdrawals.ts';
 
 /**
  * The inside of a registrar. Each part gets this object and uses it to reach the other parts, as in `core.asap.monitor`
@@ -19,6 +20,7 @@ export class RegistrarCore {
   readonly handlespace: Handlespace;
   readonly statistics = new RegistrarStatistics();
   readonly changes: ElementChanges;
+  readonly withdrawals: Withdrawals;
   readonly asap: AsapSide;
   readonly enrp: EnrpSide;
   /** The field for messages that name the operation scope. */
@@ -41,6 +43,7 @@ export class RegistrarCore {
       onExpired: (element) => this.changes.left(element, 'expired'),
     });
     this.changes = new ElementChanges(this);
+    this.withdrawals = new Withdrawals(host, this.handlespace);
     this.asap = new AsapSide(this);
     this.enrp = new EnrpSide(this);
   }

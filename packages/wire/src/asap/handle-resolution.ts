@@ -20,7 +20,7 @@ import { registrarsFlag } from './server-announce.ts';
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
  *   +---------------+---------------+-------------------------------+
- *   |  Type = 0x05  |N|L|0|0|0|0|0|S|        Message Length         |
+ *   |  Type = 0x05  |N|L|W|0|0|0|0|S|        Message Length         |
  *   +---------------+---------------+-------------------------------+
  *   :                     Pool Handle parameter                     :
  *   +---------------------------------------------------------------+
@@ -47,10 +47,13 @@ export interface HandleResolution {
   readonly selector?: LabelSelector;
   /** L bit, an extension: list elements with their descriptions. */
   readonly wantsLabels?: boolean;
+  /** W bit, an extension: asks for {@link HandleResolutionResponse.withdrawn}. */
+  readonly wantsWithdrawn?: boolean;
 }
 
 const subscribeFlag = 0x01;
 const labelsFlag = 0x40;
+const withdrawnFlag = 0x20;
 
 type Writable<T> = { -readonly [Name in keyof T]: T[Name] };
 
@@ -74,6 +77,7 @@ export function readHandleResolution(reader: ParameterReader): HandleResolution 
   if (items !== null) resolution.items = items;
   if ((reader.flags & registrarsFlag) !== 0) resolution.wantsRegistrars = true;
   if ((reader.flags & labelsFlag) !== 0) resolution.wantsLabels = true;
+  if ((reader.flags & withdrawnFlag) !== 0) resolution.wantsWithdrawn = true;
   if (scope !== null) resolution.scope = scope;
   if (selector !== null) resolution.selector = selector;
   return resolution;
@@ -83,6 +87,7 @@ export function writeHandleResolution(writer: ParameterWriter, message: HandleRe
   writer.flags =
     (message.subscribe ? subscribeFlag : 0) | (message.wantsRegistrars === true ? registrarsFlag : 0);
   if (message.wantsLabels === true) writer.flags |= labelsFlag;
+  if (message.wantsWithdrawn === true) writer.flags |= withdrawnFlag;
   // RSPLIB skips unknown parameters only in front of one that it expects.
   scopeParameter.write(writer, message.scope);
   selectorParameter.write(writer, message.selector);
@@ -126,6 +131,11 @@ export interface HandleResolutionResponse {
   readonly preferredCount?: number;
   /** Extension, for those who subscribe: the pool's servers that are not serving. */
   readonly outOfService?: readonly OutOfService[];
+  /**
+   * Extension: identifiers of the elements that are out of service or have deregistered lately, as opposed to those that the registrars
+   * have only lost contact with. It comes with negative responses, and with those to a request for all elements.
+   */
+  readonly withdrawn?: readonly number[];
   /** Not empty in a negative response. */
   readonly causes: readonly ErrorCause[];
 }
@@ -138,6 +148,7 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
   let causes: readonly ErrorCause[] | null = null;
   let preferredCount: number | null = null;
   let outOfService: readonly OutOfService[] | null = null;
+  let withdrawn: readonly number[] | null = null;
   const elements: PoolElementParameter[] = [];
   while (reader.enter()) {
     if (reader.type === ParameterType.poolElement) {
@@ -150,6 +161,7 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
       preferredCount = reader.once(preferredCount, readItems);
     else if (reader.type === ParameterType.outOfService)
       outOfService = reader.once(outOfService, readOutOfService);
+    else if (reader.type === ParameterType.withdrawn) withdrawn = reader.once(withdrawn, readWithdrawn);
     else reader.unexpected();
     reader.leave();
   }
@@ -163,6 +175,7 @@ export function readHandleResolutionResponse(reader: ParameterReader): HandleRes
       : { type, subscribed, poolHandle, policy, elements, causes: causes ?? [] };
   if (preferredCount !== null) response.preferredCount = preferredCount;
   if (outOfService !== null) response.outOfService = outOfService;
+  if (withdrawn !== null) response.withdrawn = withdrawn;
   return response;
 }
 
@@ -174,10 +187,23 @@ export function writeHandleResolutionResponse(
   if (message.preferredCount !== undefined)
     writeItems(writer, ParameterType.preferredCount, message.preferredCount);
   if (message.outOfService !== undefined) writeOutOfService(writer, message.outOfService);
+  if (message.withdrawn !== undefined) writeWithdrawn(writer, message.withdrawn);
   writePoolHandle(writer, message.poolHandle);
   if (message.policy !== undefined) writePolicy(writer, message.policy);
   for (const element of message.elements) writePoolElement(writer, element);
   if (message.causes.length > 0) writeOperationError(writer, message.causes);
+}
+
+function readWithdrawn(reader: ParameterReader): readonly number[] {
+  const elementIds: number[] = [];
+  while (reader.remaining >= 4) elementIds.push(reader.u32());
+  return elementIds;
+}
+
+function writeWithdrawn(writer: ParameterWriter, elementIds: readonly number[]): void {
+  const start = writer.begin(ParameterType.withdrawn);
+  for (const elementId of elementIds) writer.u32(elementId);
+  writer.end(start);
 }
 
 /*

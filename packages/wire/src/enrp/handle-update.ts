@@ -12,7 +12,7 @@ import type { EnrpHeader } from './enrp-header.ts';
  *    0                   1                   2                   3
  *    0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1 2 3 4 5 6 7 8 9 0 1
  *   +---------------+---------------+-------------------------------+
- *   |  Type = 0x04  |U|0|0|0|0|0|0|T|        Message Length         |
+ *   |  Type = 0x04  |U|L|0|0|0|0|0|T|        Message Length         |
  *   +---------------+---------------+-------------------------------+
  *   |                      Sending Server's ID                      |
  *   +---------------------------------------------------------------+
@@ -32,6 +32,8 @@ export interface HandleUpdate extends EnrpHeader {
   readonly action: 'add' | 'delete';
   /** T flag (draft-dreibholz-rserpool-enrp-takeover): the sender suggests that the receiver become the element's home. */
   readonly takeoverSuggested: boolean;
+  /** L flag of a deletion, an extension: the element has not deregistered; its home has lost contact with it. */
+  readonly isLost?: boolean;
   readonly poolHandle: PoolHandle;
   readonly element: PoolElementParameter;
 }
@@ -39,6 +41,7 @@ export interface HandleUpdate extends EnrpHeader {
 const takeoverSuggestedFlag = 0x01;
 /** An extension. The addition of an unfit element is sent as a deletion with this flag, since other registrars would select it. */
 const unfitFlag = 0x80;
+const lostFlag = 0x40;
 const addAction = 0;
 const deleteAction = 1;
 
@@ -59,7 +62,7 @@ export function readHandleUpdate(reader: ParameterReader): HandleUpdate | null {
   if (poolHandle === null) return reader.missing('a Pool Handle');
   if (element === null) return reader.missing('a Pool Element');
   const staysListed = (reader.flags & unfitFlag) !== 0 && element.description?.unfit !== undefined;
-  return {
+  const update: HandleUpdate = {
     type: 'handle-update',
     senderId,
     receiverId,
@@ -68,12 +71,14 @@ export function readHandleUpdate(reader: ParameterReader): HandleUpdate | null {
     poolHandle,
     element,
   };
+  return (reader.flags & lostFlag) === 0 ? update : { ...update, isLost: true };
 }
 
 export function writeHandleUpdate(writer: ParameterWriter, message: HandleUpdate): void {
   if (message.takeoverSuggested) writer.flags = takeoverSuggestedFlag;
   const staysListed = message.action === 'add' && message.element.description?.unfit !== undefined;
   if (staysListed) writer.flags |= unfitFlag;
+  if (message.isLost === true) writer.flags |= lostFlag;
   writeEnrpHeader(writer, message);
   writer.u16(message.action === 'add' && !staysListed ? addAction : deleteAction);
   writer.u16(0);

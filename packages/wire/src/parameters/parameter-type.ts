@@ -28,6 +28,7 @@ export const ParameterType = {
   unselectableElement: 0x8046,
   outOfService: 0x8047,
   stateChecksum: 0x8048,
+  withdrawn: 0x8049,
 } as const;
 
 const names = [
@@ -61,6 +62,7 @@ const extensionNames = new Map<number, string>([
   [ParameterType.unselectableElement, 'Unselectable Element'],
   [ParameterType.outOfService, 'Out of Service'],
   [ParameterType.stateChecksum, 'State Checksum'],
+  [ParameterType.withdrawn, 'Withdrawn Elements'],
 ]);
 
 /** Whether RFC 5354 defines the type. Action bits do not apply to such types. */

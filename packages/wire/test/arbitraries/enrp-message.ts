@@ -52,16 +52,30 @@ export function enrpMessages(profile: Profile): Arbitraries {
       more: fc.boolean(),
       pools: fc.array(pool, { maxLength: 3 }),
     }),
-    'handle-update': fc.record({
-      type: fc.constant('handle-update'),
-      ...ids,
-      action: fc.constantFrom('add', 'delete'),
-      takeoverSuggested: fc.boolean(),
-      poolHandle: poolHandle(),
-      element: fc
-        .tuple(poolElement(profile), fc.record({ description }, { requiredKeys: [] }))
-        .map(([element, more]) => ({ ...element, ...more })),
-    }),
+    'handle-update': fc.record(
+      {
+        type: fc.constant('handle-update'),
+        ...ids,
+        action: fc.constantFrom('add', 'delete'),
+        takeoverSuggested: fc.boolean(),
+        isLost: fc.constant(true),
+        poolHandle: poolHandle(),
+        element: fc
+          .tuple(poolElement(profile), fc.record({ description }, { requiredKeys: [] }))
+          .map(([element, more]) => ({ ...element, ...more })),
+      },
+      {
+        requiredKeys: [
+          'type',
+          'senderId',
+          'receiverId',
+          'action',
+          'takeoverSuggested',
+          'poolHandle',
+          'element',
+        ],
+      },
+    ),
     'list-request': fc.record({ type: fc.constant('list-request'), ...ids }),
     'list-response': fc.record({
       type: fc.constant('list-response'),

@@ -105,7 +105,7 @@ const tables: readonly MessageTable[] = [
   {
     name: 'Handle Update',
     type: 0x04,
-    definedFlags: 0x01,
+    definedFlags: 0x41,
     flags: 0x01,
     fields: `${ids} 0001abcd`,
     parts: [

@@ -23,6 +23,7 @@ import { outOfServiceFor, outOfServiceText } from './out-of-service.ts';
 
 /** How often a policy is asked again because its first choice is out of the client's reach. */
 const maxSkippedTurns = 8;
+const elementIdBytes = 4;
 
 /** Pools whose loopback elements the log has named. */
 const reportedPools = new WeakSet<Pool>();
@@ -58,6 +59,10 @@ export function resolutionResponse(
       ...negativeResponse(poolHandle, CauseCode.unspecified),
       causes: [policyFailureCause(pool.policyName)],
     };
+  const isComplete = request.items === Infinity || selected.length === 0;
+  const withdrawn =
+    request.wantsWithdrawn === true && isComplete ? core.withdrawals.of(poolHandle) : undefined;
+  roomBytes -= (withdrawn?.length ?? 0) * elementIdBytes;
   for (const element of others.length === 0 ? selected : joined(selected, others)) {
     const description = wantsLabels ? element.description : undefined;
     const whole = handlespace.toUserView(element);
@@ -81,6 +86,7 @@ export function resolutionResponse(
   } else if (preferredCount === undefined)
     response = { type, subscribed: false, poolHandle, policy, elements, causes: [] };
   else response = { type, subscribed: false, poolHandle, policy, elements, causes: [], preferredCount };
+  if (withdrawn !== undefined) response = { ...response, withdrawn };
   return request.subscribe && outOfService.length > 0 ? { ...response, outOfService } : response;
 }
 

@@ -22,8 +22,8 @@ export class HandleUpdates {
   }
 
   /** Tells the peers that an element of this registrar is gone (RFC 5353 section 3.3.2). */
-  delete(element: Element): void {
-    this.#broadcast('delete', element);
+  delete(element: Element, isLost: boolean): void {
+    this.#broadcast('delete', element, isLost);
   }
 
   /**
@@ -67,17 +67,21 @@ export class HandleUpdates {
       return false;
     }
     if (action === 'add') this.#core.enrp.peerElements.claimed(peer, poolHandle, parameter, 'update');
-    else if (element !== undefined) this.#core.changes.remove(element, 'removed-by-home');
+    else if (element !== undefined)
+      this.#core.changes.remove(element, 'removed-by-home', message.isLost === true);
     return true;
   }
 
-  #broadcast(action: HandleUpdate['action'], element: Element): void {
+  #broadcast(action: HandleUpdate['action'], element: Element, isLost = false): void {
     this.#core.statistics.updatesSent++;
     let update: HandleUpdate | undefined;
     for (const peer of this.#core.enrp.peers.all()) {
       if (peer.isRsplib && !element.pool.isForRsplib) continue;
       if (action === 'add' && !isInService(element)) this.tell(peer, element);
-      else this.#core.enrp.peers.send(peer, (update ??= this.#update(action, element, false)));
+      else {
+        update ??= this.#update(action, element, false);
+        this.#core.enrp.peers.send(peer, isLost && !peer.isRsplib ? { ...update, isLost } : update);
+      }
     }
   }
 
