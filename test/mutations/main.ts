@@ -1,6 +1,14 @@
 import { integerFrom, readOptions, refuse } from '../../scripts/command-line.ts';
 import { runSuite } from './run-suite.ts';
-import { callSuite, poolSuite, roamingSuite, saraSuite, sctpSuite, stepSuite } from './suites.ts';
+import {
+  callSuite,
+  partitionSuite,
+  poolSuite,
+  roamingSuite,
+  saraSuite,
+  sctpSuite,
+  stepSuite,
+} from './suites.ts';
 
 const help = `Proves that the invariants of the virtual worlds can fail: it breaks the engines on purpose.
 
@@ -33,7 +41,13 @@ const { save, only, workers, sctp, calls, steps, sara } = readOptions(help, {
 });
 const suites = sara
   ? [saraSuite, roamingSuite]
-  : [sctp ? sctpSuite : calls ? callSuite : steps ? stepSuite : poolSuite];
+  : sctp
+    ? [sctpSuite]
+    : calls
+      ? [callSuite]
+      : steps
+        ? [stepSuite]
+        : [poolSuite, partitionSuite];
 const names = suites.flatMap(({ mutations }) => mutations.map(({ name }) => name));
 const unknown = only.filter((name) => !names.includes(name));
 if (unknown.length > 0) refuse(`--only: no mutation is called ${unknown.join(', ')}; see test/mutations`);

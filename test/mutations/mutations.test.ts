@@ -2,7 +2,15 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { mutate } from './mutation.ts';
 import type { Mutation } from './mutation.ts';
-import { callSuite, poolSuite, roamingSuite, saraSuite, sctpSuite, stepSuite } from './suites.ts';
+import {
+  callSuite,
+  partitionSuite,
+  poolSuite,
+  roamingSuite,
+  saraSuite,
+  sctpSuite,
+  stepSuite,
+} from './suites.ts';
 
 const example: Mutation = {
   name: 'example',
@@ -14,7 +22,10 @@ const example: Mutation = {
 
 describe('mutations', () => {
   describe.each([
-    ['core', [...poolSuite.mutations, ...callSuite.mutations, ...stepSuite.mutations]],
+    [
+      'core',
+      [...poolSuite.mutations, ...partitionSuite.mutations, ...callSuite.mutations, ...stepSuite.mutations],
+    ],
     ['sara', [...saraSuite.mutations, ...roamingSuite.mutations]],
     ['sctp', sctpSuite.mutations],
   ])('of %s', (of, all) => {

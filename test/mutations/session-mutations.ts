@@ -33,9 +33,9 @@ export const sessionMutations: readonly Mutation[] = [
   {
     name: 'connect-timer-not-cancelled',
     broken: 'the time limit of an attempt to connect goes on when it has succeeded',
-    file: 'session/element-search.ts',
-    from: '    this.#retryTimer?.cancel();\n    this.#attemptTimer?.cancel();\n    const attempt',
-    to: '    this.#retryTimer?.cancel();\n    const attempt',
+    file: 'session/connection-attempts.ts',
+    from: '    attempt.timer?.cancel();\n    attempt.timer = undefined;',
+    to: '    attempt.timer = undefined;',
   },
   {
     name: 'failed-elements-avoided-for-ever',

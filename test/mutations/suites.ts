@@ -3,6 +3,7 @@ import { choiceMutations } from './choice-mutations.ts';
 import { clientMutations } from './client-mutations.ts';
 import { handlespaceMutations } from './handlespace-mutations.ts';
 import type { Mutation } from './mutation.ts';
+import { partitionMutations } from './partition-mutations.ts';
 import { registrarMutations } from './registrar-mutations.ts';
 import { roamingMutations } from './roaming-mutations.ts';
 import { saraMutations } from './sara-mutations.ts';
@@ -19,7 +20,7 @@ export interface MutationSuite {
   readonly package: string;
   readonly mutations: readonly Mutation[];
   /** Which worlds try-mutation.mjs runs. */
-  readonly worlds: 'mixed' | 'sctp' | 'calls' | 'steps' | 'sara' | 'roaming';
+  readonly worlds: 'mixed' | 'partitions' | 'sctp' | 'calls' | 'steps' | 'sara' | 'roaming';
   /** Of a world: virtual minutes with faults of a mixed world, seconds of a world of calls or steps, faults of a world of SARA; for SCTP, a factor. */
   readonly length: number;
   /** Worlds that a mutation may survive before it counts as not caught. */
@@ -32,6 +33,15 @@ export const poolSuite: MutationSuite = {
   worlds: 'mixed',
   length: 3,
   seeds: 500,
+};
+
+/** Its seeds enumerate all sets of cut links, first with sessions and then with calls. */
+export const partitionSuite: MutationSuite = {
+  package: 'core',
+  mutations: partitionMutations,
+  worlds: 'partitions',
+  length: 1,
+  seeds: 1_024,
 };
 
 export const sctpSuite: MutationSuite = {

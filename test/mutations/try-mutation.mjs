@@ -4,10 +4,11 @@ import { register } from 'node:module';
 
 const { module, worlds, length, seeds } = JSON.parse(process.argv[2]);
 if (module !== undefined) register('./mutation-hook.mjs', import.meta.url, { data: module });
-const { runCallWorld, runMixedWorld, runSctpWorld } = await import('@rserpool/testkit');
+const { runCallWorld, runMixedWorld, runPartitionWorld, runSctpWorld } = await import('@rserpool/testkit');
 const { WorldViolation } = await import('@rserpool/world');
 const runWorld = {
   mixed: (seed) => runMixedWorld(seed, { minutes: length }),
+  partitions: (seed) => runPartitionWorld(seed),
   sctp: (seed) => runSctpWorld(seed, { length }),
   calls: (seed) => runCallWorld(seed, { seconds: length }),
   steps: async (seed) => (await import('../worlds/step-world/run-step-world.ts')).runStepWorld(seed, length),

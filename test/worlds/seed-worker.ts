@@ -1,4 +1,10 @@
-import { compareProtection, runCallWorld, runMixedWorld, runPartitionWorld, runSctpWorld } from '@rserpool/testkit';
+import {
+  compareProtection,
+  runCallWorld,
+  runMixedWorld,
+  runPartitionWorld,
+  runSctpWorld,
+} from '@rserpool/testkit';
 import { WorldViolation } from '@rserpool/world';
 import type { VirtualClock } from '@rserpool/world';
 import type { SeedOutcome, SeedTask } from './run-seeds.ts';

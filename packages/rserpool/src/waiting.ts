@@ -68,6 +68,8 @@ export interface Wait {
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
   readonly obstacle: () => Obstacle;
+  /** Called when the time is over. If it makes the promise settle at once, that counts. */
+  readonly lastChance?: () => void;
   /** After this time the log explains why it is still waiting. Default 1,500. */
   readonly explainAfterMs?: number;
 }
@@ -90,7 +92,10 @@ export async function waitFor<T>(host: Host, promise: Promise<T>, wait: Wait): P
   const timers = [
     host.setTimer(explainAfterMs, explain),
     // While the event loop was blocked an answer may have arrived: it is read first.
-    host.setTimer(timeoutMs, () => setImmediate(giveUp)),
+    host.setTimer(timeoutMs, () => {
+      wait.lastChance?.();
+      setImmediate(giveUp);
+    }),
   ];
   const unsubscribe = onAbort(signal, () => givenUp.reject(abortedError(what, signal)));
   try {

@@ -1,3 +1,4 @@
+import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { PoolElement, Registrar, silent } from 'rserpool';
 import { expect, onTestFinished, test } from 'vitest';
@@ -43,3 +44,36 @@ test.each(['pool', 'shell'] as const)(
     await becomes([2]);
   },
 );
+
+test('another registrar is asked once all servers of the first one fail their probes', async () => {
+  const start = async (asap: string, elementId: number): Promise<void> => {
+    const registrar = await Registrar.start({ asap, enrp: '127.0.0.1:0', transport: 'tcp', log: silent });
+    onTestFinished(() => registrar.stop());
+    const options = { registrars: [registrar.asapAddress], deregistrationTimeoutMs: 1, log: silent };
+    const element = await PoolElement.register({
+      ...options,
+      pool: 'Sip',
+      elementId,
+      service: `udp:${elementId}`,
+    });
+    onTestFinished(() => element.abort());
+  };
+  const [home = '', other = ''] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
+  await start(home, 1);
+  const pool = new ServerPool({
+    pool: 'Sip',
+    user: { registrars: [home, other], transport: 'tcp', log: silent },
+  });
+  onTestFinished(() => pool.close());
+  const becomes = (ids: number[]): Promise<void> =>
+    until(async () => {
+      await pool.refresh();
+      expect(pool.servers.map(({ elementId }) => elementId)).toEqual(ids);
+    });
+  await becomes([1]);
+  await start(other, 2);
+  pool.probed(new Set(), new Set([1]));
+  await becomes([1, 2]);
+  pool.probed(new Set([1]), new Set());
+  await becomes([1]);
+});

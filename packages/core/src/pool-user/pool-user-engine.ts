@@ -6,6 +6,7 @@ import type {
   PoolHandle,
   ServerAnnounce,
   ServerState,
+  Transport,
 } from '@rserpool/wire';
 import { denialIn } from '../access/denial.ts';
 import { policyFailureIn } from '../policies/failure-cause.ts';
@@ -13,10 +14,23 @@ import { standardPolicies } from '../policies/standard-policies.ts';
 import type { Channel } from '../port/channel.ts';
 import type { Host, Timer } from '../port/host.ts';
 import { RegistrarHunt } from '../registrar-hunt/registrar-hunt.ts';
-import type { RegistrarUserHost } from '../registrar-hunt/registrar-hunt-options.ts';
-import type { ElementSelector, Ranking, SelectedElement, Selection } from '../session/element-selector.ts';
+import type {
+  ElementSelector,
+  Ranking,
+  SelectedElement,
+  Selection,
+  SelectOptions,
+} from '../session/element-selector.ts';
 import { FailureReports } from './failure-reports.ts';
-import type { PoolUserEvent, PoolUserEngineOptions, PoolUserSettings } from './pool-user-options.ts';
+import { OtherRegistrars } from './other-registrars.ts';
+import type {
+  PoolUserEvent,
+  PoolUserEngineOptions,
+  PoolUserHost,
+  PoolUserSettings,
+} from './pool-user-options.ts';
+import { PoolLookups } from './pool-lookups.ts';
+import type { ResolutionOptions } from './pool-lookups.ts';
 import { poolUserDefaults } from './pool-user-options.ts';
 import { PoolView } from './pool-view.ts';
 import type { Contact, PoolMember } from './pool-view.ts';
@@ -36,15 +50,11 @@ export interface PoolUserState {
   readonly cachedPools: number;
 }
 
-/** Why a pool is resolved: for its members in the order of its policy, or only to know who they are. */
-type Purpose = 'selection' | 'membership';
-
-const nothingToCancel: Timer = { cancel: () => undefined };
 const none: ReadonlySet<number> = new Set();
 
 /**
  * The ASAP side of a pool user (RFC 5352 sections 3 and 4). It resolves pool handles at a registrar, selects elements
- * by the pools' policies, and reports unreachable elements.
+ * by the pools' policies, and reports unreachable elements. {@link PoolLookups} decides whom to ask, and this class takes the answers.
  */
 export class PoolUserEngine implements ElementSelector {
   readonly #host: Host;
@@ -53,27 +63,23 @@ export class PoolUserEngine implements ElementSelector {
   readonly #requests: ResolutionRequests;
   /** The pool that was resolved longest ago comes first. */
   readonly #views = new Map<PoolHandle, PoolView>();
+  readonly #others: OtherRegistrars;
+  readonly #lookups: PoolLookups;
   readonly #reports: FailureReports;
   readonly #observe: (event: PoolUserEvent) => void;
   #phase: 'new' | 'running' | 'stopped' = 'new';
-  /** Since when requests have been unanswered or no registrar was there; undefined if the last request was answered. */
-  #silentSinceMs: number | undefined;
   /** Undefined until the next answer begins one. A registrar that hung may have dropped its elements, as if it had restarted. */
   #contact: Contact | undefined;
 
   /** @param observe may call the engine */
-  constructor(
-    host: RegistrarUserHost,
-    options: PoolUserEngineOptions,
-    observe: (event: PoolUserEvent) => void,
-  ) {
+  constructor(host: PoolUserHost, options: PoolUserEngineOptions, observe: (event: PoolUserEvent) => void) {
     this.#host = host;
     this.#settings = { ...poolUserDefaults, ...options, policies: options.policies ?? standardPolicies() };
     this.#observe = observe;
     this.#hunt = new RegistrarHunt(host, this.#settings, {
       onHome: (channel) => this.#onHome(channel),
       onLost: () => {
-        this.#silentSinceMs ??= host.nowMs();
+        this.#lookups.onHomeLost();
         this.#observe({ type: 'home-lost' });
       },
       onMessage: (message) => this.#onMessage(message),
@@ -81,6 +87,17 @@ export class PoolUserEngine implements ElementSelector {
     this.#requests = new ResolutionRequests(host, this.#settings, this.#hunt, () => {
       this.#contact = undefined;
       this.#hunt.seekAnother();
+    });
+    this.#others = new OtherRegistrars(host, this.#settings, this.#hunt, (key, response) =>
+      this.#onOtherResponse(key, response),
+    );
+    this.#lookups = new PoolLookups({
+      host,
+      settings: this.#settings,
+      hunt: this.#hunt,
+      requests: this.#requests,
+      others: this.#others,
+      views: this.#views,
     });
     this.#reports = new FailureReports(this.#hunt, this.#settings.maxFailureReports);
   }
@@ -107,8 +124,10 @@ export class PoolUserEngine implements ElementSelector {
   stop(): void {
     if (this.#phase === 'stopped') return;
     this.#phase = 'stopped';
+    this.#lookups.stop();
     this.#hunt.stop();
     this.#requests.stop();
+    this.#others.stop();
   }
 
   /**
@@ -116,27 +135,33 @@ export class PoolUserEngine implements ElementSelector {
    * one knows no element.
    * @param onResult called once unless cancelled, perhaps inside this call
    */
-  resolve(poolHandle: PoolHandle, onResult: (resolution: Resolution) => void): Timer {
-    return this.#resolve(poolHandle, 'selection', onResult);
+  resolve(
+    poolHandle: PoolHandle,
+    onResult: (resolution: Resolution) => void,
+    options: ResolutionOptions = {},
+  ): Timer {
+    return this.#lookups.resolve(poolHandle, 'selection', onResult, options);
   }
 
   /** Brings {@link members} up to date as {@link resolve} does, but takes no turn of the policy from the cache. */
-  refresh(poolHandle: PoolHandle, onResult: (resolution: Resolution) => void): Timer {
-    return this.#resolve(poolHandle, 'membership', onResult);
+  refresh(
+    poolHandle: PoolHandle,
+    onResult: (resolution: Resolution) => void,
+    options: ResolutionOptions = {},
+  ): Timer {
+    return this.#lookups.resolve(poolHandle, 'membership', onResult, options);
   }
 
   listAll(poolHandle: PoolHandle, onResult: (elements: readonly SelectedElement[]) => void): Timer {
-    const known = (): SelectedElement[] => this.members(poolHandle).map(({ element }) => element);
-    return this.#askOrUseCache(
-      (onAnswer) => this.#requests.ask(poolHandle, Infinity, () => onAnswer(known())),
-      () => (this.members(poolHandle).length > 0 ? known() : undefined),
-      onResult,
-    );
+    return this.#lookups.listAll(poolHandle, onResult);
   }
 
-  /** All that is known of a pool, however old: in the order of the newest answer, then the unconfirmed elements. */
-  members(poolHandle: PoolHandle): readonly PoolMember[] {
-    return this.#views.get(poolHandle)?.members ?? [];
+  /**
+   * All that is known of a pool, however old: in the order of the newest answer, then the unconfirmed elements. Those include the last
+   * resorts while no listed element works.
+   */
+  members(poolHandle: PoolHandle, failing = none): readonly PoolMember[] {
+    return this.#views.get(poolHandle)?.membersWithLastResorts(failing) ?? [];
   }
 
   rankingOf(poolHandle: PoolHandle): Ranking | undefined {
@@ -152,30 +177,17 @@ export class PoolUserEngine implements ElementSelector {
    * Selects one element by the pool's policy. Asks a registrar if the cache is stale or has no suitable element. If no
    * registrar answers, a stale cache is better than nothing.
    * @param onResult called once unless cancelled, perhaps inside this call
-   * @param options.exclude identifiers of elements not to select
    */
   select(
     poolHandle: PoolHandle,
     onResult: (selection: Selection) => void,
-    options: { readonly exclude: ReadonlySet<number> } = { exclude: none },
+    options: SelectOptions = { exclude: none },
   ): Timer {
-    const { exclude } = options;
-    const cached = this.#freshView(poolHandle, 'selection')?.pick(exclude);
-    const mayKnowBetter = cached === undefined || cached.isInDoubt;
-    if (mayKnowBetter && this.#phase !== 'stopped') {
-      return this.#askOrUseCache(
-        (onAnswer) => this.#askForOne(poolHandle, onAnswer, exclude),
-        (): Selection | undefined => {
-          const known = this.#views.get(poolHandle)?.pick(exclude);
-          return known && { ok: true, element: known.element };
-        },
-        onResult,
-      );
-    }
-    onResult(
-      cached === undefined ? { ok: false, reason: 'no-registrar' } : { ok: true, element: cached.element },
-    );
-    return nothingToCancel;
+    return this.#lookups.select(poolHandle, onResult, options);
+  }
+
+  noteConnection(poolHandle: PoolHandle, elementId: number, transport?: Transport): (() => void) | undefined {
+    return this.#views.get(poolHandle)?.noteConnection(elementId, transport);
   }
 
   /**
@@ -205,90 +217,24 @@ export class PoolUserEngine implements ElementSelector {
     return [...this.#views].flatMap(([poolHandle, { members }]) => (members.length > 0 ? poolHandle : []));
   }
 
-  #freshView(poolHandle: PoolHandle, purpose: Purpose): PoolView | undefined {
-    const view = this.#views.get(poolHandle);
-    if (purpose === 'selection' && view?.needsRegistrarToSelect === true) return undefined;
-    return view?.isFresh(this.#hunt.home !== undefined) === true ? view : undefined;
-  }
-
-  #resolve(poolHandle: PoolHandle, purpose: Purpose, onResult: (resolution: Resolution) => void): Timer {
-    const recall = (view: PoolView | undefined): Resolution | undefined => {
-      const elements =
-        purpose === 'selection' ? view?.pickAll() : view?.members.map(({ element }) => element);
-      return elements !== undefined && elements.length > 0 ? { ok: true, elements } : undefined;
-    };
-    const fresh = this.#freshView(poolHandle, purpose);
-    const usable =
-      fresh?.members.some(({ standing }) => standing !== 'reported') === true ? fresh : undefined;
-    const known = this.#phase === 'stopped' ? failedResolution('stopped') : recall(usable);
-    if (known !== undefined) {
-      onResult(known);
-      return nothingToCancel;
-    }
-    return this.#askOrUseCache(
-      (onAnswer) =>
-        this.#requests.ask(poolHandle, this.#settings.items, (answer) => {
-          const isEmpty = !answer.ok && selectionFailure(answer) !== 'no-registrar';
-          onAnswer((isEmpty ? recall(this.#views.get(poolHandle)) : undefined) ?? answer);
-        }),
-      () => recall(this.#views.get(poolHandle)),
-      onResult,
-    );
-  }
-
-  /**
-   * Asks a registrar. If none answers in time, uses the last known elements. A pool that was never resolved has to wait
-   * for the answer.
-   */
-  #askOrUseCache<T>(
-    ask: (onAnswer: (result: T) => void) => Timer,
-    recall: () => T | undefined,
-    onResult: (result: T) => void,
-  ): Timer {
-    const nowMs = this.#host.nowMs();
-    this.#silentSinceMs ??= nowMs;
-    const leftMs = Math.max(0, this.#silentSinceMs + this.#settings.staleFallbackMs - nowMs);
-    let asking = nothingToCancel;
-    const patience = this.#host.setTimer(leftMs, () => {
-      const known = recall();
-      if (known === undefined) return;
-      asking.cancel();
-      onResult(known);
-    });
-    asking = ask((result) => {
-      patience.cancel();
-      onResult(result);
-    });
-    return {
-      cancel: () => {
-        patience.cancel();
-        asking.cancel();
-      },
-    };
-  }
-
-  #askForOne(
-    poolHandle: PoolHandle,
-    onResult: (selection: Selection) => void,
-    exclude: ReadonlySet<number>,
-  ): Timer {
-    let waiting = nothingToCancel;
-    const ask = (items: number | undefined): void => {
-      waiting = this.#requests.ask(poolHandle, items, (resolution) => {
-        const found = this.#views.get(poolHandle)?.pick(exclude);
-        const wantsMore = found?.standing === 'listed' ? found.isSuspect : exclude.size > 0;
-        if (resolution.ok && items !== Infinity && wantsMore)
-          ask(Infinity); // the pool may have more elements than the last answer listed
-        else if (found !== undefined) onResult({ ok: true, element: found.element });
-        else onResult({ ok: false, reason: resolution.ok ? 'no-element' : selectionFailure(resolution) });
-      });
-    };
-    ask(this.#settings.items);
-    return { cancel: () => waiting.cancel() };
+  /** @returns whether it has an element that the home registrar lacks */
+  #onOtherResponse(registrarKey: string, received: HandleResolutionResponse): boolean {
+    const { selector, subscribe } = this.#settings;
+    const { poolHandle } = received;
+    const response = selector === undefined ? received : withPreferredLabels(received, selector);
+    if (selector !== undefined && ignoresRequiredLabels(response, selector)) return false;
+    const resolution = resolutionOf(response);
+    if (!resolution.ok && (resolution.reason === 'rejected' || !this.#views.has(poolHandle))) return false;
+    const view = this.#viewOf(poolHandle);
+    const before = view.lastResorts(none).length;
+    const isUseful = view.otherAnswered(registrarKey, response);
+    if (subscribe && view.lastResorts(none).length !== before)
+      this.#observe({ type: 'pool-changed', poolHandle });
+    return isUseful;
   }
 
   #onHome(channel: Channel<AsapMessage>): void {
-    this.#silentSinceMs = undefined;
+    this.#lookups.onHomeHeard();
     this.#contact = { beganAtMs: this.#host.nowMs() };
     this.#requests.onHome();
     this.#reports.onHome();
@@ -302,7 +248,7 @@ export class PoolUserEngine implements ElementSelector {
   }
 
   #onMessage(message: AsapMessage): void {
-    this.#silentSinceMs = undefined;
+    this.#lookups.onHomeHeard();
     if (message.type === 'handle-resolution-response') this.#onResponse(message);
     else if (message.type === 'error') this.#observe({ type: 'error-message', causes: message.causes });
     else this.#host.log('debug', 'message ignored', { type: message.type, reason: 'not for a pool user' });
@@ -330,6 +276,7 @@ export class PoolUserEngine implements ElementSelector {
       return;
     }
     const { poolHandle } = response;
+    const items = this.#requests.itemsOf(poolHandle);
     const waiters = this.#requests.take(poolHandle);
     if (waiters === undefined && !this.#isExpectedUpdate(response)) {
       this.#host.log('debug', 'message ignored', { type: response.type, reason: 'not asked for' });
@@ -347,18 +294,19 @@ export class PoolUserEngine implements ElementSelector {
       this.#hunt.seekAnother();
     } else {
       this.#hunt.homeServed();
-      this.#take(response, waiters !== undefined);
+      this.#take(response, waiters !== undefined, items);
     }
     for (const { elementId } of response.elements) this.#reports.listed(poolHandle, elementId);
     for (const waiter of waiters ?? []) waiter(resolution);
     if (waiters === undefined) this.#observe({ type: 'pool-changed', poolHandle });
   }
 
-  #take(response: HandleResolutionResponse, isAnswer: boolean): void {
-    const { poolHandle, elements, outOfService } = response;
-    if (elements.length === 0 && outOfService === undefined && !this.#views.has(poolHandle)) return;
+  #take(response: HandleResolutionResponse, isAnswer: boolean, items: number | undefined): void {
+    const { poolHandle, elements, outOfService, withdrawn = [] } = response;
+    const isBlank = elements.length === 0 && withdrawn.length === 0 && outOfService === undefined;
+    if (isBlank && !this.#views.has(poolHandle)) return;
     const view = this.#viewOf(poolHandle);
-    view.update(response, (this.#contact ??= { beganAtMs: this.#host.nowMs() }), isAnswer);
+    view.update(response, (this.#contact ??= { beganAtMs: this.#host.nowMs() }), isAnswer, items);
     this.#views.delete(poolHandle);
     this.#views.set(poolHandle, view); // also an empty one, which remembers who has failed
   }
@@ -382,8 +330,4 @@ function resolutionOf({ elements, causes, preferredCount }: HandleResolutionResp
   if (causes.length > 0) return { ok: false, reason: 'rejected', causes };
   // RFC 5352 section 2.2.6 requires at least one element, so an empty pool counts as none.
   return elements.length === 0 ? failedResolution('no-element') : { ok: true, elements };
-}
-
-function selectionFailure({ reason }: Resolution & { ok: false }): (Selection & { ok: false })['reason'] {
-  return reason === 'unknown-pool' || reason === 'no-element' ? reason : 'no-registrar';
 }

@@ -1,7 +1,13 @@
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
 import { registrarHuntDefaults } from '../registrar-hunt/registrar-hunt-options.ts';
-import type { RegistrarHuntOptions } from '../registrar-hunt/registrar-hunt-options.ts';
+import type { RegistrarHuntOptions, RegistrarUserHost } from '../registrar-hunt/registrar-hunt-options.ts';
 import type { ErrorCause, LabelSelector, MessageTransport, PoolHandle } from '@rserpool/wire';
+
+/** The host of a pool user. */
+export interface PoolUserHost extends RegistrarUserHost {
+  /** Connects to a registrar that is only asked for a pool, and does not become the home registrar. Default: `connectRegistrar`. */
+  readonly connectOtherRegistrar?: RegistrarUserHost['connectRegistrar'];
+}
 
 /** All times in milliseconds. */
 export interface PoolUserEngineOptions extends RegistrarHuntOptions {

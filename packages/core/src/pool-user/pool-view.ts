@@ -1,9 +1,16 @@
 import { hasLabels } from '@rserpool/wire';
-import type { HandleResolutionResponse, Policy, PoolElementParameter, ServerState } from '@rserpool/wire';
+import type {
+  HandleResolutionResponse,
+  Policy,
+  PoolElementParameter,
+  ServerState,
+  Transport,
+} from '@rserpool/wire';
 import { addressesOf } from '../port/addresses.ts';
 import type { Host } from '../port/host.ts';
 import type { Ranking } from '../session/element-selector.ts';
 import { sessionDefaults } from '../session/session-options.ts';
+import { LastResorts, namesOf } from './last-resorts.ts';
 import { Picker } from './picker.ts';
 import type { Candidate } from './picker.ts';
 import type { PoolUserSettings } from './pool-user-options.ts';
@@ -14,10 +21,16 @@ import type { PoolUserSettings } from './pool-user-options.ts';
  */
 const youngRegistrarMs = 90_000;
 
+/** The last resorts stay among the choices for this long after they were needed. It is longer than a failed element is avoided. */
+const lastResortsKeptMs = 60_000;
+/** While every selection needs the last resorts, they are collected anew only this often, and whenever a registrar answers. */
+const lastResortsReviewMs = 1_000;
+
 /**
  * - listed: the newest answer names the element.
  * - reported: so too, but the user has failed to reach it since.
- * - unconfirmed: only an earlier registrar has named it, and the present one is young.
+ * - unconfirmed: the home registrar does not name it. Either an earlier one did and the present one is young, or it is one of the
+ *   {@link LastResorts}.
  */
 type MemberStanding = 'listed' | 'reported' | 'unconfirmed';
 
@@ -32,6 +45,7 @@ export interface Contact {
   readonly beganAtMs: number;
 }
 
+const nobody: ReadonlySet<number> = new Set();
 const none: ReadonlyMap<number, ServerState> = new Map();
 
 /** An element to try next. */
@@ -48,21 +62,29 @@ interface Member extends PoolMember, Candidate<number> {}
  * What a pool user knows of one pool (the cache of RFC 5352 section 3.3). An element leaves the view in three ways:
  *
  * - A registrar omits it that has listed it during the same contact. So it has left the pool, or was drained.
- * - A registrar omits it that is not young, or says that it is out of service.
+ * - A registrar omits it that is not young, or says that it is out of service or has deregistered.
  * - It is unconfirmed, and fails or turns out to be replaced by another one at its address.
  *
- * So the view never shrinks while no registrar answers, however long that takes.
+ * So the view never shrinks while no registrar answers, however long that takes. While none of these members works, the view also offers
+ * its {@link LastResorts}.
  */
 export class PoolView {
   /** The registrar sends every change of the pool (A bit, RFC 5352 section 2.2.6). */
   isSubscribed = false;
   /** The states of the servers that the newest answer calls out of service, by their identifiers. Only subscribers are told. */
   outOfService = none;
+  /** The newest answer has all the elements that the home registrar would give. */
+  isComplete = false;
   readonly #host: Host;
   readonly #settings: PoolUserSettings;
   readonly #picker: Picker<number, Member>;
   /** In the order of the newest answer, then the unconfirmed ones. */
   #members: readonly Member[] = [];
+  readonly #lastResorts: LastResorts;
+  /** The last resorts that the picker has at present. */
+  #offered: readonly Member[] = [];
+  /** When the last resorts were last needed. */
+  #neededAtMs = -Infinity;
   #policy: Policy = { name: 'round-robin' };
   /** That of the newest answer. */
   #contact: Contact | undefined;
@@ -74,14 +96,21 @@ export class PoolView {
     this.#host = host;
     this.#settings = settings;
     this.#picker = new Picker(host, settings.policies, settings.maxFailureReports);
+    this.#lastResorts = new LastResorts(host);
   }
 
+  /** Without the last resorts. */
   get members(): readonly PoolMember[] {
     return this.#members;
   }
 
   get ranking(): Ranking {
     return this.#picker;
+  }
+
+  /** Whether the newest answer may have omitted members because they have deregistered or are out of service. */
+  get mayHaveWithdrawals(): boolean {
+    return this.#lastResorts.mayHaveWithdrawals;
   }
 
   /** Only a registrar can select as the pool's policy does, and its last answer is too old to stand in for that. */
@@ -100,17 +129,26 @@ export class PoolView {
   /**
    * Takes a registrar's list, which is empty for an unknown pool.
    * @param isAnswer false for the news of a subscription
+   * @param items how many elements were asked for
    */
-  update(response: HandleResolutionResponse, contact: Contact, isAnswer: boolean): void {
+  update(
+    response: HandleResolutionResponse,
+    contact: Contact,
+    isAnswer: boolean,
+    items: number | undefined,
+  ): void {
     const nowMs = this.#host.nowMs();
     const elements = response.elements.slice(0, this.#settings.maxElementsPerPool);
     const states = response.outOfService?.map(({ elementId, state }) => [elementId, state] as const);
     this.outOfService = states === undefined ? none : new Map(states);
     const youngUntilMs = contact.beganAtMs + youngRegistrarMs;
-    const unconfirmed = nowMs < youngUntilMs ? this.#unconfirmedBeside(elements, contact) : [];
+    const unconfirmed =
+      nowMs < youngUntilMs ? this.#unconfirmedBeside(elements, response.withdrawn ?? [], contact) : [];
     // RFC 5352 section 2.2.6: the default is round robin; the elements' own policies do not count.
     if (elements.length > 0) this.#policy = response.policy ?? { name: 'round-robin' };
     this.isSubscribed = response.subscribed;
+    this.isComplete = items === Infinity || elements.length === 0;
+    this.#lastResorts.homeAnswered(response, this.isComplete);
     this.#contact = contact;
     this.#answeredAtMs = nowMs;
     this.#reviewAtMs = unconfirmed.length > 0 ? youngUntilMs : Infinity;
@@ -119,6 +157,82 @@ export class PoolView {
     this.#setMembers(
       elements.map((element) => this.#member(element, 'listed')).concat(unconfirmed),
       isAnswer,
+    );
+  }
+
+  /**
+   * Takes the list of a registrar other than the home registrar.
+   * @returns whether it has an element that the home registrar lacks
+   */
+  otherAnswered(registrarKey: string, response: HandleResolutionResponse): boolean {
+    const elements = response.elements.slice(0, this.#settings.maxElementsPerPool);
+    if (elements.length > 0 && !this.#members.some(isListed))
+      this.#policy = response.policy ?? { name: 'round-robin' };
+    this.#lastResorts.otherAnswered(registrarKey, elements, response.withdrawn ?? [], this.#listedElements());
+    this.#neededAtMs = this.#host.nowMs();
+    this.#setMembers(this.#members, false);
+    return this.#offered.some(({ element }) => elements.includes(element));
+  }
+
+  /** Adds the last resorts to the choices, behind the listed elements that work. */
+  offerLastResorts(): void {
+    const nowMs = this.#host.nowMs();
+    if (nowMs - this.#neededAtMs < lastResortsReviewMs) return;
+    this.#neededAtMs = nowMs;
+    this.#setMembers(this.#members, false);
+  }
+
+  /** See `ElementSelector.noteConnection`. Without a transport, only an element that is known at present counts. */
+  noteConnection(elementId: number, userTransport: Transport | undefined): (() => void) | undefined {
+    const element =
+      this.#picker.get(elementId)?.element ??
+      (userTransport && {
+        elementId,
+        userTransport,
+        policy: this.#policy,
+        homeRegistrarId: 0,
+        registrationLifeMs: Infinity,
+      });
+    if (element === undefined) return undefined;
+    return this.#lastResorts.noteConnection(element, () => {
+      if (this.#offered.length > 0) this.#setMembers(this.#members, false);
+    });
+  }
+
+  /**
+   * Whether a selection has to turn to the last resorts. A member that has failed lately is tried again instead, unless the last resorts
+   * are on offer already.
+   */
+  needsLastResorts(exclude: ReadonlySet<number>): boolean {
+    const avoided = this.#offersLastResorts ? this.#picker.avoided : nobody;
+    return this.#members.every(({ key }) => exclude.has(key) || avoided.has(key));
+  }
+
+  /** Whether the home registrar lists an element that has not failed lately, and is not among these. */
+  hasWorkingElement(failing: ReadonlySet<number>): boolean {
+    const { avoided } = this.#picker;
+    return this.#members.some(
+      (member) => isListed(member) && !failing.has(member.key) && !avoided.has(member.key),
+    );
+  }
+
+  /**
+   * The last resorts on offer; none if a listed element works.
+   * @param failing elements that do not work for the caller. An open connection does not speak for those.
+   */
+  lastResorts(failing: ReadonlySet<number>): readonly PoolMember[] {
+    if (this.#offered.length === 0 || this.hasWorkingElement(failing)) return [];
+    return this.#offered.filter(({ key }) => !failing.has(key) || this.#lastResorts.isListed(key));
+  }
+
+  membersWithLastResorts(failing: ReadonlySet<number>): readonly PoolMember[] {
+    return [...this.#members, ...this.lastResorts(failing)];
+  }
+
+  /** The last resorts that another registrar lists. */
+  listedElsewhere(): readonly PoolElementParameter[] {
+    return this.lastResorts(nobody).flatMap(({ element }) =>
+      this.#lastResorts.isListed(element.elementId) ? element : [],
     );
   }
 
@@ -146,17 +260,21 @@ export class PoolView {
 
   /** The listed elements in the order of the pool's policy; the others only if there are none. */
   pickAll(): readonly PoolElementParameter[] {
-    const all = this.#picker.pickAll();
+    const all = this.#picker.pickAll().filter((member) => !this.#offered.includes(member));
     const listed = all.filter(({ standing }) => standing === 'listed');
     return (listed.length > 0 ? listed : all).map(({ element }) => element);
   }
 
-  #unconfirmedBeside(elements: readonly PoolElementParameter[], contact: Contact): Member[] {
+  #unconfirmedBeside(
+    elements: readonly PoolElementParameter[],
+    withdrawn: readonly number[],
+    contact: Contact,
+  ): Member[] {
     const earlier = this.#members.filter(
       ({ standing }) => standing === 'unconfirmed' || contact !== this.#contact,
     );
     if (earlier.length === 0) return earlier;
-    const listed = new Set([...elements.flatMap(namesOf), ...this.outOfService.keys()]);
+    const listed = new Set([...elements.flatMap(namesOf), ...this.outOfService.keys(), ...withdrawn]);
     return earlier
       .filter(({ element }) => !namesOf(element).some((name) => listed.has(name)))
       .slice(0, this.#settings.maxElementsPerPool - elements.length)
@@ -180,16 +298,30 @@ export class PoolView {
 
   #setMembers(members: readonly Member[], isAnswer: boolean): void {
     this.#members = members;
-    this.#picker.update(members, this.#policy, isAnswer);
+    const known = this.#offersLastResorts ? members.map(({ element }) => element) : undefined;
+    this.#offered = (known === undefined ? [] : this.#lastResorts.beside(known))
+      .slice(0, this.#settings.maxElementsPerPool)
+      .map((element) => this.#member(element, 'unconfirmed'));
+    this.#picker.update(
+      this.#offered.length === 0 ? members : members.concat(this.#offered),
+      this.#policy,
+      isAnswer,
+    );
   }
+
+  get #offersLastResorts(): boolean {
+    return this.#host.nowMs() - this.#neededAtMs < lastResortsKeptMs;
+  }
+
+  #listedElements(): PoolElementParameter[] {
+    return this.#members.filter(isListed).map(({ element }) => element);
+  }
+}
+
+function isListed({ standing }: Member): boolean {
+  return standing !== 'unconfirmed';
 }
 
 function isReported({ standing }: Member): boolean {
   return standing === 'reported';
-}
-
-/** What identifies an element. A server that has restarted has another identifier, but often its old port. */
-function namesOf({ elementId, userTransport: transport }: PoolElementParameter): (number | string)[] {
-  if (transport.protocol === 'opaque') return [elementId];
-  return [elementId, ...transport.addresses.map((address) => `${address} ${transport.port}`)];
 }

@@ -28,6 +28,27 @@ export function failedResolution(reason: ResolutionFailure): Resolution {
   return { ok: false, reason, causes: [] };
 }
 
+/** The message that asks a registrar for a pool. */
+export function resolutionRequest(
+  { subscribe, scope, selector, withLabels }: PoolUserSettings,
+  poolHandle: PoolHandle,
+  items: number | undefined,
+): HandleResolution {
+  // Spreads would cost more than encoding it.
+  const request: { -readonly [Name in keyof HandleResolution]: HandleResolution[Name] } = {
+    type: 'handle-resolution',
+    poolHandle,
+    subscribe,
+    wantsRegistrars: true,
+    wantsWithdrawn: true,
+  };
+  if (items !== undefined) request.items = items;
+  if (scope !== undefined) request.scope = scope;
+  if (selector !== undefined) request.selector = selector;
+  if (withLabels === true) request.wantsLabels = true;
+  return request;
+}
+
 type Waiter = (resolution: Resolution) => void;
 
 interface Request {
@@ -79,6 +100,11 @@ export class ResolutionRequests {
     for (const request of this.#requests.values()) this.#send(request);
   }
 
+  /** How many elements the pending request for a pool asks for, or else how many a subscription does. */
+  itemsOf(poolHandle: PoolHandle): number | undefined {
+    return (this.#requests.get(poolHandle) ?? this.#settings).items;
+  }
+
   /**
    * Ends the request for a pool.
    * @returns its waiting callbacks; undefined if there was no request
@@ -111,19 +137,7 @@ export class ResolutionRequests {
 
   /** Without a home registrar nothing is sent, but T1 runs, so every request ends. */
   #send({ poolHandle, items }: Request): void {
-    const { subscribe, scope, selector, withLabels } = this.#settings;
-    // Spreads would cost more than encoding it.
-    const request: { -readonly [Name in keyof HandleResolution]: HandleResolution[Name] } = {
-      type: 'handle-resolution',
-      poolHandle,
-      subscribe,
-      wantsRegistrars: true,
-    };
-    if (items !== undefined) request.items = items;
-    if (scope !== undefined) request.scope = scope;
-    if (selector !== undefined) request.selector = selector;
-    if (withLabels === true) request.wantsLabels = true;
-    this.#hunt.home?.send(request);
+    this.#hunt.home?.send(resolutionRequest(this.#settings, poolHandle, items));
   }
 
   #startTimer(poolHandle: PoolHandle): Timer {

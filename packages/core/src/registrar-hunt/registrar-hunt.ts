@@ -2,7 +2,7 @@ import type { AsapMessage, MessageTransport, ServerAnnounce } from '@rserpool/wi
 import { denialIn, scopeConflict } from '../access/denial.ts';
 import type { Channel, ChannelHandler, DownReason } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
-import { shareAddress } from '../port/addresses.ts';
+import { sameEndpoint, shareAddress } from '../port/addresses.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { KnownRegistrars } from './known-registrars.ts';
 import { registrarHuntDefaults, retryPausesMs, timeoutsMs } from './registrar-hunt-options.ts';
@@ -74,6 +74,20 @@ export class RegistrarHunt {
 
   get home(): RegistrarChannel | undefined {
     return this.#home;
+  }
+
+  /** The known registrars besides the home registrar, by key. There are none without a home, since the hunt then tries them all. */
+  others(): Map<string, MessageTransport> {
+    const home = this.#home?.remote;
+    const all = home === undefined ? [] : [...this.#known.inRandomOrder()];
+    return new Map(
+      all.filter(([key, other]) => key !== this.#homeKey && !(home && sameEndpoint(other, home))),
+    );
+  }
+
+  /** Looks up the configured names again, since a registrar may have moved. */
+  lookUpNames(): void {
+    this.#known.lookUpNames(() => this.#lookedUp());
   }
 
   start(): void {

@@ -1,10 +1,20 @@
 import type { PoolElementParameter, PoolHandle } from '@rserpool/wire';
 import type { Host, Timer } from '../port/host.ts';
-import type { DownReason } from '../port/channel.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
-import { ElementConnection } from './element-connection.ts';
-import type { ElementConnector } from './element-connection.ts';
-import type { ElementSelector, SelectedElement, Selection, SelectionFailure } from './element-selector.ts';
+import { ConnectionAttempts } from './connection-attempts.ts';
+import type { ElementConnection, ElementConnector } from './element-connection.ts';
+import type {
+  ElementSelector,
+  SelectedElement,
+  Selection,
+  SelectionFailure,
+  SelectOptions,
+} from './element-selector.ts';
+
+/** Backups are tried for this long before the time for a search is over, but only in its second half. */
+const backupLeadMs = 2_000;
+/** The time between two backups, as for the addresses of a host in RFC 8305 section 5. */
+const backupIntervalMs = 250;
 
 /** All times in milliseconds. */
 export interface ElementSearchOptions {
@@ -18,6 +28,8 @@ export interface ElementSearchOptions {
   readonly retryDelayMs: { readonly min: number; readonly max: number };
   /** Maximum duration of a search; Infinity for no limit. */
   readonly deadlineMs: number;
+  /** How long the owner waits for the first element; Infinity for no limit. */
+  readonly openTimeoutMs: number;
   /** How long an element that failed is avoided while there are others. */
   readonly avoidFailedElementMs: number;
 }
@@ -33,6 +45,10 @@ export interface ElementSearchOwner {
  * Looks for an element that a session can connect to. In each round it tries every element that the pool user selects
  * once. When all of them have failed, it waits and starts again with none to avoid.
  *
+ * It tries one element at a time, so that the policy's choice wins however slow it is, and no other element sees a session that it does
+ * not get. Only when its time is nearly over does it also connect to the next choices, as backups. The best of those wins when the earlier
+ * choices have failed, or the time is over.
+ *
  * The search is over only when the element proves useful ({@link ElementSearch.succeeded}). Elements that accept and
  * then reject the session are part of the same search. So a pool of such elements does not get more and more attempts,
  * and the deadline still applies.
@@ -46,16 +62,32 @@ export class ElementSearch {
   #roundsWithoutSuccess = 0;
   #beganAtMs: number | undefined;
   #lastFailure: SelectionFailure = 'no-element';
-  /** What the search waits for; at most one of the next three is set. */
+  readonly #attempts: ConnectionAttempts;
+  /** Limits only the search for the first element. */
+  #openTimeoutMs: number;
   #selection: Timer | undefined;
-  #attempt: ElementConnection | undefined;
   #retryTimer: Timer | undefined;
-  #attemptTimer: Timer | undefined;
+  #backupTimer: Timer | undefined;
   #deadlineTimer: Timer | undefined;
 
   constructor(options: ElementSearchOptions, owner: ElementSearchOwner) {
     this.#options = options;
     this.#owner = owner;
+    this.#openTimeoutMs = options.openTimeoutMs;
+    this.#attempts = new ConnectionAttempts(options, {
+      onConnected: (connection) => {
+        this.stop();
+        this.#openTimeoutMs = Infinity;
+        owner.onFound(connection);
+      },
+      onFailed: (elementId, reason) => {
+        options.host.log('info', 'connecting to element failed', { elementId, reason });
+        this.avoid(elementId);
+        options.selector.reportFailure(options.poolHandle, elementId);
+      },
+      onDeclined: (elementId) => this.avoid(elementId),
+      onNoneLeft: () => this.#next(),
+    });
   }
 
   /** Starts, or continues after an element has turned out to be useless. */
@@ -65,20 +97,29 @@ export class ElementSearch {
       this.#beganAtMs = host.nowMs();
       this.#forgetOldFailures();
     }
-    if (deadlineMs !== Infinity) {
-      const leftMs = Math.max(0, this.#beganAtMs + deadlineMs - host.nowMs());
-      this.#deadlineTimer = host.setTimer(leftMs, () => {
-        this.stop();
-        this.#owner.onGivenUp(this.#lastFailure);
-      });
+    const elapsedMs = host.nowMs() - this.#beganAtMs;
+    if (deadlineMs !== Infinity)
+      this.#deadlineTimer = host.setTimer(Math.max(0, deadlineMs - elapsedMs), () => this.#deadlinePassed());
+    const limitMs = Math.min(deadlineMs, this.#openTimeoutMs);
+    if (limitMs !== Infinity) {
+      const backupsAfterMs = Math.max(limitMs - backupLeadMs, limitMs / 2);
+      this.#tryBackupIn(Math.max(backupIntervalMs, backupsAfterMs - elapsedMs));
     }
     this.#next();
   }
 
   /** Stops. No callbacks follow until the next start. */
   stop(): void {
-    this.#settle();
+    this.#selection?.cancel();
+    this.#retryTimer?.cancel();
+    this.#backupTimer?.cancel();
     this.#deadlineTimer?.cancel();
+    this.#attempts.discardAll();
+  }
+
+  /** Stops waiting for silent elements, if a backup is connected. @returns whether one was */
+  useBackup(): boolean {
+    return this.#attempts.useBestConnected();
   }
 
   /** The element is useful, so the next search starts afresh. */
@@ -102,15 +143,39 @@ export class ElementSearch {
     return this.#preferred.map(({ elementId }) => elementId);
   }
 
+  #deadlinePassed(): void {
+    if (this.useBackup()) return;
+    this.stop();
+    this.#owner.onGivenUp(this.#lastFailure);
+  }
+
   #next(): void {
-    const { poolHandle, selector } = this.#options;
     const exclude: ReadonlySet<number> = new Set(this.#avoided.keys());
-    const preferred = this.#preferred.find(({ elementId }) => !exclude.has(elementId));
-    if (preferred !== undefined) {
-      this.#try(preferred);
-      return;
-    }
-    this.#selection = selector.select(poolHandle, (result) => this.#selected(result, exclude), { exclude });
+    const onEmptyPool = (reason: SelectionFailure): void => void (this.#lastFailure = reason);
+    this.#select({ exclude, onEmptyPool }, (selection) => this.#selected(selection, exclude));
+  }
+
+  /** Replaces the selection of a backup, if one is pending. */
+  #select(options: SelectOptions, onResult: (selection: Selection) => void): void {
+    const { poolHandle, selector } = this.#options;
+    this.#selection?.cancel();
+    const preferred = this.#preferred.find(({ elementId }) => !options.exclude.has(elementId));
+    if (preferred === undefined) this.#selection = selector.select(poolHandle, onResult, options);
+    else onResult({ ok: true, element: preferred });
+  }
+
+  #tryBackupIn(delayMs: number): void {
+    this.#backupTimer = this.#options.host.setTimer(delayMs, () => {
+      this.#tryBackupIn(backupIntervalMs);
+      if (!this.#attempts.areAllSilentFor(backupIntervalMs / 2)) return;
+      const exclude = new Set([...this.#avoided.keys(), ...this.#attempts.elementIds]);
+      this.#select({ exclude, isBackup: true }, (selection) => {
+        if (!selection.ok || exclude.has(selection.element.elementId)) return;
+        const { elementId, userTransport: transport } = selection.element;
+        if (transport.protocol === 'sctp' || transport.protocol === 'tcp')
+          this.#attempts.add({ elementId, transport });
+      });
+    });
   }
 
   #selected(selection: Selection, exclude: ReadonlySet<number>): void {
@@ -125,7 +190,7 @@ export class ElementSearch {
 
   #try({ elementId, userTransport }: SelectedElement): void {
     this.#lastFailure = 'no-element'; // until this one is connected
-    const { host, connectElement, connectTimeoutMs } = this.#options;
+    const { host } = this.#options;
     if (userTransport.protocol !== 'sctp' && userTransport.protocol !== 'tcp') {
       host.log('warn', 'element has no transport for sessions', {
         elementId,
@@ -135,31 +200,7 @@ export class ElementSearch {
       this.#retryTimer = host.setTimer(0, () => this.#next()); // not at once: a pool of such elements would nest calls without end
       return;
     }
-    const connection = new ElementConnection({ elementId, transport: userTransport }, connectElement, {
-      onUp: () => {
-        this.#attempt = undefined;
-        this.stop();
-        this.#owner.onFound(connection);
-      },
-      onMessage: () => undefined, // there are none before it is up
-      onWritable: () => undefined, // nothing has been sent yet
-      onDown: (reason) => this.#attemptFailed(elementId, reason),
-    });
-    this.#attempt = connection;
-    this.#attemptTimer = host.setTimer(connectTimeoutMs, () => {
-      connection.discard();
-      this.#attemptFailed(elementId, 'timeout');
-    });
-  }
-
-  #attemptFailed(elementId: number, reason: DownReason | 'timeout'): void {
-    const { host, poolHandle, selector } = this.#options;
-    host.log('info', 'connecting to element failed', { elementId, reason });
-    this.#attemptTimer?.cancel();
-    this.#attempt = undefined;
-    this.avoid(elementId);
-    selector.reportFailure(poolHandle, elementId);
-    this.#next();
+    this.#attempts.add({ elementId, transport: userTransport });
   }
 
   #endRound(): void {
@@ -177,15 +218,5 @@ export class ElementSearch {
     for (const [elementId, failedAtMs] of this.#avoided) {
       if (failedAtMs <= sinceMs) this.#avoided.delete(elementId);
     }
-  }
-
-  #settle(): void {
-    this.#selection?.cancel();
-    this.#selection = undefined;
-    this.#retryTimer?.cancel();
-    this.#attemptTimer?.cancel();
-    const attempt = this.#attempt;
-    this.#attempt = undefined;
-    attempt?.discard();
   }
 }

@@ -29,6 +29,16 @@ export interface Ranking {
   equalsOf(elementId: number): readonly { readonly element: SelectedElement }[];
 }
 
+/** Options of {@link ElementSelector.select}. */
+export interface SelectOptions {
+  /** Identifiers of elements not to select. */
+  readonly exclude: ReadonlySet<number>;
+  /** The caller is still connecting to an earlier choice, so a failure of this selection does not end its search. */
+  readonly isBackup?: boolean;
+  /** The home registrar has no element. This is the outcome unless a last resort is found and works. */
+  readonly onEmptyPool?: (reason: SelectionFailure) => void;
+}
+
 /** What a session needs from a pool user. */
 export interface ElementSelector {
   /** True if only some elements of the pool will do: a business card may name any of them. */
@@ -36,13 +46,8 @@ export interface ElementSelector {
   /**
    * Selects an element by the pool's policy.
    * @param onResult called once unless cancelled, perhaps inside this call
-   * @param options.exclude identifiers of elements not to select
    */
-  select(
-    poolHandle: PoolHandle,
-    onResult: (selection: Selection) => void,
-    options: { readonly exclude: ReadonlySet<number> },
-  ): Timer;
+  select(poolHandle: PoolHandle, onResult: (selection: Selection) => void, options: SelectOptions): Timer;
   /**
    * Asks a registrar for all elements of a pool. If none answers, the known ones will do; with none known, it waits.
    * @param onResult called once unless cancelled, perhaps inside this call
@@ -52,6 +57,11 @@ export interface ElementSelector {
   rankingOf?(poolHandle: PoolHandle): Ranking | undefined;
   /** Resolves an unknown pool in advance, for later selections (RFC 5352 section 3.9, BC1). */
   prepare(poolHandle: PoolHandle): void;
+  /**
+   * Notes an open connection to an element, which then remains a last resort even if the registrars lose it.
+   * @returns to be called once, when the connection has ended or the element has announced that it leaves
+   */
+  noteConnection?(poolHandle: PoolHandle, elementId: number, transport?: Transport): (() => void) | undefined;
   /** Reports an unreachable element to the registrar and makes it the last choice (RFC 5352 section 3.5). */
   reportFailure(poolHandle: PoolHandle, elementId: number): void;
 }

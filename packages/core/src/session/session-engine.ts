@@ -57,6 +57,8 @@ export class SessionEngine {
   readonly #attempts: DeliveryAttempts;
   #phase: SessionState['phase'] = 'idle';
   #link: ElementLink | undefined;
+  /** Tells the pool user that the connection of `#link` has ended. */
+  #onDisconnected: (() => void) | undefined;
   /** Why the association is being aborted; set until it is down. */
   #departure: Departure | undefined;
   /** The current failover. */
@@ -114,6 +116,11 @@ export class SessionEngine {
     if (this.#phase !== 'idle') return;
     this.#phase = 'connecting';
     this.#search.start();
+  }
+
+  /** The time for opening is over. If a later choice is connected while an earlier one is still silent, the session opens there. */
+  useBackup(): void {
+    this.#search.useBackup();
   }
 
   /** @throws TransportError for a message that no transport can carry, and for ASAP's payload protocol identifier */
@@ -225,7 +232,7 @@ export class SessionEngine {
   }
 
   #found(connection: ElementConnection): void {
-    const { host } = this.#options;
+    const { host, selector, poolHandle } = this.#options;
     const { association, element } = connection;
     const link = new ElementLink(connection, this.#controlOf(association), host.nowMs(), this.#newOutbox());
     connection.moveTo({
@@ -241,6 +248,7 @@ export class SessionEngine {
       onDown: (reason, handedBack) => this.#down(link, reason, handedBack),
     });
     this.#link = link;
+    this.#onDisconnected = selector.noteConnection?.(poolHandle, element.elementId, element.transport);
     this.#phase = 'open';
     if (this.#paused) association.pause();
     const cookieEchoed = this.#echoCookie(link);
@@ -304,6 +312,7 @@ export class SessionEngine {
     const closing = this.#phase === 'closing';
     const departure = this.#departure ?? this.#departureFor(reason, closing);
     this.#link = undefined;
+    this.#onDisconnected?.();
     this.#departure = undefined;
     this.#watchdog.stop();
     const undelivered = this.#requests.without(

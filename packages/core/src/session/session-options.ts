@@ -21,6 +21,8 @@ export interface SessionEngineOptions {
   readonly retryDelayMs?: { readonly min: number; readonly max: number };
   /** The session ends after this time without a working server. Default: Infinity, so a session waits until its pool has a server again. */
   readonly deadlineMs?: number;
+  /** The application waits this long for the first server, and then calls {@link SessionEngine.useBackup}. Default: Infinity. */
+  readonly openTimeoutMs?: number;
   /**
    * For this time the session avoids a server that has failed, rejected it or closed it, unless no other server is left. Default: 30,000.
    */
@@ -60,6 +62,7 @@ export const sessionDefaults = {
   connectTimeoutMs: 5_000,
   retryDelayMs: { min: 250, max: 10_000 },
   deadlineMs: Infinity,
+  openTimeoutMs: Infinity,
   avoidFailedElementMs: 30_000,
   silenceTimeoutMs: Infinity,
   closeTimeoutMs: 5_000,

@@ -19,7 +19,13 @@ describe('RFC 5352 section 3.3, handle resolution', () => {
     user.resolve();
     world.until(() => user.resolutions.length === 1, 10);
     expect(registrar.received.map(({ message }) => message)).toEqual([
-      { type: 'handle-resolution', subscribe: false, wantsRegistrars: true, poolHandle: testPool },
+      {
+        type: 'handle-resolution',
+        subscribe: false,
+        wantsRegistrars: true,
+        wantsWithdrawn: true,
+        poolHandle: testPool,
+      },
     ]);
     expect(user.resolutions).toEqual([{ ok: true, elements: [element(1), element(2), element(3)] }]);
     world.clock.runUntilIdle(); // T1 is stopped

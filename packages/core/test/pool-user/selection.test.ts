@@ -276,7 +276,13 @@ describe('RFC 5352 section 2.2.5, dynamic updates', () => {
   it('S and A bit: a subscribed pool is never stale, and follows the changes', () => {
     const { world, registrar, user } = subscribed();
     expect(registrar.got('handle-resolution')).toEqual([
-      { type: 'handle-resolution', subscribe: true, wantsRegistrars: true, poolHandle: testPool },
+      {
+        type: 'handle-resolution',
+        subscribe: true,
+        wantsRegistrars: true,
+        wantsWithdrawn: true,
+        poolHandle: testPool,
+      },
     ]);
     world.clock.runFor(100_000);
     user.select();

@@ -95,6 +95,14 @@ export class Balancer {
     return this.#usages;
   }
 
+  /** Identifiers of the servers that cannot be reached, hang or fail every request, and have not worked since. */
+  get failing(): ReadonlySet<number> {
+    const usages = [...this.#usages.values()];
+    return new Set(
+      usages.flatMap(({ elementId, isDown, avoidances }) => (isDown && avoidances > 0 ? elementId : [])),
+    );
+  }
+
   /**
    * Takes the pool user's view.
    * @param isAnswer the next selection follows the order of `listed`

@@ -155,7 +155,7 @@ export class FollowedPool {
     const tried = new Set<string>();
     let reason: string | undefined;
     while (wishes.client?.destroyed !== true) {
-      const server = this.#select(wishes, tried);
+      const server = this.#select(wishes, tried) ?? (await this.#selectLastResort(wishes, tried));
       if (server === undefined) break;
       if (server.protocol !== protocol) {
         const spoken = server.protocol === 'session' ? 'RSerPool sessions' : server.protocol;
@@ -195,6 +195,8 @@ export class FollowedPool {
       try {
         const socket = await dial({ host, port }, this.#connectTimeoutMs);
         const cut = (): void => abort(socket, new Error(`${server.address} has left pool '${this.name}'`));
+        const onEnded = this.user.noteConnection(this.name, server.elementId);
+        if (onEnded !== undefined) socket.once('close', onEnded);
         return socket.once('close', this.balancer.attach(server, cut));
       } catch (thrown) {
         failure = thrown;
@@ -241,6 +243,13 @@ export class FollowedPool {
     return other ?? this.balancer.select(tried, stickyKey);
   }
 
+  /** Once all known servers have failed, a refresh asks the other registrars. */
+  async #selectLastResort(wishes: Wishes, tried: ReadonlySet<string>): Promise<Server | undefined> {
+    if (tried.size === 0 || this.isStale || this.#isClosed) return undefined;
+    await this.#refresh();
+    return this.#select(wishes, tried);
+  }
+
   #onEvent({ type }: PoolUserEvent): void {
     if (type === 'pool-changed') void this.#refresh();
     else if (type === 'home-found') this.#hasRegistrar = true;
@@ -277,7 +286,7 @@ export class FollowedPool {
 
   async #ask(): Promise<readonly PoolMember[] | undefined> {
     try {
-      return await this.user.members(this.name);
+      return await this.user.members(this.name, {}, this.balancer.failing);
     } catch (thrown) {
       const error = RSerPoolError.from(thrown);
       if (error.code !== this.#problem?.code && !this.#isClosed)

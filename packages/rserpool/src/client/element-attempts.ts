@@ -3,10 +3,12 @@ import type {
   ElementConnector,
   ElementSelector,
   SelectedElement,
+  Selection,
   SelectionFailure,
+  Timer,
 } from '@rserpool/core';
 import { performance } from '@rserpool/transport';
-import type { LabelSelector, MessageTransport } from '@rserpool/wire';
+import type { LabelSelector, MessageTransport, PoolHandle } from '@rserpool/wire';
 import { noLabelsText } from '../options/labels.ts';
 import type { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode } from '../rserpool-error.ts';
@@ -41,12 +43,16 @@ interface Attempt {
 
 /** A search tries every element again within this time, by default. An attempt that ended earlier says nothing about the present. */
 const attemptLifeMs = 45_000;
+const nothingToCancel: Timer = { cancel: () => undefined };
 
 /** Watches a session's search for an element, and records what prevents it from finding one. */
 export class ElementAttempts {
   readonly what: string;
   readonly selector: ElementSelector;
   readonly connect: ElementConnector;
+  readonly #parts: Parts;
+  /** The element to try before the selector is asked. */
+  #next: SelectedElement | undefined;
   readonly #registrars: RegistrarAttempts;
   /** Elements that this search has tried to connect to. */
   readonly #tried = new Map<string, Attempt>();
@@ -56,51 +62,25 @@ export class ElementAttempts {
   #withheld: string | undefined;
   #lastFound: Attempt | undefined;
   #failure: SelectionFailure = 'no-registrar';
+  /** The home registrar does not know the pool. That remains the obstacle while last resorts are sought and tried. */
+  #isUnknownAtHome = false;
   /** What an element speaks that has no sessions, such as `udp`. */
   #otherProtocol: string | undefined;
 
-  constructor({
-    what,
-    selector,
-    connect,
-    addressOf,
-    registrars,
-    labels,
-    onUnknownPool,
-    onDenied,
-    first,
-  }: Parts) {
+  constructor(parts: Parts) {
+    const { what, selector, connect, addressOf, registrars, labels, first } = parts;
+    this.#parts = parts;
     this.#labels = labels;
     this.what = what;
     this.#registrars = registrars;
-    let next = first;
-    const select: ElementSelector['select'] = (pool, onResult, options) => {
-      const element = next;
-      next = undefined;
-      if (element === undefined) return selector.select(pool, onResult, options);
-      onResult({ ok: true, element });
-      return { cancel: () => undefined };
-    };
+    this.#next = first;
     this.selector = {
       ignoresRecommendations: labels !== undefined,
       select: (pool, onResult, options) =>
-        select(
-          pool,
-          (selection) => {
-            this.#withheld = registrars.whyWithheld(pool);
-            this.#failure = selection.ok ? 'no-element' : selection.reason;
-            const protocol = selection.ok ? selection.element.userTransport.protocol : 'sctp';
-            if (protocol !== 'sctp' && protocol !== 'tcp') this.#otherProtocol = protocol;
-            if (this.#failure === 'unknown-pool') {
-              this.#forgetEndedBefore(Infinity);
-              onUnknownPool?.(unknownPoolBecause(this.#withheld));
-            }
-            this.#denial = selection.ok ? undefined : registrars.denialOf(pool);
-            if (this.#denial !== undefined) onDenied?.(denied(this.#denial));
-            onResult(selection);
-          },
-          options,
-        ),
+        options.isBackup === true
+          ? this.#selectBackup(pool, onResult, options)
+          : this.#select(pool, onResult, options),
+      noteConnection: (...connection) => selector.noteConnection?.(...connection),
       ...(selector.listAll && { listAll: selector.listAll.bind(selector) }),
       rankingOf: (pool) => selector.rankingOf?.(pool),
       prepare: (pool) => selector.prepare(pool),
@@ -133,7 +113,9 @@ export class ElementAttempts {
   /** An element was found, so the next attempt belongs to a new search. */
   found(): void {
     // A server denies access only after its connection is up.
-    this.#lastFound = [...this.#tried.values()].at(-1) ?? this.#lastFound;
+    const tried = [...this.#tried.values()];
+    const open = tried.find(({ wasUp, endedAtMs }) => wasUp && endedAtMs === Infinity);
+    this.#lastFound = open ?? tried.at(-1) ?? this.#lastFound;
     this.#tried.clear();
   }
 
@@ -141,6 +123,7 @@ export class ElementAttempts {
     this.#forgetEndedBefore(performance.now() - attemptLifeMs);
     const denial = this.#denial ?? this.#lastFound?.association.denial;
     if (denial !== undefined) return denied(denial);
+    if (this.#isUnknownAtHome) return unknownPoolBecause(this.#withheld);
     const tried = Array.from(this.#tried, ([address, { association, earlierCause }]) => {
       const cause = association.denial ?? association.tlsFailure ?? earlierCause;
       return cause === undefined ? address : `${address} (${cause})`;
@@ -162,6 +145,47 @@ export class ElementAttempts {
           "the pool has no usable server; check its servers with 'rserpool status'")
         : `its servers speak ${this.#otherProtocol}, which has no sessions: get their addresses with PoolUser.resolve, and connect to them directly`;
     return { code: ErrorCode.noElement, event: 'no element', text };
+  }
+
+  #select(...[pool, onResult, options]: Parameters<ElementSelector['select']>): Timer {
+    const onSelected = (selection: Selection): void => {
+      this.#record(pool, selection);
+      onResult(selection);
+    };
+    const onEmptyPool = (reason: SelectionFailure): void => {
+      this.#withheld = this.#registrars.whyWithheld(pool);
+      this.#failure = reason;
+      this.#isUnknownAtHome = reason === 'unknown-pool';
+      options.onEmptyPool?.(reason);
+    };
+    const element = this.#next;
+    this.#next = undefined;
+    this.#isUnknownAtHome = false;
+    if (element === undefined)
+      return this.#parts.selector.select(pool, onSelected, { exclude: options.exclude, onEmptyPool });
+    onSelected({ ok: true, element });
+    return nothingToCancel;
+  }
+
+  /** No other element can stand in for one that was named. */
+  #selectBackup(...[pool, onResult, options]: Parameters<ElementSelector['select']>): Timer {
+    if (this.#parts.first === undefined) return this.#parts.selector.select(pool, onResult, options);
+    onResult({ ok: false, reason: 'no-element' });
+    return nothingToCancel;
+  }
+
+  #record(pool: PoolHandle, selection: Selection): void {
+    const { onUnknownPool, onDenied } = this.#parts;
+    this.#withheld = this.#registrars.whyWithheld(pool);
+    this.#failure = selection.ok ? 'no-element' : selection.reason;
+    const protocol = selection.ok ? selection.element.userTransport.protocol : 'sctp';
+    if (protocol !== 'sctp' && protocol !== 'tcp') this.#otherProtocol = protocol;
+    if (this.#failure === 'unknown-pool') {
+      this.#forgetEndedBefore(Infinity);
+      onUnknownPool?.(unknownPoolBecause(this.#withheld));
+    }
+    this.#denial = selection.ok ? undefined : this.#registrars.denialOf(pool);
+    if (this.#denial !== undefined) onDenied?.(denied(this.#denial));
   }
 
   #forgetEndedBefore(atMs: number): void {

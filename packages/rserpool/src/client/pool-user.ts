@@ -1,14 +1,6 @@
 // Longer than most files, because it is one public class with its options, whose comments are the API reference.
 import { EventEmitter } from 'node:events';
-import {
-  asapCodec,
-  denialIn,
-  policyDefinitions,
-  policyFailureIn,
-  PolicyRegistry,
-  PoolUserEngine,
-  unknownPoolReason,
-} from '@rserpool/core';
+import { asapCodec, policyDefinitions, PolicyRegistry, PoolUserEngine } from '@rserpool/core';
 import type {
   PolicyDefinition,
   PoolMember,
@@ -39,21 +31,14 @@ import { clientChecks, registrarPlaces } from '../options/client-options.ts';
 import type { ClientOptions } from '../options/client-options.ts';
 import { poolRulesOf, timeoutMsBeside, waitsForPool } from '../compatibility/pool-rules.ts';
 import { userVariables, withClientEnvironment } from '../options/environment.ts';
-import { checkLabels, noLabelsText, selectorOf } from '../options/labels.ts';
-import {
-  abortedError,
-  deferred,
-  denied,
-  noRegistrar,
-  obstacleError,
-  unknownPoolBecause,
-  waitFor,
-} from '../waiting.ts';
+import { checkLabels, selectorOf } from '../options/labels.ts';
+import { abortedError, deferred, noRegistrar, obstacleError, waitFor } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
 import { ElementAttempts } from './element-attempts.ts';
 import { Network } from '../network/network.ts';
 import { fromWirePolicy, withPolicy } from '../options/policy.ts';
 import { watchPool } from './pool-watch.ts';
+import { resolutionError } from './resolution-error.ts';
 import { RegistrarAttempts } from '../network/registrar-attempts.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { Session } from './session.ts';
@@ -205,15 +190,29 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
 
   /**
    * Like {@link resolve}, for those who follow a whole pool: with the unconfirmed members, and empty for an unknown pool.
+   * @param failing servers that do not work for the caller. If no other is listed, the members include the last resorts.
    * @internal
    */
-  async members(pool: string, options: ResolveOptions = {}): Promise<readonly PoolMember[]> {
-    const [resolution, { engine, attempts }] = await this.#ask('refresh', pool, options);
+  async members(
+    pool: string,
+    options: ResolveOptions = {},
+    failing?: ReadonlySet<number>,
+  ): Promise<readonly PoolMember[]> {
+    const [resolution, { engine, attempts }] = await this.#ask('refresh', pool, options, failing);
     if (!resolution.ok && resolution.reason !== 'unknown-pool' && resolution.reason !== 'no-element')
       throw resolutionError(pool, resolution, attempts.text, this.#selector);
     return engine
-      .members(poolHandle(pool))
+      .members(poolHandle(pool), failing)
       .map(({ element, standing }) => ({ element: withPolicy(element, fromWirePolicy), standing }));
+  }
+
+  /**
+   * Notes an open connection to a member of a pool, which then remains a last resort even if the registrars lose it.
+   * @returns to be called once, when the connection has ended; undefined if the server is not a member
+   * @internal
+   */
+  noteConnection(pool: string, elementId: number): (() => void) | undefined {
+    return this.#engine?.noteConnection(poolHandle(pool), elementId);
   }
 
   /** The states of a pool's servers that are not serving, as of the newest answer. Needs the option `subscribe`. @internal */
@@ -222,8 +221,10 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   }
 
   /**
-   * Follows a pool: yields all its servers, and yields them again whenever a server joins, leaves or changes its address. A change of load
-   * alone yields nothing. An unknown pool is an empty list. After a registrar's restart, servers that it has not heard from stay listed for
+   * Follows a pool: yields its servers, and yields them again whenever a server joins, leaves or changes its address. A registrar lists at
+   * most 128 servers by default (its limit `resolutionItems`). A change of load alone yields nothing.
+   *
+   * An unknown pool is an empty list. After a registrar's restart, servers that it has not heard from stay listed for
    * up to 90 seconds. Each watch has its own connection to a registrar, and ends when you leave the loop or abort `options.signal`.
    * @throws `RSerPoolError` with the code `invalid-argument` or `transport-unavailable`.
    * @example
@@ -271,16 +272,23 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const what = `pool '${pool}'`;
     const unknown = deferred<never>();
     unknown.promise.catch(() => undefined); // once the session is open, it waits for the pool to come back
-    const session = await this.newSession(pool, behaviour, {
-      onDenied: (obstacle) => unknown.reject(obstacleError(what, obstacle)),
-      onUnknownPool: (obstacle) => {
-        if (!waitForPool) unknown.reject(obstacleError(what, obstacle));
+    const openTimeoutMs =
+      timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal, this.#options);
+    const session = await this.newSession(
+      pool,
+      { ...behaviour, openTimeoutMs },
+      {
+        onDenied: (obstacle) => unknown.reject(obstacleError(what, obstacle)),
+        onUnknownPool: (obstacle) => {
+          if (!waitForPool) unknown.reject(obstacleError(what, obstacle));
+        },
       },
-    });
+    );
     try {
       await waitFor(network.host, Promise.race([session.opened, unknown.promise]), {
         what,
-        timeoutMs: timeoutMs ?? behaviour.deadlineMs ?? timeoutMsBeside(behaviour.signal, this.#options),
+        timeoutMs: openTimeoutMs,
+        lastChance: () => session.useBackup(),
         signal: behaviour.signal,
         obstacle: () => session.obstacle,
       });
@@ -294,7 +302,10 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
   /** A session that is not open yet. @param search.first the element to try first @internal */
   async newSession(
     pool: string,
-    { signal, ...behaviour }: Given<Omit<SessionOptions, 'timeoutMs' | 'waitForPool'>>,
+    {
+      signal,
+      ...behaviour
+    }: Given<Omit<SessionOptions, 'timeoutMs' | 'waitForPool'>> & { openTimeoutMs?: number },
     search: Search,
   ): Promise<Session> {
     const { network } = await this.#start();
@@ -390,6 +401,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     method: 'resolve' | 'refresh',
     pool: string,
     options: ResolveOptions,
+    failing?: ReadonlySet<number>,
   ): Promise<[Resolution, Started]> {
     poolName(pool, 'pool');
     const { signal, timeoutMs = timeoutMsBeside(signal, this.#options) } = checkOptions(
@@ -400,11 +412,16 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const started = await this.#start();
     if (signal?.aborted === true) throw abortedError(`pool '${pool}'`, signal);
     const answer = deferred<Resolution>();
-    const pending = started.engine[method](poolHandle(pool), (resolution) => answer.resolve(resolution));
+    let homeAnswer: Resolution | undefined;
+    const pending = started.engine[method](poolHandle(pool), (resolution) => answer.resolve(resolution), {
+      failing,
+      onAskingOthers: (resolution) => (homeAnswer = resolution),
+    });
     const resolution = await waitFor(started.network.host, answer.promise, {
       what: `pool '${pool}'`,
       timeoutMs,
       signal,
+      lastChance: () => homeAnswer && answer.resolve(homeAnswer),
       obstacle: () => noRegistrar(started.attempts.text),
     }).finally(() => pending.cancel());
     return [resolution, started];
@@ -427,8 +444,10 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const registrars = registrarPlaces(this.#options, network);
     const attempts = new RegistrarAttempts(network);
     this.#attempts = attempts;
+    const connect = network.connector(asapCodec, [], { role: 'registrar' });
     const host = Object.assign(network.host, {
-      connectRegistrar: attempts.connector(network.connector(asapCodec, [], { role: 'registrar' })),
+      connectRegistrar: attempts.connector(connect),
+      connectOtherRegistrar: connect, // errors are explained by what the home registrar has said
       lookUp: attempts.lookUp,
     });
     const { staleCacheMs, defaultStaleCacheMs = 0 } = this.#options;
@@ -469,39 +488,4 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
 /** The original belongs to the cache. */
 function copyForApplication(element: PoolElementParameter): PoolElementParameter {
   return structuredClone(withPolicy(element, fromWirePolicy));
-}
-
-function resolutionError(
-  pool: string,
-  { reason, causes }: Resolution & { ok: false },
-  tried: string,
-  selector: LabelSelector | undefined,
-): RSerPoolError {
-  const what = `pool '${pool}'`;
-  const denial = denialIn(causes);
-  if (denial !== undefined) return obstacleError(what, denied(denial));
-  const failure = policyFailureIn(causes);
-  if (failure !== undefined) return new RSerPoolError(ErrorCode.noElement, `${what}: ${failure}`);
-  switch (reason) {
-    case 'unknown-pool':
-      return obstacleError(what, unknownPoolBecause(unknownPoolReason(causes)));
-    case 'no-element':
-      return new RSerPoolError(
-        ErrorCode.noElement,
-        `${what}: ${unknownPoolReason(causes) ?? noLabelsText(selector) ?? "has no server in service; check its servers with 'rserpool status'"}`,
-      );
-    case 'stopped':
-      return new RSerPoolError(
-        ErrorCode.closed,
-        `${what}: the client was closed before the registrar answered; await 'resolve' before 'close'`,
-      );
-    case 'no-registrar':
-      return obstacleError(what, noRegistrar(tried));
-    case 'rejected':
-    case 'too-many-requests':
-      return new RSerPoolError(
-        ErrorCode.noRegistrar,
-        `${what}: the registrar did not answer: ${reason}; retry later, and check the registrar's log`,
-      );
-  }
 }

@@ -149,6 +149,11 @@ export class Session
     return this.#attempts.obstacle;
   }
 
+  /** See {@link SessionEngine.useBackup}. @internal */
+  useBackup(): void {
+    this.#engine.useBackup();
+  }
+
   /** The network paths to the element, with state, round trip and bytes. Empty with TCP and the kernel's SCTP. */
   get paths(): readonly NetworkPath[] {
     return this.#engine.paths;

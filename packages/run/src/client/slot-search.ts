@@ -102,8 +102,9 @@ export class SlotSearch {
   async #members(): Promise<readonly PoolElementParameter[]> {
     const { pool, signal } = this.#options;
     this.#whyNoMachine = `no machine runs 'rserpool serve scripting' (pool '${pool}')`;
+    const failing = this.#health.present.flatMap(({ id, obstacle }) => (obstacle === undefined ? [] : id));
     const view = await this.#user
-      .members(pool, { signal, timeoutMs: patienceMs })
+      .members(pool, { signal, timeoutMs: patienceMs }, new Set(failing))
       .catch((thrown: unknown) => {
         if (!(thrown instanceof RSerPoolError)) throw thrown;
         if (thrown.code !== ErrorCode.noRegistrar && thrown.code !== ErrorCode.unknownPool) throw thrown;

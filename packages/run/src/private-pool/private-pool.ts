@@ -87,9 +87,13 @@ export class PrivatePool extends PoolUser {
   }
 
   /** The least used come first. @throws RSerPoolError unknown-pool, with the reason, if there is none; no-element if none will come */
-  override async members(pool: string, options: ResolveOptions = {}): Promise<readonly PoolMember[]> {
+  override async members(
+    pool: string,
+    options: ResolveOptions = {},
+    failing?: ReadonlySet<number>,
+  ): Promise<readonly PoolMember[]> {
     this.source?.start();
-    this.#askRegistrars(pool, options);
+    this.#askRegistrars(pool, options, failing);
     const haveAllCome = (): boolean => this.source?.isStarting !== true;
     await this.#until(() => this.#usable.length > 0 || haveAllCome(), options);
     if (!this.#hasBegun) await this.#until(haveAllCome, { ...options, timeoutMs: companyMs });
@@ -150,12 +154,12 @@ export class PrivatePool extends PoolUser {
       .sort((one, other) => load(one) - load(other));
   }
 
-  #askRegistrars(pool: string, options: ResolveOptions): void {
+  #askRegistrars(pool: string, options: ResolveOptions, failing: ReadonlySet<number> | undefined): void {
     const shared = this.#shared;
     if (shared === undefined || shared.isAsking) return;
     shared.isAsking = true;
     void super
-      .members(pool, options)
+      .members(pool, options, failing)
       .catch(() => []) // the pool user logs it
       .then((members) => Object.assign(shared, { members, isAsking: false }));
   }

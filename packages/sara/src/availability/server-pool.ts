@@ -26,8 +26,11 @@ export class ServerPool {
   readonly #user: PoolUser;
   readonly #shell: Shell | undefined;
   #servers: readonly PoolServer[] = [];
-  /** Those of {@link servers} that a young registrar has not heard from. They are the last choice. */
+  /** Those of {@link servers} that the home registrar does not list. They are the last choice. */
   #unconfirmed: ReadonlySet<number> = new Set();
+  /** By identifier of each server that answers probes: tells the pool user that it no longer does. */
+  readonly #answering = new Map<number, () => void>();
+  #failing: ReadonlySet<number> = new Set();
   #isRefreshing = false;
   #hasResolved = false;
   #turns = 0;
@@ -47,7 +50,7 @@ export class ServerPool {
   async refresh(): Promise<boolean> {
     if (this.#isRefreshing) return false;
     this.#isRefreshing = true;
-    const members = await this.#user.members(this.#pool).catch(() => undefined); // the log says why
+    const members = await this.#user.members(this.#pool, {}, this.#failing).catch(() => undefined); // the log says why
     this.#isRefreshing = false;
     // The other dispatcher's servers are better than none, while a young registrar waits for them.
     if (members === undefined || (members.length === 0 && !this.#hasResolved)) return false;
@@ -66,6 +69,23 @@ export class ServerPool {
     this.#servers = servers;
     this.#shell?.observe(new Map(servers.map(({ elementId, load = 0 }) => [elementId, load])));
     return hasChanged;
+  }
+
+  /**
+   * Takes the results of the dispatcher's probes. A server that answers them counts as connected, and so remains a last resort if the
+   * registrars lose it.
+   */
+  probed(answering: ReadonlySet<number>, failing: ReadonlySet<number>): void {
+    this.#failing = failing;
+    for (const [elementId, onEnded] of this.#answering) {
+      if (answering.has(elementId)) continue;
+      this.#answering.delete(elementId);
+      onEnded();
+    }
+    for (const elementId of answering) {
+      const onEnded = this.#answering.get(elementId) ?? this.#user.noteConnection(this.#pool, elementId);
+      if (onEnded !== undefined) this.#answering.set(elementId, onEnded);
+    }
   }
 
   /** Takes the servers that the other dispatcher knows, unless a registrar has named some. @returns whether it did */

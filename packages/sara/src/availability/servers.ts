@@ -73,6 +73,12 @@ export class Servers {
       this.#probes.delete(elementId);
     }
     this.#known = [...all.values()];
+    const idsOf = (matches: (probe: ServerProbe) => boolean): Set<number> =>
+      new Set(this.probes.filter(matches).map(({ server }) => server.elementId));
+    this.pool.probed(
+      idsOf(({ state }) => state.isReached),
+      idsOf(({ health }) => health !== 'up'),
+    );
   }
 
   async close(): Promise<void> {

@@ -63,7 +63,10 @@ export class ReachableServers implements WorldObserver {
   sinceMs(user: UserProcess, element: ElementProcess, connectedSinceMs: number): number {
     const key = elementKey(element.options.pool, element.elementId);
     const listedSinceMs = workingRegistrars(this.#world).map((registrar) =>
-      Math.max(this.#listings.get(registrar)?.sinceMs.get(key) ?? Infinity, this.linkedSinceMs(user, registrar)),
+      Math.max(
+        this.#listings.get(registrar)?.sinceMs.get(key) ?? Infinity,
+        this.linkedSinceMs(user, registrar),
+      ),
     );
     return Math.max(this.linkedSinceMs(user, element), Math.min(connectedSinceMs, ...listedSinceMs));
   }

@@ -64,8 +64,9 @@ function newSession(user: UserProcess): Use {
   return (onEnd) => {
     user.engine.select(pool, (selection) => {
       if (!selection.ok && selection.reason === 'unknown-pool') return onEnd('the pool is unknown');
-      const { session } = user.openSession(pool, { deadlineMs: openTimeoutMs });
-      user.host.setTimer(openTimeoutMs + 1, () => {
+      const { session } = user.openSession(pool, { openTimeoutMs });
+      user.host.setTimer(openTimeoutMs, () => {
+        session.useBackup();
         const { phase, failovers } = session.state;
         session.close();
         onEnd(phase === 'open' || failovers > 0 ? undefined : 'a new session has found no server');
@@ -78,7 +79,8 @@ function callClient(user: UserProcess): PartitionClient {
   const client = user.newCallClient(pool, { silenceTimeoutMs: callSilenceMs });
   return {
     uses: [call(user, client)],
-    connectedTo: () => [...client.links.usable].flatMap(([elementId, { isReady }]) => (isReady ? elementId : [])),
+    connectedTo: () =>
+      [...client.links.usable].flatMap(([elementId, { isReady }]) => (isReady ? elementId : [])),
   };
 }
 

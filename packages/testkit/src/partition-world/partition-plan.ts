@@ -26,6 +26,8 @@ export interface PartitionPlan {
   readonly servers: readonly ServerPlan[];
   /** Each set of cuts is held for longer than every timer, and then replaced by the next. */
   readonly partitions: readonly (readonly Cut[])[];
+  /** At the end the registrars restart, and a server with another policy reaches them first. It leaves again soon. */
+  readonly hasPolicyConflict: boolean;
 }
 
 const smallRegistrars = ['r1', 'r2'];
@@ -48,6 +50,7 @@ export function cutsText(cuts: readonly Cut[]): string {
 /** The pool has a fixed first choice, so that a silent server is in the way of every new session. */
 function enumeratedPlan(index: number): PartitionPlan {
   const isSet = (bit: number): boolean => ((index >> bit) & 1) === 1;
+  const cuts = smallLinks.filter((_link, bit) => isSet(bit));
   return {
     fidelity: 'typed',
     api: isSet(smallLinks.length) ? 'calls' : 'sessions',
@@ -57,7 +60,8 @@ function enumeratedPlan(index: number): PartitionPlan {
       home: isSet(smallLinks.length + 1 + at) ? 'r2' : 'r1',
       policy: { name: 'priority', priority: smallServers.length - at },
     })),
-    partitions: [smallLinks.filter((_link, bit) => isSet(bit))],
+    partitions: [cuts],
+    hasPolicyConflict: cuts.length <= 1,
   };
 }
 
@@ -83,6 +87,7 @@ function drawnPlan(draw: Draw): PartitionPlan {
     registrars,
     servers: servers.map((name, at) => ({ name, home: draw.pick(registrars) ?? 'r1', policy: policyOf(at) })),
     partitions: Array.from({ length: draw.integer(1, 3) }, drawCuts),
+    hasPolicyConflict: draw.chance(0.3),
   };
 }
 

@@ -1,5 +1,5 @@
 import { PoolWorld } from '@rserpool/world';
-import type { ElementProcessOptions, UserProcess, WorldObserver } from '@rserpool/world';
+import type { ElementProcessOptions, RegistrarProcess, UserProcess, WorldObserver } from '@rserpool/world';
 import { CallLedger } from '../call-world/call-ledger.ts';
 import { CountingCalls, noCallCounts } from '../call-world/counting-calls.ts';
 import { ReachableServers } from '../invariants/reachable-servers.ts';
@@ -68,6 +68,11 @@ class PartitionWorld {
     this.#setCuts([]);
     clock.runFor(returnMs);
     this.#checkReturn();
+    if (this.#plan.hasPolicyConflict) {
+      this.#rejectServers();
+      clock.runFor(returnMs);
+      this.#checkReturn();
+    }
     return { counts: this.#counts, digest: JSON.stringify([this.#counts, clock.eventsRun]) };
   }
 
@@ -92,7 +97,7 @@ class PartitionWorld {
     const world = this.#world;
     const { registrars } = this.#plan;
     world.startRegistrar(name, { registrarId: registrars.indexOf(name) + 1, peers: registrars });
-    const byNode = new Map<unknown, ReturnType<PoolWorld['startRegistrar']>>(
+    const byNode = new Map<unknown, RegistrarProcess>(
       world.registrars().map((registrar) => [registrar.node, registrar]),
     );
     world.clock.afterEvent = (owner) => {
@@ -132,9 +137,11 @@ class PartitionWorld {
 
   #setCuts(cuts: readonly Cut[]): void {
     const world = this.#world;
-    const hostsOf = (name: string): string[] => (name === clients ? world.users().map((user) => user.name) : [name]);
+    const hostsOf = (name: string): string[] =>
+      name === clients ? world.users().map((user) => user.name) : [name];
     const apply = (action: 'cut' | 'heal', { from, to, oneWay }: Cut): void => {
-      for (const source of hostsOf(from)) for (const target of hostsOf(to)) world[action](source, target, { oneWay });
+      for (const source of hostsOf(from))
+        for (const target of hostsOf(to)) world[action](source, target, { oneWay });
     };
     for (const cut of this.#cuts) apply('heal', cut);
     for (const cut of cuts) apply('cut', cut);
@@ -162,9 +169,25 @@ class PartitionWorld {
     });
   }
 
+  /** As in a deploy that changes the pool's policy, and is rolled back. */
+  #rejectServers(): void {
+    const world = this.#world;
+    const { registrars, servers } = this.#plan;
+    this.#setCuts(servers.flatMap(({ name }) => registrars.map((to) => ({ from: name, to, oneWay: false }))));
+    for (const name of registrars) world.kill(name);
+    for (const name of registrars) this.#startRegistrar(name);
+    const newcomer = world.startElement('newcomer', { ...this.#serverOptions(), policy: { name: 'random' } });
+    world.clock.runFor(10_000);
+    this.#setCuts([]);
+    world.clock.runFor(20_000);
+    newcomer.drain();
+  }
+
   #checkReturn(): void {
     for (const { name, elementId } of servingElements(this.#world)) {
-      const isListed = this.#world.registrars().some(({ engine }) => engine.handlespace.find(pool, elementId));
+      const isListed = this.#world
+        .registrars()
+        .some(({ engine }) => engine.handlespace.find(pool, elementId));
       if (!isListed) this.#world.violation('servers-return', `no registrar lists ${name}`);
     }
   }

@@ -22,6 +22,7 @@ export const seldomShown = [
   'transports',
   'asapTransports',
   'wantsRegistrars',
+  'wantsWithdrawn',
   'wantsUnfit',
   'listsRegistrars',
   'session',

@@ -38,6 +38,8 @@ export class ServerLinks {
   readonly #leaving = new Set<ServerLink>();
   /** By the identifier of the server. */
   readonly #reconnections = new Map<number, Timer>();
+  /** For each ready link in `#usable`: tells the pool user that it has left. */
+  readonly #notedConnections = new Map<ServerLink, () => void>();
   #lastReadyAtMs = -Infinity;
   #onClosed: (() => void) | undefined;
 
@@ -45,6 +47,7 @@ export class ServerLinks {
     onReady: (link) => {
       const { elementId } = link.element;
       if (this.ranking?.avoided.has(elementId) === true) this.ranking.avoid(elementId, 0, false);
+      this.#noteConnection(link);
       this.#observer.onReady(link);
     },
     onLeft: (link, reason) => this.#onLeft(link, reason),
@@ -127,7 +130,17 @@ export class ServerLinks {
     return link;
   }
 
+  /** A link is ready again after each further welcome of its server. */
+  #noteConnection(link: ServerLink): void {
+    if (link.leftFor !== undefined || this.#notedConnections.has(link)) return;
+    const { selector, poolHandle } = this.#options;
+    const onLeft = selector.noteConnection?.(poolHandle, link.element.elementId, link.element.transport);
+    if (onLeft !== undefined) this.#notedConnections.set(link, onLeft);
+  }
+
   #onLeft(link: ServerLink, reason: FailoverReason): void {
+    this.#notedConnections.get(link)?.();
+    this.#notedConnections.delete(link);
     if (this.isClosed) return;
     const { elementId } = link.element;
     if (!this.#noteFailure(link, reason)) this.ranking?.avoid(elementId, avoidLeftServerMs, false);

@@ -134,6 +134,12 @@ export class CallingPool implements ElementSelector {
     this.#attempts?.selector.prepare(...request);
   }
 
+  noteConnection(
+    ...connection: Parameters<Required<ElementSelector>['noteConnection']>
+  ): (() => void) | undefined {
+    return this.#attempts?.selector.noteConnection?.(...connection);
+  }
+
   reportFailure(...report: Parameters<ElementSelector['reportFailure']>): void {
     this.#attempts?.selector.reportFailure(...report);
   }
