@@ -2,7 +2,16 @@
 import { encodeValue } from '@rserpool/core';
 import type { CallClient } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
-import type { NumberedRequests, UserProcess, UserProcessOptions } from '@rserpool/world';
+import type {
+  ElementService,
+  NumberedRequests,
+  PoolWorld,
+  ServiceContext,
+  UserProcess,
+  UserProcessOptions,
+} from '@rserpool/world';
+import { CallLedger } from '../call-world/call-ledger.ts';
+import { CountingCalls, noCallCounts } from '../call-world/counting-calls.ts';
 
 export const pool = poolHandle('pool');
 
@@ -31,8 +40,32 @@ export const clientKinds: Readonly<Record<'sessions' | 'calls', readonly ClientK
     { options: { subscribe: true, items: Infinity }, start: sessionClient },
     { options: {}, start: (user) => ({ uses: [newSession(user)], connectedTo: () => [] }) },
   ],
-  calls: [{ options: { staleCacheMs: 1_000 }, start: callClient }],
+  calls: [
+    { options: { staleCacheMs: 1_000 }, start: callClient },
+    {
+      options: { staleCacheMs: 1_000 },
+      start: (user) => ({ uses: [firstCall(user)], connectedTo: () => [] }),
+    },
+  ],
 };
+
+/** The service for the clients that make calls. @param invitesComparison clients may prefer another server to the policy's choice */
+export function statelessCalls(
+  world: PoolWorld,
+  invitesComparison: boolean,
+): (context: ServiceContext) => ElementService {
+  return (context) =>
+    new CountingCalls(context, {
+      ledger: new CallLedger(world),
+      counts: noCallCounts(),
+      hasState: false,
+      isNewer: false,
+      version: 4,
+      invitesComparison,
+      isBroken: () => false,
+      kill: () => undefined,
+    });
+}
 
 /** Keeps one session open, and opens further ones. */
 function sessionClient(user: UserProcess): PartitionClient {
@@ -84,10 +117,27 @@ function callClient(user: UserProcess): PartitionClient {
   };
 }
 
-function call(user: UserProcess, client: CallClient): Use {
-  let count = 0;
+/** The first call of a client, which has no connections yet. */
+function firstCall(user: UserProcess): Use {
   return (onEnd) => {
-    const order = { method: 'get', input: encodeValue(0), meta: { token: `${user.name}/${++count}` } };
+    const client = user.newCallClient(pool, { silenceTimeoutMs: callSilenceMs });
+    call(
+      user,
+      client,
+    )((failure) => {
+      user.host.setTimer(0, () => client.close(() => undefined));
+      onEnd(failure);
+    });
+  };
+}
+
+function call(user: UserProcess, client: CallClient): Use {
+  return (onEnd) => {
+    const order = {
+      method: 'get',
+      input: encodeValue(0),
+      meta: { token: `${user.name}/${user.host.nowMs()}` },
+    };
     const timer = user.host.setTimer(callTimeoutMs, () => made.cancel());
     const made = client.call(order, {
       onItem: () => undefined,

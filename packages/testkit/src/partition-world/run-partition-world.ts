@@ -1,10 +1,8 @@
 import { PoolWorld } from '@rserpool/world';
 import type { ElementProcessOptions, RegistrarProcess, UserProcess, WorldObserver } from '@rserpool/world';
-import { CallLedger } from '../call-world/call-ledger.ts';
-import { CountingCalls, noCallCounts } from '../call-world/counting-calls.ts';
 import { ReachableServers } from '../invariants/reachable-servers.ts';
 import { servingElements } from '../invariants/views.ts';
-import { clientKinds, pool } from './partition-clients.ts';
+import { clientKinds, pool, statelessCalls } from './partition-clients.ts';
 import type { PartitionClient, Use } from './partition-clients.ts';
 import { clients, cutsText, partitionPlan } from './partition-plan.ts';
 import type { Cut, PartitionPlan } from './partition-plan.ts';
@@ -119,20 +117,8 @@ class PartitionWorld {
   #serverOptions(): ElementProcessOptions {
     const options = { pool, registrars: this.#plan.registrars, hearsAnnounces: false };
     if (this.#plan.api === 'sessions') return options;
-    return {
-      ...options,
-      service: (context) =>
-        new CountingCalls(context, {
-          ledger: new CallLedger(this.#world),
-          counts: noCallCounts(),
-          hasState: false,
-          isNewer: false,
-          version: 4,
-          invitesComparison: true,
-          isBroken: () => false,
-          kill: () => undefined,
-        }),
-    };
+    const hasPriorities = this.#plan.servers.some(({ policy }) => policy.name === 'priority');
+    return { ...options, service: statelessCalls(this.#world, !hasPriorities) };
   }
 
   #setCuts(cuts: readonly Cut[]): void {
