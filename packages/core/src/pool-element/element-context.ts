@@ -12,7 +12,10 @@ export type PoolElementEvent =
   | { readonly type: 'home-lost' }
   /** A registration was accepted or renewed. `causes` lists what the registrar changed (RFC 5352 section 2.2.3). */
   | { readonly type: 'registered'; readonly elementId: number; readonly causes: readonly ErrorCause[] }
-  /** The registration was rejected. It is not tried again until the policy is changed (RFC 5352 section 3.1). */
+  /**
+   * The registration was rejected. An element that was accepted before keeps trying, and does not repeat this event for
+   * the same policy. Any other waits until its policy is changed (RFC 5352 section 3.1).
+   */
   | { readonly type: 'rejected'; readonly causes: readonly ErrorCause[] }
   /** Several registrations have failed in a row (MAX-REG-ATTEMPT), and the element keeps trying. `causes` is the last answer, if any. */
   | {

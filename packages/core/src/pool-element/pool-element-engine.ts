@@ -28,7 +28,7 @@ export interface PoolElementState {
     /** Waiting for a registrar to grant the registration. */
     | 'registering'
     | 'registered'
-    /** Rejected for a reason that only the application can correct. */
+    /** Rejected, for example because the pool has another policy. An element that was accepted before keeps trying. */
     | 'rejected'
     /** Leaving the pool, also while it is sick or expired. Open sessions continue. */
     | 'draining'

@@ -39,8 +39,12 @@ export class Registration {
   #grantedAtMs = -Infinity;
   /** The last answer said that another element has the identifier. */
   #isDisputed = false;
-  /** 'resting': registered or not yet started. 'rejected': not repeated until the policy changes. */
+  /** 'resting': registered or not yet started. 'rejected': never accepted, and not repeated until the policy changes. */
   #phase: 'resting' | 'requested' | 'retrying' | 'rejected' | 'stopped' = 'resting';
+  /** The application knows that the current policy was rejected. Retries do not report that again. */
+  #isRejectionReported = false;
+  /** When the pause after a rejection ends. Changes of the load do not extend it. */
+  #retryAtMs = -Infinity;
   #registered = false;
   #requestedElementId: number | undefined;
   #policyChanged = false;
@@ -89,7 +93,7 @@ export class Registration {
   }
 
   get rejected(): boolean {
-    return this.#phase === 'rejected';
+    return this.#phase === 'rejected' || this.#isRejectionReported;
   }
 
   /** The identifier in the last request; undefined before the first one. */
@@ -117,9 +121,7 @@ export class Registration {
     this.#registered = false;
     this.#isOut = false;
     this.#homeSelectsDrained = false;
-    // The registrar that rejected a custom policy may have been started without its module.
-    const mayKnowPolicy = this.#policy.name === 'other' && this.#grantedTransport !== undefined;
-    if (this.#phase !== 'rejected' || this.#hasMoved() || mayKnowPolicy) this.#send();
+    if (this.#phase !== 'rejected' || this.#hasMoved()) this.#send();
   }
 
   onHomeLost(): void {
@@ -156,16 +158,18 @@ export class Registration {
       this.#phase = 'resting';
       this.#failedAttempts = 0;
     }
+    const mayBeCorrection = this.#phase === 'retrying' && this.#isRejectionReported;
+    this.#isRejectionReported = false;
     this.#policyChanged = true;
-    if (this.#phase === 'resting') this.#sendSoon();
+    if (this.#phase === 'resting' || mayBeCorrection) this.#sendSoon();
   }
 
   describe(description: ElementDescription, userTransport = this.#listenTransport): void {
     if (this.#phase === 'stopped') return;
     this.#description = description;
     this.#listenTransport = userTransport;
+    this.updatePolicy(this.#policy);
     if (this.#phase === 'retrying' && this.#mustWithdraw()) this.#send();
-    else this.updatePolicy(this.#policy);
   }
 
   /** The home registrar skips descriptions, as RSPLIB and release 0.1 do. */
@@ -199,6 +203,8 @@ export class Registration {
     this.#grantedTransport = this.#userTransport;
     this.#grantedAtMs = host.nowMs();
     this.#isDisputed = false;
+    this.#isRejectionReported = false;
+    this.#retryAtMs = -Infinity;
     this.#failedAttempts = 0;
     this.#rest();
     hunt.homeServed();
@@ -222,6 +228,7 @@ export class Registration {
     this.#updateTimer?.cancel();
     this.#updateTimer = undefined;
     if (hunt.home === undefined) return; // onHome sends the request when a registrar is found
+    if (this.#policyChanged) this.#isRejectionReported = false;
     this.#policyChanged = false;
     this.#requestedElementId = elementId;
     this.#lastSentMs = host.nowMs();
@@ -300,35 +307,48 @@ export class Registration {
   }
 
   #onRejected(causes: readonly ErrorCause[]): void {
-    // A server that was accepted comes back when a mistake in the access rules or in a custom policy is corrected. One that starts says why it cannot.
-    const isMistake = (denialIn(causes) ?? policyFailureIn(causes)) !== undefined;
-    const hasLostAccess = isMistake && this.#grantedTransport !== undefined;
-    const remedy = hasLostAccess ? 'other-registrar' : isMistake ? 'application' : rejectionRemedy(causes);
-    const ownChoice = this.#context.settings.elementId === undefined;
+    const remedy = rejectionRemedy(causes);
+    const wasAccepted = this.#grantedTransport !== undefined;
+    const isFixedIdTaken = remedy === 'other-element-id' && this.#context.settings.elementId !== undefined;
     // An element that was registered under this identifier conflicts with itself: a registrar still has an association
     // with its previous process.
-    this.#isDisputed = remedy === 'other-element-id' && !ownChoice && this.#grantedTransport !== undefined;
-    if (remedy === 'application' || (remedy === 'other-element-id' && !ownChoice && !this.#isDisputed)) {
+    this.#isDisputed = isFixedIdTaken && wasAccepted;
+    if (!wasAccepted && (remedy === 'application' || isFixedIdTaken)) {
       this.#phase = 'rejected';
-      // It was never accepted, so there is nothing to deregister, and the identifier may belong to another element.
-      if (this.#grantedTransport === undefined) this.#requestedElementId = undefined;
+      // There is nothing to deregister, and the identifier may belong to another element.
+      this.#requestedElementId = undefined;
       this.#context.emit({ type: 'rejected', causes });
-      return;
-    }
-    this.#retryLater(remedy, causes, hasLostAccess);
+    } else if (remedy === 'application') this.#retryRejected(causes);
+    else this.#retryLater(remedy, causes, false);
+  }
+
+  /**
+   * The same registration was accepted before, so the cause lies elsewhere and may pass: a deployment with another
+   * policy is rolled back, for example.
+   */
+  #retryRejected(causes: readonly ErrorCause[]): void {
+    // Applications cannot correct a registrar's access rules or policy module. They get 'registration-failing' for those.
+    const isNews = !this.#isRejectionReported && (denialIn(causes) ?? policyFailureIn(causes)) === undefined;
+    this.#isRejectionReported ||= isNews;
+    this.#retryLater('other-registrar', causes, true);
+    if (isNews && this.#phase !== 'stopped') this.#context.emit({ type: 'rejected', causes });
   }
 
   #retryLater(
     remedy: 'other-element-id' | 'other-registrar',
     causes: readonly ErrorCause[],
-    hasLostAccess: boolean,
+    isOutage: boolean,
   ): void {
     this.#phase = 'retrying';
     this.#registered = false;
-    // Wrong rules are an outage, whose end is to be noticed soon. A registrar that is full is spared.
-    const { settings } = this.#context;
-    const pausesMs = hasLostAccess ? retryPausesMs(settings) : timeoutsMs(settings.retryDelayMs, settings);
-    this.#setTimer(backOffMs(pausesMs, this.#failedAttempts), () => this.#retry(remedy));
+    // The end of an outage is to be noticed soon. A registrar that is full is spared.
+    const { host, settings } = this.#context;
+    const pausesMs = isOutage ? retryPausesMs(settings) : timeoutsMs(settings.retryDelayMs, settings);
+    const pauseMs = backOffMs(pausesMs, this.#failedAttempts);
+    const leftMs = this.#retryAtMs - host.nowMs();
+    const waitMs = isOutage && leftMs > 0 ? Math.min(leftMs, pauseMs) : pauseMs;
+    this.#retryAtMs = host.nowMs() + waitMs;
+    this.#setTimer(waitMs, () => this.#retry(remedy));
     if (remedy === 'other-element-id' && settings.elementId === undefined) {
       this.#context.elementId = randomElementId(this.#context.host);
       this.#context.emit({ type: 'element-id-changed', elementId: this.#context.elementId });
@@ -374,7 +394,8 @@ function sameAddresses(one: Transport, other: Transport): boolean {
 
 /**
  * How to react to a rejected registration, which must not be repeated before the error is corrected (RFC 5352 section
- * 3.1): choose another identifier, try another registrar, or leave it to the application.
+ * 3.1): choose another identifier, try another registrar, or leave it to the application. An element that was accepted
+ * before does not wait for its application.
  */
 export type RejectionRemedy = 'other-element-id' | 'other-registrar' | 'application';
 
@@ -392,5 +413,6 @@ const remedies = new Map<number, RejectionRemedy>([
 export function rejectionRemedy(causes: readonly ErrorCause[]): RejectionRemedy {
   const found = new Set(causes.map(({ code }) => remedies.get(code) ?? 'application'));
   if (found.size === 0 || found.has('application')) return 'application';
+  if (policyFailureIn(causes) !== undefined) return 'application';
   return found.has('other-registrar') ? 'other-registrar' : 'other-element-id';
 }

@@ -117,6 +117,73 @@ describe('RFC 5352 section 3.1, rejected registration', () => {
   });
 });
 
+describe('a rejected element that was accepted before', () => {
+  function rejectedLater(codes: readonly number[], registrarCount = 1) {
+    const world = new AsapWorld();
+    const registrars = ['a', 'b'].slice(0, registrarCount).map((name) => new FakeRegistrar(world, name));
+    const element = testElement(world, registrars);
+    element.engine.start();
+    world.until(() => element.engine.state.phase === 'registered');
+    for (const registrar of registrars) registrar.answer = reject(...codes);
+    element.engine.updatePolicy({ name: 'least-used', load: 1 });
+    world.until(() => element.engine.state.phase === 'rejected');
+    return { world, registrars, ...element };
+  }
+
+  it.each([
+    { what: 'inconsistent policy', codes: [CauseCode.inconsistentPolicy] },
+    { what: 'inconsistent transport type', codes: [CauseCode.inconsistentTransportType] },
+    { what: 'inconsistent data/control configuration', codes: [CauseCode.inconsistentDataControl] },
+    { what: 'security', codes: [CauseCode.securityRejection] },
+    { what: 'invalid values', codes: [CauseCode.invalidValues] },
+    { what: 'an unknown cause', codes: [0x7777] },
+    { what: 'no cause', codes: [] },
+  ])('$what: reports it once, and returns when the cause has gone', ({ codes }) => {
+    const { world, registrars, engine, events } = rejectedLater(codes);
+    for (let step = 0; step < 600; step++) {
+      world.clock.runFor(1_000);
+      expect(engine.state.phase).toBe('rejected');
+    }
+    expect(events.filter(({ type }) => type === 'rejected')).toEqual([
+      { type: 'rejected', causes: codes.map(cause) },
+    ]);
+    expect(registrars[0]?.got('registration').length).toBeLessThan(210);
+    for (const registrar of registrars) registrar.answer = grant;
+    world.until(() => engine.state.phase === 'registered', 3_100);
+  });
+
+  it.each([false, true])('finds the registrar that accepts it; reports its load: %s', (reportsLoad) => {
+    const { world, registrars, engine } = rejectedLater([CauseCode.inconsistentPolicy], 2);
+    const other = registrars.find(
+      ({ transport }) => transport.addresses[0] !== engine.state.home?.addresses[0],
+    );
+    other!.answer = grant;
+    for (let step = 0; step < 50; step++) {
+      if (reportsLoad) engine.updatePolicy({ name: 'least-used', load: step });
+      world.clock.runFor(130);
+    }
+    expect(engine.state).toMatchObject({ phase: 'registered', home: other?.transport });
+  });
+
+  it('sends another policy at once, and reports its rejection too', () => {
+    const { world, registrars, engine, told } = rejectedLater([CauseCode.inconsistentPolicy]);
+    world.clock.runFor(60_000);
+    engine.updatePolicy({ name: 'round-robin' });
+    world.clock.runFor(200);
+    expect(registrars[0]?.got('registration').at(-1)?.element.policy).toEqual({ name: 'round-robin' });
+    expect(told().filter((type) => type === 'rejected')).toHaveLength(2);
+  });
+
+  it('stops trying when it is stopped', () => {
+    const { world, registrars, engine } = rejectedLater([CauseCode.inconsistentPolicy]);
+    const sent = registrars[0]?.got('registration').length;
+    engine.stop();
+    world.clock.runFor(120_000);
+    expect(engine.state.phase).toBe('stopped');
+    expect(registrars[0]?.got('registration').length).toBe(sent);
+  });
+});
+
 describe('RFC 5352 section 3.1, count of failed registrations', () => {
   it('a registrar that hangs up on every registration is one that fails', () => {
     const world = new AsapWorld();

@@ -43,6 +43,8 @@ export class Registration {
   #found: Deferred<void> | undefined;
   /** Why registrars keep refusing the registration. */
   #refusal: Obstacle | undefined;
+  /** The last rejection in the log. Each change of the load is rejected again. */
+  #loggedRejection: string | undefined;
   #starting: Promise<void> | undefined;
   #agent: ElementAgent | undefined;
   #description: ElementDescription | undefined;
@@ -137,8 +139,7 @@ export class Registration {
       case 'rejected': {
         const obstacle = refusal(event.causes, state, pool);
         // An element that is sick from its start tries again when it recovers.
-        if (this.#hasJoined || this.#description?.unfit !== undefined)
-          this.#network.host.log('error', 'registration refused', { text: obstacle.text, pool });
+        if (this.#hasJoined || this.#description?.unfit !== undefined) this.#logRejection(obstacle.text);
         else this.#joined.reject(obstacleError(`element of pool '${pool}'`, obstacle));
         break;
       }
@@ -161,8 +162,15 @@ export class Registration {
     }
   }
 
+  #logRejection(text: string): void {
+    if (text === this.#loggedRejection) return;
+    this.#loggedRejection = text;
+    this.#network.host.log('error', 'registration refused', { text, pool: this.#options.pool });
+  }
+
   #answered(): void {
     this.#refusal = undefined;
+    this.#loggedRejection = undefined;
     this.#found?.resolve();
     this.#found = undefined;
   }
