@@ -44,6 +44,11 @@ const interrupted = (unfinished: string, recovered: string) => ({
   [ofServer('calls_unfinished_total', '0x1', 'method="pay"')]: unfinished,
   [ofServer('calls_recovered_total', '0x2', 'method="pay"')]: recovered,
 });
+const membership = ({ connected = '1x20', registered = '1x20', ready = '1x20' }) => ({
+  [ofServer('registrar_connected', '0x2')]: connected,
+  [ofServer('registered', '0x2')]: registered,
+  [ofServer('ready', '0x2')]: ready,
+});
 const [many, few] = ['0+1000x20', '0+2x20'];
 const unreachable = 'server_unreachable_seconds{pool="orders",server="0x2",host="b"}';
 
@@ -76,6 +81,8 @@ const situations: readonly (readonly [
   ['AllRegistrarsDown', { [up('a')]: gone, [up('b')]: gone, ready: gone, [orders]: gone }],
   ['RegistrarNotReady', { ready: '0x20' }],
   ['RegistrarsDoNotSeeEachOther', { peers: '0x20' }],
+  ['RegistrarIsolated', { isolated: '0x10 1x10' }],
+  [undefined, { isolated: '0x10 1x5 0x5' }],
   ['PoolVanished', { [orders]: '3x10 0x10' }],
   ['PoolVanished', { [orders]: gone }],
   ['FewServers', { [orders]: '3x10 1x10' }],
@@ -108,7 +115,10 @@ const situations: readonly (readonly [
   [undefined, { ...longWaits('0x1', 20), ...longWaits('0x2', 40) }],
   ['ServerUnreachable', { [unreachable]: '0+60x20' }],
   [undefined, { [unreachable]: '_x19 10 10' }],
-  ['ServerWithoutRegistrar', { [ofServer('registrar_connected', '0x2')]: '0x20' }],
+  ['ServerWithoutRegistrar', membership({ connected: '0x20', registered: '0x20' })],
+  ['ServerOutOfPool', membership({ registered: '1x10 0x10' })],
+  [undefined, membership({ registered: '1x10 0x5 1x5' })],
+  [undefined, membership({ registered: '0x20', ready: '0x20' })],
   ['ServerDown', { 'up{job="rserpool-servers",instance="0x2"}': '0x20' }],
   ['ServerDown', { 'up{job="rserpool-servers",instance="never-seen"}': '0x20' }],
   ['ReloadFailed', { reload_failed: '1x20' }],

@@ -75,6 +75,9 @@ export const networkSettings = {
 
 const registrarUserSettings = {
   registrar: texts('<address>', 'address of a registrar (default: 127.0.0.1:3863; with TLS port 3864)'),
+  nearestRegistrar: flag(
+    'move to a registrar that is clearly nearer, such as that of this site after its restart',
+  ),
   ...networkSettings,
 };
 
@@ -96,7 +99,8 @@ export const elementSettings = {
 };
 
 type AssociationOptions = Omit<NetworkOptions, 'log'>;
-type RegistrarUserOptions = AssociationOptions & Pick<ClientOptions, 'announce' | 'registrars'>;
+type RegistrarUserOptions = AssociationOptions &
+  Pick<ClientOptions, 'announce' | 'registrars' | 'nearestRegistrar'>;
 
 /**
  * Converts {@link associationSettings} to options of the library.
@@ -181,7 +185,10 @@ function registrarUserOptions(
 ): RegistrarUserOptions {
   // With --announce, registrars are found by multicast, and the default address is not needed.
   const registrars = values.registrar.length > 0 || values.announce ? values.registrar : undefined;
-  return { ...networkOptions(values, role), ...given({ registrars }) };
+  return {
+    ...networkOptions(values, role),
+    ...given({ registrars, nearestRegistrar: values.nearestRegistrar || undefined }),
+  };
 }
 
 /** Settings of components that report their status to `rserpool status` or RSPLIB's cspmonitor. */

@@ -1,6 +1,6 @@
 import type { LabelSelector, Policy, PoolElementParameter, PoolHandle, Profile } from '@rserpool/wire';
 import { failuresOf } from '../policies/guarded-policy.ts';
-import { reportedDistanceMs } from '../policies/policy-values.ts';
+import { reportedDistanceMs, withDistance } from '../policies/policy-values.ts';
 import type { PolicyDefinition } from '../policies/policy-definition.ts';
 import type { PolicyRegistry } from '../policies/policy-registry.ts';
 import type { Host } from '../port/host.ts';
@@ -182,6 +182,12 @@ export class Handlespace {
     record.distanceMs = distanceMs;
     record.userView = undefined;
     record.pool.update(record, record.description);
+  }
+
+  /** Sets the delay between an element and its home registrar, which peers get in its policy. Selections do not use it. */
+  setReportedDelay(element: Element, delayMs: number): void {
+    const record = this.#registered(element);
+    if (record !== undefined) record.policy = withDistance(record.policy, delayMs);
   }
 
   /** The elements of a registrar, in the order in which it got them. The handlespace may change during the iteration. */

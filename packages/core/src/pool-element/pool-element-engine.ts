@@ -83,6 +83,8 @@ export class PoolElementEngine {
       onHome: (channel) => this.#onHome(channel),
       onLost: () => this.#onHomeLost(),
       onMessage: (message, channel) => this.#onMessage(message, channel),
+      testPool: () =>
+        this.#phase() === 'registered' && !this.#registration.isOutOfService ? this.#poolHandle : undefined,
     });
     const elementId = settings.elementId ?? randomElementId(host);
     this.#context = {

@@ -83,6 +83,7 @@ export class PoolUserEngine implements ElementSelector {
         this.#observe({ type: 'home-lost' });
       },
       onMessage: (message) => this.#onMessage(message),
+      testPool: () => this.#knownPools().at(-1),
     });
     this.#requests = new ResolutionRequests(host, this.#settings, this.#hunt, () => {
       this.#contact = undefined;

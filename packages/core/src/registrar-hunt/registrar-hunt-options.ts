@@ -1,4 +1,4 @@
-import type { AsapMessage } from '@rserpool/wire';
+import type { AsapMessage, PoolHandle } from '@rserpool/wire';
 import type { NamingHost, Place } from '../names/looked-up-name.ts';
 import type { Channel, ChannelConnector } from '../port/channel.ts';
 import type { BackOffMs } from '../timer/back-off.ts';
@@ -32,6 +32,12 @@ export interface RegistrarHuntOptions {
    * thousands of processes share a registrar, so that they do not all arrive at once. Default: 100.
    */
   readonly lossJitterMs?: number;
+  /**
+   * Moves to another registrar if that one is clearly nearer than the current one: its round-trip time must be shorter by a third, and by
+   * at least 10 ms. So a process returns to the registrar of its own site, usually within 10 seconds after that is back. Open sessions are
+   * not affected. Use it with the policies whose names end in `-dpf`. Default: RSERPOOL_NEAREST_REGISTRAR, or false.
+   */
+  readonly nearestRegistrar?: boolean;
   /** T7-ENRPoutdate (RFC 5352 section 7.1): how long an announced registrar is remembered. */
   readonly announceLifeMs?: number;
   /** How long a registrar is remembered after the home registrar has stopped listing it. */
@@ -49,6 +55,7 @@ export const registrarHuntDefaults = {
   maxRetryDelayMs: undefined,
   retryDelayMs: 500,
   lossJitterMs: 100,
+  nearestRegistrar: false,
   announceLifeMs: 5_000,
   listedLifeMs: 60_000,
   maxAnnounced: 64,
@@ -75,4 +82,6 @@ export interface RegistrarHuntEvents {
   onLost(): void;
   /** A message from the home registrar, or from another registrar on a channel that it opened. */
   onMessage(message: AsapMessage, channel: Channel<AsapMessage>): void;
+  /** For `nearestRegistrar`: a pool that a working registrar must know. Undefined while the home registrar should not change. */
+  testPool?(): PoolHandle | undefined;
 }

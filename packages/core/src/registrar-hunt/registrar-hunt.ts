@@ -5,6 +5,7 @@ import type { Timer } from '../port/host.ts';
 import { sameEndpoint, shareAddress } from '../port/addresses.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
 import { KnownRegistrars } from './known-registrars.ts';
+import { NearestRegistrar } from './nearest-registrar.ts';
 import { registrarHuntDefaults, retryPausesMs, timeoutsMs } from './registrar-hunt-options.ts';
 import type {
   RegistrarHuntEvents,
@@ -17,6 +18,9 @@ const maxHuntAttempts = 3;
 
 /** However short the pauses are, an attempt has this long before it gives way to another. */
 const shortestPassMs = 100;
+
+/** A process that no registrar serves goes from one to the next for as long as that lasts. Only its first moves are news. */
+const maxLoggedMoves = 3;
 
 type RegistrarChannel = Channel<AsapMessage>;
 
@@ -33,6 +37,7 @@ export class RegistrarHunt {
   readonly #options: Required<RegistrarHuntOptions>;
   readonly #events: RegistrarHuntEvents;
   readonly #known: KnownRegistrars;
+  readonly #nearest: NearestRegistrar | undefined;
   /** Channels that are being opened, with the key of their transport. */
   readonly #attempts = new Map<RegistrarChannel, string>();
   /** Channels that registrars opened, the oldest first. */
@@ -54,6 +59,8 @@ export class RegistrarHunt {
   #timedOutRounds = 0;
   /** Consecutive failures: rounds without success, and registrars that were lost before they answered. */
   #failures = 0;
+  /** Home registrars that were replaced since one last served a request. */
+  #movesUnserved = 0;
   #home: RegistrarChannel | undefined;
   /** Undefined if the registrar connected to us: it does not listen on the port that it came from. */
   #homeKey: string | undefined;
@@ -70,6 +77,17 @@ export class RegistrarHunt {
     this.#options = Object.assign({ scope: undefined }, registrarHuntDefaults, options); // V8 takes ten times as long for two spreads
     this.#events = events;
     this.#known = new KnownRegistrars(host, this.#options);
+    if (!this.#options.nearestRegistrar) return;
+    this.#nearest = new NearestRegistrar(host, {
+      scope: this.#options.scope,
+      testPool: () => (this.#phase === 'settled' ? events.testPool?.() : undefined),
+      others: () => {
+        this.#known.lookUpNames(() => this.#lookedUp()); // for the next time: a registrar may return at another address
+        return [...this.#known.inRandomOrder()].filter(([key]) => key !== this.#homeKey);
+      },
+      connect: (transport) => this.#connect(transport),
+      moveTo: (channel, key) => this.#settle(channel, key),
+    });
   }
 
   get home(): RegistrarChannel | undefined {
@@ -97,6 +115,7 @@ export class RegistrarHunt {
   /** Closes the channel to the home registrar gracefully and drops all others. No callbacks follow. */
   stop(): void {
     this.#endHunt();
+    this.#nearest?.stop();
     this.#phase = 'stopped';
     const home = this.#home;
     this.#home = undefined;
@@ -111,6 +130,7 @@ export class RegistrarHunt {
     if (scopeConflict(this.#options.scope, message.scope) !== undefined) return;
     const news = this.#known.announced(message, source);
     if (!news) return;
+    this.#nearest?.onRegistrarsChanged();
     if (this.#phase === 'waiting') this.#beginRound();
     else if (this.#phase === 'round') this.#fillAttempts();
   }
@@ -132,6 +152,7 @@ export class RegistrarHunt {
   homeServed(): void {
     if (this.#incomingHome !== undefined) return;
     this.#failures = 0;
+    this.#movesUnserved = 0;
     this.#didNotServe.clear();
     if (this.#home !== undefined && this.#phase !== 'settled') this.#endHunt();
   }
@@ -166,6 +187,7 @@ export class RegistrarHunt {
   /** @param looksUp false if a lookup has cut the pause short, since another would cut the next pause short too */
   #beginRound(looksUp = true): void {
     this.#endHunt();
+    this.#nearest?.interrupt();
     this.#phase = 'round';
     const timeoutMs = backOffMs(timeoutsMs(this.#options.huntTimeoutMs, this.#options), this.#timedOutRounds);
     this.#timer = this.#host.setTimer(timeoutMs, () => this.#roundTimedOut());
@@ -216,11 +238,7 @@ export class RegistrarHunt {
       if (this.#triedThisPass.has(key)) continue;
       this.#triedThisPass.add(key);
       this.#triedAtMs.set(key, this.#host.nowMs());
-      const channel: RegistrarChannel = this.#host.connectRegistrar(
-        transport,
-        this.#handlerOf(() => channel),
-      );
-      this.#attempts.set(channel, key);
+      this.#attempts.set(this.#connect(transport), key);
     }
     // Waits for a slow lookup only if there is nothing else to try.
     const isWaitingForNames = this.#triedThisPass.size === 0 && this.#known.isLookingUp;
@@ -280,6 +298,14 @@ export class RegistrarHunt {
     return withJitterMs(backOffMs(retryPausesMs(this.#options), this.#failures - 1), this.#host);
   }
 
+  #connect(transport: MessageTransport): RegistrarChannel {
+    const channel: RegistrarChannel = this.#host.connectRegistrar(
+      transport,
+      this.#handlerOf(() => channel),
+    );
+    return channel;
+  }
+
   #handlerOf(channel: () => RegistrarChannel): ChannelHandler<AsapMessage> {
     return {
       onUp: () => this.#onUp(channel()),
@@ -289,6 +315,7 @@ export class RegistrarHunt {
   }
 
   #onUp(channel: RegistrarChannel): void {
+    this.#nearest?.onUp(channel);
     const key = this.#attempts.get(channel);
     if (key === undefined) return;
     this.#attempts.delete(channel);
@@ -296,6 +323,7 @@ export class RegistrarHunt {
   }
 
   #onMessage(message: AsapMessage, channel: RegistrarChannel): void {
+    if (this.#nearest?.onMessage(message, channel) === true) return;
     const conflict = 'scope' in message ? scopeConflict(this.#options.scope, message.scope) : undefined;
     if (conflict !== undefined) {
       this.#host.log('warn', 'registrar refused', { text: conflict, registrar: channel.remote });
@@ -315,12 +343,14 @@ export class RegistrarHunt {
       if (channel !== this.#home || this.#incomingHome !== undefined) return;
       this.#host.log('debug', 'registrars listed', { registrars: message.transports });
       this.#known.listed(message.transports, channel.remote);
+      this.#nearest?.onRegistrarsChanged();
       return;
     }
     if (channel === this.#home || this.#accepted.has(channel)) this.#events.onMessage(message, channel);
   }
 
   #onDown(channel: RegistrarChannel, reason: DownReason): void {
+    this.#nearest?.onDown(channel);
     this.#accepted.delete(channel);
     if (channel === this.#home) this.#homeLost(reason);
     else if (this.#attempts.delete(channel)) this.#fillAttempts();
@@ -341,8 +371,11 @@ export class RegistrarHunt {
       this.#incomingHome = this.isKnown(channel) ? 'unchecked' : 'doubtful';
       this.#wait(this.#backoffMs());
     }
-    this.#host.log('info', 'home registrar', { registrar: channel.remote });
+    const level = this.#movesUnserved < maxLoggedMoves ? 'info' : 'debug';
+    this.#host.log(level, 'home registrar', { registrar: channel.remote });
+    this.#nearest?.onHome(channel);
     if (previous !== undefined) {
+      this.#movesUnserved++;
       this.#accepted.delete(previous);
       previous.close();
     }
@@ -351,6 +384,7 @@ export class RegistrarHunt {
 
   #homeLost(reason: DownReason): void {
     this.#host.log('info', 'home registrar lost', { registrar: this.#home?.remote, reason });
+    this.#nearest?.stop();
     const key = this.#homeKey;
     // A registrar that stayed longer than the pause did not refuse us: its client just had no requests.
     if (this.#host.nowMs() - this.#homeSinceMs > this.#backoffMs()) this.#failures = 0;

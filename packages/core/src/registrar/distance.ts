@@ -19,25 +19,57 @@ export function distanceMs(delayMs: number, stepMs: number): number {
   return stepMs * Math.round(delayMs / stepMs);
 }
 
-/** Half of the smoothed round-trip time in whole milliseconds, as the wire format has them; 0 if it is unknown. */
-export function oneWayDelayMs(path: RoundTrip | undefined): number {
-  return Math.round((path?.roundTripTimeMs() ?? 0) / 2);
+/** The distance of an element whose path is not measured yet: more than any on Earth, so that measured elements come first. */
+const farthestMs = 1_000;
+/** However small the step is, a delay that changes by less is not worth a message. */
+const leastChangeMs = 5;
+/** A weight DPF of 1 per millisecond. */
+const wholeWeightDpf = 0xffffffff;
+
+/** Half of the smoothed round-trip time in whole milliseconds, as the wire format has them; undefined until it is measured. */
+export function oneWayDelayMs(path: RoundTrip | undefined): number | undefined {
+  const roundTripTimeMs = path?.roundTripTimeMs();
+  return roundTripTimeMs === undefined ? undefined : Math.round(roundTripTimeMs / 2);
 }
 
-/** The delay between the element and its home registrar in the policy; undefined for policies without one. */
-function reportedDelayMs(policy: Policy): number | undefined {
-  return 'distanceMs' in policy ? policy.distanceMs : undefined;
+/**
+ * The distance to assume without a measurement. It leaves the element a part of its weight, because an element without
+ * weight is not selected even if it is the only one.
+ */
+export function unmeasuredDistanceMs(policy: Policy, stepMs: number): number {
+  if (!('distanceMs' in policy)) return 0;
+  const withWeightLeftMs = 'weightDpf' in policy ? (0.9 * wholeWeightDpf) / policy.weightDpf : Infinity;
+  return stepMs * Math.floor(Math.min(Math.max(farthestMs, stepMs), withWeightLeftMs) / stepMs);
 }
 
-/** The distance of a peer's element: the delay that its home reports plus the delay to that home. */
-export function peerElementDistanceMs(core: RegistrarCore, policy: Policy, peerDelayMs: number): number {
-  const reportedMs = reportedDelayMs(policy);
-  return reportedMs === undefined ? 0 : distanceMs(reportedMs + peerDelayMs, core.settings.distanceStepMs);
+/**
+ * The distance of a peer's element: the delay that its home reports plus the delay to that home.
+ * @param peerDelayMs undefined until it is measured
+ */
+export function peerElementDistanceMs(
+  policy: Policy,
+  peerDelayMs: number | undefined,
+  stepMs: number,
+): number {
+  if (!('distanceMs' in policy)) return 0;
+  const knownMs = distanceMs(policy.distanceMs + (peerDelayMs ?? 0), stepMs);
+  return peerDelayMs === undefined ? Math.max(knownMs, unmeasuredDistanceMs(policy, stepMs)) : knownMs;
 }
 
-/** Sets the distance of an own element from the round-trip time of its association. */
+/**
+ * Sets the distance of an own element from the round-trip time of its association. Peers learn of a delay that has
+ * changed by more than jitter.
+ */
 export function measureDistance(core: RegistrarCore, element: Element, path: RoundTrip): void {
-  if (reportedDelayMs(element.policy) === undefined) return;
-  const measuredMs = distanceMs(oneWayDelayMs(path), core.settings.distanceStepMs);
-  if (measuredMs !== element.distanceMs) core.handlespace.setDistance(element, measuredMs);
+  const { policy } = element;
+  if (!('distanceMs' in policy)) return;
+  const delayMs = oneWayDelayMs(path);
+  if (delayMs === undefined) return;
+  const { distanceStepMs } = core.settings;
+  const jitterMs = Math.max(leastChangeMs, distanceStepMs / 2, policy.distanceMs / 10);
+  const hasChanged = Math.abs(delayMs - policy.distanceMs) >= jitterMs;
+  if (hasChanged) core.handlespace.setReportedDelay(element, delayMs);
+  // After a takeover, the distance still includes the way to the previous home.
+  core.changes.setDistance(element, distanceMs(hasChanged ? delayMs : policy.distanceMs, distanceStepMs));
+  if (hasChanged) core.changes.announce(element);
 }

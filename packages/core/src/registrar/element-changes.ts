@@ -65,6 +65,13 @@ export class ElementChanges {
     if (!isUnfit(element)) this.#reportHome(element, fromId);
   }
 
+  /** Sets the distance from this registrar to an element. Does not tell the peers. */
+  setDistance(element: Element, distanceMs: number): void {
+    if (distanceMs === element.distanceMs) return;
+    this.#core.handlespace.setDistance(element, distanceMs);
+    this.#core.asap.subscriptions.poolChanged(element.pool.handle);
+  }
+
   /** Makes this registrar the element's home, and tells the peers. */
   claim(element: Element): void {
     this.setHome(element, this.#core.id);

@@ -49,6 +49,11 @@ export class RegistrarEngine {
     return this.#core.phase === 'serving' && !this.#core.enrp.isRefusedByPeers;
   }
 
+  /** Whether it has lost all its peers, or reaches none of the configured ones. It is ready all the same. */
+  get isIsolated(): boolean {
+    return this.#core.enrp.isolation.isIsolated;
+  }
+
   /** Read-only: only the engine may change it. */
   get handlespace(): Handlespace {
     return this.#core.handlespace;

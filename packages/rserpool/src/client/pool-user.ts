@@ -469,6 +469,7 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
         'retryDelayMs',
         'maxRetryDelayMs',
         'lossJitterMs',
+        'nearestRegistrar',
       ]),
     };
     const engine = new PoolUserEngine(host, options, (event) =>

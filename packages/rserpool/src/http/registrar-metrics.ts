@@ -22,6 +22,7 @@ export function registrarMetrics(registrar: Registrar): MetricRegistry {
   gauge('elements', () => engine.handlespace.elementCount);
   gauge('elements_owned', () => engine.handlespace.ownedCount(registrar.id));
   gauge('peers', () => engine.peers().length);
+  gauge('isolated', () => Number(engine.isIsolated));
   for (const [field, [name, help]] of Object.entries(counters))
     registry.add('counter', `${name}_total`, help, () => engine.statistics[field as CounterName]);
   countCauses(registry, registrar);
@@ -99,4 +100,5 @@ const gauges = {
   elements: 'Servers in the handlespace',
   elements_owned: 'Servers that have this registrar as their home',
   peers: 'Other registrars that this one knows',
+  isolated: '1 if it has lost all its peers, or reaches none of the configured ones',
 } as const;

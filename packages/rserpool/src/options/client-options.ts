@@ -28,7 +28,10 @@ import type { Place, RegistrarHuntOptions } from '@rserpool/core';
 export interface ClientOptions
   extends
     NetworkOptions,
-    Pick<RegistrarHuntOptions, 'huntTimeoutMs' | 'retryDelayMs' | 'maxRetryDelayMs' | 'lossJitterMs'> {
+    Pick<
+      RegistrarHuntOptions,
+      'huntTimeoutMs' | 'retryDelayMs' | 'maxRetryDelayMs' | 'lossJitterMs' | 'nearestRegistrar'
+    > {
   /**
    * The addresses of registrars, as their option `asap` gives them; one working registrar is enough. `host:port` uses the option
    * `transport`, while `tcp://host:port` and `sctp://10.0.0.1,10.1.0.1:3863` name their own. Host names are looked up again whenever a
@@ -107,6 +110,7 @@ export const clientChecks: Checks<ClientOptions> = {
   retryDelayMs: milliseconds,
   maxRetryDelayMs: milliseconds,
   lossJitterMs: milliseconds,
+  nearestRegistrar: flag,
   registrars: addressList,
   announce,
   signal: abortSignal,

@@ -43,6 +43,7 @@ const networkVariables: Variables = {
 
 const clientVariables: Variables = {
   registrars: ['registrar', (text, variable) => addressList(severalValues(text), variable)],
+  nearestRegistrar: ['nearest-registrar', flag],
 };
 
 export const elementVariables: Variables = {

@@ -8,7 +8,7 @@ import {
   shareAddress,
 } from '@rserpool/core';
 import type { Place, PoolElementState } from '@rserpool/core';
-import { CauseCode, decodeTransports, poolHandle } from '@rserpool/wire';
+import { CauseCode, decodeTransports, poolHandle, printable, textFromBytes } from '@rserpool/wire';
 import type { ErrorCause, IpAddress, MessageTransport, Transport } from '@rserpool/wire';
 import { poolRulesOf } from '../compatibility/pool-rules.ts';
 import type { SwitchOptions } from '../compatibility/switch.ts';
@@ -159,7 +159,7 @@ export function refusal(causes: readonly ErrorCause[], state: PoolElementState, 
     const explanation =
       code === CauseCode.invalidValues
         ? (aboutName(pool) ?? aboutPolicy(state, data) ?? aboutAddresses(state, data))
-        : explanations[code];
+        : (limitIn(code, data) ?? explanations[code]);
     return explanation === undefined ? text : `${explanation} (${text})`;
   });
   return {
@@ -167,6 +167,12 @@ export function refusal(causes: readonly ErrorCause[], state: PoolElementState, 
     event: 'the registrar refused',
     text: texts.join(', ') || 'no cause given',
   };
+}
+
+/** Our registrars say which of their limits a registration exceeds. */
+function limitIn(code: number, data: Uint8Array): string | undefined {
+  const text = code === CauseCode.lackOfResources && data.length > 0 ? textFromBytes(data) : undefined;
+  return text && `the registrar has reached one of its limits: ${printable(text.slice(0, 300))}`;
 }
 
 /** @param data of the error cause: the rejected parameter */

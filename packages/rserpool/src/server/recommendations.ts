@@ -21,7 +21,13 @@ function userLike(element: OrUndefined<ClientOptions>, options: PoolUserOptions 
     // It looks at the whole pool, whatever labels the environment names for the clients of this process.
     requireLabels: {},
     preferLabels: {},
-    ...pick(element, ['huntTimeoutMs', 'retryDelayMs', 'maxRetryDelayMs', 'lossJitterMs']),
+    ...pick(element, [
+      'huntTimeoutMs',
+      'retryDelayMs',
+      'maxRetryDelayMs',
+      'lossJitterMs',
+      'nearestRegistrar',
+    ]),
     ...options,
   });
 }

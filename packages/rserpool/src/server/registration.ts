@@ -1,5 +1,5 @@
 import { policyFailureIn } from '@rserpool/core';
-import type { Place, PoolElementEvent, PoolElementState } from '@rserpool/core';
+import type { Place, PoolElementEvent, PoolElementState, Timer } from '@rserpool/core';
 import { poolHandle } from '@rserpool/wire';
 import type { ElementDescription, IpAddress, Policy, Transport } from '@rserpool/wire';
 import { pick } from '../options/check-options.ts';
@@ -28,6 +28,9 @@ export interface Whereabouts {
   readonly registrars: readonly Place[];
 }
 
+/** A change of registrars takes less time, so it causes no warning. */
+const outOfPoolWarningMs = 5_000;
+
 /** Keeps a pool element registered, and says why when it is not. @internal */
 export class Registration {
   /** A registrar has confirmed that the element is out of its pool. Replaced when the element is back. */
@@ -45,6 +48,8 @@ export class Registration {
   #refusal: Obstacle | undefined;
   /** The last rejection in the log. Each change of the load is rejected again. */
   #loggedRejection: string | undefined;
+  /** Runs from the loss of the registration until the warning. */
+  #outOfPool: Timer | 'reported' | undefined;
   #starting: Promise<void> | undefined;
   #agent: ElementAgent | undefined;
   #description: ElementDescription | undefined;
@@ -67,6 +72,12 @@ export class Registration {
     return this.#agent?.state;
   }
 
+  /** Whether the element has a registrar that has accepted its registration, or its withdrawal while it is sick. */
+  get isRegistered(): boolean {
+    const { home, phase } = this.state ?? {};
+    return home !== undefined && (phase === 'registered' || phase === 'drained');
+  }
+
   /** Begins to look for a registrar. To be called once. */
   start(whereabouts: Whereabouts): Promise<void> {
     return (this.#starting = this.#start(whereabouts));
@@ -77,6 +88,7 @@ export class Registration {
       const options = await this.#agentOptions(whereabouts);
       this.#agent = await this.#startAgent(options, (event, state) => {
         this.#take(event, state);
+        this.#watchMembership();
         this.#onEvent(event);
       });
       if (this.#stopLimitMs !== undefined) this.#agent.stop(this.#stopLimitMs);
@@ -107,6 +119,7 @@ export class Registration {
   /** Deregisters and ends within this time. */
   stop(limitMs: number): void {
     this.#stopLimitMs = limitMs;
+    this.#watchMembership();
     this.#agent?.stop(limitMs);
   }
 
@@ -160,6 +173,30 @@ export class Registration {
         break;
       default: // only the application needs these
     }
+  }
+
+  /** Warns once of each period in which a server that has joined is out of its pool. */
+  #watchMembership(): void {
+    const { host } = this.#network;
+    const { pool } = this.#options;
+    const isStopping = this.#stopLimitMs !== undefined;
+    if (this.#hasJoined && !isStopping && !this.isRegistered) {
+      this.#outOfPool ??= host.setTimer(outOfPoolWarningMs, () => this.#warnOutOfPool());
+      return;
+    }
+    if (this.#outOfPool !== 'reported') this.#outOfPool?.cancel();
+    else if (!isStopping) host.log('info', 'back in its pool', { pool });
+    this.#outOfPool = undefined;
+  }
+
+  #warnOutOfPool(): void {
+    this.#outOfPool = 'reported';
+    const reason =
+      this.state?.home === undefined
+        ? 'no registrar can be reached'
+        : (this.#loggedRejection ?? this.#refusal?.text ?? 'its registrar has not accepted it');
+    const text = `the server is not registered, so new clients may not find it; it keeps trying: ${reason}`;
+    this.#network.host.log('warn', 'out of its pool', { text, pool: this.#options.pool });
   }
 
   #logRejection(text: string): void {
@@ -219,6 +256,7 @@ export class Registration {
           'retryDelayMs',
           'maxRetryDelayMs',
           'lossJitterMs',
+          'nearestRegistrar',
         ]),
       },
     };

@@ -24,6 +24,8 @@ export class AsapLink {
   readonly registrations: RateLimit;
   readonly resolutions: RateLimit;
   readonly failureReports: RateLimit;
+  /** The shortest time in which a keep-alive was acknowledged. */
+  keepAliveRoundTripMs: number | undefined;
 
   constructor(core: RegistrarCore, channel: Channel<AsapMessage>, openedTo?: MessageTransport) {
     const { limits } = core.settings;
@@ -37,6 +39,11 @@ export class AsapLink {
       limits.failureReportsPerSecond,
       limits.failureReportsBurst,
     );
+  }
+
+  /** Undefined until it is measured. Plain TCP, without our framing, measures nothing itself. */
+  roundTripTimeMs(): number | undefined {
+    return this.channel.roundTripTimeMs() ?? this.keepAliveRoundTripMs;
   }
 
   send(message: AsapMessage): void {

@@ -10,6 +10,7 @@ import { AsapLinks } from './asap-links.ts';
 import { Deregistrations } from './deregistration.ts';
 import { ElementMonitor } from './element-monitor.ts';
 import { FailureReports } from './failure-report.ts';
+import { FirstMeasurements } from './first-measurements.ts';
 import { Inquiries } from './inquiries.ts';
 import { Reclaims } from './reclaims.ts';
 import { RegistrarList } from './registrar-list.ts';
@@ -33,6 +34,7 @@ export class AsapSide {
   readonly registrarList: RegistrarList;
   readonly #core: RegistrarCore;
   readonly #reclaims: Reclaims;
+  readonly #firstMeasurements: FirstMeasurements;
   readonly #registrations: Registrations;
   readonly #deregistrations: Deregistrations;
   readonly #resolutions: Resolutions;
@@ -50,6 +52,7 @@ export class AsapSide {
     this.announcer = new ServerAnnouncer(core);
     this.registrarList = new RegistrarList(core);
     this.#reclaims = new Reclaims(core);
+    this.#firstMeasurements = new FirstMeasurements(core, (link, message) => this.#dispatch(link, message));
     this.#registrations = new Registrations(core);
     this.#deregistrations = new Deregistrations(core);
     this.#resolutions = new Resolutions(core);
@@ -113,7 +116,7 @@ export class AsapSide {
 
   #dispatch(link: AsapLink, received: AsapMessage): void {
     const message = received.type === 'deregistration' ? meaningOf(received) : received;
-    if (!this.gate.admits(link, message)) return;
+    if (!this.gate.admits(link, message) || this.#firstMeasurements.holds(link, message)) return;
     switch (message.type) {
       case 'registration':
         this.#registrations.register(link, message);

@@ -229,10 +229,7 @@ export class ElementMonitor {
 
   #attach(contact: Contact, link: AsapLink): void {
     const isWatched = contact.link === link && contact.onSearchEnd === undefined && !contact.isVisitor;
-    if (isWatched && this.#core.settings.hasSteadyKeepAlives) {
-      measureDistance(this.#core, contact.element, link.channel);
-      return;
-    }
+    if (isWatched && this.#core.settings.hasSteadyKeepAlives) return;
     this.#concludeSearch(contact);
     contact.isVisitor = false;
     if (contact.link !== link) {
@@ -241,7 +238,7 @@ export class ElementMonitor {
       link.elements.add(contact.element);
       this.#count(contact, link.address);
     }
-    measureDistance(this.#core, contact.element, link.channel);
+    measureDistance(this.#core, contact.element, link);
     this.#scheduleKeepAlive(contact);
   }
 
@@ -279,8 +276,10 @@ export class ElementMonitor {
     this.#core.asap.inquiries.ask(link, { ...nameOf(element), home, timeoutMs }, (answered) => {
       if (contact.round !== round || !link.up) return;
       if (!answered && this.#searchLonger(element, { home, reason: 'keep-alive-unanswered' })) return;
-      if (answered) this.#scheduleKeepAlive(contact);
-      else this.#core.changes.remove(element, 'keep-alive-unanswered');
+      if (answered) {
+        if (!contact.isVisitor) measureDistance(this.#core, element, link);
+        this.#scheduleKeepAlive(contact);
+      } else this.#core.changes.remove(element, 'keep-alive-unanswered');
     });
   }
 

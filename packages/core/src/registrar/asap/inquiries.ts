@@ -30,6 +30,7 @@ export interface Inquiry {
   /** H bit of the last keep-alive. */
   home: boolean;
   unacknowledged: number;
+  readonly firstSentAtMs: number;
   readonly askers: Set<Asker>;
 }
 
@@ -57,7 +58,12 @@ export class Inquiries {
     }
     const key = keyOf(question);
     const pending = link.inquiries.get(key);
-    const inquiry: Inquiry = pending ?? { home, unacknowledged: 0, askers: new Set() };
+    const inquiry: Inquiry = pending ?? {
+      home,
+      unacknowledged: 0,
+      firstSentAtMs: host.nowMs(),
+      askers: new Set(),
+    };
     const timer = host.setTimer(timeoutMs, () => {
       inquiry.askers.delete(asker);
       if (inquiry.askers.size === 0) link.inquiries.delete(key);
@@ -109,6 +115,8 @@ export class Inquiries {
     const inquiry = link.inquiries.get(key);
     if (inquiry === undefined) return false;
     inquiry.unacknowledged -= 1;
+    const tookMs = this.#core.host.nowMs() - inquiry.firstSentAtMs;
+    link.keepAliveRoundTripMs = Math.min(link.keepAliveRoundTripMs ?? Infinity, tookMs);
     const answered = [...inquiry.askers].filter((asker) => asker.toSkip-- === 0);
     for (const asker of answered) inquiry.askers.delete(asker);
     if (inquiry.askers.size === 0) link.inquiries.delete(key);

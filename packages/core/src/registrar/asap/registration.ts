@@ -1,11 +1,12 @@
-import { CauseCode, idText } from '@rserpool/wire';
+import { CauseCode, idText, textBytes } from '@rserpool/wire';
 import type { ElementDescription, ErrorCause, PoolElementParameter, Registration } from '@rserpool/wire';
 import { hasLoopback } from '../../access/loopback.ts';
 import type { Element } from '../../handlespace/element.ts';
 import type { Acceptance } from '../../handlespace/handlespace.ts';
 import { isInService, isUnfit } from '../../handlespace/pool.ts';
 import { withDistance } from '../../policies/policy-values.ts';
-import { distanceMs, oneWayDelayMs } from '../distance.ts';
+import { distanceMs, oneWayDelayMs, unmeasuredDistanceMs } from '../distance.ts';
+import { LogLimit } from '../log-limit.ts';
 import { sameMachine } from '../../port/addresses.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { checkAddresses } from './address-check.ts';
@@ -33,15 +34,20 @@ const longestPathWaitMs = 60_000;
 /** After this pause, an element that has answered at none of its registered addresses is refused. */
 const lastPathWaitMs = 3_200;
 
+/** Different rejections that are logged in a minute. */
+const maxLoggedRejections = 1_000;
+
 /** Registrations and re-registrations (RFC 5352 section 3.1). */
 export class Registrations {
   readonly #core: RegistrarCore;
   readonly #contested = new Map<string, Contest>();
   /** With their owners, by what elements have sent: a change of a load then keeps the object, which is cheap to compare and encode. */
   readonly #descriptions = new WeakMap<ElementDescription, ElementDescription>();
+  readonly #rejectionLog: LogLimit;
 
   constructor(core: RegistrarCore) {
     this.#core = core;
+    this.#rejectionLog = new LogLimit(core.host, maxLoggedRejections);
   }
 
   register(link: AsapLink, message: Registration): void {
@@ -147,7 +153,7 @@ export class Registrations {
       ? checkAddresses(message.element, link.channel.remote, host)
       : { ok: true as const, userTransport, asapTransport };
     if (!check.ok) return check;
-    const delayMs = oneWayDelayMs(link.channel);
+    const delayMs = oneWayDelayMs(link) ?? unmeasuredDistanceMs(policy, settings.distanceStepMs);
     const calledAt = check.asapTransport ?? link.channel.remote;
     const parameter: PoolElementParameter = {
       elementId,
@@ -269,8 +275,11 @@ export class Registrations {
 
   #reject(link: AsapLink, message: Registration, refusal: Refusal): void {
     const { cause, text } = refusal;
-    this.#core.host.log('info', 'registration rejected', { text });
-    this.#respondRejected(link, message, cause);
+    if (this.#rejectionLog.admits(text)) this.#core.host.log('info', 'registration rejected', { text });
+    // RFC 5354 section 3.12.7 gives this cause no data, so only elements that use our extensions learn which limit it is.
+    const namesLimit =
+      cause.code === CauseCode.lackOfResources && cause.data.length === 0 && message.wantsRegistrars === true;
+    this.#respondRejected(link, message, namesLimit ? { ...cause, data: textBytes(text) } : cause);
   }
 
   /** Does not log: above the rate limit that would be a flood too. */

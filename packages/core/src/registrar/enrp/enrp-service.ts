@@ -38,6 +38,7 @@ export class EnrpService {
       link.channel.abort();
       return;
     }
+    if (peer.delayMs === undefined) this.#core.enrp.peerElements.delayMeasured(peer);
     mentorHunt.linkFound(link);
     if (!this.#dispatch(peer, link, message)) {
       this.#core.statistics.unexpectedMessages++;

@@ -8,6 +8,7 @@ import { EnrpService } from './enrp-service.ts';
 import { HandleTables } from './handle-table.ts';
 import { HandleUpdates } from './handle-update.ts';
 import { Introductions } from './introductions.ts';
+import { Isolation } from './isolation.ts';
 import { ListExchange } from './list-exchange.ts';
 import { MentorHunt } from './mentor-hunt.ts';
 import { Namesakes } from './namesakes.ts';
@@ -28,6 +29,7 @@ export class EnrpSide {
   readonly monitor: PeerMonitor;
   readonly presences: Presences;
   readonly introductions: Introductions;
+  readonly isolation: Isolation;
   readonly namesakes: Namesakes;
   readonly lists: ListExchange;
   readonly mentorHunt: MentorHunt;
@@ -50,6 +52,7 @@ export class EnrpSide {
     this.monitor = new PeerMonitor(core);
     this.presences = new Presences(core);
     this.introductions = new Introductions(core);
+    this.isolation = new Isolation(core);
     this.namesakes = new Namesakes(core);
     this.lists = new ListExchange(core);
     this.mentorHunt = new MentorHunt(core);
@@ -79,6 +82,7 @@ export class EnrpSide {
   /** Initialization is over. */
   serve(): void {
     for (const peer of this.peers.all()) this.lists.ask(peer);
+    this.isolation.start();
     this.presences.start();
     this.lists.start();
     this.#checkOrphans();
@@ -141,6 +145,7 @@ export class EnrpSide {
     this.lists.peerDropped(peer);
     this.takeovers.peerGone(peer);
     this.introductions.peerDropped(peer.transport);
+    this.isolation.peerDropped(peer);
   }
 
   /**

@@ -54,6 +54,14 @@ export class Introductions {
     );
   }
 
+  /** Whether the configuration names any registrar but this one. */
+  get expectsPeers(): boolean {
+    return (
+      this.#static.some(({ isSelf }) => !isSelf) ||
+      this.#names.some(({ transports }) => transports.length === 0)
+    );
+  }
+
   /** Whether a peer is there but refuses this registrar, for example because of its key. */
   get isRefused(): boolean {
     const sinceMs = this.#core.host.nowMs() - this.#core.settings.timers.maxTimeLastHeardMs;

@@ -1,5 +1,7 @@
+import { idText } from '@rserpool/wire';
 import type { PoolElementParameter, PoolEntry, PoolHandle } from '@rserpool/wire';
 import { oneWayDelayMs, peerElementDistanceMs } from '../distance.ts';
+import { LogLimit } from '../log-limit.ts';
 import type { RegistrarCore } from '../registrar-core.ts';
 import { workInSlices } from '../sliced-work.ts';
 import type { Peer } from './peer.ts';
@@ -51,12 +53,18 @@ export function judgeClaim(
   return isHigher ? 'wait' : 'yield';
 }
 
+/** Pools whose refused elements are logged in a minute. */
+const maxLoggedRefusals = 10;
+
 /** Stores what peers report about elements, and decides who owns an element when two registrars claim it. */
 export class PeerElements {
   readonly #core: RegistrarCore;
+  /** Each audit meets a refused element again. */
+  readonly #refusalLog: LogLimit;
 
   constructor(core: RegistrarCore) {
     this.#core = core;
+    this.#refusalLog = new LogLimit(core.host, maxLoggedRefusals);
   }
 
   /** `peer` claims to own an element. */
@@ -95,15 +103,16 @@ export class PeerElements {
 
   /** Updates the distances of the peer's elements when the delay to the peer has changed by at least half a step. */
   delayMeasured(peer: Peer): void {
-    const { handlespace, host, settings } = this.#core;
+    const { changes, handlespace, host, settings } = this.#core;
     const delayMs = oneWayDelayMs(peer.link?.channel);
-    if (Math.abs(delayMs - peer.delayMs) < settings.distanceStepMs / 2) return;
+    if (delayMs === undefined) return;
+    if (Math.abs(delayMs - (peer.delayMs ?? Infinity)) < settings.distanceStepMs / 2) return;
     peer.delayMs = delayMs;
     const elements = [...handlespace.ownedBy(peer.id)].filter(({ policy }) => 'distanceMs' in policy);
     workInSlices(host, () => {
       for (const element of elements.splice(-settings.limits.elementsPerSlice)) {
         if (element.homeRegistrarId !== peer.id) continue;
-        handlespace.setDistance(element, peerElementDistanceMs(this.#core, element.policy, delayMs));
+        changes.setDistance(element, peerElementDistanceMs(element.policy, delayMs, settings.distanceStepMs));
       }
       return elements.length > 0;
     });
@@ -115,12 +124,16 @@ export class PeerElements {
    */
   store(poolHandle: PoolHandle, parameter: PoolElementParameter): boolean {
     const home = this.#core.enrp.peers.get(parameter.homeRegistrarId);
-    const delayMs = oneWayDelayMs(home?.link?.channel);
-    const distanceMs = peerElementDistanceMs(this.#core, parameter.policy, delayMs);
+    const isOwn = parameter.homeRegistrarId === this.#core.id; // a mentor lists what this registrar had before its restart
+    const delayMs = isOwn ? 0 : (oneWayDelayMs(home?.link?.channel) ?? home?.delayMs);
+    const distanceMs = peerElementDistanceMs(parameter.policy, delayMs, this.#core.settings.distanceStepMs);
     const result = this.#core.changes.store(poolHandle, parameter, distanceMs);
     if (result.ok) return true;
     this.#core.statistics.elementsRefused++;
-    this.#core.host.log('info', 'element of a peer refused', { text: result.text });
+    if (this.#refusalLog.admits(poolHandle)) {
+      const text = `${result.text}; this registrar does not list a server that its peer ${idText(parameter.homeRegistrarId)} has accepted`;
+      this.#core.host.log('warn', 'element of a peer refused', { text });
+    }
     return false;
   }
 }

@@ -31,8 +31,8 @@ export class Peer {
   readonly alarm: Alarm;
   /** The next attempt to connect must wait until then. */
   connectNotBeforeMs = -Infinity;
-  /** The delay to the peer that its elements' distances were last calculated with. */
-  delayMs = 0;
+  /** The delay to the peer that its elements' distances were last calculated with; undefined until it is measured. */
+  delayMs: number | undefined;
   readonly #core: RegistrarCore;
 
   constructor(core: RegistrarCore, id: number) {

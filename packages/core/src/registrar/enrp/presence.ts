@@ -22,6 +22,7 @@ export class Presences {
   /** Starts the heartbeat. */
   start(): void {
     this.announce();
+    this.#core.enrp.isolation.report();
     const { heartbeatCycleMs } = this.#core.settings.timers;
     this.#heartbeat.set(jittered(this.#core.host, heartbeatCycleMs, 0.125), () => this.start());
   }
