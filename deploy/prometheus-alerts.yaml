@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: The registrar {{ $labels.instance }} knows only {{ $value }} others
 
-      # Unlike the last alert, this one needs no other registrar in the same Prometheus.
+      # Unlike the alert above, this one needs no other registrar in the same Prometheus.
       - alert: RegistrarIsolated
         expr: rserpool_registrar_isolated == 1
         for: 1m
@@ -263,15 +263,16 @@ groups:
         annotations:
           summary: In the pool {{ $labels.pool }}, the server {{ $labels.server }} on {{ $labels.host }} reaches no registrar
 
-      # A server that reaches no registrar at all has the alert above.
+      # A server that reaches no registrar at all has the alert above, unless `rserpool register` stands for it.
       - alert: ServerOutOfPool
         expr: >-
           (rserpool_server_registered == 0 and rserpool_server_ready == 1 and max_over_time(rserpool_server_registrar_connected[1m]) == 1)
           * on (instance, pool, server) group_left (host) rserpool_server_info
+          or rserpool_register_registered == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: The server {{ $labels.server }} on {{ $labels.host }} is out of the pool {{ $labels.pool }}, because no registrar accepts it
+          summary: The server {{ if $labels.server }}{{ $labels.server }} on {{ $labels.host }} {{ end }}at {{ $labels.instance }} is out of the pool {{ $labels.pool }}, because no registrar accepts it
 
       # It names the servers that the target had last, or else only the target.
       - alert: ServerDown

@@ -117,6 +117,7 @@ const situations: readonly (readonly [
   [undefined, { [unreachable]: '_x19 10 10' }],
   ['ServerWithoutRegistrar', membership({ connected: '0x20', registered: '0x20' })],
   ['ServerOutOfPool', membership({ registered: '1x10 0x10' })],
+  ['ServerOutOfPool', { 'rserpool_register_registered{pool="web"}': '1x10 0x10' }],
   [undefined, membership({ registered: '1x10 0x5 1x5' })],
   [undefined, membership({ registered: '0x20', ready: '0x20' })],
   ['ServerDown', { 'up{job="rserpool-servers",instance="0x2"}': '0x20' }],

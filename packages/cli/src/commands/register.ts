@@ -140,7 +140,10 @@ export const registerCommand = defineCommand({
     try {
       const print = membershipPrinter(output, values.json, pool);
       element = await keepRegistered(options, (server) => monitor.check(server), print);
-      if (element !== undefined) void monitor.report(element, values.loadInterval);
+      if (element !== undefined) {
+        monitor.joined(pool, element);
+        void monitor.report(element, values.loadInterval);
+      }
       await interruption.wait();
       await shutDownWithin(values.leaveLimit, log, [async () => element?.deregister(values.leaveLimit)]);
     } finally {

@@ -11,8 +11,10 @@ type RegistrarChannel = Channel<AsapMessage>;
 const leastGainMs = 10;
 /** Pauses between comparisons. They grow only while every registrar answers, because then none is about to come back. */
 const pausesMs = { min: 10_000, max: 300_000 };
-/** How long a nearer registrar is left alone after it has failed to serve. */
-const holdOffsMs = { min: 60_000, max: 900_000 };
+/** How long the process stays where it is after a nearer registrar has failed to serve it. */
+const holdOffsMs = { min: 30_000, max: 900_000 };
+/** A registrar that has served for this long was a good choice. */
+const probationMs = 60_000;
 const probeTimeoutMs = 3_000;
 const maxProbes = 8;
 
@@ -35,6 +37,12 @@ interface Probe {
   askedAtMs: number | undefined;
 }
 
+/** The registrar that the process has last moved to. */
+interface Choice {
+  readonly channel: RegistrarChannel;
+  readonly atMs: number;
+}
+
 /**
  * Moves a process to a registrar that is clearly nearer than its home, such as that of its own site after a restart.
  *
@@ -54,9 +62,9 @@ export class NearestRegistrar {
   /** Consecutive comparisons in which every registrar has answered. */
   #completeComparisons = 0;
   #isAnyMissing = false;
-  /** The registrar that was chosen last, and how often in a row the process had to leave it again. */
-  #chosen:
-    { readonly key: string; readonly channel: RegistrarChannel; readonly failures: number } | undefined;
+  #chosen: Choice | undefined;
+  /** How often in a row the process had to leave a chosen registrar again soon. */
+  #badChoices = 0;
   #heldOffUntilMs = -Infinity;
 
   constructor(host: RegistrarUserHost, hunt: NearestRegistrarHunt) {
@@ -64,13 +72,10 @@ export class NearestRegistrar {
     this.#hunt = hunt;
   }
 
-  /** There is a new home registrar. If it replaces a chosen one that is still connected, that one did not serve. */
-  onHome(channel: RegistrarChannel): void {
+  /** @param isTakeover the new home registrar has called, so the previous one is dead rather than unwilling */
+  onHome(channel: RegistrarChannel, isTakeover: boolean): void {
     const chosen = this.#chosen;
-    if (chosen !== undefined && chosen.channel === this.#home) {
-      this.#heldOffUntilMs = this.#host.nowMs() + backOffMs(holdOffsMs, chosen.failures);
-      this.#chosen = { ...chosen, failures: chosen.failures + 1 };
-    }
+    if (chosen !== undefined && chosen.channel === this.#home && !isTakeover) this.#giveUp(chosen);
     if (channel !== chosen?.channel) this.#homeRoundTripMs = Infinity;
     this.#home = channel;
     this.#completeComparisons = 0;
@@ -131,6 +136,13 @@ export class NearestRegistrar {
     if (this.#probes.delete(channel)) this.#probeEnded(false);
   }
 
+  /** The hunt has replaced the chosen registrar, because it did not serve. */
+  #giveUp(chosen: Choice): void {
+    const nowMs = this.#host.nowMs();
+    if (nowMs - chosen.atMs >= probationMs) this.#badChoices = 0;
+    else this.#heldOffUntilMs = nowMs + backOffMs(holdOffsMs, this.#badChoices++);
+  }
+
   #isNearer(roundTripMs: number): boolean {
     return this.#homeRoundTripMs - roundTripMs >= Math.max(leastGainMs, this.#homeRoundTripMs / 3);
   }
@@ -152,13 +164,13 @@ export class NearestRegistrar {
     this.#measureHome();
     if (home === undefined || !this.#isNearer(0)) return;
     const poolHandle = this.#hunt.testPool();
-    if (poolHandle === undefined || this.#homeRoundTripMs === Infinity) {
+    const isHeldOff = this.#host.nowMs() < this.#heldOffUntilMs;
+    if (poolHandle === undefined || isHeldOff || this.#homeRoundTripMs === Infinity) {
       this.#pause();
       return;
     }
     const others = this.#hunt.others().filter(([, transport]) => !sameEndpoint(transport, home.remote));
-    const heldOffKey = this.#host.nowMs() < this.#heldOffUntilMs ? this.#chosen?.key : undefined;
-    for (const [key, transport] of others.filter(([each]) => each !== heldOffKey).slice(0, maxProbes))
+    for (const [key, transport] of others.slice(0, maxProbes))
       this.#probes.set(this.#hunt.connect(transport), { key, poolHandle, askedAtMs: undefined });
     this.#isAnyMissing = others.length === 0 || this.#probes.size < others.length;
     this.#timer = this.#host.setTimer(probeTimeoutMs, () => {
@@ -180,7 +192,7 @@ export class NearestRegistrar {
       roundTripTimeMs: Math.round(roundTripMs),
       beforeMs: Math.round(this.#homeRoundTripMs),
     });
-    this.#chosen = { key, channel, failures: this.#chosen?.key === key ? this.#chosen.failures : 0 };
+    this.#chosen = { channel, atMs: this.#host.nowMs() };
     this.#homeRoundTripMs = roundTripMs;
     this.#hunt.moveTo(channel, key);
   }

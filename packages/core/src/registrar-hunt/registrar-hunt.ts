@@ -373,7 +373,7 @@ export class RegistrarHunt {
     }
     const level = this.#movesUnserved < maxLoggedMoves ? 'info' : 'debug';
     this.#host.log(level, 'home registrar', { registrar: channel.remote });
-    this.#nearest?.onHome(channel);
+    this.#nearest?.onHome(channel, key === undefined);
     if (previous !== undefined) {
       this.#movesUnserved++;
       this.#accepted.delete(previous);

@@ -1,9 +1,10 @@
 import type { Policy } from '@rserpool/wire';
 import { describe, expect, it } from 'vitest';
+import { realPool, startElement, startUser } from '../pool-element/registrar-pool.ts';
 import { distanceMs } from '../../src/registrar/distance.ts';
 import { AsapClient, echoPool } from './support/asap-client.ts';
 import { FakePeer } from './support/fake-peer.ts';
-import { RegistrarWorld } from './support/registrar-world.ts';
+import { asapPort, RegistrarWorld, transportAt } from './support/registrar-world.ts';
 
 const leastUsedDpf: Policy = { name: 'least-used-dpf', load: 0, loadDpf: 1, distanceMs: 0 };
 
@@ -86,4 +87,141 @@ it('the delay that an element claims itself does not count', () => {
   const { client, world } = setUp();
   client.register(17, { policy: { ...leastUsedDpf, distanceMs: 4_000_000 } });
   expect(world.registrars[0]?.engine.handlespace.find(echoPool, 17)?.distanceMs).toBe(50);
+});
+
+const percentPerMs = Math.round(0xffffffff / 100);
+const dpfPolicies: readonly Policy[] = [
+  leastUsedDpf,
+  { name: 'least-used-degradation-dpf', load: 0, degradation: 0, loadDpf: 1, distanceMs: 0 },
+  { name: 'priority-least-used-dpf', load: 0, loadDpf: 1, distanceMs: 0 },
+  { name: 'priority-least-used-degradation-dpf', load: 0, degradation: 0, loadDpf: 1, distanceMs: 0 },
+  { name: 'weighted-random-dpf', weight: 1, weightDpf: 1, distanceMs: 0 },
+];
+
+/** r1 -100 ms- r2. At the address `plain`, r1 has a transport that measures no round-trip time, 200 ms from e1. */
+function withPlainTransport() {
+  const world = new RegistrarWorld(1, { delay: { minMs: 1, maxMs: 1 } });
+  world.network.setDelay('r1', 'r2', { minMs: 100, maxMs: 100 });
+  world.network.setDelay('plain', 'e1', { minMs: 200, maxMs: 200 });
+  const engines = world.mesh(2).map(({ engine }) => engine);
+  for (const address of ['r1', 'r2']) world.cut('e1', address); // or it would follow their announcements
+  world.asap.listen(world.network.node('plain'), transportAt('plain', asapPort), (channel) =>
+    engines[0]!.acceptAsap({
+      remote: channel.remote,
+      local: channel.local,
+      unreadBytes: 0,
+      roundTripTimeMs: () => undefined,
+      send: (message) => channel.send(message),
+      close: () => channel.close(),
+      abort: () => channel.abort(),
+    }),
+  );
+  return { world, engines };
+}
+
+describe('a transport without a round-trip time', () => {
+  it.each(dpfPolicies)('$name: no registrar ever lists the element with another distance', (policy) => {
+    const { world, engines } = withPlainTransport();
+    startElement(world, 'e1', ['plain'], { elementId: 17, policy });
+    const seen = engines.map(() => new Set<number | undefined>());
+    world.clock.runUntil(() => {
+      engines.forEach(({ handlespace }, index) =>
+        seen[index]?.add(handlespace.find(realPool, 17)?.distanceMs),
+      );
+      return false;
+    }, 30_000);
+    expect(seen).toEqual([new Set([undefined, 200]), new Set([undefined, 300])]);
+    expect(engines[0]?.statistics.updatesSent).toBe(1);
+  });
+
+  it('other policies wait for no keep-alive', () => {
+    const { world } = withPlainTransport();
+    const client = new AsapClient(world, 'e1', 'plain');
+    expect(client.register(17).map(({ type }) => type)).toEqual(['registration-response']);
+  });
+
+  it('a deregistration does not overtake the registration that waits', () => {
+    const { world, engines } = withPlainTransport();
+    const client = new AsapClient(world, 'e1', 'plain');
+    client.send({
+      type: 'registration',
+      poolHandle: echoPool,
+      element: client.element(17, { policy: leastUsedDpf }),
+    });
+    client.deregister(17);
+    world.clock.runFor(2_000);
+    expect(client.received.map(({ type }) => type)).toEqual([
+      'endpoint-keep-alive',
+      'registration-response',
+      'deregistration-response',
+    ]);
+    expect(engines[0]?.handlespace.find(echoPool, 17)).toBeUndefined();
+  });
+
+  it.each<Policy>([
+    leastUsedDpf,
+    { name: 'weighted-random-dpf', weight: 1, weightDpf: percentPerMs, distanceMs: 0 },
+  ])('$name: an element that ignores the first keep-alive counts as far, but is selected', (policy) => {
+    const { world, engines } = withPlainTransport();
+    new AsapClient(world, 'e1', 'plain').register(17, { policy });
+    world.clock.runFor(1_000);
+    expect(engines[0]?.handlespace.select(echoPool, 1)).toMatchObject([
+      { elementId: 17, distanceMs: policy === leastUsedDpf ? 1_000 : 50 },
+    ]);
+  });
+});
+
+describe('an element that does not register again', () => {
+  function idleElement() {
+    const world = new RegistrarWorld(1, { delay: { minMs: 1, maxMs: 1 } });
+    world.network.setDelay('r1', 'r2', { minMs: 100, maxMs: 100 });
+    world.network.setDelay('r2', 'e1', { minMs: 300, maxMs: 300 });
+    const registrars = world.mesh(2);
+    startElement(world, 'e1', ['r1'], { elementId: 17, policy: leastUsedDpf });
+    world.clock.runFor(1_000);
+    const distances = () =>
+      world.registrars.map(({ engine }) => engine.handlespace.find(realPool, 17)?.distanceMs);
+    return { world, registrars, distances };
+  }
+
+  it('a longer path reaches its home, the peers and their subscribers', () => {
+    const { world, distances } = idleElement();
+    const user = startUser(world, 'u1', ['r2'], { subscribe: true });
+    user.resolve(realPool, () => undefined);
+    world.clock.runFor(1_000);
+    expect(distances()).toEqual([0, 100]);
+    world.network.setDelay('r1', 'e1', { minMs: 150, maxMs: 150 });
+    world.clock.runFor(10_000);
+    expect(distances()).toEqual([150, 250]);
+    world.network.setDelay('r1', 'r2', { minMs: 200, maxMs: 200 });
+    world.clock.runFor(10_000);
+    expect(user.members(realPool)[0]?.element.policy).toMatchObject({ distanceMs: 350 });
+  });
+
+  it('jitter causes no updates', () => {
+    const { world, registrars } = idleElement();
+    for (let step = 0; step < 20; step++) {
+      const delayMs = step % 2 === 0 ? 20 : 1;
+      world.network.setDelay('r1', 'e1', { minMs: delayMs, maxMs: delayMs });
+      world.clock.runFor(8_000);
+    }
+    expect(registrars[0]?.engine.statistics.updatesSent).toBe(1);
+  });
+
+  it('after a takeover it has the distance from its new home', () => {
+    const { world, registrars, distances } = idleElement();
+    world.kill(registrars[0]!, 'machine');
+    world.clock.runFor(20_000);
+    expect(distances()).toEqual([300]);
+  });
+
+  it('a newcomer that has not reached its home takes it for far, and selects it all the same', () => {
+    const { world } = idleElement();
+    world.network.setDelay('r1', 'r3', { minMs: 400, maxMs: 400 });
+    const { engine } = world.registrar('r3', 3, { peers: ['r2'] });
+    world.mustBecomeTrue('serving', 5_000, () => engine.phase === 'serving');
+    expect(engine.handlespace.select(realPool, 1)).toMatchObject([{ distanceMs: 1_000 }]);
+    world.clock.runFor(5_000);
+    expect(engine.handlespace.find(realPool, 17)?.distanceMs).toBe(400);
+  });
 });

@@ -40,6 +40,18 @@ export class ServerMonitor<Server = void> {
     help: 'The last load, from 0 to 1',
     registers: [this.registry],
   });
+  readonly #registered: Gauge<'pool'> = new Gauge({
+    name: 'rserpool_register_registered',
+    help: '1 while its registrar accepts its registration; 0 while it is rejected or has no registrar',
+    labelNames: ['pool'],
+    registers: [this.registry],
+    collect: () => {
+      if (this.#joined === undefined) return;
+      const { pool, element } = this.#joined;
+      this.#registered.set({ pool }, Number(element.isRegistered));
+    },
+  });
+  #joined: { readonly pool: string; readonly element: PoolElement } | undefined;
   readonly #options: ServerMonitorOptions<Server>;
   readonly #problems = new Map<string, string | undefined>();
 
@@ -71,6 +83,11 @@ export class ServerMonitor<Server = void> {
     this.#note('load unknown', problem);
     this.#load.set(load);
     return { ...policy, load };
+  }
+
+  /** From now on, the metrics say whether the server is still registered. */
+  joined(pool: string, element: PoolElement): void {
+    this.#joined = { pool, element };
   }
 
   /** Reports the load until the element leaves for good. Each report also resets its degradation. */

@@ -14,7 +14,6 @@ interface ElementFacts {
   readonly security: Security;
   /** Whether a registrar has accepted it, at any time. */
   readonly hasJoined: () => boolean;
-  readonly isRegistered: () => boolean;
   readonly onProbes: OnProbes | undefined;
 }
 
@@ -25,7 +24,7 @@ let elementCount = 0;
  * server stays ready without a registrar, and while it is sick or drained: one outage would otherwise make all servers unready at once.
  */
 export function elementProbes(element: PoolElement, labels: Labels, facts: ElementFacts): Probed {
-  const { pool, security, hasJoined, isRegistered, onProbes } = facts;
+  const { pool, security, hasJoined, onProbes } = facts;
   const isReady = (): boolean => hasJoined() && !element.signal.aborted;
   const state = (): ServerState | 'joining' =>
     hasJoined() || element.status.state !== 'serving' ? element.status.state : 'joining';
@@ -50,7 +49,7 @@ export function elementProbes(element: PoolElement, labels: Labels, facts: Eleme
     'gauge',
     'registered',
     '1 while its registrar accepts its registration, in any state; 0 while it is rejected or has no registrar',
-    () => Number(isRegistered()),
+    () => Number(element.isRegistered),
   );
   registry.add(
     'gauge',

@@ -16,6 +16,8 @@ import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 export type DeriveState = (message: ApplicationMessage, parts: ReadableParts) => Uint8Array | undefined;
 
 const partNames = ['private', 'immutable', 'public'];
+/** No cookie holds this much. */
+const tooLargeBytes = 65_536;
 const noBytes = new Uint8Array(0);
 const bytes = check('a Uint8Array', isBytes);
 
@@ -34,6 +36,19 @@ export function checkedParts(given: OrUndefined<Partial<StateParts>>): StatePart
     private: given.private ?? noBytes,
     immutable: given.immutable ?? noBytes,
     public: given.public ?? noBytes,
+  };
+}
+
+/** Shortens a state that is far too large to one that is just too large, so that rejecting it does not copy and seal all of it. */
+export function cappedState(state: Uint8Array): Uint8Array {
+  return state.length > tooLargeBytes ? state.subarray(0, tooLargeBytes) : state;
+}
+
+export function cappedParts(parts: StateParts): StateParts {
+  return {
+    private: cappedState(parts.private),
+    immutable: cappedState(parts.immutable),
+    public: cappedState(parts.public),
   };
 }
 

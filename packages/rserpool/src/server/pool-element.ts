@@ -201,7 +201,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
         pool: options.pool,
         security: network.security,
         hasJoined: () => hasJoined,
-        isRegistered: () => element.#registration.isRegistered,
+
         onProbes,
       };
       element.#probes = await openProbes(
@@ -282,6 +282,11 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
    */
   get status(): ServerStatus {
     return this.#service.status;
+  }
+
+  /** Whether its registrar accepts its registration at present, in any state. For metrics. @internal */
+  get isRegistered(): boolean {
+    return this.#registration.isRegistered;
   }
 
   /** Aborted when the server begins to leave for good, so that background work can stop with it. */

@@ -28,7 +28,7 @@ import type { OrUndefined } from '../options/check-options.ts';
 import { toWirePolicy, withPolicy } from '../options/policy.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { SendQueue } from '../messages/send-queue.ts';
-import { checkedParts, isBytes, stateTooLarge } from '../messages/state-parts.ts';
+import { cappedParts, cappedState, checkedParts, isBytes, stateTooLarge } from '../messages/state-parts.ts';
 import { formatThrown } from '../format-thrown.ts';
 import { deferred, waitAtMost } from '../waiting.ts';
 
@@ -319,12 +319,12 @@ export class ServedSession
   saveState(state: Uint8Array | OrUndefined<Partial<StateParts>>): void {
     this.#hasSavedState = true;
     if (isBytes(state)) {
-      if (this.#engine.sendCookie(state) === 'too-large') throw stateTooLarge(state.length);
+      if (this.#engine.sendCookie(cappedState(state)) === 'too-large') throw stateTooLarge(state.length);
       return;
     }
     const parts = checkedParts(state);
     try {
-      if (this.#engine.sendParts(parts) !== 'too-large') return;
+      if (this.#engine.sendParts(cappedParts(parts)) !== 'too-large') return;
     } catch (thrown) {
       throw RSerPoolError.from(thrown);
     }
