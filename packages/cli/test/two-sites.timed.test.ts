@@ -78,7 +78,7 @@ test.each(['sctp', 'tcp'] as const)(
       pool: 'counter',
       async serve(session) {
         let count = 0;
-        for await (const _ of session) await session.send(String(++count));
+        for await (const message of session) await session.send(`${message.text()} ${++count}`);
       },
     });
     onTestFinished(() => server.abort());
@@ -91,13 +91,13 @@ test.each(['sctp', 'tcp'] as const)(
     const near = await registrarAt(at(nearPort), '--peer', far.enrp);
     let count = 0;
     await until(async () => {
-      expect((await session.request('next')).text()).toBe(String(++count));
+      expect((await session.request('next')).text()).toBe(`next ${++count}`);
       expect(await metrics(near.http)).toMatch(/elements_owned{.*} 2/);
       expect(userPort).toBe(nearPort);
     });
     await sleep(8_000); // a keep-alive measures again
     expect(new Set(await distancesAt(near.http))).toEqual(new Set([0]));
-    expect((await session.request('next')).text()).toBe(String(count + 1));
+    expect((await session.request('next')).text()).toBe(`next ${count + 1}`);
     expect(await metrics(far.http)).toMatch(/elements_removed_total{.*} 0/);
 
     far.process.kill('SIGKILL');
@@ -131,7 +131,13 @@ test('servers that a restarted registrar rejects warn, show it in their metrics,
   await registrarAt(asap);
   const others = await Promise.all(
     ['a', 'b'].map((pool) =>
-      PoolElement.register({ pool, registrars: [asap], policy: { name: 'random' }, serve() {}, log: silent }),
+      PoolElement.register({
+        pool,
+        registrars: [asap],
+        policy: { name: 'random' },
+        serve: () => undefined,
+        log: silent,
+      }),
     ),
   );
   for (const process of [served, registered]) process.kill('SIGCONT');

@@ -60,13 +60,18 @@ export function peerElementDistanceMs(
  * Sets the distance of an own element from the round-trip time of its association. Peers learn of a delay that has
  * changed by more than jitter.
  */
-export function measureDistance(core: RegistrarCore, element: Element, path: RoundTrip): void {
+export function measureDistance(
+  core: RegistrarCore,
+  element: Element,
+  roundTripTimeMs: number | undefined,
+): void {
   const { policy } = element;
-  if (!('distanceMs' in policy)) return;
-  const delayMs = oneWayDelayMs(path);
-  if (delayMs === undefined) return;
+  if (!('distanceMs' in policy) || roundTripTimeMs === undefined) return;
+  const delayMs = Math.round(roundTripTimeMs / 2);
   const { distanceStepMs } = core.settings;
-  const jitterMs = Math.max(leastChangeMs, distanceStepMs / 2, policy.distanceMs / 10);
+  // Measurements err upwards, so a shorter delay is believed sooner.
+  const shareOfStep = delayMs < policy.distanceMs ? 1 / 5 : 1 / 2;
+  const jitterMs = Math.max(leastChangeMs, shareOfStep * distanceStepMs, policy.distanceMs / 10);
   const hasChanged = Math.abs(delayMs - policy.distanceMs) >= jitterMs;
   if (hasChanged) core.handlespace.setReportedDelay(element, delayMs);
   // After a takeover, the distance still includes the way to the previous home.

@@ -157,7 +157,7 @@ describe('a rejected element that was accepted before', () => {
     const other = registrars.find(
       ({ transport }) => transport.addresses[0] !== engine.state.home?.addresses[0],
     );
-    other!.answer = grant;
+    if (other !== undefined) other.answer = grant;
     for (let step = 0; step < 50; step++) {
       if (reportsLoad) engine.updatePolicy({ name: 'least-used', load: step });
       world.clock.runFor(130);

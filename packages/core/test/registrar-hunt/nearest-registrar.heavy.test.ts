@@ -21,10 +21,7 @@ function twoSites(nearestRegistrar: boolean | undefined, seed = 1) {
   world.clock.runFor(2_000);
   const homes = () => [element, user].map(({ state }) => state.home?.addresses[0]);
   const restartNear = (downMs: number, how: 'process' | 'machine', options: TestRegistrarOptions = {}) => {
-    world.kill(
-      world.registrars.find(({ address }) => address === 'r1')!,
-      how,
-    );
+    for (const near of world.registrars.filter(({ address }) => address === 'r1')) world.kill(near, how);
     world.clock.runFor(downMs);
     expect(homes()).toEqual(['r2', 'r2']);
     return world.registrar('r1', 100 + Math.round(world.clock.nowMs), { peers: both, ...options });
@@ -41,13 +38,13 @@ it.each([
   { downMs: 900_000, how: 'process', seed: 3 },
 ] as const)('they return after each restart of $downMs ms ($how)', ({ downMs, how, seed }) => {
   const { world, user, homes, restartNear } = twoSites(true, seed);
-  const far = world.registrars[1]!;
+  const farEvents = world.registrars[1]?.events ?? [];
   for (let restarts = 0; restarts < 3; restarts++) {
     restartNear(downMs, how);
-    const eventsBefore = far.events.length;
+    const eventsBefore = farEvents.length;
     world.clock.runFor(15_000);
     expect(homes()).toEqual(['r1', 'r1']);
-    expect(far.events.slice(eventsBefore).filter(({ type }) => type === 'removed')).toEqual([]);
+    expect(farEvents.slice(eventsBefore).filter(({ type }) => type === 'removed')).toEqual([]);
     const distances = user.members(realPool).map(({ element }) => [element.elementId, element.policy]);
     expect(Object.fromEntries(distances)).toMatchObject({ 1: { distanceMs: 0 }, 2: { distanceMs: 150 } });
   }

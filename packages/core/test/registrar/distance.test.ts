@@ -103,10 +103,12 @@ function withPlainTransport() {
   const world = new RegistrarWorld(1, { delay: { minMs: 1, maxMs: 1 } });
   world.network.setDelay('r1', 'r2', { minMs: 100, maxMs: 100 });
   world.network.setDelay('plain', 'e1', { minMs: 200, maxMs: 200 });
-  const engines = world.mesh(2).map(({ engine }) => engine);
+  const { engine } = world.registrar('r1', 1);
+  const engines = [engine, world.registrar('r2', 2, { peers: ['r1'] }).engine];
+  world.clock.runFor(10_000);
   for (const address of ['r1', 'r2']) world.cut('e1', address); // or it would follow their announcements
   world.asap.listen(world.network.node('plain'), transportAt('plain', asapPort), (channel) =>
-    engines[0]!.acceptAsap({
+    engine.acceptAsap({
       remote: channel.remote,
       local: channel.local,
       unreadBytes: 0,
@@ -198,6 +200,19 @@ describe('an element that does not register again', () => {
     expect(user.members(realPool)[0]?.element.policy).toMatchObject({ distanceMs: 350 });
   });
 
+  it('a registration that was measured a little too long is corrected', () => {
+    const world = new RegistrarWorld(1, { delay: { minMs: 1, maxMs: 1 } });
+    const [registrar] = world.mesh(1);
+    world.network.setDelay('r1', 'e1', { minMs: 25, maxMs: 25 });
+    startElement(world, 'e1', ['r1'], { elementId: 17, policy: leastUsedDpf });
+    world.clock.runFor(1_000);
+    const element = registrar?.engine.handlespace.find(realPool, 17);
+    expect(element?.distanceMs).toBe(50);
+    world.network.setDelay('r1', 'e1', { minMs: 2, maxMs: 2 });
+    world.clock.runFor(8_000);
+    expect(element?.distanceMs).toBe(0);
+  });
+
   it('jitter causes no updates', () => {
     const { world, registrars } = idleElement();
     for (let step = 0; step < 20; step++) {
@@ -210,7 +225,7 @@ describe('an element that does not register again', () => {
 
   it('after a takeover it has the distance from its new home', () => {
     const { world, registrars, distances } = idleElement();
-    world.kill(registrars[0]!, 'machine');
+    for (const home of registrars.slice(0, 1)) world.kill(home, 'machine');
     world.clock.runFor(20_000);
     expect(distances()).toEqual([300]);
   });

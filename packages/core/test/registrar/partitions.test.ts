@@ -107,8 +107,10 @@ it.each([true, false])(
     client.register(1);
     const request = { type: 'registration', poolHandle: echoPool, element: client.element(2) } as const;
     client.exchange(isOurs ? { ...request, wantsRegistrars: true } : request);
-    const [cause] = client.all('registration-response')[1]!.causes;
+    const [cause] = client.all('registration-response')[1]?.causes ?? [];
     expect(cause?.code).toBe(CauseCode.lackOfResources);
-    expect(textFromBytes(cause!.data)).toMatch(isOurs ? /at most 1 elements in a pool/ : /^$/);
+    expect(textFromBytes(cause?.data ?? new Uint8Array())).toMatch(
+      isOurs ? /at most 1 elements in a pool/ : /^$/,
+    );
   },
 );

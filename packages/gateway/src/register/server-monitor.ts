@@ -40,7 +40,7 @@ export class ServerMonitor<Server = void> {
     help: 'The last load, from 0 to 1',
     registers: [this.registry],
   });
-  readonly #registered: Gauge<'pool'> = new Gauge({
+  readonly #registered = new Gauge<'pool'>({
     name: 'rserpool_register_registered',
     help: '1 while its registrar accepts its registration; 0 while it is rejected or has no registrar',
     labelNames: ['pool'],

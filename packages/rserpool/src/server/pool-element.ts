@@ -197,13 +197,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     const registrars = registrarPlaces(options, network);
     let hasJoined = false;
     try {
-      const facts = {
-        pool: options.pool,
-        security: network.security,
-        hasJoined: () => hasJoined,
-
-        onProbes,
-      };
+      const facts = { pool: options.pool, security: network.security, hasJoined: () => hasJoined, onProbes };
       element.#probes = await openProbes(
         options,
         (...entry) => network.host.log(...entry),

@@ -24,7 +24,7 @@ export class AsapLink {
   readonly registrations: RateLimit;
   readonly resolutions: RateLimit;
   readonly failureReports: RateLimit;
-  /** The shortest time in which a keep-alive was acknowledged. */
+  /** The time in which the last keep-alive was acknowledged. */
   keepAliveRoundTripMs: number | undefined;
 
   constructor(core: RegistrarCore, channel: Channel<AsapMessage>, openedTo?: MessageTransport) {

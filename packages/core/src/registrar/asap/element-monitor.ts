@@ -238,7 +238,7 @@ export class ElementMonitor {
       link.elements.add(contact.element);
       this.#count(contact, link.address);
     }
-    measureDistance(this.#core, contact.element, link);
+    measureDistance(this.#core, contact.element, link.roundTripTimeMs());
     this.#scheduleKeepAlive(contact);
   }
 
@@ -277,7 +277,12 @@ export class ElementMonitor {
       if (contact.round !== round || !link.up) return;
       if (!answered && this.#searchLonger(element, { home, reason: 'keep-alive-unanswered' })) return;
       if (answered) {
-        if (!contact.isVisitor) measureDistance(this.#core, element, link);
+        // Both can only be too long: one includes delayed acknowledgements and old samples, the other a busy event loop.
+        const roundTripMs = Math.min(
+          link.roundTripTimeMs() ?? Infinity,
+          link.keepAliveRoundTripMs ?? Infinity,
+        );
+        if (!contact.isVisitor) measureDistance(this.#core, element, roundTripMs);
         this.#scheduleKeepAlive(contact);
       } else this.#core.changes.remove(element, 'keep-alive-unanswered');
     });

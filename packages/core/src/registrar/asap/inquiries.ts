@@ -115,8 +115,7 @@ export class Inquiries {
     const inquiry = link.inquiries.get(key);
     if (inquiry === undefined) return false;
     inquiry.unacknowledged -= 1;
-    const tookMs = this.#core.host.nowMs() - inquiry.firstSentAtMs;
-    link.keepAliveRoundTripMs = Math.min(link.keepAliveRoundTripMs ?? Infinity, tookMs);
+    link.keepAliveRoundTripMs = this.#core.host.nowMs() - inquiry.firstSentAtMs;
     const answered = [...inquiry.askers].filter((asker) => asker.toSkip-- === 0);
     for (const asker of answered) inquiry.askers.delete(asker);
     if (inquiry.askers.size === 0) link.inquiries.delete(key);
