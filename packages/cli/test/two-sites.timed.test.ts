@@ -70,7 +70,9 @@ test.each(['sctp', 'tcp'] as const)(
     const policy = ['--policy', 'least-used-dpf:0.001'];
     const command = new CliProcess(['serve', 'echo', '--json', '--nearest-registrar', ...policy, ...named]);
     await command.event('ready');
-    expect(new Set(await distancesAt(far.http))).toEqual(new Set([delayMs]));
+    // A busy machine prolongs the first measurement, and keep-alives correct that.
+    expect((await distancesAt(far.http))[0]).toBeGreaterThanOrEqual(delayMs);
+    await until(async () => expect(new Set(await distancesAt(far.http))).toEqual(new Set([delayMs])));
 
     const options = { registrars, nearestRegistrar: true, log: silent, timeoutMs: 30_000 };
     const server = await PoolElement.register({
@@ -95,8 +97,7 @@ test.each(['sctp', 'tcp'] as const)(
       expect(await metrics(near.http)).toMatch(/elements_owned{.*} 2/);
       expect(userPort).toBe(nearPort);
     });
-    await sleep(8_000); // a keep-alive measures again
-    expect(new Set(await distancesAt(near.http))).toEqual(new Set([0]));
+    await until(async () => expect(new Set(await distancesAt(near.http))).toEqual(new Set([0])));
     expect((await session.request('next')).text()).toBe(`next ${count + 1}`);
     expect(await metrics(far.http)).toMatch(/elements_removed_total{.*} 0/);
 
