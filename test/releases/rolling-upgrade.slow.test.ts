@@ -13,6 +13,7 @@ const second = await builtRelease('6cb51ea1');
 const third = await builtRelease('1cb8fd47');
 const fourth = await builtRelease('2e7a7749');
 const fifth = await builtRelease('795df2c9');
+const sixth = await builtRelease('a936db05');
 
 const patient = { timeout: 60_000 };
 
@@ -27,6 +28,7 @@ const origins = [
   { from: '1cb8fd47 over TLS', old: third, size: 3, compatibility: '', secure: () => credentialsOf(third) },
   { from: '2e7a7749 over TLS', old: fourth, size: 2, compatibility: '', secure: () => credentialsOf(fourth) },
   { from: '795df2c9 over TLS', old: fifth, size: 2, compatibility: '', secure: () => credentialsOf(fifth) },
+  { from: 'a936db05 over TLS', old: sixth, size: 2, compatibility: '', secure: () => credentialsOf(sixth) },
 ];
 
 // Each test keeps up to seven processes busy under the default timeouts, so they run one at a time.

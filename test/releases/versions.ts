@@ -14,4 +14,5 @@ export const versions: Readonly<Record<Release, Version>> = {
   '1cb8fd47': { version: '0.2.0', heading: 'From 0.2.0', compatibility: '0.2' },
   '2e7a7749': { version: '0.3.0', heading: 'From 0.3.0' },
   '795df2c9': { version: '0.4.0', heading: 'From 0.4.0' },
+  a936db05: { version: '0.5.0', heading: 'From 0.5.0' },
 };
