@@ -21,7 +21,7 @@ export function temporaryFolder(): string {
 
 /**
  * A user's project, in which the packages of a work tree are installed. It lasts until {@link cleanUp}.
- * @param contents a folder, relative to this one, that is copied into it
+ * @param contents a folder, as a URL that may be relative to this one, that is copied into it
  */
 export function project(installed: { readonly root: string }, contents: string): string {
   const folder = temporaryFolder();

@@ -1,7 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { releases } from '@rserpool/testkit/releases';
 import { describe, expect, test } from 'vitest';
-import { finalBreaks } from './changes/final-breaks.ts';
+import { correctionProblems } from './changes/correction-rules.ts';
+import { finalBreaks, finalBreaksOf04 } from './changes/final-breaks.ts';
+import { finalCorrections } from './changes/final-corrections.ts';
 import { programs } from './changes/programs.ts';
 import { versions } from './versions.ts';
 
@@ -17,11 +19,19 @@ test('docs/upgrading.md has a section for each release, and no other', () => {
   );
 });
 
-test('the list of final breaks is closed', () => {
-  expect(finalBreaks).toHaveLength(10);
+test.each([
+  { title: 'final breaks', list: finalBreaks, length: 10 },
+  { title: 'final breaks of 0.4.0', list: finalBreaksOf04, length: 0 },
+  { title: 'corrections without a second program', list: finalCorrections, length: 39 },
+])('the list of $title is closed', ({ list, length }) => {
+  expect(list).toHaveLength(length);
   expect(programs.map(({ release, name }) => `${release}/${name}`)).toEqual(
-    expect.arrayContaining([...finalBreaks]),
+    expect.arrayContaining([...list]),
   );
+});
+
+test('each new correction has a second program', () => {
+  expect(programs.flatMap(correctionProblems)).toEqual([]);
 });
 
 for (const release of releases) {
@@ -50,8 +60,9 @@ for (const release of releases) {
     });
 
     if (compatibility === undefined)
-      test('the entries only correct wrong results', () => {
-        expect(names.filter((name) => !corrections.some((program) => program.name === name))).toEqual([]);
+      test('the entries only correct wrong results, or are final breaks', () => {
+        const others = names.filter((name) => !corrections.some((program) => program.name === name));
+        expect(others.filter((name) => !finalBreaksOf04.includes(`${release}/${name}`))).toEqual([]);
       });
   });
 }

@@ -14,3 +14,6 @@ export const finalBreaks: readonly string[] = [
   '6cb51ea1/server-sessions',
   '1cb8fd47/types-in-conflict',
 ];
+
+/** Right programs of 0.4.0 that get other results since 0.5.0. Each must print what 0.5.0 prints. */
+export const finalBreaksOf04: readonly string[] = [];

@@ -1,14 +1,16 @@
 // Each entry of docs/upgrading.md has a program, in the folder of the release for which it is written.
 // NAME.json, beside NAME.mjs, has what it prints. `npx tsx test/releases/changes/record.ts NAME...` writes that file.
+// A correction also has a second program, NAME.right.mjs, whose output must not change.
 import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import type { Release } from '@rserpool/testkit/releases';
 import { current, project, temporaryFolder } from '../project.ts';
 import { versions } from '../versions.ts';
-import { finalBreaks } from './final-breaks.ts';
+import { finalBreaks, finalBreaksOf04 } from './final-breaks.ts';
 
 /** What a program runs on: a release or else this tree, with or without the switch. */
 export interface Build {
@@ -23,11 +25,15 @@ interface Comparison {
   readonly isCorrected: boolean;
 }
 
-export interface Program {
-  readonly release: Release;
-  readonly name: string;
+interface Script {
+  readonly folder: string;
   readonly file: string;
   readonly isSlow: boolean;
+}
+
+export interface Program extends Script {
+  readonly release: Release;
+  readonly name: string;
   readonly recordPath: string;
   readonly comparisons: readonly Comparison[];
 }
@@ -35,16 +41,37 @@ export interface Program {
 /** Its meanings are the default for good. */
 const lastBreakingRelease: Release = '2e7a7749';
 
-export const programs: readonly Program[] = releases.flatMap((release) => {
-  const folder = join(import.meta.dirname, release);
-  const files = existsSync(folder) ? readdirSync(folder).filter((file) => file.endsWith('.mjs')) : [];
-  return files.map((file) => {
-    const name = file.replace(/(\.slow)?\.mjs$/, '');
-    const comparisons = comparisonsOf(release, name, readFileSync(join(folder, file), 'utf8'));
-    const recordPath = join(folder, `${name}.json`);
-    return { release, name, file, isSlow: file.endsWith('.slow.mjs'), recordPath, comparisons };
+export const lastRelease = releases.at(-1) as Release;
+
+const secondSuffix = '.right.mjs';
+
+export const programs = programsIn(import.meta.dirname);
+
+/** @param root has a folder for each release */
+export function programsIn(root: string): Program[] {
+  return releases.flatMap((release) => {
+    const folder = join(root, release);
+    const files = existsSync(folder) ? readdirSync(folder) : [];
+    return files
+      .filter((file) => file.endsWith('.mjs') && !file.endsWith(secondSuffix))
+      .map((file) => {
+        const name = file.replace(/(\.slow)?\.mjs$/, '');
+        const comparisons = comparisonsOf(release, name, readFileSync(join(folder, file), 'utf8'));
+        const recordPath = join(folder, `${name}.json`);
+        return { release, name, folder, file, isSlow: file.endsWith('.slow.mjs'), recordPath, comparisons };
+      });
   });
-});
+}
+
+/** Every program written for 0.5.0 or later is a correction, and needs a second program. */
+export function needsSecondProgram({ release }: Program): boolean {
+  return releases.indexOf(release) >= releases.indexOf('a936db05');
+}
+
+/** The nearest right use of the feature that `program` corrects. It has no record, and no way to claim a correction. */
+export function secondProgramOf({ folder, name }: Program): Script {
+  return { folder, file: `${name}${secondSuffix}`, isSlow: false };
+}
 
 function comparisonsOf(release: Release, name: string, source: string): Comparison[] {
   const compare = (today: Build, released: Build & { release: Release }): Comparison => ({
@@ -52,6 +79,7 @@ function comparisonsOf(release: Release, name: string, source: string): Comparis
     released,
     isCorrected: source.includes(`// Corrects ${versions[released.release].version}: `),
   });
+  if (finalBreaksOf04.includes(`${release}/${name}`)) return [compare({}, { release: 'a936db05' })];
   const { compatibility } = versions[release];
   if (compatibility === undefined) return [compare({}, { release })];
   const isFinal = finalBreaks.includes(`${release}/${name}`);
@@ -83,9 +111,16 @@ export function whyNoNamespaces(): string | undefined {
   return status === 0 ? undefined : 'needs root, util-linux and iproute2';
 }
 
-/** @returns the lines of the standard output; rejects unless the program exits with 0 */
-export async function outputOf(program: Program, { release, compatibility }: Build): Promise<string[]> {
-  const installed = release ? await builtRelease(release) : current;
+/**
+ * @param tree stands for this work tree
+ * @returns the lines of the standard output; rejects unless the program exits with 0
+ */
+export async function outputOf(
+  program: Script,
+  { release, compatibility }: Build,
+  tree = current,
+): Promise<string[]> {
+  const installed = release ? await builtRelease(release) : tree;
   const home = temporaryFolder();
   // The shell stays, because process 1 must reap orphans, and ignores signals.
   const shell = ['sh', '-c', 'ip link set lo up && "$@"; exit $?', 'sh'];
@@ -93,7 +128,7 @@ export async function outputOf(program: Program, { release, compatibility }: Bui
     'unshare',
     [...namespaces, ...shell, process.execPath, program.file, installed.command],
     {
-      cwd: project(installed, `changes/${program.release}`),
+      cwd: project(installed, pathToFileURL(program.folder).href),
       env: { PATH: process.env['PATH'], HOME: home, TMPDIR: home, RSERPOOL_COMPATIBILITY: compatibility },
       timeout: program.isSlow ? 300_000 : 110_000,
       killSignal: 'SIGKILL',

@@ -1,7 +1,9 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { builtRelease } from '@rserpool/testkit/releases';
 import { verifyCachedOutput } from '../cached-output.ts';
-import { outputOf } from './programs.ts';
+import { lastRelease, outputOf } from './programs.ts';
 import type { Build, Program } from './programs.ts';
 
 /** Calls `verify` with what a program prints on a release. It runs again only when the program, its record or Node changes. */
@@ -13,12 +15,20 @@ export function verifyReleasedOutput(
   return verifyCachedOutput([build, textsOf(program)], () => outputOf(program, build), verify);
 }
 
-function textsOf({ file, recordPath }: Program): string[] {
-  const folder = dirname(recordPath);
+/** Whether the last release has the same program, record and shared modules. Its own checks have then shown that it prints this record. */
+export async function isAsReleased(program: Program): Promise<boolean> {
+  const folder = join((await builtRelease(lastRelease)).root, 'test/releases/changes', program.release);
+  return (
+    existsSync(join(folder, program.file)) && isDeepStrictEqual(textsOf(program), textsOf(program, folder))
+  );
+}
+
+function textsOf(program: Program, folder = program.folder): string[] {
   // The modules that programs share are in subfolders.
   const sharedFiles = readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile() && entry.parentPath !== folder)
     .map((entry) => join(entry.parentPath, entry.name))
     .sort();
-  return [join(folder, file), recordPath, ...sharedFiles].map((path) => readFileSync(path, 'utf8'));
+  const ownFiles = [program.file, basename(program.recordPath)].map((file) => join(folder, file));
+  return [...ownFiles, ...sharedFiles].map((path) => readFileSync(path, 'utf8'));
 }
