@@ -1,4 +1,4 @@
-// No request, and no number of them, may end a process that has a heap of 256 MB.
+// No request, and no number of them, may end a process that has a small heap: 256 MB, unless a test says otherwise.
 import { expect, test } from 'vitest';
 import { expectSuccessOrOverload, list, startApp, times } from './small-heap.ts';
 
@@ -84,4 +84,28 @@ test('a server survives wide inputs and uploads of many clients', async () => {
       'value' in outcome ? { value: 50_000 } : { reason: { code: 'overloaded' } },
     );
   expect(await newClient().upload(parts())).toBe(500_000);
+});
+
+test.each([
+  ['handler', 64],
+  ['handler', 128],
+  ['gateway', 64],
+  ['gateway', 128],
+] as const)('a %s with %i MB rejects a body that its heap cannot hold', async (relay, heapMb) => {
+  const { post, request } = await startApp(heapMb);
+  for (const members of [{ key: twoByteText(28e6) }, { journal: segments(700_000) }])
+    expect(await post[relay](request(members))).toContain("does not fit into the server's heap");
+  expect(await post[relay](request({}))).toContain('"result":"1"');
+});
+
+test.each([64, 128])('a handler with %i MB survives a flood of large inputs', async (heapMb) => {
+  const { post, request } = await startApp(heapMb);
+  await expectSuccessOrOverload(() => post.handler(request({ input: `[${list('{}', 80_000)}]` })));
+});
+
+test('a handler survives a journal of many segments that its server asks for', async () => {
+  const { post, request } = await startApp();
+  expect(await post.stateless(request({ token: undefined, journal: segments(700_000) }))).toContain(
+    'state-refused',
+  );
 });

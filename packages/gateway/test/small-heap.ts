@@ -1,4 +1,4 @@
-// Starts and loads an application with a heap of 256 MB.
+// Starts and loads an application with a small heap.
 import { randomUUID } from 'node:crypto';
 import { fileURLToPath } from 'node:url';
 import { Subprocess } from '@rserpool/transport/subprocess';
@@ -20,15 +20,15 @@ export const list = (element: string, count: number): string =>
   `[${`${element},`.repeat(count - 1)}${element}]`;
 
 interface App {
-  readonly post: Record<'handler' | 'gateway' | 'json', (body: string) => Promise<string>>;
+  readonly post: Record<'handler' | 'stateless' | 'gateway' | 'json', (body: string) => Promise<string>>;
   readonly request: (members: object) => string;
   readonly newClient: () => Pool<Lengths>;
 }
 
-export async function startApp(): Promise<App> {
+export async function startApp(heapMb = 256): Promise<App> {
   const { asapAddress } = await startRegistrar();
   const program = fileURLToPath(new URL('processes/small-heap-app.mjs', import.meta.url));
-  const child = new Subprocess([process.execPath, '--max-old-space-size=256', program, asapAddress], {
+  const child = new Subprocess([process.execPath, `--max-old-space-size=${heapMb}`, program, asapAddress], {
     name: 'app',
   });
   onTestFinished(() => child.kill('SIGKILL'));
@@ -43,6 +43,7 @@ export async function startApp(): Promise<App> {
   };
   const post = {
     handler: postTo(handlerPort, '', requestType),
+    stateless: postTo(handlerPort, '/stateless', requestType),
     gateway: postTo(gatewayPort, '/v1/calls/counters', requestType),
     json: postTo(gatewayPort, '/v1/pools/counters', 'application/json'),
   };

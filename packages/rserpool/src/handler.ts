@@ -49,6 +49,7 @@ const ofServe = [
   'maxConcurrentCalls',
   'maxQueuedCalls',
   'adaptiveConcurrency',
+  'memoryBudget',
   'maxStreams',
   'log',
   'environment',
@@ -162,6 +163,7 @@ function routeOf(
     origins: origins.map(readOrigin),
     hasOwners: service.hasOwners,
     hasKey: !keys.isKeyless,
+    memoryBudget: options.memoryBudget,
   });
 }
 

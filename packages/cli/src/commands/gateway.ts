@@ -1,7 +1,7 @@
 import { startHttpApi, watchedToken } from '@rserpool/gateway';
 import { gatewaySettings, parseListen, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
-import { duration, parsed, text, texts, withDefault } from '../settings/setting.ts';
+import { duration, flag, parsed, text, texts, withDefault } from '../settings/setting.ts';
 import { clientOptions } from '../settings/shared-settings.ts';
 
 const defaultListen = '127.0.0.1:8500';
@@ -34,6 +34,7 @@ export const gatewayCommand = defineCommand({
       duration('<ms>', "how long to wait for a call's result or first item", { minMs: 1 }),
       10_000,
     ),
+    noMemoryBudget: flag('accept requests even when the heap is filling up; a flood can then crash it'),
     ...gatewaySettings,
   },
   logLevel: 'info',
@@ -72,6 +73,7 @@ export const gatewayCommand = defineCommand({
             callerHeaders: values.callerHeader,
             hostNames: values.httpName,
             origins: values.allowOrigin,
+            memoryBudget: !values.noMemoryBudget,
             calling: { ...clientOptions(values, 'connects'), log: context.log, timeoutMs: values.timeout },
           }),
       });

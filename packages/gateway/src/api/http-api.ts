@@ -13,7 +13,11 @@ import { jsonLine } from './json.ts';
 
 export type HttpApiOptions = ListenOptions &
   GuardOptions &
-  CallerOptions & { readonly calling: ConnectOptions };
+  CallerOptions & {
+    readonly calling: ConnectOptions;
+    /** `false` turns off the memory budget for HTTP requests. Default: true. */
+    readonly memoryBudget?: boolean | undefined;
+  };
 
 const requestTimeoutMs = 30_000;
 const routesText =
@@ -24,7 +28,7 @@ export async function startHttpApi(
   pools: readonly FollowedPool[],
   options: HttpApiOptions,
 ): Promise<Listener> {
-  const { publicPools = [], callToken } = options;
+  const { publicPools = [], callToken, memoryBudget = true } = options;
   const unknown = publicPools.find((name) => !pools.some((pool) => pool.name === name));
   if (unknown !== undefined)
     throw invalid(`--public-pool: expected one of the gateway's pools, got '${unknown}'`);
@@ -33,7 +37,7 @@ export async function startHttpApi(
   // As in 0.2: whoever may call is trusted like a client of the library.
   const isSidecar = !callers.areKnown && publicPools.length === 0 && callToken === undefined;
   const isLikeLibrary = isSidecar && gatewayRulesOf(options.calling).callsLikeLibrary;
-  const calls = new HttpCalls(options.calling);
+  const calls = new HttpCalls(options.calling, memoryBudget);
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     response.setHeader('Content-Type', 'application/json');
     response.setHeader('Cache-Control', 'no-store');

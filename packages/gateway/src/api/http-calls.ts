@@ -23,10 +23,11 @@ export interface PostedCall extends Pick<JsonCall, 'isLikeLibrary'> {
 export class HttpCalls {
   readonly #options: ConnectOptions;
   readonly #clients = new Map<string, CallingPool>();
-  readonly #pages = new PageRelay();
+  readonly #pages: PageRelay;
 
-  constructor(options: ConnectOptions) {
+  constructor(options: ConnectOptions, memoryBudget: boolean) {
     this.#options = options;
+    this.#pages = new PageRelay({ memoryBudget });
   }
 
   /** @throws ApiError, CallError */

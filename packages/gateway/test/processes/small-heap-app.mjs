@@ -38,9 +38,10 @@ const client = { registrars: [process.argv[2]], transport: 'tcp', log };
 const routes = Array.from({ length: 4 }, () =>
   nodeListener(handler(Counter, { ...service, pool: 'counters' })),
 );
+const stateless = nodeListener(handler(new Counter(), { ...service, pool: 'lengths' }));
 let requests = 0;
 const web = createServer({ keepAliveTimeout: 600_000 }, (request, response) =>
-  routes[requests++ % routes.length](request, response),
+  (request.url.startsWith('/stateless') ? stateless : routes[requests++ % routes.length])(request, response),
 );
 await once(web.listen(0, host), 'listening');
 

@@ -57,7 +57,10 @@ export function localClient(pool: string, options: CallServerOptions): CallClien
   });
 }
 
-/** One end of an association within the process. The relay's room limits what can wait in it. */
+/** One request can hold a journal with so many segments that their messages would fill the heap. */
+const maxQueuedMessages = 8_192;
+
+/** One end of an association within the process. The relay's room limits the bytes that can wait in it. */
 class LocalEnd implements Association {
   readonly local = nowhere;
   readonly remote = nowhere;
@@ -68,6 +71,8 @@ class LocalEnd implements Association {
   readonly #host: Host;
   readonly #inbox: { readonly message: Message; readonly senderContext: AsyncContext }[] = [];
   #isPaused = false;
+  /** True from a `send` that has returned false until `onWritable`. */
+  #isBlocked = false;
 
   constructor(host: Host, peer?: LocalEnd) {
     this.#host = host;
@@ -78,7 +83,8 @@ class LocalEnd implements Association {
     checkMessage(message, maxMessageBytes);
     const queued = this.peer.#inbox.push({ message, senderContext: AsyncContext.capture() });
     if (queued === 1) this.peer.#deliverSoon();
-    return true;
+    this.#isBlocked ||= queued >= maxQueuedMessages;
+    return !this.#isBlocked;
   }
 
   roundTripTimeMs(): number {
@@ -111,9 +117,18 @@ class LocalEnd implements Association {
     this.#host.setTimer(0, () => {
       while (!this.#isPaused) {
         const next = this.#inbox.shift();
-        if (next === undefined) return;
+        if (next === undefined) {
+          this.peer.#unblock();
+          return;
+        }
         next.senderContext.run(() => this.handler?.onMessage(next.message));
       }
     });
+  }
+
+  #unblock(): void {
+    if (!this.#isBlocked) return;
+    this.#isBlocked = false;
+    this.handler?.onWritable();
   }
 }

@@ -9,6 +9,7 @@ import { PausePolicy } from './pause-policy.ts';
 import { RelayedCall } from './relayed-call.ts';
 import type { RelayedPool } from './relayed-call.ts';
 import { RelayFull, RequestRoom } from './request-room.ts';
+import type { RoomOptions } from './request-room.ts';
 
 /** Calls of pages without a session that are remembered. */
 const maxSeenCalls = 65_536;
@@ -26,7 +27,7 @@ interface PostedByPage {
 
 /** Serves the requests of `rserpool/browser`, for a gateway or a `handler`. */
 export class PageRelay {
-  readonly room = new RequestRoom();
+  readonly room: RequestRoom;
   /** Begins its tickets. */
   readonly #name = randomUUID();
   /** By the name that the page has drawn, which nobody else knows. */
@@ -34,6 +35,10 @@ export class PageRelay {
   readonly #seenCalls = new Set<string>();
   #tickets = 0;
   #ownTicketsInARow = stickyTickets;
+
+  constructor(options: RoomOptions) {
+    this.room = new RequestRoom(options);
+  }
 
   /** Resolves at the end of the run that the request begins, which may outlast the response. @throws ApiError */
   async serve(posted: PostedByPage, body: AsyncIterable<Uint8Array>): Promise<void> {

@@ -50,7 +50,21 @@ export const pageRequestLimits: BodyLimits = {
       );
     return copiesOfBody * textHeapBytes(text) + segment.heapBytes * mostSegmentsIn(text);
   },
+  // The token and the journal are ASCII, and are copied once. Other members can be copied twice.
+  leastHeapBytes(text) {
+    const textBytes = textHeapBytes(text);
+    const sealedLength = memberLength(text, 'token') + memberLength(text, 'journal');
+    const otherBytes = textBytes * (1 - sealedLength / text.length);
+    return textBytes + sealedLength + 2 * otherBytes + segment.heapBytes * mostSegmentsIn(text);
+  },
 };
+
+/** The length of a member that is a string without quotes in it; 0 if there is none. */
+function memberLength(text: string, name: string): number {
+  const opening = `"${name}":"`;
+  const at = text.indexOf(opening);
+  return at < 0 ? 0 : Math.max(0, text.indexOf('"', at + opening.length) - at - opening.length);
+}
 
 function mostSegmentsIn(text: string): number {
   let count = 0;

@@ -2,6 +2,7 @@ import { callFailures } from '@rserpool/core';
 import type { Host } from '@rserpool/core';
 import { CallError, messageOf } from '../calls/call-error.ts';
 import { heapBudgets } from '../calls/server/heap-budgets.ts';
+import type { HeapBudgets } from '../calls/server/heap-budgets.ts';
 import { ApiError } from './api-error.ts';
 import { bodyReadCode, mountingAdvice, mountingEvent } from './mounting.ts';
 
@@ -17,11 +18,22 @@ export interface BodyLimits {
   readonly maxBytes: number;
   /** Estimates, without parsing the body, the heap that it takes during its call. Throws if it must not be parsed. */
   readonly measure: (text: string) => number;
+  /** The heap without which the request cannot be served at all. Only needed where a single body can fill a small heap. */
+  readonly leastHeapBytes?: (text: string) => number;
+}
+
+export interface RoomOptions {
+  /** `false` admits every request that is within its {@link BodyLimits}. Default: true. */
+  readonly memoryBudget?: boolean | undefined;
 }
 
 /** Limits the memory that HTTP requests take. All instances share one budget. */
 export class RequestRoom {
-  readonly #budget = heapBudgets().requests;
+  readonly #budgets: HeapBudgets | undefined;
+
+  constructor({ memoryBudget = true }: RoomOptions) {
+    this.#budgets = memoryBudget ? heapBudgets() : undefined;
+  }
 
   /**
    * Reads a body, which takes room until `use` has ended.
@@ -31,14 +43,21 @@ export class RequestRoom {
   async read(
     host: Host,
     chunks: AsyncIterable<Uint8Array>,
-    { maxBytes, measure }: BodyLimits,
+    { maxBytes, measure, leastHeapBytes }: BodyLimits,
     use: (text: string) => Promise<void>,
   ): Promise<void> {
+    if (this.#budgets === undefined) {
+      const text = await textOf(host, chunks, maxBytes, () => undefined);
+      measure(text);
+      return use(text);
+    }
+    const { requests, bodies, maxRequestBytes } = this.#budgets;
     const reservation = { sizeBytes: 0 };
+    let receivedBytes = 0;
     const reserve = (bodyBytes: number): void => {
-      if (this.#budget.reserve(reservation, callBytes + bodyBytes)) return;
-      this.#budget.release(reservation); // at once, or bodies that arrive together could all be rejected
-      this.#budget.logRejection(host);
+      if (requests.reserve(reservation, callBytes + bodyBytes)) return;
+      requests.release(reservation); // at once, or bodies that arrive together could all be rejected
+      requests.logRejection(host);
       throw new RelayFull(
         callFailures.overloaded,
         'too many calls are in progress for the available memory. Retry with backoff.',
@@ -46,11 +65,23 @@ export class RequestRoom {
     };
     try {
       reserve(0);
-      const text = await textOf(host, chunks, maxBytes, reserve);
-      reserve(measure(text));
+      const text = await textOf(host, chunks, maxBytes, (bodyBytes) => {
+        reserve(bodyBytes);
+        bodies.sizeBytes += bodyBytes - receivedBytes;
+        receivedBytes = bodyBytes;
+      });
+      const heapBytes = measure(text);
+      if (heapBytes > maxRequestBytes && (leastHeapBytes?.(text) ?? 0) > maxRequestBytes)
+        throw new ApiError(
+          413,
+          'too-large',
+          "the request does not fit into the server's heap. Send less, or raise --max-old-space-size.",
+        );
+      reserve(heapBytes);
       await use(text);
     } finally {
-      this.#budget.release(reservation);
+      bodies.sizeBytes -= receivedBytes;
+      requests.release(reservation);
     }
   }
 }

@@ -8,8 +8,9 @@ import { consumedBody, isNodeResponse, isRequest, mountingAdvice, mountingEvent 
 import { allowingHeaders, refusingHeaders } from './origins.ts';
 import { PageRelay } from './page-relay.ts';
 import type { RelayedPool } from './relayed-call.ts';
+import type { RoomOptions } from './request-room.ts';
 
-export interface WebRouteParts {
+export interface WebRouteParts extends RoomOptions {
   readonly pool: RelayedPool;
   readonly callers: Callers;
   /** Beside the route's own. */
@@ -36,7 +37,7 @@ export const relayOfRoute = new WeakMap<object, (exchange: Exchange) => Promise<
 
 /** A relay with the platform's `Request` and `Response`. */
 export function webRoute(parts: WebRouteParts): (request: Request) => Promise<Response> {
-  const relay = new PageRelay();
+  const relay = new PageRelay(parts);
   const route = (request: Request, ...others: unknown[]): Promise<Response> =>
     new Promise((resolve, reject) => {
       if (!isRequest(request)) {

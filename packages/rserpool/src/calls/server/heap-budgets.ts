@@ -1,45 +1,65 @@
-import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { MemoryBudget } from '@rserpool/core';
 import type { InputBudgets } from '@rserpool/core';
+import { heapSize, maxYoungGenerationBytes, mebibyte } from './heap-size.ts';
+import type { HeapSize } from './heap-size.ts';
 
-interface HeapBudgets extends InputBudgets {
+export interface HeapBudgets extends InputBudgets {
   /** For the HTTP requests of gateways and handlers. */
   readonly requests: MemoryBudget;
+  /** The bodies of the HTTP requests that are open. They arrive in buffers, which the heap's size does not show. */
+  readonly bodies: { sizeBytes: number };
+  /** A request that needs more than this would crash even an idle process. */
+  readonly maxRequestBytes: number;
 }
 
-const mebibyte = 1_048_576;
-/** Left for the young generation, which V8's limit includes, and for the copies of the one request that is being decoded. */
-const headroomBytes = 192 * mebibyte;
 const minBudgetBytes = 16 * mebibyte;
+/** Left for the copies of the one input that is being decoded. */
+const decodingBytes = 64 * mebibyte;
+/** What Node and the library take before the first request. */
+const idleHeapBytes = 8 * mebibyte;
 
 /** Bundlers can give each route its own copy of this module, but all copies share one heap. */
-const shared = Symbol.for('rserpool.heap-budgets.v1');
+const shared = Symbol.for('rserpool.heap-budgets.v2');
 
 /** The budgets that all servers, handlers and gateways on this heap share. */
 export function heapBudgets(): HeapBudgets {
-  return ((globalThis as { [shared]?: HeapBudgets })[shared] ??= newBudgets(heapLimitBytes()));
+  return ((globalThis as { [shared]?: HeapBudgets })[shared] ??= newBudgets(heapSize()));
 }
 
-function newBudgets(heapBytes: number): HeapBudgets {
-  const limitBytes = Math.max(minBudgetBytes, Math.min(heapBytes / 3, (heapBytes - headroomBytes) / 2));
-  const spareBelowBytes = Math.min(heapBytes / 2, heapBytes - headroomBytes);
-  const hasSpareHeap = (moreBytes: number): boolean => usedBytes() + moreBytes < spareBelowBytes;
+/**
+ * The size of each budget, and the heap usage from which the budgets apply. Both follow V8's limit, and must not shrink from one release
+ * to the next. But in Node 24, most of a small limit can be the young generation, so the old generation caps them.
+ */
+export function budgetSizes({ limitBytes, oldGenerationBytes }: HeapSize): {
+  budgetBytes: number;
+  spareBelowBytes: number;
+} {
+  const usableBytes = limitBytes - maxYoungGenerationBytes;
+  const maxBudgetBytes = Math.max(oldGenerationBytes / 4, oldGenerationBytes - maxYoungGenerationBytes);
+  const maxSpareBytes = oldGenerationBytes - decodingBytes;
   return {
-    requests: new MemoryBudget(limitBytes, hasSpareHeap),
-    waiting: new MemoryBudget(limitBytes, hasSpareHeap),
-    running: new MemoryBudget(limitBytes, hasSpareHeap),
+    budgetBytes: Math.max(minBudgetBytes, Math.min(limitBytes / 3, usableBytes / 2, maxBudgetBytes)),
+    spareBelowBytes: Math.max(oldGenerationBytes / 2, Math.min(limitBytes / 2, usableBytes, maxSpareBytes)),
   };
 }
 
-/** Includes buffers, because the bodies of requests arrive in them. */
-function usedBytes(): number {
-  const statistics = getHeapStatistics();
-  return statistics.used_heap_size + statistics.external_memory;
+function newBudgets(heap: HeapSize): HeapBudgets {
+  const { budgetBytes, spareBelowBytes } = budgetSizes(heap);
+  const bodies = { sizeBytes: 0 };
+  const hasSpareHeap = (moreBytes: number): boolean =>
+    usedBytes(bodies.sizeBytes) + moreBytes < spareBelowBytes;
+  return {
+    requests: new MemoryBudget(budgetBytes, hasSpareHeap),
+    waiting: new MemoryBudget(budgetBytes, hasSpareHeap),
+    running: new MemoryBudget(budgetBytes, hasSpareHeap),
+    bodies,
+    maxRequestBytes: heap.oldGenerationBytes - idleHeapBytes,
+  };
 }
 
-function heapLimitBytes(): number {
-  if (process.versions['bun'] === undefined) return getHeapStatistics().heap_size_limit;
-  // Bun's heap has no fixed limit, and the one that it reports follows the memory used so far.
-  return Math.min(totalmem(), process.constrainedMemory() || Infinity) / 2;
+/** The larger of the heap and the bodies outside it. The application's own buffers do not count, since they cannot exhaust the heap. */
+function usedBytes(bodyBytes: number): number {
+  const statistics = getHeapStatistics();
+  return Math.max(statistics.used_heap_size, Math.min(bodyBytes, statistics.external_memory));
 }

@@ -10,11 +10,12 @@ export function schedulerOf(host: NodeHost, options: Given<ServeOptions<object, 
   const {
     maxConcurrentCalls = callLimitDefaults.maxConcurrentCalls,
     maxQueuedCalls = 10 * maxConcurrentCalls,
+    memoryBudget = true,
   } = options;
   return new CallScheduler(host, {
     maxConcurrentCalls,
     maxQueuedCalls,
-    budgets: heapBudgets(),
+    ...(memoryBudget && { budgets: heapBudgets() }),
     ...pick(options, ['maxStreams', 'maxSessions', 'adaptiveConcurrency']),
   });
 }

@@ -142,6 +142,12 @@ export interface ServeOptions<H = object, Context = never>
    * `maxQueuedCalls` still apply. Default: true.
    */
   readonly adaptiveConcurrency?: boolean | undefined;
+  /**
+   * Protects the heap. Once half of it is in use, large concurrent inputs wait, go to another server, or fail with 'overloaded'. `false`
+   * turns this off, for a process whose own data fills half of its heap and whose callers are trusted: a flood of inputs can then crash
+   * it. The size limits of a single request still apply. Default: true.
+   */
+  readonly memoryBudget?: boolean | undefined;
   /** How many streams may be open at the same time. Further streams fail with 'overloaded'. Default: 10,000. */
   readonly maxStreams?: number | undefined;
   /**
@@ -194,6 +200,7 @@ export const serveChecks: Checks<ServeOptions> = {
   maxConcurrentCalls: number(1),
   maxQueuedCalls: number(0),
   adaptiveConcurrency: flag,
+  memoryBudget: flag,
   maxStreams: number(0),
   signals: (value, what) => (typeof value === 'boolean' ? value : listOf('signals', signalName)(value, what)),
   load: callback,

@@ -1,0 +1,65 @@
+import { totalmem } from 'node:os';
+import { getHeapStatistics } from 'node:v8';
+import { resourceLimits } from 'node:worker_threads';
+
+export const mebibyte = 1_048_576;
+/** The largest young generation that V8 chooses by itself, as in Node 24. */
+export const maxYoungGenerationBytes = 192 * mebibyte;
+const denoYoungGenerationBytes = 96 * mebibyte;
+/** V8's young generation consists of two semi-spaces and an equally large space for large objects. */
+const semiSpacesPerYoungGeneration = 3;
+
+export interface HeapSize {
+  /** V8's `heap_size_limit`, which includes the young generation. */
+  readonly limitBytes: number;
+  /** The process crashes when its live objects exceed this. */
+  readonly oldGenerationBytes: number;
+}
+
+export function heapSize(): HeapSize {
+  if (process.versions['bun'] !== undefined) {
+    // Bun's heap has no fixed limit, and the one that it reports follows the memory used so far.
+    const limitBytes = memoryBytes() / 2;
+    return { limitBytes, oldGenerationBytes: limitBytes };
+  }
+  const limitBytes = getHeapStatistics().heap_size_limit;
+  const configuredBytes =
+    process.versions['deno'] === undefined ? configuredInNode(limitBytes) : configuredInDeno(limitBytes);
+  // V8 reports only the sum of both generations. When it chooses their sizes itself, as in a container, the old one has over 90 % of it.
+  return { limitBytes, oldGenerationBytes: configuredBytes ?? limitBytes };
+}
+
+/** The old generation's size, if flags or a worker's limits set it. It can then be as little as a quarter of V8's limit. */
+function configuredInNode(limitBytes: number): number | undefined {
+  const { maxYoungGenerationSizeMb = NaN } = resourceLimits;
+  const semiSpaceMb =
+    flagValue('max-semi-space-size') || maxYoungGenerationSizeMb / semiSpacesPerYoungGeneration;
+  if (semiSpaceMb > 0 && Number.isNaN(flagValue('max-heap-size'))) {
+    // V8 rounds a semi-space up to a power of two.
+    const youngBytes = semiSpacesPerYoungGeneration * 2 ** Math.ceil(Math.log2(semiSpaceMb)) * mebibyte;
+    if (youngBytes < limitBytes) return limitBytes - youngBytes;
+  }
+  const settingsBytes = [
+    (flagValue('max-old-space-size-percentage') / 100) * memoryBytes(),
+    flagValue('max-old-space-size') * mebibyte,
+  ];
+  // A setting that does not match V8's limit is not in effect, as when a program changes NODE_OPTIONS for its children.
+  return settingsBytes.find((bytes) => bytes < limitBytes && bytes >= limitBytes - maxYoungGenerationBytes);
+}
+
+/** Deno hides `--v8-flags` from programs. But without flags, V8 takes at least a quarter of the memory, up to several GB. */
+function configuredInDeno(limitBytes: number): number | undefined {
+  if (limitBytes >= memoryBytes() / 4) return undefined;
+  return Math.max(limitBytes - denoYoungGenerationBytes, limitBytes / 4);
+}
+
+/** The last value wins, and the command line overrides NODE_OPTIONS. @returns NaN if the flag is not set */
+function flagValue(name: string): number {
+  const words = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
+  const flag = new RegExp(`(?:^|\\s)--?${name}[= ]([\\d.]+)`, 'g');
+  return Number([...words.replaceAll('"', '').replaceAll('_', '-').matchAll(flag)].at(-1)?.[1]) || NaN;
+}
+
+function memoryBytes(): number {
+  return Math.min(totalmem(), process.constrainedMemory() || Infinity);
+}
