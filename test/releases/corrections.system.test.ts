@@ -22,6 +22,12 @@ function folderWith(files: Record<string, string>): string {
   return folder;
 }
 
+function onlyProgramIn(root: string) {
+  const [program] = programsIn(root);
+  if (program === undefined) throw new Error(`no program in ${root}`);
+  return program;
+}
+
 const library = pathToFileURL((await builtRelease(lastRelease)).library).href;
 
 /** The last release, except that a server's default policy is `random`. */
@@ -56,7 +62,7 @@ function correction(second?: string) {
     [`${path}.json`]: JSON.stringify({ [version]: ['round-robin'], today: ['random'] }),
     ...(second !== undefined && { [`${path}.right.mjs`]: second }),
   });
-  return programsIn(root)[0]!;
+  return onlyProgramIn(root);
 }
 
 describe.skipIf(lacks(whyNoNamespaces()))('a changed default', () => {
@@ -86,7 +92,7 @@ describe.skipIf(lacks(whyNoNamespaces()))('a changed default', () => {
         [`795df2c9/${name}.mjs`]: `// Corrects 0.4.0: the default.\n${printPolicy()}`,
         [`795df2c9/${name}.json`]: JSON.stringify({ '0.4.0': ['round-robin'], today: ['random'] }),
       });
-      await expect(expectRecordedResults(programsIn(root)[0]!, planted)).rejects.toThrow(
+      await expect(expectRecordedResults(onlyProgramIn(root), planted)).rejects.toThrow(
         'must print what the last release prints',
       );
     },

@@ -16,4 +16,15 @@ export const finalBreaks: readonly string[] = [
 ];
 
 /** Right programs of 0.4.0 that get other results since 0.5.0. Each must print what 0.5.0 prints. */
-export const finalBreaksOf04: readonly string[] = [];
+export const finalBreaksOf04: readonly string[] = [
+  '795df2c9/break-first-upstream',
+  '795df2c9/break-full-heap',
+  '795df2c9/break-late-send',
+  '795df2c9/break-listener-throws',
+  '795df2c9/break-long-poll',
+  '795df2c9/break-poison-close',
+  '795df2c9/break-private-field',
+  '795df2c9/break-sctp-close',
+  '795df2c9/break-tested-step',
+  '795df2c9/break-type-error',
+];

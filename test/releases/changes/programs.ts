@@ -41,7 +41,7 @@ export interface Program extends Script {
 /** Its meanings are the default for good. */
 const lastBreakingRelease: Release = '2e7a7749';
 
-export const lastRelease = releases.at(-1) as Release;
+export const lastRelease = releases.reduce((_, later) => later);
 
 const secondSuffix = '.right.mjs';
 
