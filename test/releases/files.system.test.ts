@@ -98,23 +98,25 @@ onLinux('the command', () => {
     expect(read('planetlab.tsv.old')).toBe(table);
   });
 
-  test.each(['access.jsonl', 'sizes.csv', 'durations.csv'])(
-    'replays %s as 2e7a7749 did',
-    async (workload) => {
-      const folder = project(current, '2e7a7749/files');
-      const rows = (file: string): object[] => {
-        const lines = readFileSync(join(folder, file), 'utf8').match(/^[^#\n].*/gm) ?? [];
-        const [names = [], ...cells] = lines.map((line) => line.split('\t'));
-        return cells.map((row) => Object.fromEntries(names.map((name, column) => [name, row[column]])));
-      };
-      const study = `sim run --workload ${workload} --vary elements=1,2 --repetitions 1 --workers 1 --output .`;
-      const { code, stderr } = await new CliProcess(study.split(' '), {
-        within: ['env', '--chdir', folder],
-      }).end();
-      expect(code, stderr).toBe(0);
-      expect(rows('study.tsv')).toMatchObject(rows(`${workload}.tsv`));
-    },
-  );
+  const proxyLogs = 'envoy-1 envoy-2 envoy-3 traefik-4 traefik-5 caddy-6 caddy-7 alb-8'.split(' ');
+
+  test.each([
+    ...['access.jsonl', 'sizes.csv', 'durations.csv'].map((workload) => [workload, '2e7a7749', '']),
+    ...proxyLogs.map((name) => [`${name}.txt`, 'a936db05', ` --log-format ${name.replace(/-\d/, '')}`]),
+  ])('replays %s as %s did', async (workload, release, format) => {
+    const folder = project(current, `${release}/files`);
+    const rows = (file: string): object[] => {
+      const lines = readFileSync(join(folder, file), 'utf8').match(/^[^#\n].*/gm) ?? [];
+      const [names = [], ...cells] = lines.map((line) => line.split('\t'));
+      return cells.map((row) => Object.fromEntries(names.map((name, column) => [name, row[column]])));
+    };
+    const study = `sim run --workload ${workload}${format} --vary elements=1,2 --repetitions 1 --workers 1 --output .`;
+    const { code, stderr } = await new CliProcess(study.split(' '), {
+      within: ['env', '--chdir', folder],
+    }).end();
+    expect(code, stderr).toBe(0);
+    expect(rows('study.tsv')).toMatchObject(rows(`${workload}.tsv`));
+  });
 });
 
 onLinux('run', () => {

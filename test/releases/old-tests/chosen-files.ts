@@ -4,6 +4,8 @@
 // - files that test only inner modules, and the packages other than those below;
 // - most files of 6cb51ea1 that 1cb8fd47 has unchanged, unless the switch for 0.1 concerns their subject;
 // - most files of 795df2c9 whose subject 2e7a7749 already tests. Its `rserpool/calls` fakes timers, which the packed code ignores;
+// - the files of a936db05 that 795df2c9 also has, and those that fake timers or depend on real time;
+// - a936db05's `rserpool/node-listener` and `rserpool/client-hook-overlap`, whose mocks of the log miss the packed code;
 // - `rserpool/mistakes`, a single snapshot of the wording of all messages, which any better message would fail;
 // - 2e7a7749's `cli/compatibility`, `gateway/agent` and `operations/servers`, which hang or throw when their mocks miss the packed code;
 // - files that need other servers, GNU parallel, several machines or the build of an older release;
@@ -180,6 +182,29 @@ export const chosenFiles: readonly TestFile[] = [
     'rserpool/steps-limits.heavy': 3,
     'rserpool/steps-neighbours': 3,
     'rserpool/strict': 13,
+  }),
+  ...filesOf('a936db05', {
+    'cli/secrets': 29,
+    'gateway/key-scope': 8,
+    'gateway/sticky-state': 20,
+    'rserpool/abandoned-calls': 8,
+    'rserpool/async-context': 10,
+    'rserpool/client-hook-unfinished': 8,
+    'rserpool/client-strict-hooks': 16,
+    'rserpool/handler-key-scope': 17,
+    'rserpool/handler-setup': 5,
+    'rserpool/ignored-call-options': 2,
+    'rserpool/message-contract.heavy': 21,
+    'rserpool/page-logout': 9,
+    'rserpool/page-mistakes': 10,
+    'rserpool/page-imported-token': 1,
+    'rserpool/policy-module.heavy': 25,
+    'rserpool/request-limits': 9,
+    'rserpool/step-options': 13,
+    'rserpool/step-outcomes': 60,
+    'rserpool/step-resumes.heavy': 15,
+    'rserpool/step-unwinding': 11,
+    'rserpool/stream-range': 3,
   }),
 ];
 

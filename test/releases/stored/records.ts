@@ -2,11 +2,21 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { releases } from '@rserpool/testkit/releases';
+import type { Release } from '@rserpool/testkit/releases';
 import { project } from '../project.ts';
 
-/** Each program of this folder, with each release that has its feature. */
-export const records = releases.slice(releases.indexOf('795df2c9')).flatMap((release) =>
-  ['journals', 'sticky-cookies'].map((program) => ({
+/** The programs of this folder, and the first release that has the feature of each. */
+const firstReleases: Readonly<Record<string, Release>> = {
+  journals: '795df2c9',
+  'sticky-cookies': '795df2c9',
+  'step-outcomes': 'a936db05',
+  'sticky-state': 'a936db05',
+  'policy-settings': 'a936db05',
+};
+
+/** Each program, with each release that has its feature. */
+export const records = Object.entries(firstReleases).flatMap(([program, first]) =>
+  releases.slice(releases.indexOf(first)).map((release) => ({
     release,
     program,
     path: join(import.meta.dirname, '..', release, 'files', `${program}.json`),
