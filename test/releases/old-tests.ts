@@ -11,12 +11,13 @@ import { nameOf, problemsOf, strayEntries } from './old-tests/judge.ts';
 import type { TestFile } from './old-tests/judge.ts';
 import { TestRunner } from './old-tests/test-runner.ts';
 
-const help = `Usage: npm run test:releases -- [--only TEXT]...
+const help = `Usage: npm run test:releases -- [--only TEXT]... [--skip TEXT]...
 
 Runs the tests of earlier releases against the packed build of this tree.
 It needs Linux, for a network namespace, and a clone with its history.
 
   --only TEXT   only files whose name has this text, such as "6cb51ea1 rserpool/calls"
+  --skip TEXT   leave out the files whose name has this text
 `;
 
 /** Some old tests race against timers of 50 ms, which a busy machine loses, and they cannot be mended any more. */
@@ -29,9 +30,12 @@ const ownNetwork = join(import.meta.dirname, '../own-network');
 
 const options = readOptions(help, {
   only: { type: 'string', multiple: true, default: [''] },
+  skip: { type: 'string', multiple: true, default: [] },
   'in-namespace': { type: 'boolean', default: false },
 });
-const files = chosenFiles.filter((file) => options.only.some((text) => nameOf(file).includes(text)));
+const matches = (file: TestFile, texts: readonly string[]): boolean =>
+  texts.some((text) => nameOf(file).includes(text));
+const files = chosenFiles.filter((file) => matches(file, options.only) && !matches(file, options.skip));
 if (files.length === 0) refuse(`--only: expected a part of one of ${chosenFiles.map(nameOf).join(', ')}`);
 process.exit(options['in-namespace'] ? await judgeInFolder() : restartInNamespace());
 
