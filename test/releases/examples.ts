@@ -31,9 +31,9 @@ export async function compileExamples(name: (typeof releases)[number]): Promise<
   return folder;
 }
 
-/** Leaves out the chat, which is a project with its own dependencies. */
+/** Leaves out the chat and the checkout, which are projects with their own dependencies. */
 function sourcesIn(folder: string): string[] {
   return readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
-    (file) => file.endsWith('.ts') && !file.startsWith('chat'),
+    (file) => file.endsWith('.ts') && !/^(chat|checkout)/.test(file),
   );
 }

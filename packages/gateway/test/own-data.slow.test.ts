@@ -32,7 +32,7 @@ async function startApp(flags: readonly string[], place: string, budget: string)
 
 /** The calls end only together, so the first outcome tells whether all were admitted. */
 const firstOutcome = (call: () => Promise<string>): Promise<string> =>
-  Promise.race(times(callers, () => call().catch(({ code }: { code: string }) => code)));
+  Promise.race(times(callers, () => call().catch((error: unknown) => (error as { code: string }).code)));
 
 describe.each([
   { place: 'buffer', budget: 'on', outcome: 'served' },
