@@ -1,10 +1,11 @@
 // A process with a heap of 256 MB keeps 150 MB of its own, and gets more concurrent inputs than a memory budget holds.
+import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { connect } from 'rserpool';
-import * as browser from 'rserpool/browser';
+import { requestType } from 'rserpool/internal';
 import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { host, startRegistrar } from './pools.ts';
 import { times } from './small-heap.ts';
@@ -57,26 +58,17 @@ describe.each([
 
     test('by handler', async () => {
       const { port } = await startApp(smallHeap, place, budget);
-      // The client would retry a rejection, so the first response is read here.
-      const left = new AbortController();
-      setMaxListeners(0, left.signal);
-      onTestFinished(() => left.abort());
-      const call = (): Promise<string> =>
-        new Promise((resolve) => {
-          const imports = browser.connect<Imports>(`http://${host}:${port}/api`, {
-            ...patient,
-            async fetch(url, init) {
-              const response = await fetch(url, init);
-              void response
-                .clone()
-                .text()
-                .then((text) => text.includes('overloaded') && resolve('overloaded'), String);
-              return response;
-            },
-          });
-          imports.gather({ callers, text: 'x'.repeat(9e5) }, { signal: left.signal }).then(resolve, String);
-        });
-      expect(await firstOutcome(call)).toBe(outcome);
+      const text = JSON.stringify({ callers, text: 'x'.repeat(9e5) });
+      // The browser client would retry a rejection.
+      const post = async (): Promise<string> => {
+        const body = JSON.stringify({ id: randomUUID(), tries: 0, input: text });
+        const headers = { 'content-type': requestType };
+        const frames = await (
+          await fetch(`http://${host}:${port}/gather`, { method: 'POST', headers, body })
+        ).text();
+        return /served|overloaded/.exec(frames)?.[0] ?? frames;
+      };
+      expect(await firstOutcome(post)).toBe(outcome);
     });
 
     test('by a gateway', async () => {

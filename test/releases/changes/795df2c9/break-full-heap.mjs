@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, Registrar, serve } from 'rserpool';
 
 const network = { transport: 'tcp', timing: { heartbeatTimeoutMs: 100_000 }, log() {} };
-const calls = 24;
+const calls = 18;
 
 if (process.send) {
   globalThis.catalog = Array.from({ length: 150 }, () => new Array(2 ** 17).fill(0.5));
@@ -39,12 +39,8 @@ async function importAll(heapMb) {
     timeoutMs: 100_000,
     silenceTimeoutMs: 100_000,
   });
-  const rows = Array.from({ length: 6_000 }, (_, id) => ({
-    id,
-    name: `row${id}`,
-    tags: ['a', 'b'],
-    cents: id,
-  }));
+  // With the euro sign, each character takes two bytes of heap.
+  const rows = [`€${'x'.repeat(900_000)}`];
   const results = [];
   let outcome = 'running';
   while (results.length < calls && outcome === 'running') {

@@ -2,6 +2,6 @@
 import { importAll } from './shared/imports.mjs';
 
 console.log('a few calls:', await importAll({ heapMb: 128, calls: 3 }));
-console.log('beyond the budget, with a free heap:', await importAll({ heapMb: 512, calls: 80 }));
-console.log('a flood:', await importAll({ heapMb: 256, calls: 150 }));
-console.log('a heap that is half full:', await importAll({ heapMb: 256, ownHeapMb: 170, calls: 50 }));
+console.log('beyond the budget, with a free heap:', await importAll({ heapMb: 320, calls: 26 }));
+console.log('a flood:', await importAll({ heapMb: 128, calls: 80 }));
+console.log('a heap that is half full:', await importAll({ heapMb: 128, ownHeapMb: 70, calls: 10 }));

@@ -2,12 +2,8 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'rserpool';
 
-const rows = Array.from({ length: 6_000 }, (_, id) => ({
-  id,
-  name: `row${id}`,
-  tags: ['a', 'b'],
-  cents: id,
-}));
+// With the euro sign, each character takes two bytes of heap.
+const rows = [`€${'x'.repeat(900_000)}`];
 
 /** Starts one call after the other, until all of them run together or one has failed. */
 export async function importAll({ heapMb, bufferMb = 0, ownHeapMb = 0, calls }) {
