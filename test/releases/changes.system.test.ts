@@ -16,7 +16,7 @@ import type { Program } from './changes/programs.ts';
 import { cleanUp } from './project.ts';
 
 afterAll(cleanUp);
-vi.setConfig({ maxConcurrency: 3 });
+vi.setConfig({ maxConcurrency: 3, testTimeout: 480_000 }); // a test has up to four runs, each with its own limit
 
 const released = programsIn(join((await builtRelease(lastRelease)).root, 'test/releases/changes'));
 

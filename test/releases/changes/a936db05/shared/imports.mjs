@@ -13,6 +13,9 @@ export async function importAll({ heapMb, bufferMb = 0, ownHeapMb = 0, calls }) 
   const server = fork(new URL('import-server.mjs', import.meta.url), [pool, bufferMb, ownHeapMb], {
     execArgv,
   });
+  server.on('exit', (_, signal) => {
+    if (!server.killed) throw new Error(`the server has crashed with ${signal}`);
+  });
   const [registrar] = await once(server, 'message');
   const imports = connect(pool, {
     registrars: [registrar],
