@@ -37,4 +37,11 @@ export const partitionMutations: readonly Mutation[] = [
     from: '    if (limitMs !== Infinity) {',
     to: '    if (limitMs < 0) {',
   },
+  {
+    name: 'rejection-is-final',
+    broken: 'a server that was accepted before stays out of its pool after one rejection',
+    file: 'pool-element/registration.ts',
+    from: "    if (!wasAccepted && (remedy === 'application'",
+    to: "    if ((remedy === 'application'",
+  },
 ];
