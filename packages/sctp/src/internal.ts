@@ -4,4 +4,5 @@ export { copyMessageData } from './association/copy-message.ts';
 export { EventDispatcher } from './socket/event-dispatcher.ts';
 export { Inbox } from './socket/inbox.ts';
 export { LateSends } from './socket/late-sends.ts';
+export { machine } from './link/machine.ts';
 export { onAbort } from './socket/on-abort.ts';

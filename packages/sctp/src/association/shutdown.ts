@@ -105,9 +105,21 @@ export class Shutdown {
   #send(path = this.#block.paths.forData): void {
     const block = this.#block;
     this.#path = path;
+    this.#sendChunk(path);
+    this.#retransmission.set(block.paths.timeoutMs(path, block.parameters));
+  }
+
+  /** Paths that took turns would each start with a short timeout, and use up the count sooner. So all are tried at once, at the pace of the first. */
+  #sendOnAllPaths(first: Path): void {
+    for (const path of this.#block.paths.all)
+      if (path !== first && path.state !== 'unconfirmed') this.#sendChunk(path);
+    this.#send(first);
+  }
+
+  #sendChunk(path: Path): void {
+    const block = this.#block;
     if (block.state === 'shutdown-ack-sent') block.answer(path, chunkHeaderBytes, writeShutdownAck);
     else block.sendChunk(path, (packet) => this.#writeShutdown(packet));
-    this.#retransmission.set(block.paths.timeoutMs(path, block.parameters));
   }
 
   /** A SHUTDOWN chunk reports neither gaps nor the window. A peer that still has much to send needs both. */
@@ -125,6 +137,7 @@ export class Shutdown {
     paths.failed(path, parameters);
     this.#transmissions += 1;
     if (this.#transmissions > parameters.associationMaxRetransmissions) this.#block.events.peerIsLost();
+    else if (this.#block.patience.isByTime) this.#sendOnAllPaths(path);
     else this.#send(paths.bestOther(path)); // as a DATA chunk that timed out (section 6.4)
   }
 }

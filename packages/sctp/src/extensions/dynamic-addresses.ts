@@ -4,6 +4,7 @@ import type { Path } from '../association/path.ts';
 import { nextTsn } from '../association/serial-number.ts';
 import type { SctpAssociation } from '../association/sctp-association.ts';
 import type { ErrorCause } from '../causes/error-cause.ts';
+import { addressOfferType } from '../chunks/address-offer.ts';
 import { decodeAsconfAck } from '../chunks/asconf-ack.ts';
 import { ChunkType } from '../chunks/chunk-type.ts';
 import type { InitParameters } from '../chunks/init.ts';
@@ -11,6 +12,8 @@ import { randomWords } from '../port/sctp-host.ts';
 import type { PacketReader } from '../packet/packet-reader.ts';
 import { SctpError } from '../sctp-error.ts';
 import { ChunkAuthentication, authenticatedChunks } from './dynamic-addresses/chunk-authentication.ts';
+import { GainedAddresses } from './dynamic-addresses/gained-addresses.ts';
+import type { GainedAddressesOptions } from './dynamic-addresses/gained-addresses.ts';
 import { hmacAlgorithms } from './dynamic-addresses/hmac.ts';
 import type { Hmac } from './dynamic-addresses/hmac.ts';
 import { OwnChanges } from './dynamic-addresses/own-changes.ts';
@@ -38,6 +41,7 @@ export class DynamicAddresses implements AttachedExtension {
   readonly changesAddresses = true;
   onAddressesChanged?: () => void;
   #retry: Alarm | undefined;
+  #gained: GainedAddresses | undefined;
   readonly #extended: ExtendedAssociation;
   readonly #authentication: ChunkAuthentication;
   readonly #peerChanges: PeerChanges;
@@ -102,12 +106,23 @@ export class DynamicAddresses implements AttachedExtension {
     for (const address of gone) this.#ownChanges.ask({ ...change, kind: 'delete-address', address });
   }
 
+  /** For `mobility`. @internal */
+  followGainedAddresses(options: GainedAddressesOptions): GainedAddresses {
+    return (this.#gained = new GainedAddresses(this.#extended.block, this.#ownChanges, options));
+  }
+
   onChunk(packet: PacketReader, path: Path): void {
     if (packet.type === ChunkType.auth) this.#authentication.onAuth(packet, path);
+    else if (packet.type === addressOfferType) this.#gained?.onOfferChunk(packet, path);
     else if (!this.#authentication.isAuthenticated(packet))
       packet.skipRest(); // section 5.2, D5
-    else if (packet.type === ChunkType.asconf) this.#peerChanges.onAsconf(packet, path);
+    else if (packet.type === ChunkType.asconf) this.#onAsconf(packet, path);
     else this.#ownChanges.onAcknowledgement(decodeAsconfAck(packet));
+  }
+
+  #onAsconf(packet: PacketReader, path: Path): void {
+    this.#peerChanges.onAsconf(packet, path);
+    this.#gained?.addRouted(); // the peer may have taken an offer
   }
 
   /** An authenticated ASCONF chunk may come from an address that it only adds (section 5.2, D2). */
@@ -133,6 +148,7 @@ export class DynamicAddresses implements AttachedExtension {
 
   end(): void {
     this.#retry?.end();
+    this.#gained?.end();
     this.#ownChanges.end();
   }
 

@@ -123,9 +123,10 @@ export class StreamReset implements AttachedExtension {
     const { parameters, paths, maySend } = block;
     if (!maySend) return;
     const path = this.#path ?? paths.forData;
+    const rtoMs = path.timeout.timeoutMs;
     path.timeout.backOff(parameters);
     paths.failed(path, parameters);
-    block.countError();
+    block.countError(path, rtoMs);
     this.#send();
   }
 

@@ -55,7 +55,8 @@ export function missingAddresses(
   return announcedTo(link, [source, ...others], known[0]).filter((address) => !known.includes(address));
 }
 
-function onePerNetwork(
+/** The first of the addresses on each network of this machine on which none of the used ones is. */
+export function onePerNetwork(
   { routes }: PacketLink,
   addresses: readonly string[],
   used: readonly string[],

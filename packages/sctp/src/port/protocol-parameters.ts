@@ -25,7 +25,12 @@ export interface ProtocolParameters {
   readonly cookieLifeMs: number;
   /** Association.Max.Retrans: unanswered transmissions in a row, over all paths, above which the peer is lost; 10. */
   readonly associationMaxRetransmissions: number;
-  /** Path.Max.Retrans: the same for one path, above which it is inactive; 5. */
+  /**
+   * 'count': the peer is lost above Association.Max.Retrans, which comes sooner with each further path. 'time': it is lost only when it has been
+   * silent for as long as that takes with one path. Default: 'count'.
+   */
+  readonly giveUpBy?: 'count' | 'time';
+  /** Path.Max.Retrans: unanswered transmissions in a row on one path, above which it is inactive; 5. */
   readonly pathMaxRetransmissions: number;
   /** Max.Init.Retransmits, 8. */
   readonly maxInitRetransmissions: number;
@@ -77,7 +82,9 @@ export function changedParameters(
   changes: Partial<ProtocolParameters> | undefined,
 ): ProtocolParameters {
   if (changes === undefined) return parameters;
-  const { multipath = 'off' } = changes;
+  const { multipath = 'off', giveUpBy = 'count' } = changes;
+  if (!['count', 'time'].includes(giveUpBy))
+    throw new SctpError('invalid-argument', `giveUpBy: expected 'count' or 'time', got ${giveUpBy}`);
   const margin = changes.rtoMinMs === undefined ? undefined : { failoverMarginMs: Infinity };
   if (multipathModes.includes(multipath)) return { ...margin, ...parameters, ...changes };
   throw new SctpError(

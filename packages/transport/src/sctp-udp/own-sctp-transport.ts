@@ -7,7 +7,7 @@ import { transportLimits, transportTiming, unfinishedBytes } from '../limits.ts'
 import type { TransportLimits, TransportTiming } from '../limits.ts';
 import { transportErrorOf } from '../transport-error-of.ts';
 import type { SctpLinks, TakenPort } from './sctp-links.ts';
-import { endpointLimitsOf, protocolParametersOf, streams } from './sctp-parameters.ts';
+import { endpointLimitsOf, ownStackParametersOf, streams } from './sctp-parameters.ts';
 import { SctpUdpAssociation, sctpTransportOf } from './sctp-udp-association.ts';
 import type { ConnectingRole } from './sctp-udp-association.ts';
 import { UnreachableAssociation } from './unreachable-association.ts';
@@ -23,7 +23,7 @@ export interface OwnSctpTransportOptions {
   readonly multipath?: MultipathMode;
   /** Whether a path from or to this address is only a backup. */
   readonly isBackup?: (address: IpAddress) => boolean;
-  /** With it, a client whose address changes keeps its associations. */
+  /** With it, a client whose address changes keeps its associations, and associations use the addresses that the machine gains. */
   readonly hmac?: Hmac;
 }
 
@@ -47,9 +47,9 @@ export class OwnSctpTransport implements TransportPort {
     this.#links = links;
     this.#multipath = multipath;
     this.#isBackup = isBackup;
-    this.#clientExtensions = hmac === undefined ? [] : [mobility(hmac, 'mobile')];
-    // Others know a server by its addresses. If it loses them, it must connect and register anew.
-    this.#serverExtensions = hmac === undefined ? [] : [mobility(hmac, 'fixed')];
+    this.#clientExtensions = hmac === undefined ? [] : [mobility(hmac, 'mobile', { addsAddresses: true })];
+    // Others know a server by its addresses. If it loses them all, it must connect and register anew.
+    this.#serverExtensions = hmac === undefined ? [] : [mobility(hmac, 'fixed', { addsAddresses: true })];
     this.#heldBytes = unfinishedBytes(this.#limits);
   }
 
@@ -109,7 +109,7 @@ export class OwnSctpTransport implements TransportPort {
     try {
       const endpoint = new SctpEndpoint(this.#host, link, {
         port,
-        parameters: { ...protocolParametersOf(this.#timing), multipath: this.#multipath },
+        parameters: { ...ownStackParametersOf(this.#timing), multipath: this.#multipath },
         extensions,
         limits: endpointLimitsOf(this.#limits),
         heldBytes: this.#heldBytes,

@@ -15,8 +15,8 @@ const leastReceiveWindowBytes = 128 * 1024;
  * (UdpLink.watch).
  *
  * The default timing leads to an RTO between 200 ms and 1 s, and a heartbeat every 4 s, which must be answered within a second. After six
- * unanswered transmissions in a row, the peer is lost. That takes 6 to 11 s for an idle association (with TCP, 10 to 14 s), and at most 4.4 s if
- * data is being sent, or less if all of several paths fail. A path is inactive after three.
+ * unanswered transmissions in a row, the peer is lost. That takes 6 to 11 s for an idle association (with TCP, 10 to 14 s), and 4.4 s if
+ * data is being sent. In the kernel it takes less if all of several paths fail. A path is inactive after three.
  */
 export function protocolParametersOf(timing: TransportTiming): Partial<ProtocolParameters> {
   const { heartbeatIntervalMs, heartbeatTimeoutMs } = timing;
@@ -36,6 +36,11 @@ export function protocolParametersOf(timing: TransportTiming): Partial<ProtocolP
       : 10,
     maxInitRetransmissions: 4,
   };
+}
+
+/** The same for our own stack, which keeps to those times with any number of paths. */
+export function ownStackParametersOf(timing: TransportTiming): Partial<ProtocolParameters> {
+  return { ...protocolParametersOf(timing), giveUpBy: 'time' };
 }
 
 /** Derives SCTP's limits from those of a transport. */

@@ -10,6 +10,7 @@ import { transportErrorOf } from '../transport-error-of.ts';
 import { limitedLog } from '../transport-log.ts';
 import type { TransportLog } from '../transport-log.ts';
 import type { AcceptingRole, ConnectingRole } from './association-options.ts';
+import { ReplacedAddresses } from './replaced-addresses.ts';
 import { SharedIntervals } from './shared-intervals.ts';
 import { tcpTarget, tcpTransportOf } from './tcp-address.ts';
 import { TcpAssociation } from './tcp-association.ts';
@@ -43,6 +44,7 @@ export class TcpTransport implements TransportPort {
   readonly #parts: SharedPlaces;
   readonly #held: SharedPlaces;
   readonly #intervals = new SharedIntervals();
+  readonly #replacedAddresses = new ReplacedAddresses();
 
   /** @throws TransportError invalid-argument for limits or timing out of range */
   constructor(options: TcpTransportOptions = {}) {
@@ -159,7 +161,11 @@ export class TcpTransport implements TransportPort {
       acceptBareAsap: 'accept' in role && this.#options.acceptBareAsap === true,
     });
     associations?.add(association);
-    socket.once('close', () => associations?.delete(association));
+    if ('remote' in role) this.#replacedAddresses.add(association);
+    socket.once('close', () => {
+      associations?.delete(association);
+      this.#replacedAddresses.delete(association);
+    });
     return association;
   }
 }

@@ -145,6 +145,7 @@ export class OwnChanges {
   #leave(address: string): void {
     const { outsideAddresses, link, localAddresses, paths } = this.#block;
     outsideAddresses.add(address);
+    this.#block.goneAddresses = this.#block.goneAddresses.filter((other) => other !== address);
     const changed = paths.changeLocalAddresses(localAddresses.filter((other) => other !== address));
     if (!link.localAddresses.includes(address)) this.#resend(changed);
   }
@@ -165,7 +166,7 @@ export class OwnChanges {
   /** The waiting changes, without those that have become impossible because the peer has refused an address since (section 5.3, F5). */
   #nextChanges(): OwnChange[] {
     const changes: OwnChange[] = [];
-    const own = new Set(this.#block.localAddresses);
+    const own = new Set([...this.#block.localAddresses, ...this.#block.goneAddresses]);
     while (changes.length < maxRequests) {
       const change = this.#waiting.shift();
       if (change === undefined) break;
@@ -216,9 +217,10 @@ export class OwnChanges {
     if (outstanding === undefined) return;
     const { parameters, paths } = this.#block;
     const { path } = outstanding;
+    const rtoMs = path.timeout.timeoutMs;
     path.timeout.backOff(parameters);
     paths.failed(path, parameters);
-    this.#block.countError();
+    this.#block.countError(path, rtoMs);
     if (this.#block.state === 'closed') return;
     const isPath = paths.get(path.address) === path;
     outstanding.path = (isPath ? paths.bestOther(path) : undefined) ?? paths.forData;
