@@ -4,9 +4,14 @@ import { basename, join } from 'node:path';
 import { builtRelease, releases } from '@rserpool/testkit/releases';
 import { current, project, runNode } from './project.ts';
 
+/** Since 0.5.0, this example compares a prediction with measured times, so it cannot share the CPU. */
+export function isTimed(name: (typeof releases)[number], example: string): boolean {
+  return releases.indexOf(name) >= releases.indexOf('a936db05') && example === '03-own-policy/main.ts';
+}
+
 /** The gate compiles all examples, but runs only those of the last release. The shop takes longer than all others together. */
 export function runsInGate(name: (typeof releases)[number], example: string): boolean {
-  return name === releases.at(-1) && example !== 'shop/main.ts';
+  return name === releases.at(-1) && example !== 'shop/main.ts' && !isTimed(name, example);
 }
 
 /** The entry points, relative to the release's folder `examples`. */
