@@ -14,8 +14,6 @@ export interface HeapBudgets extends InputBudgets {
 }
 
 const minBudgetBytes = 16 * mebibyte;
-/** Left for the copies of the one input that is being decoded. */
-const decodingBytes = 64 * mebibyte;
 /** What Node and the library take before the first request. */
 const idleHeapBytes = 8 * mebibyte;
 
@@ -28,19 +26,17 @@ export function heapBudgets(): HeapBudgets {
 }
 
 /**
- * The size of each budget, and the heap usage from which the budgets apply. Both follow V8's limit, and must not shrink from one release
- * to the next. But in Node 24, most of a small limit can be the young generation, so the old generation caps them.
+ * The size of each budget, and the heap usage from which the budgets apply. Neither may shrink from one release to the next, or calls
+ * that were served would be rejected.
  */
 export function budgetSizes({ limitBytes, oldGenerationBytes }: HeapSize): {
   budgetBytes: number;
   spareBelowBytes: number;
 } {
   const usableBytes = limitBytes - maxYoungGenerationBytes;
-  const maxBudgetBytes = Math.max(oldGenerationBytes / 4, oldGenerationBytes - maxYoungGenerationBytes);
-  const maxSpareBytes = oldGenerationBytes - decodingBytes;
   return {
-    budgetBytes: Math.max(minBudgetBytes, Math.min(limitBytes / 3, usableBytes / 2, maxBudgetBytes)),
-    spareBelowBytes: Math.max(oldGenerationBytes / 2, Math.min(limitBytes / 2, usableBytes, maxSpareBytes)),
+    budgetBytes: Math.max(minBudgetBytes, Math.min(limitBytes / 3, usableBytes / 2)),
+    spareBelowBytes: Math.max(oldGenerationBytes / 2, Math.min(limitBytes / 2, usableBytes)),
   };
 }
 

@@ -6,10 +6,10 @@ import { connect } from 'rserpool';
 const rows = [`€${'x'.repeat(900_000)}`];
 
 /** Starts one call after the other, until all of them run together or one has failed. */
-export async function importAll({ heapMb, bufferMb = 0, ownHeapMb = 0, calls }) {
+export async function importAll({ heapMb, semiSpaceMb = 16, bufferMb = 0, ownHeapMb = 0, calls }) {
   const pool = `imports-${crypto.randomUUID()}`;
   // Each version of Node has another young generation by default.
-  const execArgv = [`--max-old-space-size=${heapMb}`, '--max-semi-space-size=16'];
+  const execArgv = [`--max-old-space-size=${heapMb}`, `--max-semi-space-size=${semiSpaceMb}`];
   const server = fork(new URL('import-server.mjs', import.meta.url), [pool, bufferMb, ownHeapMb], {
     execArgv,
   });
