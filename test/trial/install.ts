@@ -24,9 +24,14 @@ export async function install(folder: string, source = root): Promise<void> {
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   run('npm', 'install', '--offline', '--no-audit', '--no-fund', tarball);
   await build({
-    entryPoints: ['client', 'monitor', 'server', 'partition-client', 'partition-server'].map((name) =>
-      join(programs, `${name}.ts`),
-    ),
+    entryPoints: [
+      'client',
+      'monitor',
+      'server',
+      'partition-client',
+      'partition-registrar',
+      'partition-server',
+    ].map((name) => join(programs, `${name}.ts`)),
     ...{ outdir: folder, bundle: true, platform: 'node', format: 'esm' },
     plugins: [
       {

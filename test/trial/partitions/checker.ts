@@ -15,7 +15,7 @@ export interface History {
   readonly repairAtMs: number;
   /** In the order in which they ended. */
   readonly operations: readonly Operation[];
-  /** The servers that each running registrar lists in all pools, asked on its own host between the bound and the repair. */
+  /** The servers that each running registrar lists in all pools, at the bound. */
   readonly listed: Readonly<Partial<Record<RegistrarName, readonly ServerName[]>>>;
 }
 

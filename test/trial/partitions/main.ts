@@ -6,7 +6,7 @@ import { whyNoNetworks } from '@rserpool/testkit/lan';
 import { missingProgram } from '@rserpool/testkit/needs';
 import { integerFrom, readOptions, refuse } from '../../../scripts/command-line.ts';
 import { install } from '../install.ts';
-import { command, pools } from './pool-site.ts';
+import { pools } from './pool-site.ts';
 import { runScenario } from './run-scenario.ts';
 import { scenarios } from './scenarios.ts';
 
@@ -64,10 +64,12 @@ if (process.exitCode === undefined) rmSync(logs, { recursive: true });
 
 function makeCredentials(folder: string): void {
   const names = pools.join(' ');
-  const access = ['registrar registrar', `server serve ${names}`, `client use ${names}`, 'operator operate'];
+  const access = ['registrar registrar', `server serve ${names}`, `client use ${names}`];
   mkdirSync(folder);
   writeFileSync(join(folder, 'access.txt'), `${access.join('\n')}\n`);
-  execFileSync(process.execPath, [join(project, command), 'keys', folder], { stdio: 'pipe' });
+  execFileSync(process.execPath, [join(project, 'node_modules/rserpool/bin/rserpool.js'), 'keys', folder], {
+    stdio: 'pipe',
+  });
 }
 
 async function runWaiting(): Promise<void> {

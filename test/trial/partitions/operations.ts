@@ -1,4 +1,4 @@
-// What the client of the partition test tells its runner, as lines of JSON.
+// What the programs of the partition test tell their runner, as lines of JSON.
 
 /**
  * The client's workloads, each of which makes one request at a time. `client` names the `PoolUser` or `connect` that it keeps for the whole run;
@@ -20,6 +20,12 @@ export interface Reply {
   readonly server: string;
   /** The numbers of all updates that the session's state includes, in order. */
   readonly updates: readonly number[];
+}
+
+/** A registrar's answer to a line of input, which it repeats as `event`. */
+export interface Listing {
+  /** For each pool, the addresses of its servers. */
+  readonly addresses: readonly (readonly string[])[];
 }
 
 /** An update, together with the opening of its session if it is the first. */

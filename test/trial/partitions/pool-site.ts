@@ -5,22 +5,12 @@ import { join } from 'node:path';
 import type { CliProcess } from '@rserpool/testkit/cli-process';
 import { Lan } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
-import { z } from 'zod';
 import { nowMs } from '../events.ts';
-import type { Operation } from './operations.ts';
+import type { Listing, Operation } from './operations.ts';
 import { registrars, serversOf } from './scenarios.ts';
 import type { Cut, Host, RegistrarName, Scenario, ServerName } from './scenarios.ts';
 
-export const command = 'node_modules/rserpool/bin/rserpool.js';
 export const pools = ['messages', 'ledgers', 'echoes'];
-
-const dumpSchema = z.object({
-  pools: z.array(
-    z.object({
-      elements: z.array(z.object({ userTransport: z.object({ addresses: z.array(z.string()) }) })),
-    }),
-  ),
-});
 
 export interface PoolSiteOptions {
   readonly transport: 'sctp-udp' | 'tls';
@@ -40,6 +30,7 @@ export class PoolSite {
   readonly #machines = new Map<Host, Machine>();
   readonly #processes = new Map<Host, CliProcess>();
   readonly #stateKey = randomBytes(32).toString('hex');
+  #questions = 0;
 
   constructor(scenario: Scenario, options: PoolSiteOptions) {
     this.#options = options;
@@ -89,18 +80,13 @@ export class PoolSite {
     }
   }
 
-  /** The servers that a registrar lists in all pools. It is asked on its own host, which no cut affects. */
+  /** The servers that a registrar lists in all pools. @throws Error if it does not run */
   async listedBy(registrar: RegistrarName): Promise<readonly ServerName[]> {
-    const machine = this.#machine(registrar);
-    const { code, stdout, stderr } = await machine
-      .runNode(['dump', machine.address, '--json'], this.#environmentOf('operator'), {
-        program: join(this.#options.project, command),
-      })
-      .end();
-    if (code !== 0) throw new Error(`${registrar} does not tell its state: ${stderr}`);
-    const addresses = dumpSchema
-      .parse(JSON.parse(stdout))
-      .pools.map(({ elements }) => elements.flatMap(({ userTransport }) => userTransport.addresses));
+    const process = this.#processes.get(registrar);
+    if (process === undefined) throw new Error(`${registrar} does not run`);
+    const question = `listing ${++this.#questions}`;
+    process.input(`${question}\n`);
+    const { addresses } = JSON.parse(await process.line(`"${question}"`)) as Listing;
     return this.#servers.filter((server) => {
       const { address } = this.#machine(server);
       return addresses.filter((ofPool) => ofPool.includes(address)).length === pools.length;
@@ -128,7 +114,7 @@ export class PoolSite {
       return ['partition-server.js', host, String(this.#servers.length - this.#servers.indexOf(host))];
     const { address } = this.#machine(host);
     const peer = this.#machine(host === 'r1' ? 'r2' : 'r1').address;
-    return [command, 'registrar', '--json', '--asap', address, '--enrp', address, '--peer', peer];
+    return ['partition-registrar.js', address, peer];
   }
 
   #environmentOf(identity: string): Record<string, string> {
