@@ -126,8 +126,8 @@ export const registrarMutations: readonly Mutation[] = [
     name: 'keep-alives-not-repeated',
     broken: 'an element is asked once, and then never again',
     file: 'registrar/asap/element-monitor.ts',
-    from: '      if (answered) this.#scheduleKeepAlive(contact);\n      else this.#core.changes',
-    to: '      if (!answered) this.#core.changes',
+    from: '        this.#scheduleKeepAlive(contact);\n      } else this.#core.changes',
+    to: '      } else this.#core.changes',
   },
   {
     name: 'answered-keep-alive-times-out',
