@@ -18,7 +18,7 @@ async function register(registrar: Registrar, port: number): Promise<void> {
 }
 
 test.each([
-  ['no server', async () => []],
+  ['no server', () => Promise.resolve([])],
   ['only a server that cannot be reached', async () => [await closedPort()]],
 ])('a proxy whose registrar lists %s uses the server of another registrar', async (_name, portsAtHome) => {
   const [home, stopped] = [await startRegistrar(), await startRegistrar()];

@@ -39,14 +39,14 @@ describe.each(['typed', 'rfc'] as const)('all registrars call an element withdra
   it('for 30 s after it has deregistered', () => {
     const { first, withdrawnAfter } = twoRegistrars(fidelity);
     expect(withdrawnAfter(0)).toEqual([[], []]);
-    first?.engine.stop();
+    first.engine.stop();
     expect(withdrawnAfter(28_000)).toEqual([[1], [1]]);
     expect(withdrawnAfter(3_000)).toEqual([[], []]);
   });
 
   it('only until it registers again', () => {
     const { world, first, start, withdrawnAfter } = twoRegistrars(fidelity);
-    first?.engine.stop();
+    first.engine.stop();
     world.clock.runFor(1_000);
     world.kill('e1');
     start(1);
@@ -55,7 +55,7 @@ describe.each(['typed', 'rfc'] as const)('all registrars call an element withdra
 
   it('while it is out of service', () => {
     const { first, withdrawnAfter } = twoRegistrars(fidelity);
-    first?.engine.describe({ labels: {}, unfit: 'sick' });
+    first.engine.describe({ labels: {}, unfit: 'sick' });
     expect(withdrawnAfter(60_000)).toEqual([[1], [1]]);
   });
 

@@ -59,11 +59,9 @@ describe('a search whose time is nearly over', () => {
   it('replaces a backup that dies while it waits', () => {
     const { world } = poolOf(3);
     world.cut(1);
-    world.startRawElement(0, () => ({ onUp() {}, onMessage() {}, onWritable() {}, onDown() {} }));
-    world.policy = (candidates) => [1, 0, 3].find((elementId) => candidates.includes(elementId));
     const { user } = world.openSession({ deadlineMs: 5_000 });
     world.clock.runFor(3_500);
-    world.kill(0);
+    world.kill(2);
     world.clock.runFor(1_550);
     expect(user.events[0]).toBe('open 3');
   });
