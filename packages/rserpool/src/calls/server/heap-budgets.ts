@@ -43,8 +43,14 @@ export function budgetSizes({ limitBytes, oldGenerationBytes }: HeapSize): {
 function newBudgets(heap: HeapSize): HeapBudgets {
   const { budgetBytes, spareBelowBytes } = budgetSizes(heap);
   const bodies = { sizeBytes: 0 };
-  const hasSpareHeap = (moreBytes: number): boolean =>
-    usedBytes(bodies.sizeBytes) + moreBytes < spareBelowBytes;
+  const hasSpareHeap = (moreBytes: number): boolean => {
+    const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
+    // The application's own buffers do not count, since they cannot exhaust the heap.
+    const bodyBytes = Math.min(bodies.sizeBytes, externalBytes);
+    if (Math.max(heapBytes, bodyBytes) + moreBytes < heap.oldGenerationBytes / 2) return true;
+    // Bodies that have been admitted are still to be copied into the heap.
+    return heapBytes + bodyBytes + moreBytes < spareBelowBytes;
+  };
   return {
     requests: new MemoryBudget(budgetBytes, hasSpareHeap),
     waiting: new MemoryBudget(budgetBytes, hasSpareHeap),
@@ -52,10 +58,4 @@ function newBudgets(heap: HeapSize): HeapBudgets {
     bodies,
     maxRequestBytes: heap.oldGenerationBytes - idleHeapBytes,
   };
-}
-
-/** The larger of the heap and the bodies outside it. The application's own buffers do not count, since they cannot exhaust the heap. */
-function usedBytes(bodyBytes: number): number {
-  const statistics = getHeapStatistics();
-  return Math.max(statistics.used_heap_size, Math.min(bodyBytes, statistics.external_memory));
 }
