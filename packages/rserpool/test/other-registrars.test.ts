@@ -51,6 +51,24 @@ test.each(['resolve', 'openSession'] as const)(
   },
 );
 
+test.each(['resolve', 'openSession'] as const)(
+  '%s reports an unknown pool if it is aborted while it asks a silent registrar',
+  async (method) => {
+    const home = await startRegistrar();
+    const port = Number(await freePorts(1));
+    const user = newUser([], { registrars: [home.asapAddress, `127.0.0.1:${port}`], log: silent });
+    await startElement([home], { pool: 'Known', serve: echo('') });
+    await user.resolve('Known');
+    const aborter = new AbortController();
+    const options = { signal: aborter.signal, ...(method === 'openSession' && { waitForPool: false }) };
+    const failure = user[method]('Typo', options).catch((error: unknown) => error);
+    await user.resolve('Known'); // the registrar answers in order
+    await user.resolve('Known');
+    aborter.abort();
+    expect(await failure).toMatchObject({ code: 'unknown-pool' });
+  },
+);
+
 test('a server that drains is no last resort for a client that still has a session there', async () => {
   const registrar = await startRegistrar();
   const element = await startElement([registrar], { serve: echo('old') });

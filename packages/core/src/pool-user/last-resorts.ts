@@ -4,6 +4,12 @@ import type { Host } from '../port/host.ts';
 /** The list of another registrar counts for this long, unless it sends a newer one. */
 const listLifeMs = 30_000;
 
+/**
+ * A server without a control channel is an existing service, for which another process registers. It cannot turn clients away when it is
+ * sick or drained, so an open connection speaks for it only this long after the registrars have lost it.
+ */
+const lostServiceLifeMs = 90_000;
+
 interface OtherList {
   /** Those that the home registrar lacked. */
   readonly elements: readonly PoolElementParameter[];
@@ -14,8 +20,10 @@ interface OtherList {
 interface ConnectedElement {
   element: PoolElementParameter;
   connections: number;
-  /** It has deregistered or is out of service, for all that is known, and no registrar has listed it since. */
-  isWithdrawn: boolean;
+  /** 'withdrawn': it has deregistered or is out of service, for all that is known. Only a registrar that lists it again changes that. */
+  standing: 'listed' | 'lost' | 'withdrawn';
+  /** When it last became 'lost'. */
+  lostAtMs: number;
 }
 
 /**
@@ -25,7 +33,7 @@ interface ConnectedElement {
  * - those to which the user has an open connection.
  *
  * An element that any registrar calls withdrawn is never among them. Older registrars and RSPLIB's do not say which elements are
- * withdrawn, so an open connection does not count once such a home registrar has omitted its element.
+ * withdrawn, so an open connection does not count once such a registrar has omitted its element.
  */
 export class LastResorts {
   readonly #host: Host;
@@ -47,6 +55,7 @@ export class LastResorts {
   homeAnswered({ elements, withdrawn }: HandleResolutionResponse, isComplete: boolean): void {
     if (isComplete) {
       this.#withdrawnAtHome = withdrawn ?? 'unknown';
+      this.#markLost();
       this.#markWithdrawn(withdrawn ?? this.#connected.keys());
     }
     this.#markListed(elements);
@@ -56,12 +65,18 @@ export class LastResorts {
   otherAnswered(
     registrarKey: string,
     listed: readonly PoolElementParameter[],
-    withdrawn: readonly number[],
+    withdrawn: readonly number[] | undefined,
     listedAtHome: readonly PoolElementParameter[],
   ): void {
     const atHome = new Set(listedAtHome.map(({ elementId }) => elementId));
     const elements = listed.filter(({ elementId }) => !atHome.has(elementId));
-    this.#lists.set(registrarKey, { elements, withdrawn, untilMs: this.#host.nowMs() + listLifeMs });
+    this.#lists.set(registrarKey, {
+      elements,
+      withdrawn: withdrawn ?? [],
+      untilMs: this.#host.nowMs() + listLifeMs,
+    });
+    if (withdrawn === undefined)
+      this.#markWithdrawn([...this.#connected.keys()].filter((id) => !atHome.has(id)));
     this.#markListed(elements);
     this.#markWithdrawn(this.#withdrawnAnywhere());
   }
@@ -72,7 +87,12 @@ export class LastResorts {
    */
   noteConnection(element: PoolElementParameter, onLastEnded: () => void): () => void {
     const { elementId } = element;
-    const connected = this.#connected.get(elementId) ?? { element, connections: 0, isWithdrawn: false };
+    const connected: ConnectedElement = this.#connected.get(elementId) ?? {
+      element,
+      connections: 0,
+      standing: 'listed',
+      lostAtMs: 0,
+    };
     connected.connections++;
     this.#connected.set(elementId, connected);
     return () => {
@@ -93,8 +113,8 @@ export class LastResorts {
   beside(known: readonly PoolElementParameter[]): PoolElementParameter[] {
     const taken = new Set([...known.flatMap(namesOf), ...this.#withdrawnAnywhere()]);
     const listed = this.#currentLists().flatMap(({ elements }) => elements);
-    const connected = [...this.#connected.values()].flatMap(({ element, isWithdrawn }) =>
-      isWithdrawn ? [] : element,
+    const connected = [...this.#connected.values()].flatMap((one) =>
+      this.#speaksFor(one) ? one.element : [],
     );
     return [...listed, ...connected].filter((element) => {
       const names = namesOf(element);
@@ -102,6 +122,12 @@ export class LastResorts {
       for (const name of names) taken.add(name);
       return true;
     });
+  }
+
+  /** Whether the open connections are reason enough to use the element. */
+  #speaksFor({ element, standing, lostAtMs }: ConnectedElement): boolean {
+    if (standing !== 'lost') return standing === 'listed';
+    return hasControlChannel(element) || this.#host.nowMs() - lostAtMs < lostServiceLifeMs;
   }
 
   #withdrawnAnywhere(): number[] {
@@ -114,10 +140,19 @@ export class LastResorts {
     return [...this.#lists.values()];
   }
 
+  /** Those that the answer lists are marked as listed right afterwards. */
+  #markLost(): void {
+    for (const connected of this.#connected.values()) {
+      if (connected.standing !== 'listed') continue;
+      connected.standing = 'lost';
+      connected.lostAtMs = this.#host.nowMs();
+    }
+  }
+
   #markWithdrawn(elementIds: Iterable<number>): void {
     for (const elementId of elementIds) {
       const connected = this.#connected.get(elementId);
-      if (connected !== undefined) connected.isWithdrawn = true;
+      if (connected !== undefined) connected.standing = 'withdrawn';
     }
   }
 
@@ -126,9 +161,13 @@ export class LastResorts {
       const connected = this.#connected.get(element.elementId);
       if (connected === undefined) continue;
       connected.element = element;
-      connected.isWithdrawn = false;
+      connected.standing = 'listed';
     }
   }
+}
+
+function hasControlChannel({ userTransport }: PoolElementParameter): boolean {
+  return 'use' in userTransport && userTransport.use === 'data-control';
 }
 
 /** What identifies an element. A server that has restarted has another identifier, but often its old port. */

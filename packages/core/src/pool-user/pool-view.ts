@@ -38,6 +38,8 @@ type MemberStanding = 'listed' | 'reported' | 'unconfirmed';
 export interface PoolMember {
   readonly element: PoolElementParameter;
   readonly standing: MemberStanding;
+  /** No registrar in reach lists it, and only an open connection speaks for it. */
+  readonly isLost?: boolean;
 }
 
 /** A time of unbroken contact with one registrar. Compared by identity. */
@@ -168,7 +170,7 @@ export class PoolView {
     const elements = response.elements.slice(0, this.#settings.maxElementsPerPool);
     if (elements.length > 0 && !this.#members.some(isListed))
       this.#policy = response.policy ?? { name: 'round-robin' };
-    this.#lastResorts.otherAnswered(registrarKey, elements, response.withdrawn ?? [], this.#listedElements());
+    this.#lastResorts.otherAnswered(registrarKey, elements, response.withdrawn, this.#listedElements());
     this.#neededAtMs = this.#host.nowMs();
     this.#setMembers(this.#members, false);
     return this.#offered.some(({ element }) => elements.includes(element));
@@ -226,7 +228,12 @@ export class PoolView {
   }
 
   membersWithLastResorts(failing: ReadonlySet<number>): readonly PoolMember[] {
-    return [...this.#members, ...this.lastResorts(failing)];
+    const lastResorts = this.lastResorts(failing).map(({ element, standing }) => ({
+      element,
+      standing,
+      isLost: !this.#lastResorts.isListed(element.elementId),
+    }));
+    return [...this.#members, ...lastResorts];
   }
 
   /** The last resorts that another registrar lists. */

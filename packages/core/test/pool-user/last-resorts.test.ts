@@ -181,6 +181,25 @@ describe('an element with an open connection', () => {
     expect(select()).toBe('unknown-pool');
   });
 
+  it('is no last resort if another registrar cannot say why it is missing', () => {
+    const { other, user, select, setAll } = threeRegistrars();
+    user.engine.noteConnection(testPool, 1);
+    setAll(lists([]));
+    other.answer = lists([], null);
+    expect(select()).toBe('unknown-pool');
+  });
+
+  it('is a last resort only for 90 s if it is an existing service, which cannot turn clients away', () => {
+    const { world, user, members, setAll } = threeRegistrars();
+    user.engine.noteConnection(testPool, 1);
+    setAll(lists([]));
+    expect(members()).toEqual([1]);
+    world.clock.runFor(89_000);
+    expect(members()).toEqual([1]);
+    world.clock.runFor(2_000);
+    expect(members()).toEqual([]);
+  });
+
   it('is no last resort if the home registrar cannot say why it is missing', () => {
     const { user, select, setAll } = threeRegistrars();
     user.engine.noteConnection(testPool, 1);

@@ -275,6 +275,7 @@ export class FollowedPool {
       this.#problem = undefined;
       const states = this.user.outOfService(this.name);
       this.balancer.update(servers(false), servers(true), isForClient, (id) => states.get(id) === 'drained');
+      this.#warnOfLost(members);
       this.#members = members;
       for (const listener of this.#refreshListeners) listener();
     }
@@ -282,6 +283,21 @@ export class FollowedPool {
     const isDenied = this.#problem?.code === ErrorCode.accessDenied;
     const delayMs = isDenied ? deniedIntervalMs : askIntervalMs;
     this.#next = this.#context.run(() => setTimeout(() => void this.#refresh(), delayMs));
+  }
+
+  /** Operators can neither see nor drain such a server. */
+  #warnOfLost(members: readonly PoolMember[]): void {
+    const lostIn = (all: readonly PoolMember[]): Server[] =>
+      serversOf(
+        all.flatMap(({ element, isLost }) => (isLost === true ? element : [])),
+        this.#preferred,
+      );
+    const known = new Set(lostIn(this.#members).map(({ address }) => address));
+    const text =
+      "No other server works, and a connection to this one is still open, so it is used for up to 90 s. Check its 'register' process.";
+    for (const { address } of lostIn(members))
+      if (!known.has(address))
+        this.log('warn', 'using a lost server', { text, pool: this.name, server: address });
   }
 
   async #ask(): Promise<readonly PoolMember[] | undefined> {

@@ -34,6 +34,7 @@ import { userVariables, withClientEnvironment } from '../options/environment.ts'
 import { checkLabels, selectorOf } from '../options/labels.ts';
 import { abortedError, deferred, noRegistrar, obstacleError, waitFor } from '../waiting.ts';
 import type { Obstacle } from '../waiting.ts';
+import { awaitResolution } from './await-resolution.ts';
 import { ElementAttempts } from './element-attempts.ts';
 import { Network } from '../network/network.ts';
 import { fromWirePolicy, withPolicy } from '../options/policy.ts';
@@ -203,7 +204,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
       throw resolutionError(pool, resolution, attempts.text, this.#selector);
     return engine
       .members(poolHandle(pool), failing)
-      .map(({ element, standing }) => ({ element: withPolicy(element, fromWirePolicy), standing }));
+      .map(({ element, standing, isLost = false }) => ({
+        element: withPolicy(element, fromWirePolicy),
+        standing,
+        isLost,
+      }));
   }
 
   /**
@@ -293,8 +298,12 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
         obstacle: () => session.obstacle,
       });
     } catch (thrown) {
+      const { obstacle } = session;
       session.abort();
-      throw thrown;
+      // An abort may have ended only the wait for the other registrars.
+      const isUnknown =
+        !waitForPool && behaviour.signal?.aborted === true && obstacle.code === ErrorCode.unknownPool;
+      throw isUnknown ? obstacleError(what, obstacle) : thrown;
     }
     return session;
   }
@@ -411,19 +420,12 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     );
     const started = await this.#start();
     if (signal?.aborted === true) throw abortedError(`pool '${pool}'`, signal);
-    const answer = deferred<Resolution>();
-    let homeAnswer: Resolution | undefined;
-    const pending = started.engine[method](poolHandle(pool), (resolution) => answer.resolve(resolution), {
-      failing,
-      onAskingOthers: (resolution) => (homeAnswer = resolution),
-    });
-    const resolution = await waitFor(started.network.host, answer.promise, {
-      what: `pool '${pool}'`,
-      timeoutMs,
-      signal,
-      lastChance: () => homeAnswer && answer.resolve(homeAnswer),
-      obstacle: () => noRegistrar(started.attempts.text),
-    }).finally(() => pending.cancel());
+    const resolution = await awaitResolution(
+      started.network.host,
+      (onResult, onAskingOthers) =>
+        started.engine[method](poolHandle(pool), onResult, { failing, onAskingOthers }),
+      { what: `pool '${pool}'`, timeoutMs, signal, obstacle: () => noRegistrar(started.attempts.text) },
+    );
     return [resolution, started];
   }
 
