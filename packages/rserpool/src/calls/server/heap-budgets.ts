@@ -14,6 +14,8 @@ export interface HeapBudgets extends InputBudgets {
 }
 
 const minBudgetBytes = 16 * mebibyte;
+/** A body is buffered as it arrives, as a whole, and as the message of its call. */
+const buffersPerBody = 3;
 /** What Node and the library take before the first request. */
 const idleHeapBytes = 8 * mebibyte;
 
@@ -46,10 +48,10 @@ function newBudgets(heap: HeapSize): HeapBudgets {
   const hasSpareHeap = (moreBytes: number): boolean => {
     const { used_heap_size: heapBytes, external_memory: externalBytes } = getHeapStatistics();
     // The application's own buffers do not count, since they cannot exhaust the heap.
-    const bodyBytes = Math.min(bodies.sizeBytes, externalBytes);
-    if (Math.max(heapBytes, bodyBytes) + moreBytes < heap.oldGenerationBytes / 2) return true;
-    // Bodies that have been admitted are still to be copied into the heap.
-    return heapBytes + bodyBytes + moreBytes < spareBelowBytes;
+    const bufferedBytes = (copies: number): number => Math.min(copies * bodies.sizeBytes, externalBytes);
+    if (Math.max(heapBytes, bufferedBytes(1)) + moreBytes < heap.oldGenerationBytes / 2) return true;
+    // What is buffered is still to be copied into the heap.
+    return heapBytes + bufferedBytes(buffersPerBody) + moreBytes < spareBelowBytes;
   };
   return {
     requests: new MemoryBudget(budgetBytes, hasSpareHeap),
