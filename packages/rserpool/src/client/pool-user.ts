@@ -202,13 +202,11 @@ export class PoolUser extends EventEmitter<PoolUserEvents> implements AsyncDispo
     const [resolution, { engine, attempts }] = await this.#ask('refresh', pool, options, failing);
     if (!resolution.ok && resolution.reason !== 'unknown-pool' && resolution.reason !== 'no-element')
       throw resolutionError(pool, resolution, attempts.text, this.#selector);
-    return engine
-      .members(poolHandle(pool), failing)
-      .map(({ element, standing, isLost = false }) => ({
-        element: withPolicy(element, fromWirePolicy),
-        standing,
-        isLost,
-      }));
+    return engine.members(poolHandle(pool), failing).map(({ element, standing, isLost = false }) => ({
+      element: withPolicy(element, fromWirePolicy),
+      standing,
+      isLost,
+    }));
   }
 
   /**

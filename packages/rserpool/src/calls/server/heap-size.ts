@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
-import { resourceLimits } from 'node:worker_threads';
+import type * as WorkerThreads from 'node:worker_threads';
 
 export const mebibyte = 1_048_576;
 /** The largest young generation that V8 chooses by itself, as in Node 24. */
@@ -31,7 +31,10 @@ export function heapSize(): HeapSize {
 
 /** The old generation's size, if flags or a worker's limits set it. It can then be as little as a quarter of V8's limit. */
 function configuredInNode(limitBytes: number): number | undefined {
-  const { maxYoungGenerationSizeMb = NaN } = resourceLimits;
+  // Not imported, because `rserpool/handler` must also load on hosts that have no worker threads.
+  const threads = process.getBuiltinModule('node:worker_threads') as
+    Partial<typeof WorkerThreads> | undefined;
+  const maxYoungGenerationSizeMb = threads?.resourceLimits?.maxYoungGenerationSizeMb ?? NaN;
   const semiSpaceMb =
     flagValue('max-semi-space-size') || maxYoungGenerationSizeMb / semiSpacesPerYoungGeneration;
   if (semiSpaceMb > 0 && Number.isNaN(flagValue('max-heap-size'))) {
