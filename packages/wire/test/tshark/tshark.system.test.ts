@@ -29,7 +29,7 @@ const excused: readonly { readonly mark: RegExp; readonly reason: string }[] = [
     reason: 'our ASAP Transports, by which registrars tell each other where clients reach them',
   },
   {
-    mark: /^Parameter Type: Unknown \(0x804[1-8]\)$|^Unknown Parameter( \(type (3283[3-9]|32840) and \d+ bytes value\))?$|^Type: Unknown \(112\)$/,
+    mark: /^Parameter Type: Unknown \(0x804[1-9]\)$|^Unknown Parameter( \(type (3283[3-9]|3284[01]) and \d+ bytes value\))?$|^Type: Unknown \(112\)$/,
     reason: 'our scope names, labels, states and drain requests (docs/formats/extensions.md)',
   },
   {
