@@ -1,5 +1,4 @@
 import type { AsapMessage, MessageTransport, PoolHandle } from '@rserpool/wire';
-import { sameEndpoint } from '../port/addresses.ts';
 import type { Channel } from '../port/channel.ts';
 import type { Timer } from '../port/host.ts';
 import { backOffMs, withJitterMs } from '../timer/back-off.ts';
@@ -169,7 +168,7 @@ export class NearestRegistrar {
       this.#pause();
       return;
     }
-    const others = this.#hunt.others().filter(([, transport]) => !sameEndpoint(transport, home.remote));
+    const others = this.#hunt.others();
     for (const [key, transport] of others.slice(0, maxProbes))
       this.#probes.set(this.#hunt.connect(transport), { key, poolHandle, askedAtMs: undefined });
     this.#isAnyMissing = others.length === 0 || this.#probes.size < others.length;

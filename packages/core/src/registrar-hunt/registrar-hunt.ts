@@ -82,8 +82,8 @@ export class RegistrarHunt {
       scope: this.#options.scope,
       testPool: () => (this.#phase === 'settled' ? events.testPool?.() : undefined),
       others: () => {
-        this.#known.lookUpNames(() => this.#lookedUp()); // for the next time: a registrar may return at another address
-        return [...this.#known.inRandomOrder()].filter(([key]) => key !== this.#homeKey);
+        this.lookUpNames(); // for the next time: a registrar may return at another address
+        return [...this.others()];
       },
       connect: (transport) => this.#connect(transport),
       moveTo: (channel, key) => this.#settle(channel, key),
