@@ -30,10 +30,31 @@ test.skipIf(lacks(whyNoNetworks()))(
     await until(() => expect(output).toBe('ready\nready\n'));
     // One lifeline of each process of clients, and one in each direction between the server and its registrar.
     await until(() => expect(far.exec('ss', '-Htn').match(/ESTAB/g)).toHaveLength(4));
+    await until(() => expect(far.exec('ss', '-Htno').match(/keepalive/g)).toHaveLength(4));
     // The kernel would reset a connection that the server has not accepted yet.
     await until(() => expect(far.exec('ss', '-Hltn')).toMatch(/^LISTEN +0 /));
     victim.kill('SIGKILL');
     await until(() => expect(output.match(/lost/g)).toHaveLength(14));
+  },
+);
+
+test.skipIf(lacks(whyNoNetworks()))(
+  'a client on the same host holds a lifeline, without keep-alives',
+  async () => {
+    const lan = new Lan();
+    onTestFinished(() => lan.close());
+    const host = lan.machine(1);
+    const run = (text: string) => host.start(process.execPath, '--input-type=module', '-e', start + text);
+    host.run('registrar', '--asap', host.address);
+    const victim = run(server);
+    let output = '';
+    run(clients).stdout?.on('data', (text) => (output += String(text)));
+    await until(() => expect(output).toBe('ready\n'));
+    // Both ends of four lifelines: from the clients to the two others, and between those in each direction.
+    await until(() => expect(host.exec('ss', '-Htn').match(/ESTAB/g)).toHaveLength(8));
+    expect(host.exec('ss', '-Htno')).not.toContain('keepalive');
+    victim.kill('SIGKILL');
+    await until(() => expect(output.match(/lost/g)).toHaveLength(7));
   },
 );
 

@@ -53,6 +53,8 @@ const refusedWaitMs = 100;
 interface Target extends PathAddress {
   /** The machine there says that no process has the UDP port. */
   isRefused: boolean;
+  /** That refusal is old, or an earlier one was wrong. */
+  isDoubtful?: boolean;
 }
 
 /** Kept from the INIT ACK until the COOKIE ACK. */
@@ -349,12 +351,19 @@ export class Handshake {
     const path = paths.get(target.address);
     if (path === undefined) return;
     if (this.#transmissions > targets.length) paths.changeSource(path, this.#block.parameters);
-    this.#endProbe = link.probe?.(path.localAddress, target, () => {
-      target.isRefused = true;
-      this.#transmissions -= 1;
-      this.#callNext();
-    });
+    this.#endProbe = link.probe?.(path.localAddress, target, (isDoubtful = false) =>
+      this.#onRefused(target, isDoubtful),
+    );
     this.#sendInit(target);
+  }
+
+  #onRefused(target: Target, isDoubtful: boolean): void {
+    target.isRefused = true;
+    target.isDoubtful = isDoubtful;
+    this.#transmissions -= 1;
+    this.#callNext();
+    // The first target is the most likely one. The others often have an old refusal, since no process ever had their ports.
+    if (this.isRefused && this.#targets[0]?.isDoubtful === false) this.#block.events.connectIsRefused();
   }
 
   #sendInit(target: Target): void {

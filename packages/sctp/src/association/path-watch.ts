@@ -16,6 +16,9 @@ const initialTimeoutsWaited = 1.5;
  * Watches a path for refusals: if the peer's process is killed, its machine refuses our packets. An attacker or a firewall can send the same
  * message, so we check the path at once with HEARTBEATs. If they are not answered, the path fails, and the association ends with its last
  * active path.
+ *
+ * A confirmation by the link only shortens a check that is under way. So two signs with harmless causes do not add up, unless both come before the
+ * peer has answered one HEARTBEAT.
  */
 export class PathWatch {
   readonly #block: ControlBlock;
@@ -25,6 +28,8 @@ export class PathWatch {
   readonly #udpPort: number;
   readonly #process: ProcessWatch;
   #timer: Timer | undefined;
+  /** When the last check began. */
+  #refusedAtMs = 0;
 
   /** Watches an active path, again if its packets now take another route. @param ask sends a HEARTBEAT */
   static follow(block: ControlBlock, path: Path, ask: (path: Path) => void): void {
@@ -50,6 +55,7 @@ export class PathWatch {
       path,
       (roundTripMs) => this.#refused(roundTripMs),
       () => block.events.isIdle(),
+      () => this.#confirmed(),
     );
   }
 
@@ -79,11 +85,24 @@ export class PathWatch {
     if (state === 'shutdown-sent' || state === 'shutdown-ack-sent') return; // RFC 9260 section 8.3: no HEARTBEATs any more
     path.isRefused = true;
     this.#timer?.cancel(); // the timer of a refusal that was answered would cut this one's wait short
+    this.#refusedAtMs = this.#block.host.nowMs();
     const waitMs =
       probedMs === undefined
         ? initialTimeoutsWaited * this.#block.parameters.rtoInitialMs
         : Math.max(leastWaitMs, roundTripsWaited * probedMs); // not that of DATA, whose acknowledgements may be delayed
     this.#question(questions, waitMs);
+  }
+
+  /** Only the first HEARTBEAT still gets its round trip. */
+  #confirmed(): void {
+    if (!this.#path.isRefused) return; // the peer has answered since the first sign
+    const { host } = this.#block;
+    const roundTripMs = this.#path.timeout.leastRoundTripTimeMs ?? 0;
+    const answerDueAtMs = this.#refusedAtMs + roundTripsWaited * roundTripMs;
+    // A timer with a delay expires only after the packets that have arrived are read, such as the peer's last answers.
+    const waitMs = Math.max(1, answerDueAtMs - host.nowMs());
+    this.#timer?.cancel();
+    this.#timer = host.setTimer(waitMs, () => this.#question(0, waitMs));
   }
 
   #question(left: number, waitMs: number): void {

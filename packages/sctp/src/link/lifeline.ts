@@ -1,15 +1,15 @@
 /*
- * A lifeline is an idle TCP connection beside a UDP port, which the kernel ends when the port's process dies. ICMP cannot tell that to all
- * peers: Linux sends an address six errors and then one per second, and DATA uses them up before a probe gets one.
+ * A lifeline is an idle TCP connection beside a UDP port, which the kernel ends when the port's process dies. Without it, a peer learns of the
+ * death only from its next probe, or not at all: Linux sends another host six ICMP errors and then one per second, and DATA uses them up.
  */
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
+import { machine } from './machine.ts';
 import { performance, setImmediate } from './real-time.ts';
 
 /** Of a process, in each direction, because it also needs file descriptors for other things. Further peers rely on ICMP. */
 const maxLifelines = 512;
-/** Finds the lifelines of machines that have vanished, and keeps address translators from forgetting the others. */
-const keepAlive = { keepAlive: true, keepAliveInitialDelay: 20_000 };
+const keepAliveDelayMs = 20_000;
 /** A dying process may still accept a connection, and a full one ends them all. So this many in a row may last less than `briefMs`. */
 const maxBriefConnections = 3;
 const briefMs = 5_000;
@@ -26,7 +26,7 @@ export class LifelineListener {
 
   /** @param onPort is not called if the address has no listener yet and cannot get one now; the peer then asks again */
   portAt(host: string, onPort: (port: number) => void): void {
-    const server = this.#servers.get(host) ?? createServer(keepAlive, (socket) => this.#accept(socket));
+    const server = this.#servers.get(host) ?? createServer((socket) => this.#accept(socket));
     const tell = (): void => onPort((server.address() as AddressInfo).port);
     if (server.listening) tell();
     if (this.#servers.has(host)) return;
@@ -46,6 +46,7 @@ export class LifelineListener {
 
   #accept(socket: Socket): void {
     idle(socket).on('close', () => accepted.delete(socket));
+    keepAlive(socket);
     if (accepted.size < maxLifelines) accepted.set(socket, this);
     else socket.destroy();
   }
@@ -57,6 +58,13 @@ interface Target {
   readonly port: number;
 }
 
+interface LifelineEvents {
+  /** The peer has closed a connection with a FIN. That alone says nothing: it may have too many lifelines. */
+  readonly onEnd: () => void;
+  /** The peer counts as gone. */
+  readonly onRefused: () => void;
+}
+
 /**
  * The peer counts as gone if it closes the connection with a FIN, as the kernel does for a dead process, and its port then refuses the
  * next one. A refusal after a reset or a timeout shows nothing, because a new firewall rule causes just that.
@@ -64,7 +72,7 @@ interface Target {
 export class Lifeline {
   readonly #key: string;
   readonly #target: Target;
-  readonly #onRefused: () => void;
+  readonly #events: LifelineEvents;
   #socket: Socket;
   #wasUp = false;
   /** When the last FIN came. A dying process may still reset a further connection before its port refuses one. */
@@ -74,8 +82,8 @@ export class Lifeline {
     return !held.has(key) && held.size < maxLifelines;
   }
 
-  static hold(key: string, target: Target, onRefused: () => void): void {
-    if (Lifeline.isWanted(key)) held.set(key, new Lifeline(key, target, onRefused));
+  static hold(key: string, target: Target, events: LifelineEvents): void {
+    if (Lifeline.isWanted(key)) held.set(key, new Lifeline(key, target, events));
   }
 
   static drop(key: string): void {
@@ -84,19 +92,25 @@ export class Lifeline {
     if (known !== undefined) known.#socket.destroy();
   }
 
-  private constructor(key: string, target: Target, onRefused: () => void) {
+  private constructor(key: string, target: Target, events: LifelineEvents) {
     this.#key = key;
     this.#target = target;
-    this.#onRefused = onRefused;
+    this.#events = events;
     this.#socket = this.#connect(1);
   }
 
   #connect(tries: number): Socket {
     const startMs = performance.now();
-    const socket = idle(connect({ ...this.#target, ...keepAlive }, () => (this.#wasUp = true)));
+    const socket = idle(connect(this.#target)).on('connect', () => {
+      this.#wasUp = true;
+      keepAlive(socket);
+    });
     // Node stays alive for a connection that is being opened, which takes minutes if a firewall drops it.
     socket.setTimeout(connectTimeoutMs, () => setImmediate(() => socket.connecting && socket.destroy()));
-    socket.on('end', () => (this.#closedByPeerAtMs = performance.now()));
+    socket.on('end', () => {
+      this.#closedByPeerAtMs = performance.now();
+      this.#events.onEnd();
+    });
     return socket.on('close', () => {
       if (held.get(this.#key) !== this) return;
       const error: NodeJS.ErrnoException | null = socket.errored;
@@ -104,9 +118,16 @@ export class Lifeline {
       const brief = performance.now() - startMs < briefMs ? tries : 0;
       if (this.#wasUp && !isRefused && brief < maxBriefConnections) this.#socket = this.#connect(brief + 1);
       else held.delete(this.#key);
-      if (isRefused && startMs - this.#closedByPeerAtMs < briefMs) this.#onRefused();
+      if (isRefused && startMs - this.#closedByPeerAtMs < briefMs) this.#events.onRefused();
     });
   }
+}
+
+/** TCP keep-alives find the lifelines of other machines that have vanished, and keep address translators from forgetting the rest. */
+function keepAlive(socket: Socket): void {
+  const { remoteAddress } = socket;
+  if (remoteAddress !== undefined && !machine.isOwn(remoteAddress))
+    socket.setKeepAlive(true, keepAliveDelayMs);
 }
 
 /** A lifeline carries no data, and keeps no process alive. */

@@ -41,3 +41,13 @@ export function lifelineNote(port: number): Uint8Array {
 export function lifelinePortOf(note: Uint8Array | undefined): number | undefined {
   return note?.length === 3 && note[0] === lifelineMark ? ((note[1] ?? 0) << 8) | (note[2] ?? 0) : undefined;
 }
+
+export function readUint16(bytes: Uint8Array, offset: number): number {
+  return ((bytes[offset] ?? 0) << 8) | (bytes[offset + 1] ?? 0);
+}
+
+export function uint16s(...values: number[]): Uint8Array {
+  const bytes = new Uint8Array(2 * values.length);
+  for (const [index, value] of values.entries()) bytes.set([value >> 8, value & 0xff], 2 * index);
+  return bytes;
+}

@@ -13,7 +13,8 @@ import { isWildcard, localAddressesOf, standsFor } from './local-addresses.ts';
 import type { LocalAddress } from './local-addresses.ts';
 import { anyDynamicPort, machine } from './machine.ts';
 import { checkMtu, commonMtusBytes, maxPacketBytes } from './packet-size.ts';
-import { PeerWatch, hasJustDied } from './peer-watch.ts';
+import { PeerWatch } from './peer-watch.ts';
+import { keyOf, refusals } from './refusals.ts';
 import { SharedLink } from './shared-link.ts';
 import { hasSocketOptions } from './socket-options.ts';
 import {
@@ -43,7 +44,7 @@ export interface UdpLinkOptions extends CompatibilityOptions {
   readonly peerUdpPorts?: PeerUdpPorts;
   /** The largest IP packet, 1,280 to 65,535. Default: 1,280, which gets through tunnels, and 1,500 on loopback; more where probes show it. */
   readonly mtuBytes?: number;
-  /** Lets peers on other machines hold an idle TCP connection, at any free port, whose end tells them that this process has died. Default: false. */
+  /** Lets other processes hold an idle TCP connection, at any free port, whose end tells them that this process has died. Default: false. */
   readonly offersLifelines?: boolean;
   /** Logs packets that could not be sent, at debug level, once per second for each kind of error; warns if the firewall rejects them. Default: no log. */
   readonly log?: SctpHost['log'];
@@ -152,23 +153,26 @@ export class UdpLink extends SharedLink {
     remote: PathAddress,
     onRefused: (roundTripMs?: number) => void,
     isIdle?: () => boolean,
+    onConfirmed?: () => void,
   ): ProcessWatch {
     return this.#watch.watch(
       localAddress,
       remote,
       onRefused,
       this.#rules.restsIdlePeers ? isIdle : undefined,
+      onConfirmed,
     );
   }
 
-  probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {
+  probe(localAddress: string, remote: PathAddress, onRefused: (isDoubtful?: boolean) => void): () => void {
     return this.#watch.probe(localAddress, remote, onRefused);
   }
 
   udpPortsToTry(address: string, port: number): readonly [number, ...number[]] {
     const udpPorts = udpPortsToTry(this.#peerUdpPorts, address, port);
     // The peer's own port is then known, and its machine has no ICMP errors left to refuse the others.
-    return udpPorts.includes(port) && hasJustDied({ address, udpPort: port }) ? [port] : udpPorts;
+    const hasJustDied = refusals.hasJustDied(keyOf({ address, udpPort: port }));
+    return hasJustDied && udpPorts.includes(port) ? [port] : udpPorts;
   }
 
   knownUdpPort(address: string, port: number): number | undefined {

@@ -56,19 +56,22 @@ export interface PacketLink {
    * @param localAddress where the packets come from
    * @param onRefused gets the round-trip time that the link has measured; undefined if the peer has never answered there
    * @param isIdle whether nobody waits for the peer at present, so that the link may look less often until data passes
+   * @param onConfirmed may follow `onRefused`, if a second and independent sign shows that the process has died
    */
   watch?(
     localAddress: string,
     remote: PathAddress,
     onRefused: (roundTripMs?: number) => void,
     isIdle?: () => boolean,
+    onConfirmed?: () => void,
   ): ProcessWatch;
   /**
    * Asks once whether any process has an address and UDP port, while an INIT is on its way there. Absent: the link cannot detect this.
-   * @param onRefused called when the machine there refuses packets: a hint, which a firewall may give too
+   * @param onRefused called when the machine there refuses packets: a hint, which a firewall may give too. `isDoubtful` says that
+   * the refusal is old, or that an earlier one was wrong.
    * @returns stops listening for the answer
    */
-  probe?(localAddress: string, remote: PathAddress, onRefused: () => void): () => void;
+  probe?(localAddress: string, remote: PathAddress, onRefused: (isDoubtful?: boolean) => void): () => void;
   /** The largest SCTP packet, common header included, that fits one IP packet to that address. */
   maxPacketBytes(address: string): number;
   /** The next larger size for path MTU discovery to try. Absent or undefined: none. */

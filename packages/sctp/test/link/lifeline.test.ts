@@ -12,7 +12,7 @@ async function peer() {
   const server = createServer((socket) => sockets.push(socket.on('error', () => undefined)));
   await once(server.listen(0, host), 'listening');
   const { port } = server.address() as AddressInfo;
-  const onRefused = vi.fn();
+  const [onEnd, onRefused] = [vi.fn(), vi.fn()];
   onTestFinished(() => {
     Lifeline.drop('peer');
     server.close();
@@ -20,17 +20,19 @@ async function peer() {
   return {
     server,
     sockets,
+    onEnd,
     onRefused,
-    hold: () => Lifeline.hold('peer', { localAddress: host, host, port }, onRefused),
+    hold: () => Lifeline.hold('peer', { localAddress: host, host, port }, { onEnd, onRefused }),
   };
 }
 
 test('a lifeline that is cut is opened again, and only a refusal after that counts', async () => {
-  const { server, sockets, onRefused, hold } = await peer();
+  const { server, sockets, onEnd, onRefused, hold } = await peer();
   hold();
   await until(() => expect(sockets).toHaveLength(1));
   sockets[0]?.destroy();
   await until(() => expect(sockets).toHaveLength(2));
+  expect(onEnd).toHaveBeenCalledOnce();
   expect(onRefused).not.toHaveBeenCalled();
   server.close();
   sockets[1]?.destroy();

@@ -1,6 +1,7 @@
 import { Socket, createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { lifelinePortOf, noteOf } from '../../src/link/link-note.ts';
 import { UdpLink } from '../../src/link/udp-link.ts';
 import type { ProcessWatch } from '../../src/port/packet-link.ts';
 
@@ -76,6 +77,25 @@ test('who opens an association hears at once that nobody has the port, and nothi
   await vi.waitFor(() => expect([refusedPorts, probes.length]).toEqual([[gone.udpPort], 1]), soon);
 });
 
+test('a refusal is doubtful when it is old, or when an association has come up in spite of one', async () => {
+  const link = open();
+  const isDoubtful = (udpPort: number): Promise<boolean | undefined> =>
+    new Promise((resolve) => {
+      const stop = link.probe(address, { address, udpPort }, (doubt) => {
+        stop();
+        resolve(doubt);
+      });
+    });
+  const [old, misleading] = [open(), open()];
+  old.close();
+  misleading.close();
+  expect([await isDoubtful(old.udpPort), await isDoubtful(misleading.udpPort)]).toEqual([false, false]);
+  refusals(link, misleading.udpPort);
+  expect(await isDoubtful(misleading.udpPort)).toBe(true);
+  await new Promise((resolve) => setTimeout(resolve, 600));
+  expect(await isDoubtful(old.udpPort)).toBe(true);
+});
+
 test('nothing is sent any more when nobody watches', async () => {
   const link = open();
   const { socket, probes } = await silentSocket();
@@ -107,8 +127,8 @@ async function watching(
   const { PeerWatch } = await import('../../src/link/peer-watch.ts');
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   const sockets: Socket[] = [];
-  const send = vi.spyOn(Socket.prototype, 'send').mockImplementation(function (this: Socket) {
-    sockets.push(this);
+  const send = vi.spyOn(Socket.prototype, 'send').mockImplementation(function (this: Socket, packet) {
+    if (lifelinePortOf(noteOf(packet as Uint8Array)) === undefined) sockets.push(this);
   });
   const watches = Array.from({ length: links }, () =>
     new PeerWatch(1).watch(address, { address, udpPort: 9 }, () => undefined, isIdle),

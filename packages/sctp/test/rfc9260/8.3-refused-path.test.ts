@@ -69,6 +69,41 @@ describe('a path where the machine of the peer refuses packets is asked at once 
   });
 });
 
+describe('a refusal that the link confirms by a second sign', () => {
+  test('ends the association after one round trip of 20 ms, instead of two', () => {
+    const bench = new SctpBench();
+    const { a, z, endA } = measuredPair(bench);
+    bench.lose(/Z > A/, Infinity);
+    a.hearRefusal(z.addresses[0]);
+    bench.clock.run(5);
+    a.hearConfirmation(z.addresses[0]);
+    bench.clock.run(18);
+    expect(endA.events).toEqual(['up']);
+    bench.clock.run(2);
+    expect(endA.events.at(-1)).toBe('down lost');
+  });
+
+  test('spares a living peer that answers the first HEARTBEAT', () => {
+    const bench = new SctpBench();
+    const { a, z, endA } = measuredPair(bench);
+    a.hearRefusal(z.addresses[0]);
+    a.hearConfirmation(z.addresses[0]);
+    bench.clock.run(2_000);
+    expect(endA.events).toEqual(['up']);
+  });
+
+  test('spares a blocked peer that has answered between the two signs', () => {
+    const bench = new SctpBench();
+    const { a, z, endA } = measuredPair(bench);
+    a.hearRefusal(z.addresses[0]);
+    bench.clock.run(21);
+    bench.hold(/Z > A/, 1_000);
+    a.hearConfirmation(z.addresses[0]);
+    bench.clock.run(900);
+    expect(endA.events).toEqual(['up']);
+  });
+});
+
 test('data makes the association ask whether the process of the peer is still there', () => {
   const bench = new SctpBench();
   const { a, z, endA } = measuredPair(bench);
@@ -95,6 +130,23 @@ describe('an INIT to a machine that refuses packets does not wait for T1-init (s
     bench.clock.run(2);
     expect(end.events).toEqual(['down unreachable']);
     expect([a.watched, bench.clock.timerCount]).toEqual([[], 0]);
+  });
+
+  test.each([
+    ['at once when the last address has refused', true, 1],
+    ['nothing if the first refusal is doubtful', false, 0],
+  ])('the application hears %s', (_what, isTrusted, refusals) => {
+    const bench = new SctpBench();
+    const [a, z] = [bench.endpoint('A'), bench.endpoint('Z', { homes: 2 })];
+    const [first, second = ''] = z.addresses;
+    bench.lose(/A > Z/, Infinity);
+    const end = bench.connect(a, z);
+    a.hearRefusal(first, isTrusted);
+    expect(end.connectRefusals).toBe(0);
+    a.hearRefusal(second);
+    expect([end.connectRefusals, end.events]).toEqual([refusals, []]);
+    bench.clock.run(1_000);
+    expect([end.connectRefusals, end.events]).toEqual([refusals, ['down unreachable']]);
   });
 
   test('a firewall refused the probe, and the peer is far away: the association comes up', () => {

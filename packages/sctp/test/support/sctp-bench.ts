@@ -78,6 +78,8 @@ export interface TestEndpoint {
   readonly questions: number;
   /** Its system hears that nobody takes packets at an address, true or not. */
   hearRefusal(address: string, hasAnsweredProbes?: boolean): void;
+  /** Its link has a second sign that the process at an address has died. */
+  hearConfirmation(address: string): void;
   /** Its process dies without a word, and is started again. */
   restart(): TestEndpoint;
 }
@@ -88,6 +90,7 @@ class MortalLink implements PacketLink {
   readonly watches = new Set<{
     readonly address: string;
     readonly onRefused: (roundTripMs?: number) => void;
+    readonly onConfirmed: (() => void) | undefined;
   }>();
   questions = 0;
   readsBatches = false;
@@ -117,14 +120,17 @@ class MortalLink implements PacketLink {
     _localAddress: string,
     { address }: PathAddress,
     onRefused: (roundTripMs?: number) => void,
+    _isIdle?: () => boolean,
+    onConfirmed?: () => void,
   ): ProcessWatch {
-    const watch = { address, onRefused };
+    const watch = { address, onRefused, onConfirmed };
     this.watches.add(watch);
     return { ask: () => (this.questions += 1), end: () => void this.watches.delete(watch) };
   }
 
-  probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {
-    return this.watch(localAddress, remote, onRefused).end;
+  /** A refusal without a round-trip time stands for a doubtful one. */
+  probe(localAddress: string, remote: PathAddress, onRefused: (isDoubtful: boolean) => void): () => void {
+    return this.watch(localAddress, remote, (roundTripMs) => onRefused(roundTripMs === undefined)).end;
   }
 
   udpPortsToTry(): readonly [number, ...number[]] {
@@ -218,6 +224,9 @@ export class SctpBench {
           const roundTripMs = hasAnsweredProbes ? 2 * this.#delayMs : undefined;
           for (const { address, onRefused } of [...own.watches])
             if (address === refused) onRefused(roundTripMs);
+        },
+        hearConfirmation: (dead) => {
+          for (const { address, onConfirmed } of [...own.watches]) if (address === dead) onConfirmed?.();
         },
       };
     };

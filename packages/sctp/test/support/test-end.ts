@@ -17,6 +17,7 @@ export class TestEnd implements AssociationHandler {
   undelivered: readonly OutgoingMessage[] = [];
   causes: readonly ErrorCause[] = [];
   downAtMs: number | undefined;
+  connectRefusals = 0;
   /** What the application does when it is given a message. */
   reaction: (message: ReceivedMessage) => void = () => undefined;
 
@@ -43,6 +44,10 @@ export class TestEnd implements AssociationHandler {
 
   onUp(): void {
     this.events.push('up');
+  }
+
+  onConnectRefused(): void {
+    this.connectRefusals += 1;
   }
 
   onMessage(message: ReceivedMessage): void {

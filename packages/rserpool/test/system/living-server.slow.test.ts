@@ -1,0 +1,110 @@
+// The signs by which clients recognise a killed server can have harmless causes. A busy server must survive them, beside earlier releases too.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { pathToFileURL } from 'node:url';
+import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
+import type { Machine } from '@rserpool/testkit/lan';
+import { lacks, missingProgram } from '@rserpool/testkit/needs';
+import { builtRelease } from '@rserpool/testkit/releases';
+import { until } from '@rserpool/testkit/until';
+import { describe, expect, onTestFinished, test } from 'vitest';
+
+const libraries = {
+  'this version': new URL('../../dist/index.js', import.meta.url).href,
+  '0.4.0': pathToFileURL((await builtRelease('795df2c9')).library).href,
+  '0.5.0': pathToFileURL((await builtRelease('a936db05')).library).href,
+};
+type Version = keyof typeof libraries;
+
+const start = (version: Version): string => `import { connect, serve, silent } from '${libraries[version]}';
+  const options = { registrars: ['10.9.0.1'], log: silent };`;
+
+/** Each call blocks for 3 ms. SIGUSR2 closes the lifelines and their listener in an orderly way, as a TCP proxy that stops would. */
+const server = `import net from 'node:net';
+  const closers = [];
+  const { listen } = net.Server.prototype;
+  net.Server.prototype.listen = function (...args) {
+    closers.unshift(() => this.close());
+    return listen.apply(this.on('connection', (socket) => closers.push(() => socket.destroy())), args);
+  };
+  process.on('SIGUSR2', () => closers.forEach((close) => close()));
+  await serve('Pool', { work() { for (const end = Date.now() + 3; Date.now() < end; ); } }, options);`;
+
+const client = `const log = (level, event) => event === 'failover' && console.log('lost');
+  const pool = connect('Pool', { ...options, log, timeoutMs: 600_000 });
+  await pool.work();
+  console.log('ready');
+  for (;;) await pool.work();`;
+
+/** A probe is a UDP datagram of 28 bytes. SCTP's own packets have other sizes. */
+const rejections = { probes: 'udp length 28 reject', lifelines: 'meta l4proto tcp reject with tcp reset' };
+
+function reject(machine: Machine, what: keyof typeof rejections): void {
+  const chain = `chain in { type filter hook input priority 0; ${rejections[what]}; }`;
+  machine.exec('nft', `add table ip no_${what} { ${chain}; }`);
+}
+
+type Disturbance = keyof typeof rejections | 'listener';
+
+async function disturbed(
+  [serverVersion, clientVersion]: readonly [Version, Version],
+  hosts: number,
+  disturbances: readonly Disturbance[],
+) {
+  const lan = new Lan();
+  onTestFinished(() => lan.close());
+  const near = lan.machine(1);
+  const far = hosts === 1 ? near : lan.machine(2);
+  const run = (machine: Machine, text: string) =>
+    machine.start(process.execPath, '--input-type=module', '-e', text);
+  near.run('registrar', '--asap', near.address);
+  const serving = run(far, start(serverVersion) + server);
+  const caller = run(near, start(clientVersion) + client);
+  let output = '';
+  caller.stdout?.on('data', (text) => (output += String(text)));
+  await until(() => expect(output).toBe('ready\n'));
+  const lifelinesOfClient = (): string[] =>
+    near
+      .exec('ss', '-Htnp')
+      .split('\n')
+      .filter((line) => line.includes(`pid=${caller.pid},`));
+  // One leads to the server, and one to the registrar. Earlier releases hold none on their own host.
+  if (clientVersion === 'this version') await until(() => expect(lifelinesOfClient()).toHaveLength(2));
+  for (const disturbance of disturbances) {
+    if (disturbance === 'listener') serving.kill('SIGUSR2');
+    else reject(far, disturbance);
+    if (disturbance === 'lifelines') far.exec('ss', '-HKt', 'state', 'established');
+    await sleep(1_000);
+  }
+  return { serving, output: () => output };
+}
+
+describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))('a busy server', () => {
+  const current = ['this version', 'this version'] as const;
+  const sequences: Disturbance[][] = [
+    ['lifelines', 'probes'],
+    ['probes', 'listener'],
+    ['listener', 'probes'],
+  ];
+
+  describe.each([1, 2])('on %i hosts', (hosts) => {
+    test.each(sequences)(
+      'keeps its client when it loses its %s, and then its %s',
+      async (...disturbances) => {
+        const { output } = await disturbed(current, hosts, disturbances);
+        expect(output()).toBe('ready\n');
+      },
+    );
+  });
+
+  test.each([
+    ['0.4.0', 'this version'],
+    ['0.5.0', 'this version'],
+    ['this version', '0.4.0'],
+    ['this version', '0.5.0'],
+  ] as const)('of %s keeps a client of %s until it is killed', async (...versions) => {
+    const { serving, output } = await disturbed(versions, 1, ['listener']);
+    expect(output()).toBe('ready\n');
+    serving.kill('SIGKILL');
+    await until(() => expect(output()).toBe('ready\nlost\n'));
+  });
+});
