@@ -41,6 +41,7 @@ export class Outbox {
     for (let left = count; left > 0; left -= 1) {
       const message = this.#messages[this.#first];
       if (message !== undefined) this.bytes -= costBytes(message);
+      message?.onReleased?.(message.data);
       this.#messages[this.#first] = undefined;
       this.#first += 1;
     }

@@ -20,16 +20,25 @@ export function travelsAsBulk(version: number, head: Head, value: EncodedValue):
   return typeof value === 'object' && isBulk(value) && isChunk(head) && version >= versionWith.bulk;
 }
 
-/** @returns false if the connection has no room for more */
+/**
+ * @param onReleased see {@link Message.onReleased}
+ * @returns false if the connection has no room for more
+ */
 export function sendBulk(
   connection: { send(message: Message): boolean },
   head: Head,
   bytes: Uint8Array,
   cookie: Uint8Array | undefined,
+  onReleased?: Message['onReleased'],
 ): boolean {
   const announcement = { ...head, follows: isBuffer(bytes) ? 'buffer' : 'bytes' };
   connection.send(callMessage(announcement, undefined, cookie));
-  return connection.send({ payloadProtocolId: PayloadProtocol.unspecified, streamId: 0, data: bytes });
+  return connection.send({
+    payloadProtocolId: PayloadProtocol.unspecified,
+    streamId: 0,
+    data: bytes,
+    onReleased,
+  });
 }
 
 /** Reads the messages of one connection, and joins each head that announces bytes with the next message. */

@@ -23,9 +23,13 @@ export type EncodedValue = string | Uint8Array | undefined;
  */
 export function encodeValue(value: unknown, name = 'value'): EncodedValue {
   if (value === undefined) return undefined;
-  const isBytes = ArrayBuffer.isView(value) && tagOf(value) === 'Uint8Array';
-  const encoded = isBytes ? copyOf(value as Uint8Array) : textOfValue(value, name);
+  const encoded = isBytes(value) ? copyOf(value) : textOfValue(value, name);
   return withinLimit(encoded, name);
+}
+
+/** Also true for a Buffer, and for a Uint8Array of another realm. */
+export function isBytes(value: unknown): value is Uint8Array {
+  return ArrayBuffer.isView(value) && tagOf(value) === 'Uint8Array';
 }
 
 /** @throws TransportError message-size */

@@ -12,6 +12,12 @@ export interface Message {
   /** Messages of one stream arrive in order. */
   readonly streamId: number;
   readonly data: Uint8Array;
+  /**
+   * Lets the sender reuse the memory of `data`. Called at most once, when the peer has acknowledged the message, and only by transports that
+   * give the peer a copy of the bytes: TCP and TLS.
+   * @internal
+   */
+  readonly onReleased?: ((data: Uint8Array) => void) | undefined;
 }
 
 /**
@@ -133,6 +139,11 @@ export type ProgressDirection = 'in' | 'out';
 export interface AssociationHandler {
   /** An opened association is up. Not called for accepted associations, which are up from the start. */
   onUp(): void;
+  /**
+   * The peer's machine refuses the connection, so the peer is probably dead. A firewall can cause this too, so the attempt goes on, and `onUp` or
+   * `onDown` follows. Only our own SCTP reports this; other transports end the association at once.
+   */
+  onConnectRefused?(): void;
   onMessage(message: Message): void;
   /** There is room again after `send` returned false. */
   onWritable(): void;

@@ -257,7 +257,7 @@ export class TcpAssociation implements Association {
       const frame = this.#decoder.next();
       if (frame === undefined) {
         this.#decoder.keep(); // so that it takes no more memory than is counted
-        const refusal = this.#inbox.holdPart(this.#decoder.bufferedBytes);
+        const refusal = this.#inbox.holdPart(this.#decoder.chargedBytes);
         if (refusal !== undefined) this.fail('aborted', refusal);
         return true;
       }

@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { ByteQueue } from '../../src/framing/byte-queue.ts';
@@ -112,6 +113,45 @@ describe('FrameDecoder', () => {
           expect([...decoded.filter(Boolean), ...drain(decoder)]).toEqual(frames);
       }),
     );
+  });
+
+  it('gathers large messages from chunks that are overwritten, and reserves memory only as they arrive', () => {
+    const frameOfSize = fc.record({ sizeBytes: fc.integer({ min: 1, max: 300_000 }), ackNow: fc.boolean() });
+    const largeCuts = fc.array(fc.integer({ min: 500, max: 70_000 }), { minLength: 1, maxLength: 8 });
+    const framesOfSizes = fc.array(frameOfSize, { minLength: 1, maxLength: 4 });
+    fc.assert(
+      fc.property(framesOfSizes, largeCuts, fc.integer({ min: 1, max: 3 }), (shapes, sizes, readEvery) => {
+        const frames = shapes.map(({ sizeBytes, ackNow }, index): DataFrame => {
+          const message = { payloadProtocolId: 70 + index, streamId: index, data: randomBytes(sizeBytes) };
+          return { type: 'data', ackNow, message };
+        });
+        const decoder = new FrameDecoder({ maxMessageBytes: 300_000, acceptBareAsap: false });
+        const decoded: DecodedFrame[] = [];
+        const whole = new Uint8Array(Buffer.concat([helloBytes, ...frames.map(encode)]));
+        for (const [index, chunk] of cut(whole, sizes).entries()) {
+          decoder.push(chunk);
+          if (index % readEvery === 0) decoded.push(...drain(decoder));
+          decoder.keep();
+          chunk.fill(0xff);
+          expect(decoder.chargedBytes).toBeLessThanOrEqual(decoder.bufferedBytes + 32 * 1024);
+        }
+        const encodedAgain = [...decoded, ...drain(decoder)]
+          .slice(1)
+          .map((frame) => encode(frame as DataFrame));
+        expect(Buffer.concat([helloBytes, ...encodedAgain]).equals(whole)).toBe(true);
+        expect(decoder.chargedBytes).toBe(0);
+      }),
+    );
+  });
+
+  it('charges half of the memory that it reserves for a large message', () => {
+    const message = { payloadProtocolId: 1, streamId: 0, data: new Uint8Array(65_536) };
+    const decoder = new FrameDecoder({ maxMessageBytes: 65_536, acceptBareAsap: false });
+    decoder.push(
+      concatenate([helloBytes, encode({ type: 'data', ackNow: false, message }).subarray(0, 16_384)]),
+    );
+    drain(decoder);
+    expect([decoder.bufferedBytes, decoder.chargedBytes]).toEqual([16_384, 32_768]);
   });
 
   it('takes any bytes without an exception, the same however they are cut', () => {

@@ -8,6 +8,7 @@ import { sessionKeyMark, stepKeyMark } from '../history-name.ts';
 import { shortMessage } from '../short-heads.ts';
 import { travelsAsText } from '../text-results.ts';
 import type { EncodedValue } from '../values.ts';
+import { ItemBuffers } from './item-buffers.ts';
 import { namedScheme, numberedScheme, stepScheme } from './key-scheme.ts';
 import type { CallKeying } from './key-scheme.ts';
 import type { SessionHistory } from './session-history.ts';
@@ -22,6 +23,8 @@ export interface ClientDialect {
   /** It keeps histories and checkpoints, and learns that a call is a stream. If not, a `progress` is dropped, and must bring no cookie. */
   readonly keepsProgress: boolean;
   readonly keepsJournals: boolean;
+  /** Gets back the large items that `send` has sent. */
+  readonly itemBuffers?: ItemBuffers;
   keyingOf(head: CallHead, history: SessionHistory | undefined): CallKeying;
   /** Whether this result travels without JSON. */
   takesAsText(result: unknown): boolean;
@@ -36,18 +39,20 @@ export interface ClientDialect {
 }
 
 export function dialectOf(version: number, connection: ServedSession): ClientDialect {
+  const itemBuffers = new ItemBuffers();
   const dialect: ClientDialect = {
     version,
     canMove: true,
     canPace: true,
     keepsProgress: true,
     keepsJournals: version >= versionWith.journals,
+    itemBuffers,
     keyingOf,
     takesAsText: travelsAsText,
     read: (request) => (request.head.type === 'call' && request.head.id === probeId ? undefined : request),
     send: (reply, value, cookie) =>
       travelsAsBulk(version, reply, value)
-        ? sendBulk(connection, reply, value, cookie)
+        ? sendBulk(connection, reply, value, cookie, itemBuffers.release)
         : connection.send(shortMessage(version, reply, value, cookie) ?? callMessage(reply, value, cookie)),
     adapt: (value) => value,
     finish: () => false,

@@ -10,6 +10,11 @@ export function encodeReply(link: ClientLink, value: unknown, name: string): Enc
   return link.dialect.adapt(codec.encode(value, name));
 }
 
+/** Encodes an item of a stream, which must be sent at most once, and must not be kept: its memory may be used again. */
+export function encodeItem(link: ClientLink, value: unknown): EncodedValue {
+  return link.dialect.itemBuffers?.copyOf(value) ?? encodeReply(link, value, 'item');
+}
+
 /** Never throws. If the failure's data cannot be encoded, it is omitted, and the message says why. */
 export function encodeFailure(link: ClientLink, failure: CallFailure): EncodedValue {
   const { code, message, data, done, chosen } = failure;

@@ -14,7 +14,7 @@ import type { CallInput } from './call-input.ts';
 import { CallWork } from './call-work.ts';
 import { graceMs } from './client-link.ts';
 import type { ClientLink, LinkedCall } from './client-link.ts';
-import { encodeFailure, encodeReply } from './encode-reply.ts';
+import { encodeFailure, encodeItem, encodeReply } from './encode-reply.ts';
 import type { CallPhase, HostedCall, HostedSession } from './hosted-session.ts';
 import type { Journal } from './journal.ts';
 import type { KeyScheme } from './key-scheme.ts';
@@ -367,9 +367,7 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
 
   item(value: unknown, flushesLater = false): boolean {
     if (!flushesLater) this.journal?.flush();
-    const failure = this.beginStream(false)
-      ? this.#work.item(encodeReply(this.#link, value, 'item'))
-      : undefined;
+    const failure = this.beginStream(false) ? this.#work.item(encodeItem(this.#link, value)) : undefined;
     if (failure !== undefined) this.abandon(failure);
     return this.#isOver || this.#work.hasCredit; // one that is over need not wait for anything
   }
