@@ -62,8 +62,8 @@ export const choiceMutations: readonly Mutation[] = [
     name: 'calls-wait-for-connections',
     broken: 'a call waits for a connection although another server is ready',
     file: 'calls/client/server-search.ts',
-    from: '() => this.#reconsider(link)',
-    to: '() => undefined',
+    from: '(): void => this.#reconsider(link)',
+    to: '(): void => undefined',
   },
   {
     name: 'no-reconnection',

@@ -40,6 +40,10 @@ export class ElementConnection implements AssociationHandler {
     this.#handler?.onUp();
   }
 
+  onConnectRefused(): void {
+    this.#handler?.onConnectRefused?.();
+  }
+
   onMessage(message: Message): void {
     this.#handler?.onMessage(message);
   }

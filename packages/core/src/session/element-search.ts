@@ -46,8 +46,8 @@ export interface ElementSearchOwner {
  * once. When all of them have failed, it waits and starts again with none to avoid.
  *
  * It tries one element at a time, so that the policy's choice wins however slow it is, and no other element sees a session that it does
- * not get. Only when its time is nearly over does it also connect to the next choices, as backups. The best of those wins when the earlier
- * choices have failed, or the time is over.
+ * not get. Only when its time is nearly over, or an element's machine refuses the connection, does it also connect to the next choices, as
+ * backups. The best of those wins when the earlier choices have failed or are refused, or the time is over.
  *
  * The search is over only when the element proves useful ({@link ElementSearch.succeeded}). Elements that accept and
  * then reject the session are part of the same search. So a pool of such elements does not get more and more attempts,
@@ -86,6 +86,7 @@ export class ElementSearch {
         options.selector.reportFailure(options.poolHandle, elementId);
       },
       onDeclined: (elementId) => this.avoid(elementId),
+      onAllRefused: () => this.#tryBackup(),
       onNoneLeft: () => this.#next(),
     });
   }
@@ -115,6 +116,11 @@ export class ElementSearch {
     this.#backupTimer?.cancel();
     this.#deadlineTimer?.cancel();
     this.#attempts.discardAll();
+  }
+
+  /** The session is over, so no connection of the search may remain. */
+  end(): void {
+    this.#attempts.settleOvertaken();
   }
 
   /** Stops waiting for silent elements, if a backup is connected. @returns whether one was */
@@ -167,14 +173,17 @@ export class ElementSearch {
   #tryBackupIn(delayMs: number): void {
     this.#backupTimer = this.#options.host.setTimer(delayMs, () => {
       this.#tryBackupIn(backupIntervalMs);
-      if (!this.#attempts.areAllSilentFor(backupIntervalMs / 2)) return;
-      const exclude = new Set([...this.#avoided.keys(), ...this.#attempts.elementIds]);
-      this.#select({ exclude, isBackup: true }, (selection) => {
-        if (!selection.ok || exclude.has(selection.element.elementId)) return;
-        const { elementId, userTransport: transport } = selection.element;
-        if (transport.protocol === 'sctp' || transport.protocol === 'tcp')
-          this.#attempts.add({ elementId, transport });
-      });
+      if (this.#attempts.areAllSilentFor(backupIntervalMs / 2)) this.#tryBackup();
+    });
+  }
+
+  #tryBackup(): void {
+    const exclude = new Set([...this.#avoided.keys(), ...this.#attempts.elementIds]);
+    this.#select({ exclude, isBackup: true }, (selection) => {
+      if (!selection.ok || exclude.has(selection.element.elementId)) return;
+      const { elementId, userTransport: transport } = selection.element;
+      if (transport.protocol === 'sctp' || transport.protocol === 'tcp')
+        this.#attempts.add({ elementId, transport });
     });
   }
 

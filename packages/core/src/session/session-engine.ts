@@ -447,6 +447,7 @@ export class SessionEngine {
 
   #finish(code: SessionEnd, { messages, lostCount }: Unprocessed): void {
     this.#phase = 'closed';
+    this.#search.end();
     this.#closeWatchdog?.stop();
     this.#closeRetryTimer?.cancel();
     this.#handler.onClosed({

@@ -92,6 +92,7 @@ export class ElementAttempts {
           attempt.wasUp = true;
           handler.onUp();
         },
+        onConnectRefused: () => handler.onConnectRefused?.(),
         onMessage: (message) => handler.onMessage(message),
         onWritable: () => handler.onWritable(),
         onProgress: (direction) => handler.onProgress?.(direction),

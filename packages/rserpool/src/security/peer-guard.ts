@@ -68,6 +68,7 @@ export class PeerGuard {
       onUp: () => {
         if (this.#admit(association(), need)) handler.onUp();
       },
+      onConnectRefused: () => handler.onConnectRefused?.(),
       onMessage: (message) => handler.onMessage(message),
       onWritable: () => handler.onWritable(),
       onProgress: (direction) => handler.onProgress?.(direction),

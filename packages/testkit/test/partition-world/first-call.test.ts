@@ -1,11 +1,16 @@
 import { encodeValue } from '@rserpool/core';
 import { PoolWorld } from '@rserpool/world';
+import type { PoolWorldOptions } from '@rserpool/world';
 import { expect, test } from 'vitest';
 import { statelessCalls } from '../../src/partition-world/partition-clients.ts';
 
-/** A priority pool in which e1 is the first choice. @returns the server that has answered a new client's first call within its 10 s */
-function firstCall(seed: number, disturb: (world: PoolWorld) => void): number | undefined {
-  const world = new PoolWorld({ seed, network: { connectTimeoutMs: 10_000 } });
+/** A priority pool in which e1 is the first choice. @returns the server that has answered a new client's first call in time */
+function firstCall(
+  seed: number,
+  disturb: (world: PoolWorld) => void,
+  { withinMs = 10_000, ...options }: Partial<PoolWorldOptions> & { withinMs?: number } = {},
+): number | undefined {
+  const world = new PoolWorld({ seed, network: { connectTimeoutMs: 10_000 }, ...options });
   const registrars = ['r1'];
   world.startRegistrar('r1', { registrarId: 1, peers: [] });
   for (const elementId of [1, 2, 3, 4, 5]) {
@@ -33,7 +38,7 @@ function firstCall(seed: number, disturb: (world: PoolWorld) => void): number | 
     { method: 'get', input: encodeValue(0), meta: { token: 'the token' } },
     { onItem: ignore, onLost: ignore, onEnd: ignore },
   );
-  world.clock.runFor(10_000);
+  world.clock.runFor(withinMs);
   return answeredBy;
 }
 
@@ -45,6 +50,18 @@ test.each([0, 1, 2, 3])('a first call reaches the best healthy server behind %i 
   const servers = [1, 2, 3, 4, 5, 6].map((seed) => firstCall(seed, cutFirst));
   expect(new Set(servers)).toEqual(new Set([silent + 1]));
 });
+
+test.each([1, 2])(
+  'a first call over SCTP does not wait 300 ms for each of %i servers that were killed',
+  (dead) => {
+    const killFirst = (world: PoolWorld): void => {
+      for (let elementId = 1; elementId <= dead; elementId++) world.kill(`e${elementId}`);
+    };
+    const options = { fidelity: 'rfc', withinMs: 100 } as const;
+    const servers = [1, 2, 3].map((seed) => firstCall(seed, killFirst, options));
+    expect(new Set(servers)).toEqual(new Set([dead + 1]));
+  },
+);
 
 test('a first call waits for a first choice that is slow', () => {
   expect(firstCall(1, (world) => world.setLink('u1', 'e1', { delay: { minMs: 1_200, maxMs: 1_200 } }))).toBe(

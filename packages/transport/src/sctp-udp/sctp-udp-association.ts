@@ -70,6 +70,7 @@ export class SctpUdpAssociation implements Association {
     this.#onGone = connecting?.onGone;
     this.sctpHandler = {
       onUp: () => this.#onUp(),
+      onConnectRefused: () => this.#handler?.onConnectRefused?.(),
       onMessage: (message) => this.#handler?.onMessage(messageOf(message)),
       onWritable: () => {
         this.#waitsForRoom = false;

@@ -15,6 +15,10 @@ export class TappedAssociation implements Association {
     return this.#association.remote;
   }
 
+  get wasRefused(): boolean {
+    return this.#association.wasRefused === true;
+  }
+
   get local(): MessageTransport {
     return this.#association.local;
   }

@@ -169,6 +169,10 @@ class Connection implements AssociationHandler, NodeUser {
     this.#handler.onUp();
   }
 
+  onConnectRefused(): void {
+    this.#handler.onConnectRefused?.();
+  }
+
   onMessage(message: Message): void {
     this.#handler.onMessage(message);
   }
@@ -244,7 +248,7 @@ class NodeLink extends SharedLink {
     const { clock } = this.#node.network;
     const askedMs = this.#node.network.link(localAddress, address).roundTripTimeMs;
     clock.setTimer(askedMs, () => this.#sctp.ask(address));
-    return this.watch(localAddress, remote, onRefused).end;
+    return this.watch(localAddress, remote, () => onRefused()).end;
   }
 
   udpPortsToTry(): readonly [number, ...number[]] {

@@ -1,20 +1,11 @@
 // Longer than most files, because it is one state machine: every reply, timer and way to end depends on its phase.
-import type { AsapError, AsapMessage, SessionHello } from '@rserpool/wire';
 import { PayloadProtocol } from '../../port/association.ts';
 import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
 import type { DownReason } from '../../port/channel.ts';
 import type { Timer } from '../../port/host.ts';
-import { ControlChannel } from '../../session/control-channel.ts';
 import type { SessionElement } from '../../session/element-connection.ts';
 import type { SelectedElement } from '../../session/element-selector.ts';
 import type { FailoverReason } from '../../session/session-handler.ts';
-import {
-  isRejection,
-  isWantedElement,
-  logWrongPool,
-  noticeMessage,
-  noticesOf,
-} from '../../session/session-notices.ts';
 import { sessionDefaults } from '../../session/session-options.ts';
 import { bulkBytes } from '../../session/silence-watchdog.ts';
 import { BusyMap } from '../../structures/busy-map.ts';
@@ -29,6 +20,7 @@ import type { CallOrder } from './call-order.ts';
 import type { CallClientOptions } from './client-options.ts';
 import { dialectOf } from './dialect.ts';
 import type { ServerDialect } from './dialect.ts';
+import { LinkControl } from './link-control.ts';
 import type { WaitEnd } from './method-latency.ts';
 import { ServerRecord, countsAgainstServer } from './server-record.ts';
 import { version1Server } from '../compatibility/version-1-server.ts';
@@ -113,19 +105,20 @@ export interface SoleSession {
 export class ServerLink implements AssociationHandler {
   readonly element: SessionElement;
   readonly record = new ServerRecord();
+  /** Called when `isRefused` becomes true. */
+  readonly refusalListeners = new Set<() => void>();
   readonly #madeAtMs: number;
   readonly #options: CallClientOptions;
   readonly #clientName: string;
   readonly #owner: LinkOwner;
   readonly #sole: SoleSession | undefined;
   readonly #association: Association;
-  readonly #control: ControlChannel;
+  readonly #control: LinkControl;
   readonly #replies = new BulkReader(readReply);
   #phase: 'connecting' | 'greeting' | 'ready' | 'over' = 'connecting';
   #dialect: ServerDialect | undefined;
   #leftFor: FailoverReason | undefined;
-  #hello: SessionHello | undefined;
-  #recommended: readonly SelectedElement[] = [];
+  #wasRefused = false;
   /** By the number under which the server knows them. */
   readonly #sessions = new BusyMap<number, LinkedSession>();
   /** Calls that the server has to answer. The session of each is in `#sessions`. */
@@ -147,7 +140,7 @@ export class ServerLink implements AssociationHandler {
     element: SessionElement,
     sole?: SoleSession,
   ) {
-    const { host, profile = 'rfc', connectTimeoutMs = sessionDefaults.connectTimeoutMs } = options;
+    const { host, connectTimeoutMs = sessionDefaults.connectTimeoutMs } = options;
     this.#options = options;
     this.#clientName = clientName;
     this.#owner = owner;
@@ -156,12 +149,10 @@ export class ServerLink implements AssociationHandler {
     this.#madeAtMs = host.nowMs();
     this.#association = options.connectElement(element.transport, this);
     this.#association.setIdleCheck?.(() => this.#isIdle);
-    const handler = {
-      onControlMessage: (message: AsapMessage) => this.#onControlMessage(message),
-      onUndecodable: () => this.abort('misbehaved'), // it may have been a cookie
-      onFlood: () => this.abort('misbehaved'),
-    };
-    this.#control = new ControlChannel(this.#association, handler, { host, profile });
+    this.#control = new LinkControl(options, this.#association, element, {
+      onCookie: sole && ((cookie) => this.#onSoleCookie(cookie)),
+      abort: (reason) => this.abort(reason),
+    });
     this.#timer = host.setTimer(connectTimeoutMs, () => this.abort('lost'));
   }
 
@@ -176,6 +167,11 @@ export class ServerLink implements AssociationHandler {
   /** Its server has missed a heartbeat, or is late with its greeting. */
   get isOverdue(): boolean {
     return this.isReady ? this.#association.isPeerOverdue === true : this.ageMs >= overdueMs;
+  }
+
+  /** The server's machine has refused the connection, and the server has not answered since. */
+  get isRefused(): boolean {
+    return this.#wasRefused && this.#association.wasRefused === true;
   }
 
   /** It is ready, but its server's certificate has expired since. */
@@ -203,7 +199,7 @@ export class ServerLink implements AssociationHandler {
 
   /** From the server's business card. */
   get recommended(): readonly SelectedElement[] {
-    return this.#recommended;
+    return this.#control.recommended;
   }
 
   get sessions(): BusyValues<LinkedSession> {
@@ -306,16 +302,21 @@ export class ServerLink implements AssociationHandler {
     this.#heardAtMs = host.nowMs();
     this.#timer?.cancel();
     this.#watch(silenceTimeoutMs);
-    this.#namePool();
+    this.#control.namePool(this.#owner.isRecommended(this.element.elementId));
     if (this.#sole === undefined) {
       this.send({ ...hello, hasState: false, state: 0, version: maxVersion });
       this.send({ type: 'call', id: probeId, method: sealMethod, attempt: 1, received: 0, taken: 0 });
       return;
     }
     const { cookie, state } = this.#sole;
-    if (cookie !== undefined) this.#control.send({ type: 'cookie-echo', cookie });
+    if (cookie !== undefined) this.#control.echoCookie(cookie);
     this.send({ ...hello, hasState: true, state });
     this.#greeted(undefined);
+  }
+
+  onConnectRefused(): void {
+    this.#wasRefused = true;
+    for (const listener of [...this.refusalListeners]) listener();
   }
 
   onMessage(message: Message): void {
@@ -411,34 +412,8 @@ export class ServerLink implements AssociationHandler {
     return tookMs;
   }
 
-  #onControlMessage(message: AsapMessage): void {
-    const { poolHandle, selector } = this.#options;
-    if (message.type === 'cookie' && this.#sole !== undefined)
-      for (const session of [...this.#sessions.values()]) session.onCookie(message.cookie);
-    else if (message.type === 'business-card') {
-      if (message.poolHandle === poolHandle && selector.ignoresRecommendations !== true)
-        this.#recommended = message.elements;
-    } else if (message.type === 'error') this.#onError(message);
-    else this.#control.ignore(message);
-  }
-
-  /** Lets a server of another pool, which may have taken over the address, reject the connection. */
-  #namePool(): void {
-    const { poolHandle } = this.#options;
-    const elementId = this.#owner.isRecommended(this.element.elementId) ? this.element.elementId : 0;
-    this.#hello = { type: 'hello', poolHandle, elementId, wantsReceipts: false };
-    if (this.element.transport.use === 'data-control') this.#control.send(noticeMessage(this.#hello));
-  }
-
-  #onError(message: AsapError): void {
-    const { host, poolHandle, selector } = this.#options;
-    const [notice] = noticesOf(message);
-    if (notice?.type === 'welcome' && this.#hello !== undefined && !isWantedElement(this.#hello, notice)) {
-      logWrongPool(host, poolHandle, this.element.elementId, notice);
-      selector.reportFailure(poolHandle, this.element.elementId);
-      this.abort('rejected');
-    } else if (isRejection(message)) this.abort('rejected');
-    else if (notice === undefined) this.#control.ignore(message);
+  #onSoleCookie(cookie: Uint8Array): void {
+    for (const session of [...this.#sessions.values()]) session.onCookie(cookie);
   }
 
   /** The timer outlives single calls: to start one for each would cost more. */

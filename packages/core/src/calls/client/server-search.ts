@@ -252,18 +252,42 @@ export class ServerSearch {
   }
 
   #propose(proposed: ServerLink, exclude: ReadonlySet<number>): void {
-    const { choice, options } = this.#client;
+    const { choice } = this.#client;
     const { home } = this.#session;
     const giver = this.#lastReason === 'closed' && home?.leftFor === undefined ? home : undefined;
     const link = choice.choose(proposed, this.#method, exclude, giver);
-    if (!link.isReady) this.#review = options.host.setTimer(greetingMs, () => this.#reconsider(link));
+    if (!link.isReady) this.#scheduleReview(link, exclude);
     this.#session.onFound(link);
   }
 
-  /** After a failure, an overdue server may be on the same silent machine, so the policy is asked again even if the program has named it. */
+  /** Reconsiders the link when it is slow to greet, or as soon as its server's machine refuses it. */
+  #scheduleReview(link: ServerLink, exclude: ReadonlySet<number>): void {
+    const review = (): void => this.#reconsider(link);
+    const isLastChoice = exclude.has(link.element.elementId);
+    const timer = this.#client.options.host.setTimer(
+      link.isRefused && !isLastChoice ? 0 : greetingMs,
+      review,
+    );
+    link.refusalListeners.add(review);
+    this.#review = {
+      cancel() {
+        timer.cancel();
+        link.refusalListeners.delete(review);
+      },
+    };
+  }
+
+  /**
+   * Moves the session off a link that has not greeted, if another server is more promising. The link goes on connecting. If its server's machine has
+   * refused it, or if it is overdue after a failure, the policy is asked again even if the program has named that server.
+   */
   #reconsider(link: ServerLink): void {
+    this.#review?.cancel();
     if (link.isReady) return;
-    const exclude = this.#excluded(true);
+    const refused = [...this.#client.links.usable].flatMap(([elementId, other]) =>
+      other.isRefused ? elementId : [],
+    );
+    const exclude = new Set([...this.#excluded(true), ...refused]);
     if (!exclude.has(link.element.elementId)) return this.#propose(link, exclude);
     const selection = this.#select(exclude, (element) => {
       if (!link.isReady) this.#propose((element && this.#client.links.linkTo(element)) ?? link, exclude);

@@ -1,0 +1,95 @@
+import type { AsapError, AsapMessage, SessionHello } from '@rserpool/wire';
+import type { Association, Message } from '../../port/association.ts';
+import { ControlChannel } from '../../session/control-channel.ts';
+import type { SessionElement } from '../../session/element-connection.ts';
+import type { SelectedElement } from '../../session/element-selector.ts';
+import type { FailoverReason } from '../../session/session-handler.ts';
+import {
+  isRejection,
+  isWantedElement,
+  logWrongPool,
+  noticeMessage,
+  noticesOf,
+} from '../../session/session-notices.ts';
+import type { CallClientOptions } from './client-options.ts';
+
+interface ControlledLink {
+  /** Only a link to a server of version 1 gets its cookies as ASAP messages. */
+  readonly onCookie: ((cookie: Uint8Array) => void) | undefined;
+  readonly abort: (reason: FailoverReason) => void;
+}
+
+/** The ASAP messages on a client's link to one server: the pool's name, business cards, cookies and rejections. */
+export class LinkControl {
+  readonly #options: CallClientOptions;
+  readonly #element: SessionElement;
+  readonly #link: ControlledLink;
+  readonly #channel: ControlChannel;
+  #hello: SessionHello | undefined;
+  #recommended: readonly SelectedElement[] = [];
+
+  constructor(
+    options: CallClientOptions,
+    association: Association,
+    element: SessionElement,
+    link: ControlledLink,
+  ) {
+    const { host, profile = 'rfc' } = options;
+    this.#options = options;
+    this.#element = element;
+    this.#link = link;
+    const handler = {
+      onControlMessage: (message: AsapMessage) => this.#onMessage(message),
+      onUndecodable: () => link.abort('misbehaved'), // it may have been a cookie
+      onFlood: () => link.abort('misbehaved'),
+    };
+    this.#channel = new ControlChannel(association, handler, { host, profile });
+  }
+
+  /** From the server's business card. */
+  get recommended(): readonly SelectedElement[] {
+    return this.#recommended;
+  }
+
+  /**
+   * Lets a server of another pool, which may have taken over the address, reject the connection.
+   * @param isRecommended a business card has named the server, which may then be of any pool
+   */
+  namePool(isRecommended: boolean): void {
+    const { poolHandle } = this.#options;
+    const elementId = isRecommended ? this.#element.elementId : 0;
+    this.#hello = { type: 'hello', poolHandle, elementId, wantsReceipts: false };
+    if (this.#element.transport.use === 'data-control') this.#channel.send(noticeMessage(this.#hello));
+  }
+
+  echoCookie(cookie: Uint8Array): void {
+    this.#channel.send({ type: 'cookie-echo', cookie });
+  }
+
+  receive(message: Message): void {
+    this.#channel.receive(message);
+  }
+
+  #onMessage(message: AsapMessage): void {
+    const { poolHandle, selector } = this.#options;
+    const { onCookie } = this.#link;
+    if (message.type === 'cookie' && onCookie !== undefined) onCookie(message.cookie);
+    else if (message.type === 'business-card') {
+      if (message.poolHandle === poolHandle && selector.ignoresRecommendations !== true)
+        this.#recommended = message.elements;
+    } else if (message.type === 'error') this.#onError(message);
+    else this.#channel.ignore(message);
+  }
+
+  #onError(message: AsapError): void {
+    const { host, poolHandle, selector } = this.#options;
+    const { elementId } = this.#element;
+    const [notice] = noticesOf(message);
+    if (notice?.type === 'welcome' && this.#hello !== undefined && !isWantedElement(this.#hello, notice)) {
+      logWrongPool(host, poolHandle, elementId, notice);
+      selector.reportFailure(poolHandle, elementId);
+      this.#link.abort('rejected');
+    } else if (isRejection(message)) this.#link.abort('rejected');
+    else if (notice === undefined) this.#channel.ignore(message);
+  }
+}
