@@ -45,6 +45,11 @@ export class BenchProcess {
     await this.#child.ended;
   }
 
+  /** Resolves when the process has gone. */
+  get ended(): Promise<unknown> {
+    return this.#child.ended;
+  }
+
   get pid(): number {
     return this.#child.pid;
   }

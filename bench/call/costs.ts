@@ -10,11 +10,11 @@ import { installRivals } from './rivals.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
-/** A system, or one of ours with the library of release 0.4.0. */
-export type Contender = SystemName | `${SystemName} in 0.4`;
-export const releaseArguments = ['--release=795df2c9'];
+/** A system, or one of ours with the library of release 0.5.0. */
+export type Contender = SystemName | `${SystemName} in 0.5`;
+export const releaseArguments = ['--release=a936db05'];
 
-const systemOf = (contender: Contender): SystemName => contender.replace(' in 0.4', '') as SystemName;
+const systemOf = (contender: Contender): SystemName => contender.replace(' in 0.5', '') as SystemName;
 
 export interface Comparison {
   readonly systems: readonly Contender[];

@@ -2,7 +2,7 @@
 //   npm run build && npx tsx bench/call/run.ts [PART...] [--short] [--sessions 1000000]
 // The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
-// `--against-release` compares each of our systems with itself in release 0.4.0, which is built from git, instead of with the peers.
+// `--against-release` compares each of our systems with itself in release 0.5.0, which is built from git, instead of with the peers.
 // NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
 // and micromamba. Most of those need Node 22.
 import { parseArgs } from 'node:util';
@@ -13,7 +13,7 @@ import { manySessions } from './many-sessions.ts';
 import { overload } from './overload.ts';
 import type { Shape } from './shapes.ts';
 import type { SystemName } from './systems.ts';
-import { compareTransfers } from './transfers.ts';
+import { compareTransfers, pairsOfProcesses } from './transfers.ts';
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -121,8 +121,9 @@ for (const [part, { ours, peers = [], ...rest }] of Object.entries(comparisons))
   );
   if (values['against-release'])
     for (const name of ours.filter(isChosen))
-      await compareCosts({ ...rest, loads, systems: [`${name} in 0.4`, name], baselines: [] }, timing, print);
+      await compareCosts({ ...rest, loads, systems: [`${name} in 0.5`, name], baselines: [] }, timing, print);
   else await compareCosts({ ...rest, loads, systems: [...ours, ...peers].filter(isChosen) }, timing, print);
 }
+const transfers = { pairs: isShort ? 1 : pairsOfProcesses, againstRelease: values['against-release'] };
 for (const direction of ['download', 'upload'] as const)
-  if (wants(direction)) print(await compareTransfers(direction, timing));
+  if (wants(direction)) print(await compareTransfers(direction, timing, transfers));

@@ -1,4 +1,4 @@
-// Downloads and uploads of bytes over TLS, beside the same through Node's https and with release 0.4.0.
+// Downloads and uploads of bytes over TLS, beside the same through Node's https and with release 0.5.0 if asked.
 import { BenchProcess } from '../bench-process.ts';
 import { median } from '../measures.ts';
 import { releaseArguments } from './costs.ts';
@@ -7,18 +7,20 @@ import type { Transfer } from './transfer-party.ts';
 
 const systems = {
   tls: ['rserpool'],
-  'tls in 0.4': ['rserpool', ...releaseArguments],
+  'tls in 0.5': ['rserpool', ...releaseArguments],
   https: ['https'],
 };
 type Name = keyof typeof systems;
 
 /** Chunks are few, so V8 needs seconds to optimise their path, and a round must span several garbage collections. */
 const timeFactor = 4;
+/** A process keeps the garbage collection pattern that it falls into at its start, so more rounds cannot replace more processes. */
+export const pairsOfProcesses = 5;
 
 interface Sample {
   readonly megabytesPerSecond: number;
-  /** Of client and server together. */
-  readonly cpuUsPerMegabyte: number;
+  readonly serverCpuUsPerMegabyte: number;
+  readonly clientCpuUsPerMegabyte: number;
 }
 
 interface Subject {
@@ -37,22 +39,28 @@ async function start(name: Name): Promise<Subject> {
 }
 
 async function measure({ server, client }: Subject, transfer: Transfer): Promise<Sample> {
-  const usedMs = async (): Promise<number> =>
-    (await server.ask<number>('cpu')) + (await client.ask<number>('cpu'));
-  const beforeMs = await usedMs();
+  const serverBeforeMs = await server.ask<number>('cpu');
+  const clientBeforeMs = await client.ask<number>('cpu');
   const startMs = performance.now();
   const megabytes = (await client.ask<number>(transfer)) / 1e6;
-  const megabytesPerSecond = (1_000 * megabytes) / (performance.now() - startMs);
-  return { megabytesPerSecond, cpuUsPerMegabyte: (1_000 * ((await usedMs()) - beforeMs)) / megabytes };
+  return {
+    megabytesPerSecond: (1_000 * megabytes) / (performance.now() - startMs),
+    serverCpuUsPerMegabyte: (1_000 * ((await server.ask<number>('cpu')) - serverBeforeMs)) / megabytes,
+    clientCpuUsPerMegabyte: (1_000 * ((await client.ask<number>('cpu')) - clientBeforeMs)) / megabytes,
+  };
 }
 
-/** Each system's median, and the median of its rounds' ratios to the baseline. */
-function figuresOf(subjects: readonly Subject[], figure: keyof Sample, baseline: Name): object {
-  const base = subjects.find(({ name }) => name === baseline)?.samples;
-  const entries = subjects.map(({ name, samples }) => {
-    const values = samples.map((sample) => sample[figure]);
-    const ratios = values.map((value, round) => value / (base?.[round]?.[figure] ?? NaN));
-    return [name, { median: Math.round(median(values)), ratio: Number(median(ratios).toFixed(2)) }] as const;
+/** For each figure, the lowest, the median and the highest of the pairs. A pair's value is the median of its rounds' ratios to `https`. */
+function ratiosOf(pairs: readonly Subject[], https: Subject): object {
+  const figures = ['megabytesPerSecond', 'serverCpuUsPerMegabyte', 'clientCpuUsPerMegabyte'] as const;
+  const entries = figures.map((figure) => {
+    const ratios = pairs.map(({ samples }) =>
+      median(samples.map((sample, round) => sample[figure] / (https.samples[round]?.[figure] ?? NaN))),
+    );
+    const [lowest, middle, highest] = [Math.min(...ratios), median(ratios), Math.max(...ratios)].map(
+      (ratio) => Number(ratio.toFixed(2)),
+    );
+    return [figure, { lowest, median: middle, highest }] as const;
   });
   return Object.fromEntries(entries);
 }
@@ -60,8 +68,12 @@ function figuresOf(subjects: readonly Subject[], figure: keyof Sample, baseline:
 export async function compareTransfers(
   direction: Transfer['direction'],
   { warmUpMs, rounds, roundMs }: Timing,
+  { pairs, againstRelease }: { readonly pairs: number; readonly againstRelease: boolean },
 ): Promise<object> {
-  const subjects = await Promise.all((Object.keys(systems) as Name[]).map(start));
+  const names: Name[] = againstRelease ? ['tls', 'tls in 0.5'] : ['tls'];
+  const https = await start('https');
+  const subjects = [https];
+  for (let left = pairs; left > 0; left -= 1) subjects.push(...(await Promise.all(names.map(start))));
   for (const subject of subjects) await measure(subject, { direction, durationMs: timeFactor * warmUpMs });
   for (let round = 0; round < rounds; round += 1)
     for (const subject of subjects)
@@ -70,9 +82,10 @@ export async function compareTransfers(
     await client.stop();
     await server.stop();
   }
+  const pairsOf = (name: Name): Subject[] => subjects.filter((subject) => subject.name === name);
   return {
     shape: direction,
-    megabytesPerSecond: figuresOf(subjects, 'megabytesPerSecond', 'https'),
-    cpuUsPerMegabyte: figuresOf(subjects, 'cpuUsPerMegabyte', 'tls in 0.4'),
+    httpsMegabytesPerSecond: Math.round(median(https.samples.map((sample) => sample.megabytesPerSecond))),
+    timesHttps: Object.fromEntries(names.map((name) => [name, ratiosOf(pairsOf(name), https)])),
   };
 }

@@ -7,8 +7,16 @@ import { usrsctp } from './usrsctp.ts';
 /** SCTP port of usrsctp's server. */
 const port = 5_001;
 
-/** The first associations of two processes, whose code is not compiled yet, and as many again. */
-export type AssociationsRun = readonly [Opened, Opened];
+/** The first batch of associations of two processes, whose code is not compiled yet, and the last one. */
+export interface AssociationsRun {
+  readonly cold: Opened;
+  readonly warm: Opened;
+}
+
+export interface Batches {
+  readonly batches: number;
+  readonly associations: number;
+}
 
 export interface Opened {
   readonly elapsedMs: number;
@@ -16,7 +24,14 @@ export interface Opened {
   readonly serverCpuMs: number;
 }
 
-export async function runOurs(associations: number): Promise<AssociationsRun> {
+async function firstAndLast(batches: number, open: () => Promise<Opened>): Promise<AssociationsRun> {
+  const cold = await open();
+  let warm = cold;
+  for (let left = batches - 1; left > 0; left -= 1) warm = await open();
+  return { cold, warm };
+}
+
+export async function runOurs({ batches, associations }: Batches): Promise<AssociationsRun> {
   const [server, client] = [new LoadProcess('sctp'), new LoadProcess('sctp')];
   const to = await server.tell<LoadAddress>({ do: 'listen' });
   const open = async (): Promise<Opened> => {
@@ -25,13 +40,13 @@ export async function runOurs(associations: number): Promise<AssociationsRun> {
     const serverCpuMs = (await server.tell<number>({ do: 'cpu' })) - beforeMs;
     return { elapsedMs, clientCpuMs: cpuMs, serverCpuMs };
   };
-  const opened = [await open(), await open()] as const;
+  const opened = await firstAndLast(batches, open);
   await client.stop();
   await server.stop();
   return opened;
 }
 
-export async function runUsrsctp(associations: number): Promise<AssociationsRun> {
+export async function runUsrsctp({ batches, associations }: Batches): Promise<AssociationsRun> {
   const [server, client] = await usrsctpServerAndClient();
   const open = async (): Promise<Opened> => {
     const beforeMs = await usedByServer();
@@ -44,7 +59,7 @@ export async function runUsrsctp(associations: number): Promise<AssociationsRun>
   };
   const usedByServer = async (): Promise<number> =>
     Number((await server.peer.ask('status', 'status'))['cpuMs']);
-  const opened = [await open(), await open()] as const;
+  const opened = await firstAndLast(batches, open);
   client.kill();
   server.peer.kill();
   return opened;

@@ -6,45 +6,34 @@ import { usrsctp } from './usrsctp.ts';
 
 const associations = 1_000;
 
-/** 1,000 associations set up between two processes, and 1,000 more; usrsctp for comparison. */
+/** Opens batches of 1,000 associations between two processes, and with usrsctp for comparison. V8 has optimised the code by the eighth batch. */
 export async function measureAssociations(isShort: boolean): Promise<void> {
+  const batches = { batches: isShort ? 2 : 8, associations };
   const ways: Readonly<Record<string, () => Promise<AssociationsRun>>> = {
-    sctp: () => runOurs(associations),
-    ...(typeof usrsctp === 'string' ? {} : { usrsctp: () => runUsrsctp(associations) }),
+    sctp: () => runOurs(batches),
+    ...(typeof usrsctp === 'string' ? {} : { usrsctp: () => runUsrsctp(batches) }),
   };
   const runs = new Map<string, AssociationsRun[]>(Object.keys(ways).map((transport) => [transport, []]));
   for (let left = isShort ? 1 : 5; left > 0; left -= 1) {
     for (const [transport, run] of Object.entries(ways)) runs.get(transport)?.push(await run());
   }
-  const setUpMs = (transport: string, turn: 0 | 1): number =>
-    median((runs.get(transport) ?? []).map((opened) => opened[turn].clientCpuMs + opened[turn].serverCpuMs));
-  if (runs.has('usrsctp')) {
+  for (const processes of ['cold', 'warm'] as const) {
+    const openedBy = (transport: string): Opened[] =>
+      (runs.get(transport) ?? []).map((run) => run[processes]);
+    const cpuMs = (transport: string): number =>
+      median(openedBy(transport).map(({ clientCpuMs, serverCpuMs }) => clientCpuMs + serverCpuMs));
+    for (const transport of runs.keys()) reportSetUp(transport, processes, openedBy(transport));
+    if (!runs.has('usrsctp')) continue;
+    const target = processes === 'warm' ? '<= 3' : 'none';
     reportFigure(
-      'first 1,000 associations: CPU, times usrsctp',
-      setUpMs('sctp', 0) / setUpMs('usrsctp', 0),
-      '<= 3',
-    );
-    reportFigure(
-      'next 1,000 associations: CPU, times usrsctp',
-      setUpMs('sctp', 1) / setUpMs('usrsctp', 1),
-      '<= 3',
-    );
-  }
-  for (const [transport, results] of runs) {
-    reportSetUp(
-      transport,
-      'new',
-      results.map((opened) => opened[0]),
-    ); // code is not compiled yet
-    reportSetUp(
-      transport,
-      'used',
-      results.map((opened) => opened[1]),
+      `1,000 associations, ${processes}: CPU, times usrsctp`,
+      cpuMs('sctp') / cpuMs('usrsctp'),
+      target,
     );
   }
 }
 
-function reportSetUp(transport: string, processes: 'new' | 'used', opened: readonly Opened[]): void {
+function reportSetUp(transport: string, processes: keyof AssociationsRun, opened: readonly Opened[]): void {
   const microseconds = (cpuMs: readonly number[]): number => round((median(cpuMs) * 1_000) / associations, 1);
   report('set up', {
     transport,
