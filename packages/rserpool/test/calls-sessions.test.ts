@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { stateKeys } from '../src/calls/server/state-keys.ts';
+import { stateKeys } from '../src/server/state-key-text.ts';
 import { saveSession } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';

@@ -1,5 +1,5 @@
 import type { CookieSeal } from '@rserpool/core';
-import { stateKeys } from '../calls/server/state-keys.ts';
+import { stateKeys } from './state-key-text.ts';
 import { cookieSeal } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import type { Security } from '../security/security.ts';

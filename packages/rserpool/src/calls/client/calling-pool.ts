@@ -22,7 +22,7 @@ import { originOf } from '../../compatibility/call-origin.ts';
 import type { CallRules } from '../call-rules.ts';
 import { guarded, guardedLog } from '../guarded.ts';
 import { addClient, removeClient } from '../../compatibility/hot-reload.ts';
-import { noKey } from '../server/state-keys.ts';
+import { noKey } from '../../server/state-key-text.ts';
 
 export interface CallingPoolOptions {
   readonly timeoutMs: number;
