@@ -1,6 +1,7 @@
 export * from './compatibility.ts';
 export * from './transport-compliance/compliance-world.ts';
 export * from './transport-compliance/transport-compliance.ts';
+export { newCallClient } from './call-world/new-call-client.ts';
 export * from './call-world/run-call-world.ts';
 export * from './protection/compare-protection.ts';
 export * from './mixed-world/run-mixed-world.ts';

@@ -9,6 +9,7 @@ import type { ServiceOptions } from '../../../packages/rserpool/src/calls/server
 import { digest } from '../../../packages/rserpool/src/calls/server/state-keys.ts';
 import { journalCiphers } from '../../../packages/rserpool/src/calls/server/steps/journal-ciphers.ts';
 import type { Books } from './books.ts';
+import { newCallClient } from '@rserpool/testkit';
 
 export { CallError } from '../../../packages/rserpool/src/calls/call-error.ts';
 export type { Call, CallOptions } from '../../../packages/rserpool/src/calls/call-types.ts';
@@ -87,7 +88,7 @@ export function poolOf(books: Books, user: UserProcess, name: string): CallingPo
     timers: globalThis, // `runUntil` makes them virtual
     timeoutMs: 3_000,
     rules: strictRules,
-    client: user.newCallClient(name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
+    client: newCallClient(user, name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
     obstacleOf: () => 'a fault',
     onSaved: () => undefined,
   };

@@ -4,6 +4,7 @@ import { PoolWorld } from '@rserpool/world';
 import { Draw } from '../mixed-world/draw.ts';
 import { AilingServer } from './ailing-server.ts';
 import type { Condition } from './ailing-server.ts';
+import { newCallClient } from './new-call-client.ts';
 
 const [pool, registrars] = ['ailing', ['r']];
 
@@ -72,7 +73,7 @@ export class AilingPool {
     }
     const selector = { required: {}, preferred: { name: 'e0' } };
     const user = world.startUser('u', { registrars, staleCacheMs: 1_000, ...(prefersFirst && { selector }) });
-    this.client = user.newCallClient(pool, { silenceTimeoutMs: 5_000 });
+    this.client = newCallClient(user, pool, { silenceTimeoutMs: 5_000 });
     this.#nowMs = () => user.host.nowMs();
     world.clock.runFor(3_000);
   }

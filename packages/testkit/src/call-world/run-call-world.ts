@@ -8,6 +8,7 @@ import { currentSide, timeouts, version1Side } from './calling-sides.ts';
 import { CountingCaller } from './counting-caller.ts';
 import { CountingCalls, noCallCounts } from './counting-calls.ts';
 import type { CallCounts, CallMethod } from './counting-calls.ts';
+import { newCallClient } from './new-call-client.ts';
 
 export interface CallWorldOptions {
   /** Virtual time with faults. Default 40. */
@@ -98,7 +99,7 @@ class CallWorld {
         hasState: this.#hasState,
         hasStranger: this.#stranger !== undefined,
       };
-      const client = user.newCallClient(pool, timeouts);
+      const client = newCallClient(user, pool, timeouts);
       for (let number = 1; number <= sessionsOfUser; number++) {
         const side =
           name === 'u1' ? version1Side(user, pool, this.#hasState) : currentSide(client, this.#hasState);

@@ -12,6 +12,7 @@ import type {
 } from '@rserpool/world';
 import { CallLedger } from '../call-world/call-ledger.ts';
 import { CountingCalls, noCallCounts } from '../call-world/counting-calls.ts';
+import { newCallClient } from '../call-world/new-call-client.ts';
 
 export const pool = poolHandle('pool');
 
@@ -109,7 +110,7 @@ function newSession(user: UserProcess): Use {
 }
 
 function callClient(user: UserProcess): PartitionClient {
-  const client = user.newCallClient(pool, { silenceTimeoutMs: callSilenceMs });
+  const client = newCallClient(user, pool, { silenceTimeoutMs: callSilenceMs });
   return {
     uses: [call(user, client)],
     connectedTo: () =>
@@ -120,7 +121,7 @@ function callClient(user: UserProcess): PartitionClient {
 /** The first call of a client, which has no connections yet. */
 function firstCall(user: UserProcess): Use {
   return (onEnd) => {
-    const client = user.newCallClient(pool, { silenceTimeoutMs: callSilenceMs });
+    const client = newCallClient(user, pool, { silenceTimeoutMs: callSilenceMs });
     call(
       user,
       client,

@@ -4,6 +4,7 @@ import type { Policy } from '@rserpool/wire';
 import { PoolWorld } from '@rserpool/world';
 import { WorkloadService } from './workload-service.ts';
 import type { Period, PlannedCall, Scenario, Workload } from './workload.ts';
+import { newCallClient } from '../call-world/new-call-client.ts';
 
 const pool = 'workload';
 const registrars = ['registrar'];
@@ -33,9 +34,9 @@ export function runWorkload(workload: Workload, protection: Protection): Workloa
     startServer(world, workload, index, protection),
   );
   const clients = Array.from({ length: scenario.clients }, (_, index) =>
-    world
-      .startUser(`client${index}`, { registrars, staleCacheMs: 1_000 })
-      .newCallClient(pool, { silenceTimeoutMs: 5_000 }),
+    newCallClient(world.startUser(`client${index}`, { registrars, staleCacheMs: 1_000 }), pool, {
+      silenceTimeoutMs: 5_000,
+    }),
   );
   const answers: Answer[] = [];
   for (const [index, call] of calls.entries()) {

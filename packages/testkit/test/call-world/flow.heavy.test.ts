@@ -2,6 +2,7 @@ import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpoo
 import type { CallOrder, CallOutcome, CallService, PendingCall } from '@rserpool/core';
 import { PoolWorld } from '@rserpool/world';
 import { describe, expect, it, vi } from 'vitest';
+import { newCallClient } from '../../src/call-world/new-call-client.ts';
 
 const silenceTimeoutMs = 1_000;
 const registrars = ['r'];
@@ -39,7 +40,7 @@ class Pair {
       },
     });
     this.user = this.world.startUser('u', { registrars });
-    this.client = this.user.newCallClient('p', { silenceTimeoutMs });
+    this.client = newCallClient(this.user, 'p', { silenceTimeoutMs });
     this.run(3_000);
   }
 

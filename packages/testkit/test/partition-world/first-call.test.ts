@@ -3,6 +3,7 @@ import { PoolWorld } from '@rserpool/world';
 import type { PoolWorldOptions } from '@rserpool/world';
 import { expect, test } from 'vitest';
 import { statelessCalls } from '../../src/partition-world/partition-clients.ts';
+import { newCallClient } from '../../src/call-world/new-call-client.ts';
 
 /** A priority pool in which e1 is the first choice. @returns the server that has answered a new client's first call in time */
 function firstCall(
@@ -26,7 +27,7 @@ function firstCall(
   const user = world.startUser('u1', { registrars, staleCacheMs: 1_000 });
   world.clock.runFor(5_000);
   disturb(world);
-  const client = user.newCallClient('pool', { silenceTimeoutMs: 5_000 });
+  const client = newCallClient(user, 'pool', { silenceTimeoutMs: 5_000 });
   let answeredBy: number | undefined;
   world.observers.push({
     onSessionMessageSent: (by, _to, { data }) => {

@@ -1,7 +1,7 @@
-import { CallClient, PoolUserEngine, SessionEngine } from '@rserpool/core';
+import { PoolUserEngine, SessionEngine } from '@rserpool/core';
 import type {
   Association,
-  CallClientOptions,
+  ElementConnector,
   PoolUserEngineOptions,
   SessionEngineOptions,
   SessionHandler,
@@ -95,19 +95,10 @@ export class UserProcess extends WorldProcess {
     );
   }
 
-  /** A client of a pool that serves calls. */
-  newCallClient(
-    pool: string,
-    options: Pick<CallClientOptions, 'silenceTimeoutMs' | 'connectTimeoutMs' | 'onFailover'>,
-  ): CallClient {
+  /** Opens associations to elements, for a client of another protocol. The world's observers see what is sent on them. */
+  newConnector(): ElementConnector {
     const port = this.world.sessions.port(this.node);
-    return new CallClient({
-      ...options,
-      host: this.host,
-      poolHandle: poolHandle(pool),
-      selector: this.engine,
-      connectElement: (remote, handler) => this.tapped(port.connect(remote, handler)),
-    });
+    return (remote, handler) => this.tapped(port.connect(remote, handler));
   }
 
   #hearAnnounces(end: WiringEnd<AsapMessage>): void {

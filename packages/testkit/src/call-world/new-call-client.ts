@@ -1,0 +1,19 @@
+import { CallClient } from '@rserpool/core';
+import type { CallClientOptions } from '@rserpool/core';
+import { poolHandle } from '@rserpool/wire';
+import type { UserProcess } from '@rserpool/world';
+
+/** A client, in a user's process, of a pool that serves calls. */
+export function newCallClient(
+  user: UserProcess,
+  pool: string,
+  options: Pick<CallClientOptions, 'silenceTimeoutMs' | 'connectTimeoutMs' | 'onFailover'>,
+): CallClient {
+  return new CallClient({
+    ...options,
+    host: user.host,
+    poolHandle: poolHandle(pool),
+    selector: user.engine,
+    connectElement: user.newConnector(),
+  });
+}
