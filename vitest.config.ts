@@ -32,15 +32,15 @@ const everything: Selection = { folders: ['packages/*/test', 'test'] };
 
 /** The modes `tcp` and `tls` repeat these tests over that transport. */
 const socketTests: Selection = {
-  folders: ['packages/{rserpool,services,opentelemetry}/test'],
+  folders: ['packages/{pool,rserpool,services,opentelemetry}/test'],
   exclude: [
     // They choose their transports themselves, or expect the default's addresses.
-    'packages/rserpool/test/{address,advertise,announce,bad-input,http-server,mistakes,probes}.*',
-    'packages/rserpool/test/{idle-connections,send-queue-limit,server-metrics,several-transports,transport-choice}.*',
-    'packages/rserpool/test/{each-transport,message-programs,stream-range}.*',
-    'packages/rserpool/test/system/**',
+    'packages/pool/test/{address,advertise,announce,bad-input,http-server,message-programs,probes}.*',
+    'packages/pool/test/{send-queue-limit,several-transports,stream-range,transport-choice}.*',
+    'packages/rserpool/test/{calls-reused-buffers,each-transport,idle-connections,mistakes,probes,server-metrics}.*',
+    'packages/{pool,rserpool}/test/system/**',
     'packages/rserpool/test/{call-source,calls-types}.*', // they use none
-    'packages/rserpool/test/*-versions.*', // release 6cb51ea1 reads no such variables
+    'packages/{pool,rserpool}/test/*-versions.*', // release 6cb51ea1 reads no such variables
   ],
 };
 

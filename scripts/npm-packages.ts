@@ -62,7 +62,7 @@ await writePackage('rserpool', {
   exports: {
     './simulator': publishEntry('simulator', join(packages, 'simulator/dist/index.d.ts'), rserpool),
   },
-  threads: { 'element-agent-worker': join(packages, 'rserpool/src/server/element-agent-worker.ts') },
+  threads: { 'element-agent-worker': join(packages, 'pool/src/pool-element/element-agent-worker.ts') },
 });
 await bundleSimulator(join(packages, 'simulator'), join(rserpool, 'dist'), optionalPeers);
 cpSync(join(packages, 'cli/bin'), join(rserpool, 'bin'), { recursive: true });

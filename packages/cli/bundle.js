@@ -15,8 +15,8 @@ const { metafile } = await build({
   absWorkingDir: root,
   entryPoints: {
     index: file('src/index.ts'),
-    // What runs in threads needs its own file beside the bundle: the pool element (packages/rserpool/src/server/worker-agent.ts) and simulations.
-    'element-agent-worker': file('../rserpool/src/server/element-agent-worker.ts'),
+    // What runs in threads needs its own file beside the bundle: the pool element (packages/pool/src/pool-element/worker-agent.ts) and simulations.
+    'element-agent-worker': file('../pool/src/pool-element/element-agent-worker.ts'),
     'simulation-worker': file('../simulator/src/simulation-worker.ts'),
     'measurement-site': file('../simulator/src/measurement/measurement-site.ts'),
     // So do the program of the demo's processes, and what the demo imports into them.

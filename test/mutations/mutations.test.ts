@@ -22,10 +22,8 @@ const example: Mutation = {
 
 describe('mutations', () => {
   describe.each([
-    [
-      'core',
-      [...poolSuite.mutations, ...partitionSuite.mutations, ...callSuite.mutations, ...stepSuite.mutations],
-    ],
+    ['core', [...poolSuite.mutations, ...partitionSuite.mutations]],
+    ['call-engine', [...callSuite.mutations, ...stepSuite.mutations]],
     ['sara', [...saraSuite.mutations, ...roamingSuite.mutations]],
     ['sctp', sctpSuite.mutations],
   ])('of %s', (of, all) => {
@@ -34,10 +32,15 @@ describe('mutations', () => {
       const source = readFileSync(file, 'utf8');
       expect(mutate(source, mutation)).not.toBe(source);
     });
+  });
 
-    it('have names of their own', () => {
-      expect(new Set(all.map(({ name }) => name)).size).toBe(all.length);
-    });
+  it.each([
+    ['pools and calls', [poolSuite, partitionSuite, callSuite, stepSuite]],
+    ['sara', [saraSuite, roamingSuite]],
+    ['sctp', [sctpSuite]],
+  ])('of %s have names of their own', (_, suites) => {
+    const all = suites.flatMap(({ mutations }) => mutations);
+    expect(new Set(all.map(({ name }) => name)).size).toBe(all.length);
   });
 
   it.each([

@@ -19,7 +19,8 @@ export const partitionMutations: readonly Mutation[] = [
   {
     name: 'links-are-no-last-resort',
     broken: 'calls leave a server that answers, once the registrars have lost it',
-    file: 'calls/client/server-links.ts',
+    package: 'call-engine',
+    file: 'client/server-links.ts',
     from: '      this.#noteConnection(link);\n',
     to: '',
   },

@@ -58,7 +58,7 @@ export const sctpSuite: MutationSuite = {
 };
 
 export const callSuite: MutationSuite = {
-  package: 'core',
+  package: 'call-engine',
   mutations: [...callMutations, ...choiceMutations],
   worlds: 'calls',
   length: 40,
@@ -66,7 +66,7 @@ export const callSuite: MutationSuite = {
 };
 
 export const stepSuite: MutationSuite = {
-  package: 'core',
+  package: 'call-engine',
   mutations: stepMutations,
   worlds: 'steps',
   length: 3,

@@ -34,7 +34,7 @@ test.each([
   'core/src/registrar/',
   'core/src/pool-element/',
   'core/src/pool-user/',
-  'rserpool/src/server/pool-element.ts',
+  'pool/src/pool-element/pool-element.ts',
   'sctp/src/association/',
   'sctp/src/endpoint/',
   'transport/src/tcp/tcp-transport.ts',

@@ -1,7 +1,7 @@
 // From version 5 on, a large binary item or upload part is a message of its own, after its head. The sender then need not copy it behind the
 // head, and the receiver need not copy it out again to give the application a whole ArrayBuffer.
-import { PayloadProtocol } from '../port/association.ts';
-import type { Message } from '../port/association.ts';
+import { PayloadProtocol } from '@rserpool/core';
+import type { Message } from '@rserpool/core';
 import { callMessage } from './call-messages.ts';
 import type { CallReply, CallRequest, Received } from './call-messages.ts';
 import { versionWith } from './call-versions.ts';

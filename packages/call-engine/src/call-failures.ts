@@ -1,5 +1,5 @@
+import { TransportError } from '@rserpool/core';
 import { serverName } from '@rserpool/wire';
-import { TransportError } from '../port/transport-error.ts';
 import { isRecord } from './call-messages.ts';
 import type { Welcome } from './call-messages.ts';
 

@@ -1,8 +1,7 @@
 // The messages of calls, on stream 0: a head in JSON, and behind a line feed the value that it carries (docs/formats/calls.md).
-import { PayloadProtocol } from '../port/association.ts';
-import type { Message } from '../port/association.ts';
-import { concatenate } from '../session/sealed-cookie-format.ts';
-import { decodeUtf8, encodeUtf8 } from '../structures/small-bytes.ts';
+import { PayloadProtocol } from '@rserpool/core';
+import type { Message } from '@rserpool/core';
+import { concatenate, decodeUtf8, encodeUtf8 } from '@rserpool/core/internal';
 import { callVersion, versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';
 import { measureJson } from './json-measure.ts';

@@ -1,7 +1,7 @@
 // The name of a session's history stands in the readable header of its whole cookies, so a client knows it from a token alone. Servers of
 // version 2 count the header's sequence up, which takes the name away again (docs/formats/calls.md).
-import type { CookieOrder } from '../session/cookie-seal.ts';
-import { decodeHeader, nameOf, partsOf } from '../session/sealed-cookie-format.ts';
+import type { CookieOrder } from '@rserpool/core';
+import { decodeHeader, nameOf, partsOf } from '@rserpool/core/internal';
 import { fromBase64, toBase64 } from './value-notes.ts';
 
 /** A `sorted` call whose key begins with this shares the key only with calls of its own session. */

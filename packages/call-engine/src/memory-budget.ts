@@ -1,4 +1,4 @@
-import type { Host } from '../port/host.ts';
+import type { Host } from '@rserpool/core';
 
 /** Reservations up to this size always get a share of the limit, so that large requests cannot lock out ordinary ones. */
 const maxSmallBytes = 65_536;

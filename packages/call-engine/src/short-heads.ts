@@ -1,8 +1,8 @@
 // From version 2 on there is a second form for the heads of ordinary calls and results, since JSON takes a tenth of a call's CPU time: a byte for the
 // type, then numbers in LEB128, and texts behind their length (docs/formats/calls.md).
-import { PayloadProtocol } from '../port/association.ts';
-import type { Message } from '../port/association.ts';
-import { allocate, borrowUtf8, decodeUtf8 } from '../structures/small-bytes.ts';
+import { PayloadProtocol } from '@rserpool/core';
+import type { Message } from '@rserpool/core';
+import { allocate, borrowUtf8, decodeUtf8 } from '@rserpool/core/internal';
 import type { Answer, CallHead, CallReply, CallRequest, Received } from './call-messages.ts';
 import { versionWith } from './call-versions.ts';
 import { isHistoryName } from './history-name.ts';

@@ -1,5 +1,5 @@
 /// <reference lib="es2024.string" />
-import { borrowUtf8 } from '../structures/small-bytes.ts';
+import { borrowUtf8 } from '@rserpool/core/internal';
 import { maxValueBytes } from './values.ts';
 
 const leastTextLength = 1_024;

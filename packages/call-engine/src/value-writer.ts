@@ -1,5 +1,5 @@
 // A value travels as JSON. Notes beside it say what JSON has lost, so plain data has no notes and peers that know none can read it.
-import { TransportError } from '../port/transport-error.ts';
+import { TransportError } from '@rserpool/core';
 import { lazyTextOf } from './lazy-fields.ts';
 import { copyRecord, isBuffer, jsonCopy, tagOf, toBase64 } from './value-notes.ts';
 import type { Note, NoteType, Path } from './value-notes.ts';

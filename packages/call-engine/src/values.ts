@@ -1,6 +1,6 @@
 // Inputs, results, items and fields of a state as they travel: JSON, and behind a tab the notes, if there are any.
+import { TransportError } from '@rserpool/core';
 import { textBytes } from '@rserpool/wire';
-import { TransportError } from '../port/transport-error.ts';
 import { addMember, applyNotes, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
 import type { Note } from './value-notes.ts';
 import { ValueWriter } from './value-writer.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { callMessage, readReply, readRequest } from '../../src/calls/call-messages.ts';
-import { shortMessage } from '../../src/calls/short-heads.ts';
-import { encodeValue } from '../../src/calls/values.ts';
+import { callMessage, readReply, readRequest } from '../src/call-messages.ts';
+import { shortMessage } from '../src/short-heads.ts';
+import { encodeValue } from '../src/values.ts';
 
 const head = { type: 'call', id: 7, method: 'add', attempt: 1, received: 0, taken: 0 } as const;
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { CallProgress } from '../../src/calls/server/call-progress.ts';
-import { readResume, resumeText } from '../../src/calls/server/resume.ts';
+import { CallProgress } from '../src/server/call-progress.ts';
+import { readResume, resumeText } from '../src/server/resume.ts';
 
 const progressOf = (count: number, resume: object): CallProgress =>
   new CallProgress({

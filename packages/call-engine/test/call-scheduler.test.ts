@@ -1,7 +1,7 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
-import { CallScheduler } from '../../src/calls/server/call-scheduler.ts';
-import type { Room } from '../../src/calls/server/call-scheduler.ts';
+import { CallScheduler } from '../src/server/call-scheduler.ts';
+import type { Room } from '../src/server/call-scheduler.ts';
 
 test.each([0.9, 2, 10])(
   'at %d times its capacity, a server works only on calls that it answers in time',

@@ -1,7 +1,7 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { expect, test } from 'vitest';
-import { CallerClock } from '../../src/calls/server/caller-clock.ts';
-import { StallWatch } from '../../src/calls/server/stall-watch.ts';
+import { CallerClock } from '../src/server/caller-clock.ts';
+import { StallWatch } from '../src/server/stall-watch.ts';
 
 /** A server that has had one call. A stall advances its clock while no timer expires. */
 function newServer() {

@@ -1,6 +1,6 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import { describe, expect, test } from 'vitest';
-import { CallScheduler } from '../../src/calls/server/call-scheduler.ts';
+import { CallScheduler } from '../src/server/call-scheduler.ts';
 
 const timeoutMs = 10_000;
 

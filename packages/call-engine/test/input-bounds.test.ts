@@ -1,11 +1,11 @@
 import { VirtualClock, VirtualHost } from '@rserpool/world';
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { callMessage, headHeapBytesOf } from '../../src/calls/call-messages.ts';
-import { measureJson, textHeapBytes } from '../../src/calls/json-measure.ts';
-import { MemoryBudget } from '../../src/calls/memory-budget.ts';
-import { CallInput } from '../../src/calls/server/call-input.ts';
-import { decodeText, sortedForm, textOfValue } from '../../src/calls/values.ts';
+import { callMessage, headHeapBytesOf } from '../src/call-messages.ts';
+import { measureJson, textHeapBytes } from '../src/json-measure.ts';
+import { MemoryBudget } from '../src/memory-budget.ts';
+import { CallInput } from '../src/server/call-input.ts';
+import { decodeText, sortedForm, textOfValue } from '../src/values.ts';
 
 const depthOf = (value: unknown): number =>
   typeof value === 'object' && value !== null ? 1 + Math.max(0, ...Object.values(value).map(depthOf)) : 0;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { streamWindow } from '../../src/calls/call-messages.ts';
-import { ItemChecksum } from '../../src/calls/item-checksum.ts';
-import type { ChecksumAlgorithm } from '../../src/calls/item-checksum.ts';
+import { streamWindow } from '../src/call-messages.ts';
+import { ItemChecksum } from '../src/item-checksum.ts';
+import type { ChecksumAlgorithm } from '../src/item-checksum.ts';
 
 function checksumOf(algorithm: ChecksumAlgorithm, ...items: (Uint8Array | string)[]): string {
   const checksum = new ItemChecksum(algorithm, streamWindow);

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { forEachMember } from '../../src/calls/json-members.ts';
+import { forEachMember } from '../src/json-members.ts';
 
 function membersOf(json: string): string[][] {
   const members: string[][] = [];

@@ -1,7 +1,7 @@
 import { textFromBytes } from '@rserpool/wire';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { KeptState } from '../../src/calls/server/kept-state.ts';
+import { KeptState } from '../src/server/kept-state.ts';
 
 /** What the user of a session has: the last whole state, and the last change since then. */
 class User {

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { lazyTextOf } from '../../src/calls/lazy-fields.ts';
-import { FieldMeasures } from '../../src/calls/server/field-measures.ts';
-import { KeptState } from '../../src/calls/server/kept-state.ts';
-import { cookieText, fieldsOf, readCookieText, shapeOf } from '../../src/calls/state-fields.ts';
-import { losslessCodec } from '../../src/calls/value-codec.ts';
+import { lazyTextOf } from '../src/lazy-fields.ts';
+import { FieldMeasures } from '../src/server/field-measures.ts';
+import { KeptState } from '../src/server/kept-state.ts';
+import { cookieText, fieldsOf, readCookieText, shapeOf } from '../src/state-fields.ts';
+import { losslessCodec } from '../src/value-codec.ts';
 
 const large = (text = 'é"]') => ({
   text: text.repeat(400),

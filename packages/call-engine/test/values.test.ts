@@ -2,8 +2,8 @@ import { inspect } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
-import { fieldsOf, shapeOf } from '../../src/calls/state-fields.ts';
-import { decodeText, encodeValue, canonicalForm, forOldClient } from '../../src/calls/values.ts';
+import { fieldsOf, shapeOf } from '../src/state-fields.ts';
+import { decodeText, encodeValue, canonicalForm, forOldClient } from '../src/values.ts';
 import { anyValue } from './any-value.ts';
 
 const travelled = <T>(value: T): T => (decodeText(String(encodeValue([value]))) as [T])[0];

@@ -1,5 +1,5 @@
+import { type RuleTable, type SwitchOptions, rulesOf } from '@rserpool/pool/internal';
 import type { ElementDescription } from '@rserpool/wire';
-import { type RuleTable, rulesOf, type SwitchOptions } from 'rserpool/internal';
 import * as z from 'zod';
 import { parsed, type Setting } from './settings/setting.ts';
 

@@ -1,5 +1,5 @@
+import type { HttpAnswer } from '@rserpool/pool/internal';
 import { collectDefaultMetrics, Registry } from 'prom-client';
-import type { HttpAnswer } from 'rserpool/internal';
 
 /** Answers with the metrics of a registry, and those of the process. */
 export function metricsRoute(registry: Registry): () => Promise<HttpAnswer> {

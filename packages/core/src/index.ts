@@ -58,6 +58,6 @@ export { RegistrarStatistics } from './registrar/registrar-statistics.ts';
 export { IndexedHeap } from './structures/indexed-heap.ts';
 export { SharedPlaces } from './structures/shared-places.ts';
 export { hashOf } from './structures/text-hash.ts';
-export * from './calls/index.ts';
+export { meantName } from './misspelling.ts';
 export * from './timer/back-off.ts';
 export { redactCredentials } from './redact-credentials.ts';

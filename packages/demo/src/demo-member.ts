@@ -1,8 +1,8 @@
 import { once } from 'node:events';
+import { type NetworkOptions, PoolUser, Registrar, preSharedKeyTls } from '@rserpool/pool';
+import { jsonText } from '@rserpool/pool/internal';
 import { fractalPool, PingPongClient, serveFractal, servePingPong } from '@rserpool/services';
 import { poolHandleText } from '@rserpool/wire';
-import { type NetworkOptions, PoolUser, preSharedKeyTls, Registrar } from 'rserpool';
-import { jsonText } from 'rserpool/internal';
 import { type DemoOrder, orderVariable } from './demo-order.ts';
 import { paint } from './painter.ts';
 

@@ -1,4 +1,4 @@
-import { transportNames } from 'rserpool';
+import { transportNames } from '@rserpool/pool';
 import * as z from 'zod';
 
 /** Carries the order to a process of the demo: other users can read a command line, and a file would stay behind. */

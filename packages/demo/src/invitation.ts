@@ -1,4 +1,4 @@
-import { type HostAndPort, hostAndPortText, parseHostAndPort } from 'rserpool/internal';
+import { type HostAndPort, hostAndPortText, parseHostAndPort } from '@rserpool/pool/internal';
 
 /** All that another machine needs to join a demo. */
 export interface Invitation extends HostAndPort {

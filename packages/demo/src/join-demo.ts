@@ -1,9 +1,9 @@
 import type { Association, DownReason } from '@rserpool/core';
+import { type Network, addressText, silent } from '@rserpool/pool';
+import { hostAndPortText } from '@rserpool/pool/internal';
 import { idOf } from '@rserpool/web/cast';
 import type { PoolEvent } from '@rserpool/web/events';
 import type { MessageTransport } from '@rserpool/wire';
-import { addressText, type Network, silent } from 'rserpool';
-import { hostAndPortText } from 'rserpool/internal';
 import { type ComponentObserver, LocalComponent, verbsOf } from './demo-component.ts';
 import { endLimitMs } from './demo-network.ts';
 import type { DemoPool } from './demo-order.ts';

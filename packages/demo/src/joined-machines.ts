@@ -6,11 +6,11 @@ import {
   isLoopback,
   isWildcard,
 } from '@rserpool/core';
+import type { Log } from '@rserpool/pool';
+import { type HostAndPort, hostAndPortText } from '@rserpool/pool/internal';
 import { addressesFor } from '@rserpool/transport';
 import { elementLetters } from '@rserpool/web/cast';
 import type { Verb } from '@rserpool/web/view';
-import type { Log } from 'rserpool';
-import { type HostAndPort, hostAndPortText } from 'rserpool/internal';
 import type { Component, Phase } from './demo-component.ts';
 import { endLimitMs, localElementNames } from './demo-network.ts';
 import type { DemoPool } from './demo-order.ts';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { Association, AssociationHandler, DownReason } from '@rserpool/core';
+import { type Log, Network, preSharedKeyTls } from '@rserpool/pool';
 import { elementLetters } from '@rserpool/web/cast';
 import { printable } from '@rserpool/wire';
-import { type Log, Network, preSharedKeyTls } from 'rserpool';
 import * as z from 'zod';
 import { maxWhyLength, phases } from './demo-component.ts';
 import { poolSchema } from './demo-order.ts';

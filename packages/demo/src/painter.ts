@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
+import type { PoolUser } from '@rserpool/pool';
 import { computeFractal } from '@rserpool/services';
 import { restMs, tilesOf } from '@rserpool/web/pictures';
 import type { FractalParameters } from '@rserpool/wire';
-import type { PoolUser } from 'rserpool';
 
 /** Between the starts of two tiles, so that the load of the elements is known when the next one asks. */
 const staggerMs = 100;

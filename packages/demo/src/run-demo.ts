@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout } from 'node:timers/promises';
+import type { TransportName } from '@rserpool/pool';
+import type { HostAndPort } from '@rserpool/pool/internal';
 import { idOf, nameOf, registrarNames } from '@rserpool/web/cast';
 import type { PoolEvent } from '@rserpool/web/events';
 import type { Deed } from '@rserpool/web/view';
-import type { TransportName } from 'rserpool';
 import { type LivePage, serveLivePage } from '@rserpool/operations/live-page';
-import type { HostAndPort } from 'rserpool/internal';
 import { verbsOf } from './demo-component.ts';
 import { DemoNetwork } from './demo-network.ts';
 import { DemoRecord } from './demo-record.ts';

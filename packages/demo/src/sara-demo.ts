@@ -2,9 +2,9 @@ import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { Registrar, silent } from '@rserpool/pool';
 import { Phone } from '@rserpool/sara';
 import type { PhoneCall } from '@rserpool/sara';
-import { Registrar, silent } from 'rserpool';
 import { DemoProcess } from './demo-process.ts';
 
 const host = '127.0.0.1';

@@ -1,7 +1,7 @@
 // The entry `rserpool/agent`. Nothing that it imports may need a package from npm.
 import type { AgentOptions } from 'node:https';
 import type { Socket } from 'node:net';
-import { RSerPoolError } from 'rserpool';
+import { RSerPoolError } from '@rserpool/pool';
 import { invalid } from './gateway-error.ts';
 import { AgentPool } from './pools/agent-pool.ts';
 import { type BalancedRequestOptions, BalancingAgent, type NodeRequest } from './pools/balancing-agent.ts';

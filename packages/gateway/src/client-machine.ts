@@ -1,5 +1,5 @@
 import { isLoopback } from '@rserpool/core';
-import { type Log, NodeHost, silent } from 'rserpool';
+import { type Log, NodeHost, silent } from '@rserpool/pool';
 
 const host = new NodeHost(silent);
 /** The pools that each log has named. */

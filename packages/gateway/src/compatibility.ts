@@ -1,5 +1,5 @@
 // What proxies, agents, the DNS server and the HTTP API do where releases differ.
-import { type RuleTable, rulesOf, type SwitchOptions } from 'rserpool/internal';
+import { type RuleTable, type SwitchOptions, rulesOf } from '@rserpool/pool/internal';
 import { defaultDrainMs } from './engines/balancer.ts';
 
 interface GatewayRules {

@@ -1,4 +1,4 @@
-import { ErrorCode, RSerPoolError } from 'rserpool';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 
 /** The error for a wrong option or argument. */
 export function invalid(text: string): RSerPoolError {

@@ -1,6 +1,6 @@
 import type { RequestListener, Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { createHttpServer } from 'rserpool/internal';
+import { createHttpServer } from '@rserpool/pool/internal';
 import { type Listener, type ListenOptions, listenStream } from './listener.ts';
 
 /** Of a request or a response. The largest session token has 88 kB. */

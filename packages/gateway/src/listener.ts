@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { lstat, unlink } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { ErrorCode, type Log, RSerPoolError } from 'rserpool';
+import { ErrorCode, type Log, RSerPoolError } from '@rserpool/pool';
 import { addressOf, type HostAndPort } from './engines/server.ts';
 import { invalid, messageOf } from './gateway-error.ts';
 import type { GatewayMetrics } from './metrics.ts';

@@ -3,7 +3,7 @@ import { type AddressInfo, connect, createServer, type Server, type Socket } fro
 import { freePorts } from '@rserpool/testkit';
 import { PoolElement, type Registrar, silent } from 'rserpool';
 import { onTestFinished, vi } from 'vitest';
-import { startRegistrar as startTestRegistrar } from '../../rserpool/test/world.ts';
+import { startRegistrar as startTestRegistrar } from '../../pool/test/world.ts';
 import { FollowedPool, GatewayMetrics } from '../src/index.ts';
 import type { FollowOptions, Listener } from '../src/index.ts';
 

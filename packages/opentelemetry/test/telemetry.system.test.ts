@@ -11,7 +11,7 @@ import { CallError, connect, serve, silent } from 'rserpool';
 import type { Call, Pool } from 'rserpool';
 import { afterAll, afterEach, expect, onTestFinished, test } from 'vitest';
 import { TestProcess } from '../../rserpool/test/process.ts';
-import { startRegistrar } from '../../rserpool/test/world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 import { telemetry } from '../src/index.ts';
 
 const spans = new InMemorySpanExporter();

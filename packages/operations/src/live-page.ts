@@ -2,8 +2,14 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createRequire } from 'node:module';
+import {
+  type HostAndPort,
+  type HttpAnswer,
+  listenHttp,
+  sendAnswer,
+  textAnswer,
+} from '@rserpool/pool/internal';
 import type { Deed, PoolView } from '@rserpool/web/view';
-import { type HostAndPort, type HttpAnswer, listenHttp, sendAnswer, textAnswer } from 'rserpool/internal';
 import * as z from 'zod';
 
 export interface LivePageOptions {

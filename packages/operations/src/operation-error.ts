@@ -1,4 +1,4 @@
-import { type ErrorCode, RSerPoolError } from 'rserpool';
+import { type ErrorCode, RSerPoolError } from '@rserpool/pool';
 
 /** An RSerPoolError whose text the command prints without the code, since its exit code says the same. */
 export class OperationError extends RSerPoolError {

@@ -1,4 +1,4 @@
-import type { Labels, NetworkOptions, PoolUserOptions, ServerState } from 'rserpool';
+import type { Labels, NetworkOptions, PoolUserOptions, ServerState } from '@rserpool/pool';
 
 /** A server as the registrars know it. */
 export interface ListedServer {

@@ -1,17 +1,17 @@
-import { poolHandleText } from '@rserpool/wire';
-import { ErrorCode, RSerPoolError } from 'rserpool';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import {
+  type Checks,
   check,
   checkLabels,
   checkOptions,
-  type Checks,
   clientChecks,
   flag,
   milliseconds,
   networkChecks,
   poolName,
   withClientEnvironment,
-} from 'rserpool/internal';
+} from '@rserpool/pool/internal';
+import { poolHandleText } from '@rserpool/wire';
 import { chosenBy, type DrainOrder, steerServers } from './registrar-view/drain-servers.ts';
 import { type ServerEntry, userAddressText } from './registrar-view/registrar-view.ts';
 import { Registrars } from './registrar-view/registrars.ts';

@@ -7,7 +7,7 @@ import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import { poolHandle } from '@rserpool/wire';
 import { Registrar } from 'rserpool';
 import { expect, onTestFinished, test } from 'vitest';
-import { registrarMetrics } from '../../rserpool/src/http/registrar-metrics.ts';
+import { registrarMetrics } from '../../pool/src/http/registrar-metrics.ts';
 
 const rules = fileURLToPath(new URL('../../../deploy/prometheus-alerts.yaml', import.meta.url));
 const noPromtool = lacks(missingProgram('promtool'));

@@ -2,7 +2,7 @@ import { Registrars } from '@rserpool/operations';
 import { builtRelease } from '@rserpool/testkit/releases';
 import { PoolElement, type PoolElementOptions, PoolUser, Registrar, silent } from 'rserpool';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { registrarMetrics } from '../../rserpool/src/http/registrar-metrics.ts';
+import { registrarMetrics } from '../../pool/src/http/registrar-metrics.ts';
 import { CliProcess, endAll } from '@rserpool/testkit/cli-process';
 import { runHere } from '../../cli/test/run-here.ts';
 

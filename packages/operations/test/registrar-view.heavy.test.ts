@@ -6,7 +6,7 @@ import { drainServers } from '../src/operations.ts';
 import { EnrpClient } from '../src/registrar-view/enrp-client.ts';
 import { readRegistrar } from '../src/registrar-view/read-registrar.ts';
 import { jsonText } from '../../cli/src/output/output.ts';
-import { stateJson } from '../../rserpool/src/http/state-json.ts';
+import { stateJson } from '../../pool/src/http/state-json.ts';
 
 const network = await Network.open({});
 const { host } = network;

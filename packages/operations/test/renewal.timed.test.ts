@@ -14,7 +14,7 @@ import {
 } from 'rserpool';
 import type { PoolElementOptions, ServedSession } from 'rserpool';
 import { describe, test as plainTest } from 'vitest';
-import { registrarMetrics } from '../../rserpool/src/http/registrar-metrics.ts';
+import { registrarMetrics } from '../../pool/src/http/registrar-metrics.ts';
 import { noOpenssl, TestAuthority } from '../../cli/test/test-certificates.ts';
 import { TestKeys } from './test-keys.ts';
 

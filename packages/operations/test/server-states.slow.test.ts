@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import * as current from 'rserpool';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { noOpenssl, TestAuthority } from '../../cli/test/test-certificates.ts';
-import { NodeHost } from '../../rserpool/src/network/node-host.ts';
+import { NodeHost } from '../../pool/src/network/node-host.ts';
 import { oldLibrary } from '../../rserpool/test/old-library.ts';
 import { drainServers, resumeServers } from '../src/operations.ts';
 

@@ -12,7 +12,7 @@ import {
 } from 'rserpool';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { runHere } from '../../cli/test/run-here.ts';
-import { stateJson } from '../../rserpool/src/http/state-json.ts';
+import { stateJson } from '../../pool/src/http/state-json.ts';
 import { drainServers, listServers, resumeServers } from '../src/operations.ts';
 import { Registrars } from '../src/registrar-view/registrars.ts';
 import { TestKeys } from './test-keys.ts';

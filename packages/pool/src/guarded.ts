@@ -1,9 +1,9 @@
 // Callbacks of the application run inside engines and timers, where an exception would end the process.
 import { types } from 'node:util';
 import { isLimitedLog } from '@rserpool/transport';
-import { consoleLog } from '../log.ts';
-import type { Log } from '../log.ts';
-import { formatThrown } from '../format-thrown.ts';
+import { consoleLog } from './log.ts';
+import type { Log } from './log.ts';
+import { formatThrown } from './format-thrown.ts';
 
 /** Logs what a callback throws, or rejects with. @param name as the application knows it */
 export function guarded<Args extends unknown[], Result>(

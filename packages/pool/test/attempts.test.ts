@@ -3,7 +3,7 @@ import { poolHandle } from '@rserpool/wire';
 import type { AsapMessage, MessageTransport } from '@rserpool/wire';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { denialCause } from '../../core/src/access/denial.ts';
-import { ElementAttempts } from '../src/client/element-attempts.ts';
+import { ElementAttempts } from '../src/pool-user/element-attempts.ts';
 import { preSharedKeyTls } from '../src/index.ts';
 import { Network, type NetworkOptions } from '../src/network/network.ts';
 import { RegistrarAttempts } from '../src/network/registrar-attempts.ts';

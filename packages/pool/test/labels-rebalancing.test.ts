@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { userOfEquals } from '../src/server/recommendations.ts';
+import { userOfEquals } from '../src/pool-element/recommendations.ts';
 import { echo, startElement, startRegistrar } from './world.ts';
 
 test('a server compares its load only with servers that have its labels, on any host', async () => {

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, vi } from 'vitest';
 import { testInterruptedUpload, testPrograms } from './message-programs.ts';
-import { oldLibrary } from './old-library.ts';
+import { oldLibrary } from '../../rserpool/test/old-library.ts';
 
 const sctp = { transport: 'sctp-udp' } as const;
 const released = () => oldLibrary('a936db05');

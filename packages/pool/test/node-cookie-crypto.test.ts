@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nodeCookieCrypto } from '../src/server/node-cookie-crypto.ts';
+import { nodeCookieCrypto } from '../src/pool-element/node-cookie-crypto.ts';
 
 const bytes = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'));
 const text = (characters: string): Uint8Array => new TextEncoder().encode(characters);

@@ -2,10 +2,10 @@ import { until } from '@rserpool/testkit/until';
 import { expect, test, vi } from 'vitest';
 import { PoolElement, PoolUser, Registrar, silent } from '../src/index.ts';
 import type { Policy, PoolElementOptions } from '../src/index.ts';
-import { poolElementChecks } from '../src/server/pool-element-options.ts';
-import { poolUserChecks } from '../src/client/pool-user.ts';
+import { poolElementChecks } from '../src/pool-element/pool-element-options.ts';
+import { poolUserChecks } from '../src/pool-user/pool-user.ts';
 import { registrarChecks } from '../src/registrar/registrar.ts';
-import { sessionChecks } from '../src/client/session-options.ts';
+import { sessionChecks } from '../src/pool-user/session-options.ts';
 import { echo, newUser, startElement, startRegistrar } from './world.ts';
 
 const serve = (): void => undefined;

@@ -8,8 +8,9 @@ export class TestProcess {
   /** The signal or code that ended it. */
   readonly ended: Promise<NodeJS.Signals | number | null>;
 
-  constructor(name: string, options: unknown) {
-    const program = fileURLToPath(new URL(`processes/${name}.mjs`, import.meta.url));
+  /** @param base the URL of a file beside the folder `processes` */
+  constructor(name: string, options: unknown, base = import.meta.url) {
+    const program = fileURLToPath(new URL(`processes/${name}.mjs`, base));
     this.#child = new Subprocess([process.execPath, program, JSON.stringify(options)], { name });
     this.ended = this.#child.ended.then(({ code, signal }) => signal ?? code);
     onTestFinished(() => this.#child.kill('SIGKILL'));

@@ -4,7 +4,7 @@ import type { CookieOrder, SealedCookiesOptions } from '@rserpool/core';
 import { poolHandle, poolHandleFromBytes } from '@rserpool/wire';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { nodeCookieCrypto } from '../src/server/node-cookie-crypto.ts';
+import { nodeCookieCrypto } from '../src/pool-element/node-cookie-crypto.ts';
 
 const pool = poolHandle('PingPongPool');
 const poolKey = new Uint8Array(32).fill(0x5a);

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../src/index.ts';
 import type { ServedSession } from '../src/index.ts';
-import { oldLibrary } from './old-library.ts';
+import { oldLibrary } from '../../rserpool/test/old-library.ts';
 import { startRegistrar } from './world.ts';
 
 const libraries = { old: await oldLibrary(), current };

@@ -1,5 +1,5 @@
 // `rserpool/browser`: calls from a web page, to a `handler` or through `rserpool gateway`. It needs only `fetch`, and a test keeps it small.
-import { decodeText } from '@rserpool/core';
+import { decodeText } from '@rserpool/call-engine';
 import { answerOf } from './browser/call-answer.ts';
 import { CallGroup } from './browser/call-group.ts';
 import {

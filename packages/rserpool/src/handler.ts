@@ -1,9 +1,22 @@
 // `rserpool/handler`: serves `rserpool/browser` from a route of the application, without a registrar or a gateway.
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
+import {
+  check,
+  checkOptions,
+  consoleLog,
+  guardedLog,
+  isEmptyGuard,
+  listOf,
+  pick,
+  poolName,
+  text,
+} from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
 import { NodeHost } from '@rserpool/transport';
 import type { ApiTag } from './calls/api-tag.ts';
 import { backgroundContext } from './calls/background-context.ts';
 import { strictRules } from './calls/call-rules.ts';
-import { guardedLog } from './calls/guarded.ts';
 import { Handlers } from './calls/server/handlers.ts';
 import { schedulerOf } from './calls/server/scheduler-of.ts';
 import { serveChecks } from './calls/server/serve-options.ts';
@@ -17,16 +30,10 @@ import type {
 } from './calls/server/serve-types.ts';
 import { StateKeys, digest } from './calls/server/state-keys.ts';
 import { journalCiphers } from './calls/server/steps/journal-ciphers.ts';
-import { consoleLog } from './log.ts';
-import type { Log } from './log.ts';
-import { check, checkOptions, listOf, pick, poolName, text } from './options/check-options.ts';
-import type { Checks } from './options/check-options.ts';
-import { isEmptyGuard } from './options/variables.ts';
 import { Callers } from './relay/callers.ts';
 import { localClient } from './relay/local-pool.ts';
 import { readOrigin } from './relay/origins.ts';
 import { webRoute } from './relay/web-route.ts';
-import { ErrorCode, RSerPoolError } from './rserpool-error.ts';
 
 export { CallError } from './calls/call-error.ts';
 export type { Call } from './calls/call-types.ts';

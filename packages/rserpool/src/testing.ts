@@ -1,15 +1,14 @@
 // `rserpool/testing`: a pool for an application's own tests.
 import { randomBytes } from 'node:crypto';
+import { Registrar } from '@rserpool/pool';
+import type { PoolElement } from '@rserpool/pool';
+import { compatibilityOf, flag } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
 import { connect } from './calls/client/connect.ts';
 import type { ConnectOptions, Pool } from './calls/client/connect.ts';
 import type { ServeOptions } from './calls/server/serve-options.ts';
 import type { Checked, CheckedOptions, ContextOf } from './calls/server/serve-types.ts';
 import { startServer } from './calls/server/serve.ts';
-import { flag } from './options/check-options.ts';
-import { compatibilityOf } from './options/environment.ts';
-import type { PoolElement } from './server/pool-element.ts';
-import { Registrar } from './registrar/registrar.ts';
 
 /** Options of {@link testPool}, which include those of `serve`. */
 export interface TestPoolOptions<H = object, Context = never> extends ServeOptions<H, Context> {

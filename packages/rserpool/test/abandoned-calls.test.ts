@@ -2,8 +2,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, test, vi } from 'vitest';
 import type { Call } from '../src/index.ts';
-import { consoleLog } from '../src/log.ts';
-import { deferred } from '../src/waiting.ts';
+import { consoleLog } from '../../pool/src/log.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { errorOf, recordingLog, servedOrder } from './step-support.ts';
 import { appOf } from './web-app.ts';
 

@@ -9,11 +9,11 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { silent } from '../src/index.ts';
 import type { Call, ServedSession } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, servedPool } from './calls-world.ts';
 import { ContextAudit, users } from './context-audit.ts';
 import { appOf, key, url } from './web-app.ts';
-import { ask, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, newUser, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 const patient = { timeoutMs: Infinity, silenceTimeoutMs: 60_000 };
 

@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import { expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call, ItemMapper, ServerHook } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 
 const numbers = {

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve } from '../src/index.ts';
-import { newUser, startRegistrar } from './world.ts';
+import { newUser, startRegistrar } from '../../pool/test/world.ts';
 
 const hello = { type: 'hello', session: 'x', hasState: true, state: 0, workingMs: 1_000 };
 const call = { type: 'call', id: 1, method: 'add', attempt: 1, received: 0, taken: 0 };

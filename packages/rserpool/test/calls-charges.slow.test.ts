@@ -6,7 +6,7 @@ import { CallError, connect, serve, silent } from '../src/index.ts';
 import type { Call, ClientHook, Pool, PoolElement, ServerHook } from '../src/index.ts';
 import { FirstCart, Ledger, LocalCart, SecondCart, migrate, textOf } from './calls-charges-shop.ts';
 import type { Meta, Method, Outside, StreamPlan } from './calls-charges-shop.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 /** A program starts about five servers, so fewer are drawn than for other properties. */
 const numRuns = Math.ceil((fc.readConfigureGlobal().numRuns ?? 100) / 4);

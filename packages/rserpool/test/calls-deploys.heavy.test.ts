@@ -1,9 +1,9 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, saveSession, serve, silent } from '../src/index.ts';
 import type { Call, PoolElement, ServeOptions } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 /** A pool with one server for each version of a service. */
 async function servedVersions<H extends object>(...versions: object[]) {

@@ -2,7 +2,7 @@ import { until } from '@rserpool/testkit/until';
 import { onTestFinished, expect, test } from 'vitest';
 import { connect } from '../src/index.ts';
 import { TestProcess } from './process.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 interface Sum {
   readonly apples: number;

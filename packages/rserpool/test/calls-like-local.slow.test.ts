@@ -5,7 +5,7 @@ import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { anyValue } from '../../core/test/calls/any-value.ts';
+import { anyValue } from '../../call-engine/test/any-value.ts';
 import { CallError, silent } from '../src/index.ts';
 import type { ClientHook, ServerHook } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
-import { stateKeys } from '../src/server/state-key-text.ts';
+import { stateKeys } from '../../pool/src/pool-element/state-key-text.ts';
 import { saveSession } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
 import { failureOf, servedPool } from './calls-world.ts';
-import { ignoreStalls } from './world.ts';
+import { ignoreStalls } from '../../pool/test/world.ts';
 
 class Cart {
   id = randomUUID();

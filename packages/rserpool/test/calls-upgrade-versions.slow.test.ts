@@ -5,7 +5,7 @@ import * as current from '../src/index.ts';
 import type { Call, Pool, PoolElement, ServeOptions } from '../src/index.ts';
 import { all, failureOf } from './calls-world.ts';
 import { oldLibrary } from './old-library.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 const libraries = { first: await oldLibrary(), old: await oldLibrary('1cb8fd47'), new: current };
 type Version = keyof typeof libraries;

@@ -5,7 +5,7 @@ import * as current from '../src/index.ts';
 import type { Call, PoolElement } from '../src/index.ts';
 import { all, failureOf } from './calls-world.ts';
 import { oldLibrary } from './old-library.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 const old = await oldLibrary();
 const libraries = { old, current };

@@ -1,7 +1,7 @@
 import { onTestFinished } from 'vitest';
 import { CallError, connect, serve, silent } from '../src/index.ts';
 import type { ConnectOptions, Pool, PoolElement, ServeOptions } from '../src/index.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 type Options = ServeOptions<object, unknown>;
 

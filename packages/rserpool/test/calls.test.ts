@@ -3,7 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
 import { CallError, connect, serve } from '../src/index.ts';
 import type { Call, ConnectOptions, Pool, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
-import { ignoreStalls, startRegistrar, timeoutsByHand } from './world.ts';
+import { ignoreStalls, startRegistrar, timeoutsByHand } from '../../pool/test/world.ts';
 
 const seconds = (count: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, 1_000 * count));

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call, ClientHook } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 import { until } from '@rserpool/testkit/until';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { describe, expect, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call, ClientHook } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { servedPool } from './calls-world.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 

@@ -1,11 +1,11 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
-import { listenAddressFor } from '../src/server/element-addresses.ts';
+import { listenAddressFor } from '../../pool/src/pool-element/element-addresses.ts';
 import { serve, silent } from '../src/index.ts';
-import { meantName } from '../src/options/misspelling.ts';
-import { poolElementChecks } from '../src/server/pool-element-options.ts';
-import { poolUserChecks } from '../src/client/pool-user.ts';
-import { registrarChecks } from '../src/registrar/registrar.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { meantName } from '../../core/src/misspelling.ts';
+import { poolElementChecks } from '../../pool/src/pool-element/pool-element-options.ts';
+import { poolUserChecks } from '../../pool/src/pool-user/pool-user.ts';
+import { registrarChecks } from '../../pool/src/registrar/registrar.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 const warnings = () => vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined).mock.calls;
 afterEach(() => vi.restoreAllMocks());

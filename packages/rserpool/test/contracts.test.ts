@@ -3,7 +3,7 @@ import { expect, expectTypeOf, onTestFinished, test } from 'vitest';
 import { z } from 'zod';
 import { connect, serve } from '../src/index.ts';
 import type { StandardSchema } from '../src/index.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 class Order {
   apples = 0;

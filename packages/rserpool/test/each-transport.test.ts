@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { connect, preSharedKeyTls, serve, silent } from '../src/index.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 class Order {
   apples = 0;

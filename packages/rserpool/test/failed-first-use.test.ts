@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { PoolUser, Registrar, connect, serve, silent } from '../src/index.ts';
-import { patientTimers } from './world.ts';
+import { patientTimers } from '../../pool/test/world.ts';
 
 const api = { double: (number: number) => 2 * number };
 

@@ -2,7 +2,7 @@ import { connect } from 'rserpool/browser';
 import { handler } from 'rserpool/handler';
 import type { Call, HandlerOptions } from 'rserpool/handler';
 import { expect, test } from 'vitest';
-import { logLine } from '../src/log.ts';
+import { logLine } from '../../pool/src/log.ts';
 
 type Options = Pick<HandlerOptions, 'callerHeaders' | 'forwardHeaders' | 'owner'>;
 

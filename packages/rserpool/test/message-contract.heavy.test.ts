@@ -11,7 +11,7 @@ import type {
   ServedSession,
   Session,
 } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 async function startPool(
   serve: (session: ServedSession) => void | Promise<void>,

@@ -4,8 +4,8 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
 import type { ServedSession } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
-import type { ElementOptions } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from '../../pool/test/world.ts';
+import type { ElementOptions } from '../../pool/test/world.ts';
 
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, index) => index);
 

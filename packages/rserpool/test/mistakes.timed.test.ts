@@ -3,7 +3,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { PoolElement, PoolUser, connect, logLine, serve } from '../src/index.ts';
 import type { ConnectOptions, Log, PoolElementOptions, PoolUserOptions, ServeOptions } from '../src/index.ts';
-import { echo, startElement, startRegistrar } from './world.ts';
+import { echo, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 /** The code on the page is the code that runs. */
 const mistakes: readonly (readonly [title: string, code: string])[] = [

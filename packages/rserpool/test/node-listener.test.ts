@@ -7,7 +7,7 @@ import { until } from '@rserpool/testkit/until';
 import { connect } from 'rserpool/browser';
 import { nodeListener } from 'rserpool/handler';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import * as logModule from '../src/log.ts';
+import * as logModule from '../../pool/src/log.ts';
 
 type Handle = (request: Request) => unknown;
 

@@ -3,7 +3,7 @@ import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 test('sessions, calls, resolve and watch find servers that only another registrar lists', async () => {
   const home = await startRegistrar();

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { unfinished } from 'rserpool/browser';
 import { type Call, handler } from 'rserpool/handler';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { appOf, failureOf, itemsOf, key, type Send, World } from './web-app.ts';
 
 const service = {

@@ -1,6 +1,6 @@
 import { clearSession } from 'rserpool/browser';
 import { expect, test } from 'vitest';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { appOf, failureOf, itemsOf, Store, type Send } from './web-app.ts';
 
 /** One tab's `localStorage`. Tabs share the data, but not the object. */

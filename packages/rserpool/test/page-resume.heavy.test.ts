@@ -1,7 +1,7 @@
 import { clearSession, unfinished } from 'rserpool/browser';
 import type { Call } from 'rserpool/handler';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { appOf, failureOf, itemsOf, type World } from './web-app.ts';
 
 /** A session whose checkout has failed at the charge. */

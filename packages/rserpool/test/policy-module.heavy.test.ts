@@ -4,8 +4,8 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
 import type { Log, PolicyMember, PolicyModule, Registrar, ServeOptions } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
-import { deferred } from '../src/waiting.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { deferred } from '../../pool/src/waiting.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 const bytesOf = ({ policy }: Pick<PolicyMember, 'policy'>): number[] =>
   policy.name === 'other' ? [...policy.data] : [];

@@ -4,8 +4,8 @@ import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { connect, PoolElement, Registrar, serve, silent } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
-import { echo, startElement, startRegistrar } from './world.ts';
+import { deferred } from '../../pool/src/waiting.ts';
+import { echo, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 const anyPort = '127.0.0.1:0';
 const element = { serve: echo(''), log: silent, transport: 'tcp' } as const;
@@ -111,8 +111,8 @@ test('a copy of the library, as a reload makes one, shares the address', async (
   const probes = await freeAddress();
   await startRegistrar({ probes });
   vi.resetModules();
-  const copy = await import('../src/http/probe-endpoint.ts');
-  const { MetricRegistry } = await import('../src/http/metric-registry.ts');
+  const copy = await import('../../pool/src/http/probe-endpoint.ts');
+  const { MetricRegistry } = await import('../../pool/src/http/metric-registry.ts');
   const registry = new MetricRegistry('copy_', () => ({}));
   registry.add('gauge', 'answer', 'From the copy', () => 42);
   const endpoint = await copy.openProbes({ probes }, silent, () => ({

@@ -3,9 +3,9 @@ import { Readable } from 'node:stream';
 import { onTestFinished } from 'vitest';
 import type * as current from '../src/index.ts';
 import type { PoolElement, ServeOptions, ServerHook } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all } from './calls-world.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 /** A release, and the options that all its parts get. */
 export interface Side {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { RecentCalls } from '../src/http/recent-calls.ts';
+import { RecentCalls } from '../src/calls/server/recent-calls.ts';
 
 test('a server tells its errors and latency when they change, and forgets them after an idle minute', () => {
   vi.useFakeTimers();

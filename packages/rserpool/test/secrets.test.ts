@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { connect as connectBrowser } from 'rserpool/browser';
 import { handler } from 'rserpool/handler';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { formatThrown } from '../src/format-thrown.ts';
+import { formatThrown } from '../../pool/src/format-thrown.ts';
 import { connect, PoolElement, PoolUser, Registrar, saveSession, serve } from '../src/index.ts';
 import type { Call, Log } from '../src/index.ts';
 import { servedPool } from './calls-world.ts';

@@ -5,7 +5,7 @@ import { idText } from '@rserpool/wire';
 import { expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call, PoolElement } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 
 const probes = '127.0.0.1:0';

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
 import type { Call, PoolElement, Registrar, ServeOptions } from '../src/index.ts';
 import { surplus } from '../src/calls/server/balance.ts';
-import { newUser, startRegistrar } from './world.ts';
+import { newUser, startRegistrar } from '../../pool/test/world.ts';
 
 class Counter {
   count = 0;

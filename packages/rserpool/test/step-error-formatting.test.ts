@@ -2,7 +2,7 @@
 import { format, inspect } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { CallError } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 
 const spread = (value: object): object => ({ ...value });

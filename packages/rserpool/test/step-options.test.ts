@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { CallError } from '../src/index.ts';
 import type { Call, Step, StepOptions } from '../src/index.ts';
-import { never } from '../src/waiting.ts';
+import { never } from '../../pool/src/waiting.ts';
 import { all, servedPool } from './calls-world.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 

@@ -3,7 +3,7 @@ import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { CallError, silent } from '../src/index.ts';
 import type { Call, ClientHook } from '../src/index.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, servedPool } from './calls-world.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 import { appOf } from './web-app.ts';

@@ -5,12 +5,12 @@ import pLimit from 'p-limit';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { connect } from '../src/index.ts';
 import type { Call } from '../src/index.ts';
-import { deferred, never } from '../src/waiting.ts';
+import { deferred, never } from '../../pool/src/waiting.ts';
 import { servedPool } from './calls-world.ts';
 import { TestProcess } from './process.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 import { appOf } from './web-app.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 const timeoutMs = 3_000;
 const client = { timeoutMs, silenceTimeoutMs: 60_000 };

@@ -5,7 +5,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { silent } from '../src/index.ts';
 import type { Call, ServerHook } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, servedPool } from './calls-world.ts';
 import { errorOf, servedOrder, unavailable } from './step-support.ts';
 

@@ -4,7 +4,7 @@ import { Socket } from 'node:net';
 import { expect, test, vi } from 'vitest';
 import { type Call, silent } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { servedPool } from './calls-world.ts';
 
 test("an option 'stream' keeps its default beside another object's method of that name", async () => {

@@ -5,7 +5,7 @@ import { describe, expect, test, vi } from 'vitest';
 import { CallError, silent } from '../src/index.ts';
 import type { Call, ServerHook } from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
-import { deferred } from '../src/waiting.ts';
+import { deferred } from '../../pool/src/waiting.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 
 const never = new Promise<never>(() => undefined);

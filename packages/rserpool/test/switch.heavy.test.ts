@@ -6,7 +6,7 @@ import * as current from '../src/index.ts';
 import { testPool } from '../src/testing.ts';
 import { all, failureOf, servedPool } from './calls-world.ts';
 import { Money, seeHooks, seeStreams } from './program-of-0.1.ts';
-import { newUser, startRegistrar } from './world.ts';
+import { newUser, startRegistrar } from '../../pool/test/world.ts';
 
 const earlier = { compatibility: '0.1' } as const;
 const switched = { library: current, options: earlier };

@@ -2,7 +2,7 @@ import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { expect, onTestFinished, test } from 'vitest';
 import { connect, serve, silent } from '../src/index.ts';
-import { ask, echo, newUser, startElement, startRegistrar } from './world.ts';
+import { ask, echo, newUser, startElement, startRegistrar } from '../../pool/test/world.ts';
 
 test('calls, sessions and watch keep their servers when a registrar returns without them', async () => {
   const first = await startRegistrar({ asap: `127.0.0.1:${String(await freePorts(1))}` });

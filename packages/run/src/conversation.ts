@@ -1,6 +1,6 @@
+import type { ApplicationMessage, SendOptions } from '@rserpool/pool';
 import { decodeScripting, encodeScripting, scriptingPpid } from '@rserpool/wire';
 import type { ScriptingMessage } from '@rserpool/wire';
-import type { ApplicationMessage, SendOptions } from 'rserpool';
 import * as z from 'zod';
 
 /*

@@ -1,4 +1,4 @@
-import { ErrorCode, RSerPoolError } from 'rserpool';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 
 export const messageOf = (thrown: unknown): string =>
   thrown instanceof Error ? thrown.message : String(thrown);

@@ -1,7 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { ErrorCode, RSerPoolError } from 'rserpool';
-import type { PoolUser, PoolUserOptions } from 'rserpool';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import type { PoolUser, PoolUserOptions } from '@rserpool/pool';
 import type { CommandLine } from './client/command-line.ts';
 import { readEnvironment } from './client/environment.ts';
 import { Here } from './client/here.ts';

@@ -1,4 +1,4 @@
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 
 export function messageOf(thrown: unknown): string {
   return thrown instanceof Error ? thrown.message : String(thrown);

@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import type { PolicyModule } from 'rserpool';
-import { assertPolicyModule, describeThrown, isPolicyDefinition, policyExportsOf } from 'rserpool/internal';
+import { describeThrown } from '@rserpool/core';
+import type { PolicyModule } from '@rserpool/pool';
+import { assertPolicyModule, isPolicyDefinition, policyExportsOf } from '@rserpool/pool/internal';
 import { makePolicy, readPolicySource } from './policy-parameters.ts';
 
 /**

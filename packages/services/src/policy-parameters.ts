@@ -1,4 +1,4 @@
-import { meantName } from 'rserpool/internal';
+import { meantName } from '@rserpool/core';
 
 /** `./mine.mjs:choices=2:sticky=true`, as `--policy-module` and the simulator take a policy. */
 export interface PolicySource {

@@ -1,6 +1,6 @@
-import type { PolicyModule, PoolElementOptions } from 'rserpool';
-import { type Log, PoolElement, type Policy, type ServedSession } from 'rserpool';
-import { consoleLog, PolicyReporter } from 'rserpool/internal';
+import { type Log, type Policy, PoolElement, type ServedSession } from '@rserpool/pool';
+import type { PolicyModule, PoolElementOptions } from '@rserpool/pool';
+import { PolicyReporter, consoleLog } from '@rserpool/pool/internal';
 
 /** Options of every service. */
 export type ServiceOptions = Omit<PoolElementOptions, 'pool' | 'serve' | 'maxSessions' | 'capacity'> & {

@@ -1,7 +1,7 @@
 import { PoolElement, type PoolElementOptions, PoolUser, type Registrar } from 'rserpool';
 import { afterEach } from 'vitest';
 
-export { startRegistrar } from '../../rserpool/test/world.ts';
+export { startRegistrar } from '../../pool/test/world.ts';
 
 const endings: (() => Promise<unknown>)[] = [];
 

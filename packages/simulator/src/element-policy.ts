@@ -1,5 +1,5 @@
 import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
-import { reportedPolicy } from 'rserpool/internal';
+import { reportedPolicy } from '@rserpool/pool/internal';
 import type { ElementStatus } from '@rserpool/services/calcapp';
 import { policyValues } from '@rserpool/wire';
 import type { Policy } from '@rserpool/wire';

@@ -9,6 +9,8 @@ const packed: Readonly<Record<string, string>> = {
   rserpool: 'rserpool/dist/index.js',
   'packages/rserpool/src/index.ts': 'rserpool/dist/index.js',
   'packages/rserpool/src/rserpool-error.ts': 'rserpool/dist/index.js', // so that inner sources throw the same class
+  '@rserpool/pool': 'rserpool/dist/index.js',
+  'packages/pool/src/rserpool-error.ts': 'rserpool/dist/index.js',
   'packages/rserpool/src/testing.ts': 'rserpool/dist/testing.js',
   'rserpool/testing': 'rserpool/dist/testing.js',
   'rserpool/handler': 'rserpool/dist/handler.js',
@@ -21,7 +23,9 @@ const packed: Readonly<Record<string, string>> = {
 
 /** Inner sources that have moved since a release. */
 const moved: Readonly<Record<string, string>> = {
-  'packages/rserpool/src/session.ts': 'packages/rserpool/src/client/session-options.ts',
+  'packages/rserpool/src/session.ts': 'packages/pool/src/pool-user/session-options.ts',
+  'packages/rserpool/src/misspelling.ts': 'packages/core/src/misspelling.ts',
+  'packages/rserpool/src/calls/state-keys.ts': 'packages/pool/src/pool-element/state-key-text.ts',
   'packages/cli/src/server-check.ts': 'packages/gateway/src/register/server-check.ts',
   'packages/run/src/client/run-jobs.ts': 'packages/run/src/client/pool-run.ts',
   'packages/cli/src/component-status/status-receiver.ts':
@@ -32,12 +36,29 @@ const moved: Readonly<Record<string, string>> = {
     'packages/operations/src/registrar-view/read-registrar.ts',
 };
 
-/** Where a source is today. One that `moved` does not name may have gone into a folder beside it. */
+/** The folders to which the sources of a release's folder may have gone, the inner folders first. */
+const movedFolders: readonly (readonly [from: string, to: string])[] = [
+  ['packages/core/src/calls/', 'packages/call-engine/src/'],
+  ['packages/rserpool/src/server/', 'packages/pool/src/pool-element/'],
+  ['packages/rserpool/src/client/', 'packages/pool/src/pool-user/'],
+  ['packages/rserpool/src/', 'packages/pool/src/'],
+];
+
+/** A file, and those of its name in the folders beside it. */
+function placesNear(file: string): string[] {
+  const folders = existsSync(dirname(file)) ? readdirSync(dirname(file)) : [];
+  return [file, ...folders.map((folder) => join(dirname(file), folder, basename(file)))];
+}
+
+/** Where a source is today. One that `moved` does not name may have gone to another package, or into a folder beside it. */
 function todaysFile(path: string): string {
-  const file = join(repository, moved[path] ?? path);
-  if (existsSync(file) || !existsSync(dirname(file))) return file;
-  const below = readdirSync(dirname(file)).map((folder) => join(dirname(file), folder, basename(file)));
-  return below.find((candidate) => existsSync(candidate)) ?? file;
+  const inOtherFolders = movedFolders.flatMap(([from, to]) =>
+    path.startsWith(from) ? path.replace(from, to) : [],
+  );
+  const candidates = [moved[path] ?? path, ...inOtherFolders].flatMap((each) =>
+    placesNear(join(repository, each)),
+  );
+  return candidates.find((candidate) => existsSync(candidate)) ?? join(repository, path);
 }
 
 /** Inner sources, which no packed file exports, come from this work tree. They too get the packed library. */

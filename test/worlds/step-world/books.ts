@@ -1,4 +1,5 @@
-import type { Host, PendingCall } from '@rserpool/core';
+import type { PendingCall } from '@rserpool/call-engine';
+import type { Host } from '@rserpool/core';
 import { Draw } from '@rserpool/testkit';
 import type { PoolWorld } from '@rserpool/world';
 

@@ -1,6 +1,7 @@
 // What `serve` and `connect` put together, on the hosts of a virtual world.
-import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
-import type { JournalCipher } from '@rserpool/core';
+import { CallScheduler, CallServer } from '@rserpool/call-engine';
+import type { JournalCipher } from '@rserpool/call-engine';
+import { ServedSession, plainCookies } from '@rserpool/core';
 import type { ElementService, ServiceContext, UserProcess } from '@rserpool/world';
 import { strictRules } from '../../../packages/rserpool/src/calls/call-rules.ts';
 import type { CallingPool } from '../../../packages/rserpool/src/calls/client/calling-pool.ts';

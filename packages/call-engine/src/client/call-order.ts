@@ -1,7 +1,6 @@
 // What an application and the client's engine tell each other of a call.
-import type { ExecutionContext } from '../../port/execution-context.ts';
-import type { SessionElement } from '../../session/element-connection.ts';
-import type { FailoverReason } from '../../session/session-handler.ts';
+import type { FailoverReason, SessionElement } from '@rserpool/core';
+import type { ExecutionContext } from '@rserpool/core/internal';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, PageRouting } from '../call-messages.ts';
 import type { KeyOrder } from '../server/key-scheme.ts';

@@ -1,7 +1,7 @@
 // Longer than most files, because it is one state machine: its invariants can only be checked in one place.
-import { runInContext } from '../../port/execution-context.ts';
-import { TransportError } from '../../port/transport-error.ts';
-import type { FailoverReason } from '../../session/session-handler.ts';
+import { TransportError } from '@rserpool/core';
+import type { FailoverReason } from '@rserpool/core';
+import { runInContext } from '@rserpool/core/internal';
 import { callFailures, failureOf, noAnswerText } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';
 import { versionWith } from '../call-versions.ts';

@@ -1,5 +1,4 @@
-import type { FailoverCompleted } from '../../session/session-handler.ts';
-import type { SessionEngineOptions } from '../../session/session-options.ts';
+import type { FailoverCompleted, SessionEngineOptions } from '@rserpool/core';
 
 export interface CallClientOptions extends Pick<
   SessionEngineOptions,

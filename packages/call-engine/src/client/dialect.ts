@@ -1,4 +1,4 @@
-import type { Message } from '../../port/association.ts';
+import type { Message } from '@rserpool/core';
 import { callMessage } from '../call-messages.ts';
 import type { CallReply, CallRequest, Received, Welcome } from '../call-messages.ts';
 import { version2Server } from '../compatibility/version-2-server.ts';

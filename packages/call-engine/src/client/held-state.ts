@@ -1,4 +1,4 @@
-import { isChangeOf, join } from '../../session/sealed-cookie-format.ts';
+import { isChangeOf, join } from '@rserpool/core/internal';
 import type { Answer, Received } from '../call-messages.ts';
 import { historyNameOf } from '../history-name.ts';
 import { HeldJournal } from './held-journal.ts';

@@ -1,16 +1,13 @@
-import type { AsapError, AsapMessage, SessionHello } from '@rserpool/wire';
-import type { Association, Message } from '../../port/association.ts';
-import { ControlChannel } from '../../session/control-channel.ts';
-import type { SessionElement } from '../../session/element-connection.ts';
-import type { SelectedElement } from '../../session/element-selector.ts';
-import type { FailoverReason } from '../../session/session-handler.ts';
+import type { Association, FailoverReason, Message, SelectedElement, SessionElement } from '@rserpool/core';
 import {
+  ControlChannel,
   isRejection,
   isWantedElement,
   logWrongPool,
   noticeMessage,
   noticesOf,
-} from '../../session/session-notices.ts';
+} from '@rserpool/core/internal';
+import type { AsapError, AsapMessage, SessionHello } from '@rserpool/wire';
 import type { CallClientOptions } from './client-options.ts';
 
 interface ControlledLink {

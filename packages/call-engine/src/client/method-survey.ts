@@ -1,5 +1,4 @@
-import type { Timer } from '../../port/host.ts';
-import type { SelectedElement } from '../../session/element-selector.ts';
+import type { SelectedElement, Timer } from '@rserpool/core';
 import type { CallClientOptions } from './client-options.ts';
 import type { LinkedSession, ServerLink } from './server-link.ts';
 import type { ServerLinks } from './server-links.ts';

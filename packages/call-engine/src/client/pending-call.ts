@@ -1,5 +1,5 @@
 // Longer than most files, because it is one state machine: its invariants can only be checked in one place.
-import type { FailoverReason } from '../../session/session-handler.ts';
+import type { FailoverReason } from '@rserpool/core';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf, sealMethod, streamWindow } from '../call-messages.ts';

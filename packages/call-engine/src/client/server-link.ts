@@ -1,15 +1,18 @@
 // Longer than most files, because it is one state machine: every reply, timer and way to end depends on its phase.
-import { PayloadProtocol } from '../../port/association.ts';
-import type { Association, AssociationHandler, Message, ProgressDirection } from '../../port/association.ts';
-import type { DownReason } from '../../port/channel.ts';
-import type { Timer } from '../../port/host.ts';
-import type { SessionElement } from '../../session/element-connection.ts';
-import type { SelectedElement } from '../../session/element-selector.ts';
-import type { FailoverReason } from '../../session/session-handler.ts';
-import { sessionDefaults } from '../../session/session-options.ts';
-import { bulkBytes } from '../../session/silence-watchdog.ts';
-import { BusyMap } from '../../structures/busy-map.ts';
-import type { BusyValues } from '../../structures/busy-map.ts';
+import { PayloadProtocol, sessionDefaults } from '@rserpool/core';
+import type {
+  Association,
+  AssociationHandler,
+  DownReason,
+  FailoverReason,
+  Message,
+  ProgressDirection,
+  SelectedElement,
+  SessionElement,
+  Timer,
+} from '@rserpool/core';
+import { BusyMap, bulkBytes } from '@rserpool/core/internal';
+import type { BusyValues } from '@rserpool/core/internal';
 import { BulkReader, sendBulk, travelsAsBulk } from '../bulk-messages.ts';
 import { failureOf } from '../call-failures.ts';
 import { callMessage, probeId, readReply, sealMethod } from '../call-messages.ts';

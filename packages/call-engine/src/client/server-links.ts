@@ -1,7 +1,4 @@
-import type { Timer } from '../../port/host.ts';
-import type { SessionElement } from '../../session/element-connection.ts';
-import type { Ranking, SelectedElement } from '../../session/element-selector.ts';
-import type { FailoverReason } from '../../session/session-handler.ts';
+import type { FailoverReason, Ranking, SelectedElement, SessionElement, Timer } from '@rserpool/core';
 import type { CallClientOptions } from './client-options.ts';
 import { ServerLink } from './server-link.ts';
 import type { LinkOwner, SoleSession } from './server-link.ts';

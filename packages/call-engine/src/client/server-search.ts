@@ -1,7 +1,5 @@
-import type { Timer } from '../../port/host.ts';
-import type { SelectedElement } from '../../session/element-selector.ts';
-import type { FailoverReason } from '../../session/session-handler.ts';
-import { backOffMs, withJitterMs } from '../../timer/back-off.ts';
+import { backOffMs, withJitterMs } from '@rserpool/core';
+import type { FailoverReason, SelectedElement, Timer } from '@rserpool/core';
 import { callFailures } from '../call-failures.ts';
 import type { ClientParts, Refusal, Searcher } from './client-parts.ts';
 import { greetingMs } from './server-choice.ts';

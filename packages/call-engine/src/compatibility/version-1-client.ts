@@ -1,4 +1,4 @@
-import type { ServedSession } from '../../session/served-session.ts';
+import type { ServedSession } from '@rserpool/core';
 import { callFailures, overloaded } from '../call-failures.ts';
 import { callMessage, sealMethod } from '../call-messages.ts';
 import type { Answer, Away, CallReply, CallRequest, Received } from '../call-messages.ts';

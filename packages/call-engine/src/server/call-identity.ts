@@ -1,5 +1,4 @@
-import { concatenate } from '../../session/sealed-cookie-format.ts';
-import { encodeUtf8 } from '../../structures/small-bytes.ts';
+import { concatenate, encodeUtf8 } from '@rserpool/core/internal';
 import type { CallHead } from '../call-messages.ts';
 import { isKeyOfToken } from '../history-name.ts';
 import { bytesOf, sortedForm } from '../values.ts';

@@ -1,5 +1,5 @@
-import type { Host, Timer } from '../../port/host.ts';
-import { decodeUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
+import type { Host, Timer } from '@rserpool/core';
+import { decodeUtf8, encodeUtf8 } from '@rserpool/core/internal';
 import { uploadWindow } from '../call-messages.ts';
 import type { Received } from '../call-messages.ts';
 import { measureJson, textHeapBytes } from '../json-measure.ts';

@@ -1,6 +1,6 @@
-import type { Host, Timer } from '../../port/host.ts';
-import { BusyMap } from '../../structures/busy-map.ts';
-import type { BusyValues } from '../../structures/busy-map.ts';
+import type { Host, Timer } from '@rserpool/core';
+import { BusyMap } from '@rserpool/core/internal';
+import type { BusyValues } from '@rserpool/core/internal';
 import type { InputBudgets } from '../memory-budget.ts';
 import { MethodLoad } from './method-load.ts';
 import { StallWatch } from './stall-watch.ts';

@@ -1,8 +1,7 @@
-import type { Message } from '../../port/association.ts';
-import { runInContext } from '../../port/execution-context.ts';
-import type { Timer } from '../../port/host.ts';
-import type { ServedSession, ServedSessionHandler } from '../../session/served-session.ts';
-import { BusyMap } from '../../structures/busy-map.ts';
+import { redactCredentials } from '@rserpool/core';
+import type { Message, ServedSession, Timer } from '@rserpool/core';
+import { BusyMap, runInContext } from '@rserpool/core/internal';
+import type { ServedSessionHandler } from '@rserpool/core/internal';
 import { BulkReader } from '../bulk-messages.ts';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
@@ -18,7 +17,6 @@ import { openState } from './opened-state.ts';
 import type { OpenedState } from './opened-state.ts';
 import type { CallServerOptions } from './server-options.ts';
 import { Version1Client, soleSession } from '../compatibility/version-1-client.ts';
-import { redactCredentials } from '../../redact-credentials.ts';
 
 /** How long a server that leaves waits for its client to close. The client may first have its idle sessions sealed with a new key. */
 const lingerMs = 2_000;

@@ -1,6 +1,5 @@
-import type { Timer } from '../../port/host.ts';
-import type { ServedSession } from '../../session/served-session.ts';
-import { BusyMap } from '../../structures/busy-map.ts';
+import type { ServedSession, Timer } from '@rserpool/core';
+import { BusyMap } from '@rserpool/core/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod } from '../call-messages.ts';

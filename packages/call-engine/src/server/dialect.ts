@@ -1,4 +1,4 @@
-import type { ServedSession } from '../../session/served-session.ts';
+import type { ServedSession } from '@rserpool/core';
 import { sendBulk, travelsAsBulk } from '../bulk-messages.ts';
 import { callMessage, probeId } from '../call-messages.ts';
 import type { CallHead, CallReply, CallRequest, Received } from '../call-messages.ts';

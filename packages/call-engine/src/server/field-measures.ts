@@ -1,4 +1,4 @@
-import { borrowUtf8 } from '../../structures/small-bytes.ts';
+import { borrowUtf8 } from '@rserpool/core/internal';
 import { cookieText, largeFieldLength } from '../state-fields.ts';
 import type { Fields } from '../state-fields.ts';
 import { needsNotes } from '../values.ts';

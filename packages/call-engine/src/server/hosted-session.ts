@@ -1,5 +1,5 @@
-import { maxCookieBytes } from '../../session/cookie-seal.ts';
-import { BusyMap } from '../../structures/busy-map.ts';
+import { maxCookieBytes } from '@rserpool/core';
+import { BusyMap } from '@rserpool/core/internal';
 import { overloaded } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { Answer, AnswerDetails, CallHead } from '../call-messages.ts';

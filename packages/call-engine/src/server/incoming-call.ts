@@ -1,8 +1,7 @@
 // Longer than most files, because it is one state machine: its invariants can only be checked in one place.
-import { runInContext } from '../../port/execution-context.ts';
-import type { ExecutionContext } from '../../port/execution-context.ts';
-import type { Host } from '../../port/host.ts';
-import { encodeUtf8 } from '../../structures/small-bytes.ts';
+import type { Host } from '@rserpool/core';
+import { encodeUtf8, runInContext } from '@rserpool/core/internal';
+import type { ExecutionContext } from '@rserpool/core/internal';
 import { abortedMidway, callFailures, notData, timedOutInQueue } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { sealMethod, uploadWindow } from '../call-messages.ts';

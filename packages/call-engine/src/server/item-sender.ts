@@ -1,4 +1,4 @@
-import type { Host, Timer } from '../../port/host.ts';
+import type { Host, Timer } from '@rserpool/core';
 import { streamWindow } from '../call-messages.ts';
 import type { EncodedValue } from '../values.ts';
 

@@ -1,5 +1,5 @@
 // Which journal belongs to which call.
-import { encodeUtf8 } from '../../structures/small-bytes.ts';
+import { encodeUtf8 } from '@rserpool/core/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallHead } from '../call-messages.ts';

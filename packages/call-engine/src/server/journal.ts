@@ -1,4 +1,4 @@
-import { decodeUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
+import { decodeUtf8, encodeUtf8 } from '@rserpool/core/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { maxJournalBytes, streamWindow } from '../call-messages.ts';

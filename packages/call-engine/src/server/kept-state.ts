@@ -1,7 +1,6 @@
-import { ChangeBudget } from '../../session/change-budget.ts';
-import { maxCookieBytes } from '../../session/cookie-seal.ts';
-import type { ServedSession } from '../../session/served-session.ts';
-import { decodeUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
+import { maxCookieBytes } from '@rserpool/core';
+import type { ServedSession } from '@rserpool/core';
+import { ChangeBudget, decodeUtf8, encodeUtf8 } from '@rserpool/core/internal';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { lazyTextOf } from '../lazy-fields.ts';

@@ -1,4 +1,4 @@
-import type { CookieRefusal } from '../../session/cookie-seal.ts';
+import type { CookieRefusal } from '@rserpool/core';
 import type { Open } from '../call-messages.ts';
 import { historyNameOf, tokenNameOf } from '../history-name.ts';
 import type { ClientDialect } from './dialect.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '../../port/host.ts';
+import type { Host } from '@rserpool/core';
 import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import { renewalOf } from '../call-messages.ts';

@@ -1,4 +1,4 @@
-import type { Host } from '../../port/host.ts';
+import type { Host } from '@rserpool/core';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallMeta, CallStatus, Departure } from '../call-messages.ts';
 import type { ValueCodec } from '../value-codec.ts';

@@ -1,5 +1,5 @@
-import type { ExecutionContext } from '../../port/execution-context.ts';
-import type { Host } from '../../port/host.ts';
+import type { Host } from '@rserpool/core';
+import type { ExecutionContext } from '@rserpool/core/internal';
 import type { CallEnding } from './call-ending.ts';
 import type { CallScheduler } from './call-scheduler.ts';
 import type { JournalCipher } from './journal.ts';

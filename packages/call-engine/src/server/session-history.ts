@@ -1,6 +1,5 @@
-import type { Host } from '../../port/host.ts';
-import { concatenate } from '../../session/sealed-cookie-format.ts';
-import { borrowUtf8, encodeUtf8 } from '../../structures/small-bytes.ts';
+import type { Host } from '@rserpool/core';
+import { borrowUtf8, concatenate, encodeUtf8 } from '@rserpool/core/internal';
 import { historyNameLength } from '../history-name.ts';
 import { toBase64 } from '../value-notes.ts';
 import type { EncodedValue } from '../values.ts';

@@ -1,4 +1,4 @@
-import type { Host, Timer } from '../../port/host.ts';
+import type { Host, Timer } from '@rserpool/core';
 
 /** Time between two looks. A stall is measured too short by up to this. */
 export const lookIntervalMs = 50;

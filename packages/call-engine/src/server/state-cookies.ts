@@ -1,9 +1,14 @@
+import { maxCookieBytes } from '@rserpool/core';
+import type {
+  CookieLabel,
+  CookieOrder,
+  CookieRefusal,
+  CookieSeal,
+  Host,
+  SendCookieResult,
+} from '@rserpool/core';
+import { joinedHeaderBytes, nameOf, partsOf } from '@rserpool/core/internal';
 import type { PoolHandle } from '@rserpool/wire';
-import type { Host } from '../../port/host.ts';
-import { maxCookieBytes } from '../../session/cookie-seal.ts';
-import type { CookieLabel, CookieOrder, CookieRefusal, CookieSeal } from '../../session/cookie-seal.ts';
-import { joinedHeaderBytes, nameOf, partsOf } from '../../session/sealed-cookie-format.ts';
-import type { SendCookieResult } from '../../session/served-session.ts';
 import { orderWithName } from '../history-name.ts';
 import { maxValueBytes } from '../values.ts';
 import type { CookieSender } from './kept-state.ts';

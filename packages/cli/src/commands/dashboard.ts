@@ -1,5 +1,5 @@
 import { openWatch } from '@rserpool/operations';
-import { parseHostAndPort } from 'rserpool/internal';
+import { parseHostAndPort } from '@rserpool/pool/internal';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { parsed, withDefault } from '../settings/setting.ts';

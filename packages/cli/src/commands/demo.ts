@@ -1,8 +1,8 @@
 import { demoProblems, type Invitation, invitationText, parseInvitation } from '@rserpool/demo';
+import { parseHostAndPort } from '@rserpool/pool/internal';
 import { type PoolEvent, sentenceOf } from '@rserpool/web/events';
 import { plainSentence } from '@rserpool/web/plain-words';
 import { transportNames } from 'rserpool';
-import { parseHostAndPort } from 'rserpool/internal';
 import { ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { printDemoResult } from '../output/print-demo-result.ts';

@@ -1,5 +1,5 @@
 import { gatewayRulesOf, startDnsServer, Zone } from '@rserpool/gateway';
-import { hostAndPortText } from 'rserpool/internal';
+import { hostAndPortText } from '@rserpool/pool/internal';
 import { gatewaySettings, parsePort, runGateway } from '../gateway-service.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { integer, parsed, text, texts, withDefault } from '../settings/setting.ts';

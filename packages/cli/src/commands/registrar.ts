@@ -1,15 +1,15 @@
 import { defaultRegistrarLimits, defaultTimers, PayloadProtocol, type RegistrarEvent } from '@rserpool/core';
 import { reportStatus, type StatusReporter } from '@rserpool/operations';
-import { limitedLog } from '@rserpool/transport';
-import { ComponentGroup, idText, poolHandleText } from '@rserpool/wire';
-import { addressText, type Log, Registrar, type RegistrarOptions } from 'rserpool';
 import {
   type HostAndPort,
   type HttpServer,
   parseHostAndPort,
   registrarProbes,
   serveProbes,
-} from 'rserpool/internal';
+} from '@rserpool/pool/internal';
+import { limitedLog } from '@rserpool/transport';
+import { ComponentGroup, idText, poolHandleText } from '@rserpool/wire';
+import { addressText, type Log, Registrar, type RegistrarOptions } from 'rserpool';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { shutDownWithin } from '../interruption.ts';
 import { type CommandContext, defineCommand } from '../program/define-command.ts';

@@ -1,5 +1,5 @@
+import { hostAndPortText } from '@rserpool/pool/internal';
 import { PoolUser } from 'rserpool';
-import { hostAndPortText } from 'rserpool/internal';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, flag, withDefault } from '../settings/setting.ts';

@@ -1,6 +1,6 @@
 import { componentIdText, receiveStatus, StatusBoard, statusColumns } from '@rserpool/operations';
+import { parseHostAndPort } from '@rserpool/pool/internal';
 import { componentStatusPort, type ComponentStatusReport } from '@rserpool/wire';
-import { parseHostAndPort } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { defineCommand } from '../program/define-command.ts';

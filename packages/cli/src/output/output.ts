@@ -1,5 +1,5 @@
+import { jsonText } from '@rserpool/pool/internal';
 import Table from 'cli-table3';
-import { jsonText } from 'rserpool/internal';
 
 export { jsonText };
 

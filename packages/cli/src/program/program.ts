@@ -1,8 +1,8 @@
 import { createRequire } from 'node:module';
+import { looksSecret } from '@rserpool/pool/internal';
 import { Command } from 'commander';
 import { exitCodeMeanings } from '../exit-code.ts';
 import { commandGroups } from './command-groups.ts';
-import { looksSecret } from 'rserpool/internal';
 
 /** The whole command line interface. `finish` receives the exit code of the command. */
 export function buildProgram(finish: (code: number) => void): Command {

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { parseHostAndPort } from '@rserpool/pool/internal';
 import { hasOnlyPrivateMachines, readLogins, type RunJobsOptions } from '@rserpool/run';
-import { parseHostAndPort } from 'rserpool/internal';
 import { wrongOption } from '../settings/option-file.ts';
 import { optionTexts } from '../settings/read-settings.ts';
 import { duration, inGroup, integer, parsed, type SettingValues, text, texts } from '../settings/setting.ts';

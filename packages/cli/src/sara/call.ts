@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hostAndPortText, parseHostAndPort } from '@rserpool/pool/internal';
 import { Phone, sourceAddressFor } from '@rserpool/sara';
-import { hostAndPortText, parseHostAndPort } from 'rserpool/internal';
 import { ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { flag, integer, parsed, withDefault } from '../settings/setting.ts';

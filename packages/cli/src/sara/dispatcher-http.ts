@@ -1,15 +1,15 @@
-import { isAbandoned } from '@rserpool/sara';
-import type { DispatcherStatus, SaraDispatcher } from '@rserpool/sara';
-import { Counter, Gauge, Registry } from 'prom-client';
 import {
   type HostAndPort,
-  hostAndPortText,
   type HttpAnswer,
   type HttpRoute,
   type HttpServer,
+  hostAndPortText,
   serveHttp,
   textAnswer,
-} from 'rserpool/internal';
+} from '@rserpool/pool/internal';
+import { isAbandoned } from '@rserpool/sara';
+import type { DispatcherStatus, SaraDispatcher } from '@rserpool/sara';
+import { Counter, Gauge, Registry } from 'prom-client';
 import { metricsRoute } from '../metrics-route.ts';
 import { jsonText } from '../output/output.ts';
 

@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
+import { type HostAndPort, hostAndPortText, parseHostAndPort } from '@rserpool/pool/internal';
 import { admissionKinds, affinities, latchings, sourceTest, whyUnusable } from '@rserpool/sara';
 import type { PartnerOptions, SaraDispatcherOptions } from '@rserpool/sara';
 import { preSharedKeyTls } from 'rserpool';
 import type { Log } from 'rserpool';
-import { type HostAndPort, hostAndPortText, parseHostAndPort } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { checkOption, keyFileForm, readKeyFile, wrongOption } from '../settings/option-file.ts';
 import {

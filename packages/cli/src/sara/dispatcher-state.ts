@@ -1,4 +1,4 @@
-import { type HostAndPort, parseHostAndPort } from 'rserpool/internal';
+import { type HostAndPort, parseHostAndPort } from '@rserpool/pool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 
 /** Where a dispatcher serves HTTP. */

@@ -1,4 +1,5 @@
 import { keepRegistered } from '@rserpool/gateway';
+import { type ServerAddress, hostAndPortText } from '@rserpool/pool/internal';
 import {
   findLocalServer,
   LoadMeter,
@@ -11,7 +12,6 @@ import {
 } from '@rserpool/sara';
 import type { Remaining } from '@rserpool/sara';
 import { parseServiceAddress } from 'rserpool';
-import { hostAndPortText, type ServerAddress } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { membershipPrinter } from '../output/membership.ts';
 import { defineCommand } from '../program/define-command.ts';

@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { type HostAndPort, hostAndPortText } from '@rserpool/pool/internal';
 import { readCalls, readRecords, readStatus } from '@rserpool/sara';
 import type { CallDetailRecord, DispatcherStatus, ListedCall } from '@rserpool/sara';
 import { idText } from '@rserpool/wire';
-import { type HostAndPort, hostAndPortText } from 'rserpool/internal';
 import { ExitCode } from '../exit-code.ts';
 import type { Output } from '../output/output.ts';
 import { defineCommand } from '../program/define-command.ts';

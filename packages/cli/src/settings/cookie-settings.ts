@@ -1,8 +1,8 @@
+import { describeText } from '@rserpool/pool/internal';
 import type { CookieKeys, Log } from 'rserpool';
 import { readTextFile, WatchedFiles } from 'rserpool';
 import { readKeyFile, wrongOption } from './option-file.ts';
 import { duration, flag, inGroup, integer, type SettingValues, text } from './setting.ts';
-import { describeText } from 'rserpool/internal';
 
 /** How an element protects the state cookies that it stores at its users (RFC 5352 section 3.8). */
 export const cookieSettings = inGroup('State cookies', {

@@ -1,5 +1,5 @@
+import type { SwitchOptions } from '@rserpool/pool/internal';
 import type { SessionOptions } from 'rserpool';
-import type { SwitchOptions } from 'rserpool/internal';
 import { commandRulesOf } from '../compatibility.ts';
 import { duration } from './setting.ts';
 

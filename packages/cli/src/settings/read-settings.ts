@@ -1,13 +1,13 @@
-import { type Command, Option } from 'commander';
 import {
+  describeType,
   emptyGuardText,
   isEmptyGuard,
+  looksSecret,
   readVariable,
   severalValues,
   variableName,
-  describeType,
-  looksSecret,
-} from 'rserpool/internal';
+} from '@rserpool/pool/internal';
+import { type Command, Option } from 'commander';
 import * as z from 'zod';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { doubtAbout, unitNames } from './bare-times.ts';

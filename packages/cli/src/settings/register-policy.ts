@@ -1,6 +1,6 @@
 import { commandSessions, type CustomPolicy } from '@rserpool/gateway';
+import { PolicyReporter } from '@rserpool/pool/internal';
 import type { Log } from 'rserpool';
-import { PolicyReporter } from 'rserpool/internal';
 import { wrongOption } from './option-file.ts';
 import { policyModuleAt } from './policy-settings.ts';
 import { writtenName } from './read-settings.ts';

@@ -1,6 +1,6 @@
+import { looksSecret } from '@rserpool/pool/internal';
 import * as z from 'zod';
 import { type BareTime, unitNames } from './bare-times.ts';
-import { looksSecret } from 'rserpool/internal';
 
 /**
  * A setting can be an option on the command line, an environment variable, or an entry of the configuration file. The key `maxSessions` in

@@ -1,8 +1,8 @@
+import { parseHostAndPort } from '@rserpool/pool/internal';
 import { defaultTransportTiming } from '@rserpool/transport';
 import { componentStatusPort } from '@rserpool/wire';
 import { parseLabels, transportNames } from 'rserpool';
 import type { AnnounceOptions, ClientOptions, Labels, NetworkOptions, PoolElementOptions } from 'rserpool';
-import { parseHostAndPort } from 'rserpool/internal';
 import { compatibilitySetting } from '../compatibility.ts';
 import {
   choice,

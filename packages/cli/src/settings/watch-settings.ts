@@ -1,6 +1,6 @@
 import type { WatchOptions } from '@rserpool/operations';
+import { parseHostAndPort } from '@rserpool/pool/internal';
 import { componentStatusPort } from '@rserpool/wire';
-import { parseHostAndPort } from 'rserpool/internal';
 import { duration, parsed, type SettingValues, withDefault } from './setting.ts';
 import { associationOptions, associationSettings } from './shared-settings.ts';
 

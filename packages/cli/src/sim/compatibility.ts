@@ -1,4 +1,4 @@
-import type { RuleTable } from 'rserpool/internal';
+import type { RuleTable } from '@rserpool/pool/internal';
 
 /** The defaults of `sim` where releases differ. */
 export const simRules: RuleTable<{ readonly stallTimeoutMs: number }> = {

@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { rulesOf } from '@rserpool/pool/internal';
 import { scriptingPool } from '@rserpool/run';
 import {
   Campaign,
@@ -26,7 +27,6 @@ import {
   writeFigure,
   writeRequestFiles,
 } from '@rserpool/simulator/figures';
-import { rulesOf } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import type { CommandContext } from '../program/define-command.ts';
 import { bringsMachines } from '../run/pool-settings.ts';

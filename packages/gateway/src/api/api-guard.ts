@@ -1,8 +1,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import { isLoopback } from '@rserpool/core';
-import { type Log, silent } from 'rserpool';
-import { allowingHeaders, ApiError, isOwnHost, readOrigin, refusingHeaders } from 'rserpool/internal';
+import { type Log, silent } from '@rserpool/pool';
+import { isOwnHost } from '@rserpool/pool/internal';
+import { ApiError, allowingHeaders, readOrigin, refusingHeaders } from 'rserpool/internal';
 import { invalid } from '../gateway-error.ts';
 import type { ListenAddress } from '../listener.ts';
 import { type PermissionOptions, Permissions } from './permissions.ts';

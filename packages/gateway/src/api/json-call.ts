@@ -1,7 +1,7 @@
 // A call for programs without a library: JSON in and out, and a token that the caller hands back.
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
-import { callFailures, keyMarkOf } from '@rserpool/core';
+import { callFailures, keyMarkOf } from '@rserpool/call-engine';
 import { CallError } from 'rserpool';
 import type { CallOptions } from 'rserpool';
 import {

@@ -1,6 +1,6 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import { type Log, WatchedFiles } from 'rserpool';
+import { type Log, WatchedFiles } from '@rserpool/pool';
 import { invalid } from '../gateway-error.ts';
 import { ApiError } from 'rserpool/internal';
 

@@ -1,6 +1,6 @@
 import { backOffMs, defaultRegistrarLimits, Picker } from '@rserpool/core';
 import type { Candidate, Host, PolicyRegistry, Timer } from '@rserpool/core';
-import { toWirePolicy } from 'rserpool';
+import { toWirePolicy } from '@rserpool/pool';
 import { leastConnected, stickyServer } from './server-rules.ts';
 import type { Server } from './server.ts';
 

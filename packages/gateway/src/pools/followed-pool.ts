@@ -1,10 +1,11 @@
 import type { Socket } from 'node:net';
 import { PolicyRegistry, policyDefinitions } from '@rserpool/core';
 import type { PolicyDefinition, PoolMember } from '@rserpool/core';
+import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from '@rserpool/pool';
+import type { Log, PoolUserEvent, PoolUserOptions } from '@rserpool/pool';
+import { guardedLog, policiesCheck } from '@rserpool/pool/internal';
+import { AsyncContext, onAbort } from '@rserpool/transport';
 import type { Labels } from '@rserpool/wire';
-import { ErrorCode, NodeHost, PoolUser, RSerPoolError, silent } from 'rserpool';
-import type { Log, PoolUserEvent, PoolUserOptions } from 'rserpool';
-import { AsyncContext, guardedLog, onAbort, policiesCheck } from 'rserpool/internal';
 import { gatewayRulesOf } from '../compatibility.ts';
 import { type Balance, Balancer, defaultDrainMs, type Failure } from '../engines/balancer.ts';
 import { type Server, serversOf } from '../engines/server.ts';

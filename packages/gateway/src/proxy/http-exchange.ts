@@ -1,7 +1,7 @@
 import { request as httpRequest, STATUS_CODES } from 'node:http';
 import type { Agent, ClientRequest, IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { RSerPoolError } from 'rserpool';
+import { RSerPoolError } from '@rserpool/pool';
 import type { Failure } from '../engines/balancer.ts';
 import type { Server } from '../engines/server.ts';
 import { messageOf } from '../gateway-error.ts';

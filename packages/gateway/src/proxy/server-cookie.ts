@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { ErrorCode } from 'rserpool';
+import { ErrorCode } from '@rserpool/pool';
 import { addressOf, type Server } from '../engines/server.ts';
 import type { FollowedPool } from '../pools/followed-pool.ts';
 import { markedPrivate } from './private-response.ts';

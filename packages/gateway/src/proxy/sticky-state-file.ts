@@ -3,7 +3,7 @@ import { access, constants, lstat, mkdir, readFile, rename, rm, writeFile } from
 import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import type { Server } from '../engines/server.ts';
 import { messageOf } from '../gateway-error.ts';
 

@@ -1,11 +1,11 @@
 import { get as httpGet } from 'node:http';
 import { get as httpsGet } from 'node:https';
-import { parseServiceAddress } from 'rserpool';
-import type { ServerAddress } from 'rserpool/internal';
+import { redactCredentials } from '@rserpool/core';
+import { parseServiceAddress } from '@rserpool/pool';
+import type { ServerAddress } from '@rserpool/pool/internal';
 import { addressOf } from '../engines/server.ts';
 import { invalid } from '../gateway-error.ts';
 import { checkTimeoutsMs } from './server-check.ts';
-import { redactCredentials } from 'rserpool/internal';
 
 /**
  * A check like Kubernetes' HTTP probe: a status from 200 to 399 passes, and certificates are not verified,

@@ -1,6 +1,6 @@
-import { ErrorCode, PoolElement, RSerPoolError } from 'rserpool';
-import type { PoolElementOptions } from 'rserpool';
-import type { ServerAddress } from 'rserpool/internal';
+import { ErrorCode, PoolElement, RSerPoolError } from '@rserpool/pool';
+import type { PoolElementOptions } from '@rserpool/pool';
+import type { ServerAddress } from '@rserpool/pool/internal';
 
 /**
  * Puts a server into its pool as soon as it works, and says whenever it leaves and returns.

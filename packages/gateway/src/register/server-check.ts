@@ -1,5 +1,5 @@
-import { parseServiceAddress } from 'rserpool';
-import { portProblem, type ServerAddress } from 'rserpool/internal';
+import { parseServiceAddress } from '@rserpool/pool';
+import { type ServerAddress, portProblem } from '@rserpool/pool/internal';
 import { addressOf } from '../engines/server.ts';
 import { invalid, messageOf } from '../gateway-error.ts';
 import { runCommand } from './shell-command.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Log, Policy, PoolElement } from '@rserpool/pool';
+import { type PolicyReporter, statusWithoutSessions } from '@rserpool/pool/internal';
 import { Counter, Gauge, Registry } from 'prom-client';
-import type { Log, Policy, PoolElement } from 'rserpool';
-import { type PolicyReporter, statusWithoutSessions } from 'rserpool/internal';
 import { invalid, messageOf } from '../gateway-error.ts';
 import type { LoadSource } from './load.ts';
 

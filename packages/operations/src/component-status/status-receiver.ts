@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { ErrorCode, type Log, addressText } from '@rserpool/pool';
 import { type ComponentStatusReport, decodeComponentStatus } from '@rserpool/wire';
-import { addressText, ErrorCode, type Log } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
 import type { UdpAddress } from './status-reporter.ts';
 

@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { hostname } from 'node:os';
+import type { Log, PoolUser } from '@rserpool/pool';
 import { beginsEpisode } from '@rserpool/transport';
 import {
   type ComponentAssociation,
@@ -11,7 +12,6 @@ import {
   fullWorkload,
   type MessageTransport,
 } from '@rserpool/wire';
-import type { Log, PoolUser } from 'rserpool';
 
 /** Associations that a status report names; it is one datagram. */
 const maxReportedAssociations = 1_000;

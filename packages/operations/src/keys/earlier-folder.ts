@@ -2,8 +2,8 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { AccessRules } from '@rserpool/core';
+import { credentialFiles } from '@rserpool/pool';
 import { certificatesIn } from '@rserpool/transport';
-import { credentialFiles } from 'rserpool';
 import { type Authority, noteHolder, stateKeysOf, trustedText } from './authority.ts';
 import { textIn } from './key-files.ts';
 import type { RotatedSecret } from './key-report.ts';

@@ -2,7 +2,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AccessRules } from '@rserpool/core';
-import { credentialFiles, ErrorCode, readAccessFile, readTextFile, RSerPoolError } from 'rserpool';
+import { ErrorCode, RSerPoolError, credentialFiles, readAccessFile, readTextFile } from '@rserpool/pool';
 import { OperationError } from '../operation-error.ts';
 import {
   type Authority,

@@ -1,4 +1,4 @@
-import { checkOptions, flag, integer, oneOf, text } from 'rserpool/internal';
+import { checkOptions, flag, integer, oneOf, text } from '@rserpool/pool/internal';
 import type { KeyReport, RotatedSecret } from './key-report.ts';
 import { updateKeys } from './update-keys.ts';
 

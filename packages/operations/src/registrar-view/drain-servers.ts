@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ErrorCode } from '@rserpool/pool';
 import { hasLabels, serverName, type Labels, poolHandle, poolHandleText } from '@rserpool/wire';
-import { ErrorCode } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
 import type { ServerEntry, RegistrarView } from './registrar-view.ts';
 import type { Order, Registrars } from './registrars.ts';

@@ -11,8 +11,8 @@ import {
   scopeConflict,
   type TransportPort,
 } from '@rserpool/core';
+import { ErrorCode, type Network, RSerPoolError } from '@rserpool/pool';
 import type { EnrpMessage, MessageTransport } from '@rserpool/wire';
-import { ErrorCode, type Network, RSerPoolError } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
 
 type EnrpAnswer<Type extends EnrpMessage['type']> = Extract<EnrpMessage, { type: Type }>;

@@ -1,10 +1,10 @@
+import { ErrorCode } from '@rserpool/pool';
 import {
   type HandleTableResponse,
   type PoolElementParameter,
   type PoolHandle,
   serverStatus,
 } from '@rserpool/wire';
-import { ErrorCode } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
 import type { EnrpClient } from './enrp-client.ts';
 import { byElementId, byPoolHandle, isFit, type PoolView, type RegistrarView } from './registrar-view.ts';

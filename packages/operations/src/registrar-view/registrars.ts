@@ -1,5 +1,12 @@
+import {
+  type ClientOptions,
+  ErrorCode,
+  Network,
+  PoolUser,
+  RSerPoolError,
+  WellKnownPort,
+} from '@rserpool/pool';
 import type { DrainRequest, MessageTransport } from '@rserpool/wire';
-import { type ClientOptions, ErrorCode, Network, PoolUser, RSerPoolError, WellKnownPort } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
 import { connectEnrp, type EnrpClient } from './enrp-client.ts';
 import { readPeers, readRegistrar } from './read-registrar.ts';

@@ -1,3 +1,4 @@
+import { addressText } from '@rserpool/pool';
 import {
   ComponentGroup,
   type ComponentStatusReport,
@@ -7,7 +8,6 @@ import {
   printable,
 } from '@rserpool/wire';
 import type { ComponentView, PoolView } from '@rserpool/web/view';
-import { addressText } from 'rserpool';
 import type { StatusBoard } from '../component-status/status-board.ts';
 import { sessionsText } from '../component-status/status-reporter.ts';
 import { descriptionTexts, isFit, stateCounts, userAddressText } from '../registrar-view/registrar-view.ts';

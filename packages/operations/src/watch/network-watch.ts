@@ -1,8 +1,8 @@
 import { setTimeout } from 'node:timers/promises';
 import { shareAddress } from '@rserpool/core';
+import { ErrorCode, type Log, type Network } from '@rserpool/pool';
 import { type MessageTransport, poolHandleText, serverName } from '@rserpool/wire';
 import { EventLog } from '@rserpool/web/events';
-import { ErrorCode, type Log, type Network } from 'rserpool';
 import { OperationError } from '../operation-error.ts';
 import { connectEnrp, type EnrpClient } from '../registrar-view/enrp-client.ts';
 import { readPeers, readRegistrar } from '../registrar-view/read-registrar.ts';

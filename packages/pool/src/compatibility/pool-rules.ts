@@ -1,6 +1,6 @@
 // What registrars, servers and clients do where releases differ. Calls have a table of their own.
 import type { PolicyDefinition } from '@rserpool/core';
-import type { SessionOptions } from '../client/session-options.ts';
+import type { SessionOptions } from '../pool-user/session-options.ts';
 import { defaultTimeoutMs } from '../waiting.ts';
 import { rulesOf } from './switch.ts';
 import type { RuleTable, SwitchOptions } from './switch.ts';

@@ -1,6 +1,6 @@
 import { idText, serverStates } from '@rserpool/wire';
 import type { Labels, ServerState } from '@rserpool/wire';
-import type { PoolElement } from '../server/pool-element.ts';
+import type { PoolElement } from '../pool-element/pool-element.ts';
 import type { Security } from '../security/security.ts';
 import { MetricRegistry } from './metric-registry.ts';
 import type { Probed } from './probe-endpoint.ts';

@@ -1,5 +1,5 @@
 import { isLimitedLog, limitedLog } from '@rserpool/transport';
-import { guardedLog } from '../calls/guarded.ts';
+import { guardedLog } from '../guarded.ts';
 import { consoleLog } from '../log.ts';
 import type { Log } from '../log.ts';
 

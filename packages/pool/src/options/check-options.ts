@@ -1,6 +1,6 @@
+import { meantName } from '@rserpool/core';
 import { parseAddress } from '../network/address.ts';
 import { ignoreSpare } from '../compatibility/deprecations.ts';
-import { meantName } from './misspelling.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { describeType, describeValue, looksSecret } from './describe-value.ts';
 

@@ -1,6 +1,6 @@
 import { AsyncContext } from '@rserpool/transport';
 import type { Policy } from '@rserpool/wire';
-import { guardedLog } from '../calls/guarded.ts';
+import { guardedLog } from '../guarded.ts';
 import { consoleLog } from '../log.ts';
 import type { Given } from '../options/check-options.ts';
 import type { ElementStatus, PolicyModule } from '../policies/policy-module.ts';

@@ -6,7 +6,7 @@ import { deferred } from '../waiting.ts';
 import type { Deferred } from '../waiting.ts';
 import type { AgentObserver, AgentOptions, ElementAgent } from './element-agent.ts';
 import type { NetworkOptions } from '../network/network.ts';
-import { guardedLog } from '../calls/guarded.ts';
+import { guardedLog } from '../guarded.ts';
 import { consoleLog } from '../log.ts';
 import type { Log } from '../log.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';

@@ -1,7 +1,7 @@
 // A pool element that blocks its event loop: options as JSON in the first argument. For each line on standard input it blocks for that many
 // milliseconds. Prints a line of JSON when it is registered and after each block.
 import { createInterface } from 'node:readline';
-import { PoolElement } from 'rserpool';
+import { PoolElement } from '@rserpool/pool';
 
 const element = await PoolElement.register({
   ...JSON.parse(process.argv[2] ?? '{}'),

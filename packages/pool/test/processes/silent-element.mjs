@@ -1,5 +1,5 @@
 // A pool element that answers nothing: options as JSON in the first argument. Prints a line of JSON when it is registered and for each message.
-import { PoolElement } from 'rserpool';
+import { PoolElement } from '@rserpool/pool';
 
 const element = await PoolElement.register({
   ...JSON.parse(process.argv[2] ?? '{}'),

@@ -1,5 +1,5 @@
 // Released versions ignored unknown options and coerced many wrong values. So only what has never worked is an error, and the rest warns.
-import { meantName } from '../options/misspelling.ts';
+import { meantName } from '@rserpool/core';
 import type { CallOptions, PageOptions, SessionOptions } from './types.ts';
 
 /** The results of `typeof` that each option allows. */

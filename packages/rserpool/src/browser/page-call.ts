@@ -1,4 +1,4 @@
-import { decodeText, textOfValue } from '@rserpool/core';
+import { decodeText, textOfValue } from '@rserpool/call-engine';
 import { answerOf } from './call-answer.ts';
 import type { CallOutput } from './call-answer.ts';
 import { CallError } from './call-error.ts';

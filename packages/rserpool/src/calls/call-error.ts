@@ -1,7 +1,7 @@
 import { inspect, types } from 'node:util';
-import { callFailures } from '@rserpool/core';
-import type { CallFailure } from '@rserpool/core';
-import { warnOnce } from '../compatibility/deprecations.ts';
+import { callFailures } from '@rserpool/call-engine';
+import type { CallFailure } from '@rserpool/call-engine';
+import { warnOnce } from '@rserpool/pool/internal';
 
 /** Who has made an error. All copies of the package in a process share the symbol, and know each other's errors by it. */
 const origin = Symbol.for('rserpool.CallError');

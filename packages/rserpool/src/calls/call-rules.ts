@@ -1,5 +1,5 @@
-import { losslessCodec } from '@rserpool/core';
-import type { ValueCodec } from '@rserpool/core';
+import { losslessCodec } from '@rserpool/call-engine';
+import type { ValueCodec } from '@rserpool/call-engine';
 import type { CallError } from './call-error.ts';
 import type { CallMember } from './server/call-members.ts';
 import type { RunStyle } from './server/handler-run.ts';

@@ -1,9 +1,9 @@
 import { EventEmitter } from 'node:events';
-import type { CallAttempt, CallMeta, FailoverReason } from '@rserpool/core';
-import { callback, listOf, wrongArgument } from '../options/check-options.ts';
-import type { Check } from '../options/check-options.ts';
+import type { CallAttempt, CallMeta } from '@rserpool/call-engine';
+import type { FailoverReason } from '@rserpool/core';
+import { callback, listOf, looksSecret, wrongArgument } from '@rserpool/pool/internal';
+import type { Check } from '@rserpool/pool/internal';
 import type { Call } from './call-types.ts';
-import { looksSecret } from '../options/describe-value.ts';
 
 /**
  * Server middleware, for authentication, metrics, traces or logs. `next` runs the handler, and the caller gets what the hook returns. If

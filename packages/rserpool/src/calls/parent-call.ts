@@ -1,4 +1,4 @@
-import type { EncodedValue, KeyOrder } from '@rserpool/core';
+import type { EncodedValue, KeyOrder } from '@rserpool/call-engine';
 
 /**
  * What a call needs of the Call that it has as `parent`. That may come from another copy of this package, so these names stay as they are. An

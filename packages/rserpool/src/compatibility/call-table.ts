@@ -1,21 +1,19 @@
 // Calls as each release has them. The rows are frozen.
 import { isDeepStrictEqual } from 'node:util';
-import { jsonOf, losslessCodec } from '@rserpool/core';
+import { jsonOf, losslessCodec } from '@rserpool/call-engine';
+import { rulesOf, warnOnce, wrongArgument } from '@rserpool/pool/internal';
+import type { SwitchOptions } from '@rserpool/pool/internal';
 import { messageOf } from '../calls/call-error.ts';
 import { strictRules } from '../calls/call-rules.ts';
 import type { CallRules } from '../calls/call-rules.ts';
 import { checkStateClass } from '../calls/server/state-class.ts';
 import type { SessionClass } from '../calls/server/state-class.ts';
-import { wrongArgument } from '../options/check-options.ts';
-import { warnOnce } from './deprecations.ts';
 import { countOuterHooks, countOuterHooksByText } from './iterating-hooks.ts';
 import { jsonCodec, receiveJson } from './json-values.ts';
 import { secondArgumentByText, secondArgumentOf, theCall } from './second-parameter.ts';
 import { isClass, privateFieldsOf, sourceOf } from './source-text.ts';
 import { usesThis } from './source-tokens.ts';
 import { StreamGuard, undefinedEnds } from './stream-end.ts';
-import { rulesOf } from './switch.ts';
-import type { SwitchOptions } from './switch.ts';
 import { isTaken, mayMeanOption } from './taken-names.ts';
 
 export function callRulesOf(options: SwitchOptions): CallRules {

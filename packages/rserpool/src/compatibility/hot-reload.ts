@@ -1,7 +1,7 @@
 // Ends what a module has left behind when a development server evaluates it again. docs/frameworks.md states the rules.
 import { AsyncLocalStorage } from 'node:async_hooks';
-import { warnOnce } from './deprecations.ts';
-import type { PoolElement } from '../server/pool-element.ts';
+import type { PoolElement } from '@rserpool/pool';
+import { warnOnce } from '@rserpool/pool/internal';
 import type { Origin } from './call-origin.ts';
 
 interface Server {

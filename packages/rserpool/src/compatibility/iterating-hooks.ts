@@ -1,8 +1,8 @@
 // In 0.2, a server hook whose own code iterates gets the stream from `next`, and returns the one to send.
+import { warnOnce } from '@rserpool/pool/internal';
 import type { ServerHook } from '../calls/hooks.ts';
 import { sourceOf } from './source-text.ts';
 import { tokensOf } from './source-tokens.ts';
-import { warnOnce } from './deprecations.ts';
 
 /** No `yield` is among them: compilers write that for `await`, and a filter needs an async generator for its own. */
 const iterations = [

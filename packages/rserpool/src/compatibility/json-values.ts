@@ -1,6 +1,7 @@
 // Values as 0.1 has them: JSON, or one Uint8Array.
-import { isPlainJson, jsonCopy, jsonOf, losslessCodec, TransportError, withinLimit } from '@rserpool/core';
-import type { ValueCodec } from '@rserpool/core';
+import { isPlainJson, jsonCopy, jsonOf, losslessCodec, withinLimit } from '@rserpool/call-engine';
+import type { ValueCodec } from '@rserpool/call-engine';
+import { TransportError } from '@rserpool/core';
 
 /** Writes nothing that a peer of 0.1 cannot read, so an upgrade can be rolled back. */
 export const jsonCodec: ValueCodec = {

@@ -1,6 +1,6 @@
 import { redactCredentials } from '@rserpool/core';
+import type { Log } from '@rserpool/pool';
 import { CallError, isChosenFailure, messageOf, originOf, resumeAdvice } from '../calls/call-error.ts';
-import type { Log } from '../log.ts';
 
 /** An error response of a gateway or a `handler`. */
 export class ApiError extends Error {

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import { describeText } from '@rserpool/pool/internal';
 import type { CallingPool } from '../calls/client/calling-pool.ts';
-import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 import { ApiError } from './api-error.ts';
-import { describeText } from '../options/describe-value.ts';
 
 type WithHeaders = Pick<IncomingMessage, 'headersDistinct'>;
 type CalledPool = Pick<CallingPool, 'name' | 'host'>;

@@ -1,12 +1,7 @@
-import { CallClient, CallServer, ServedSession, checkMessage, plainCookies } from '@rserpool/core';
-import type {
-  Association,
-  AssociationHandler,
-  CallServerOptions,
-  ElementSelector,
-  Host,
-  Message,
-} from '@rserpool/core';
+import { CallClient, CallServer } from '@rserpool/call-engine';
+import type { CallServerOptions } from '@rserpool/call-engine';
+import { ServedSession, checkMessage, plainCookies } from '@rserpool/core';
+import type { Association, AssociationHandler, ElementSelector, Host, Message } from '@rserpool/core';
 import { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { MessageTransport } from '@rserpool/wire';

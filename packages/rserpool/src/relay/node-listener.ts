@@ -1,8 +1,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
-import { formatThrown } from '../format-thrown.ts';
-import { consoleLog } from '../log.ts';
-import { describeType } from '../options/describe-value.ts';
+import { consoleLog, describeType, formatThrown } from '@rserpool/pool/internal';
 import { consumedBody, isNodeResponse, mountingAdvice, mountingEvent } from './mounting.ts';
 import { relayOfRoute } from './web-route.ts';
 import type { Exchange } from './web-route.ts';

@@ -1,7 +1,7 @@
 // Which web pages may call, and what their browsers are told.
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
 import { originQuery } from '../browser/protocol.ts';
-import type { Log } from '../log.ts';
-import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
 
 /** An origin as browsers send it. Those of apps and extensions, such as `tauri://localhost`, are 'null' to `URL`. @throws RSerPoolError */
 export function readOrigin(text: string): string {

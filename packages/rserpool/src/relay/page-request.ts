@@ -5,8 +5,8 @@ import {
   maxValueDepth,
   measureJson,
   textHeapBytes,
-  TransportError,
-} from '@rserpool/core';
+} from '@rserpool/call-engine';
+import { TransportError } from '@rserpool/core';
 import type { Lookup, PageRequest } from '../browser/protocol.ts';
 import { maxTokenLength, readSegments } from '../calls/client/session-token.ts';
 import { ApiError } from './api-error.ts';

@@ -4,13 +4,11 @@ import {
   historyNameOf,
   isAtPaidCheckpoint,
   keyMarkOf,
-  maxCookieBytes,
   renewalOf,
   repeatsEffects,
   textOfValue,
   tokenNameOf,
-  TransportError,
-} from '@rserpool/core';
+} from '@rserpool/call-engine';
 import type {
   CallFailure,
   CallObserver,
@@ -19,7 +17,9 @@ import type {
   CallSession,
   PendingCall,
   SavedSession,
-} from '@rserpool/core';
+} from '@rserpool/call-engine';
+import { TransportError, maxCookieBytes } from '@rserpool/core';
+import { deferred } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
 import { sameWhole } from '../browser/protocol.ts';
 import type { Frame, Update } from '../browser/frames.ts';
@@ -28,7 +28,6 @@ import { wireKeyOf } from '../calls/client/call-request.ts';
 import type { CallingPool } from '../calls/client/calling-pool.ts';
 import { readToken, textOf, tokenOf } from '../calls/client/session-token.ts';
 import { digest } from '../calls/server/state-keys.ts';
-import { deferred } from '../waiting.ts';
 import { shownOf, withoutAddresses } from './api-error.ts';
 import type { Caller } from './callers.ts';
 import { FrameWriter } from './frame-writer.ts';

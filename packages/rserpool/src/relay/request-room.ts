@@ -1,4 +1,4 @@
-import { callFailures } from '@rserpool/core';
+import { callFailures } from '@rserpool/call-engine';
 import type { Host } from '@rserpool/core';
 import { CallError, messageOf } from '../calls/call-error.ts';
 import { heapBudgets } from '../calls/server/heap-budgets.ts';

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import type { Writable } from 'node:stream';
+import { isOwnHost } from '@rserpool/pool/internal';
 import { requestType } from '../browser/protocol.ts';
-import { isOwnHost } from '../http/own-host.ts';
 import { ApiError } from './api-error.ts';
 import type { Caller, Callers } from './callers.ts';
 import { consumedBody, isNodeResponse, isRequest, mountingAdvice, mountingEvent } from './mounting.ts';

@@ -1,5 +1,5 @@
+import type { FailoverReason, PoolElementParameter, PoolUser, Session } from '@rserpool/pool';
 import { NotReadyReason } from '@rserpool/wire';
-import type { FailoverReason, PoolElementParameter, PoolUser, Session } from 'rserpool';
 import { Conversation, ConversationEnd, elementMessage, formatVersion, maxKeepMs } from '../conversation.ts';
 import type { ElementMessage } from '../conversation.ts';
 import { onlyOwner, readOwnerKey } from '../owner-key.ts';

@@ -2,9 +2,9 @@
 import { statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { addressesOf, isLoopback } from '@rserpool/core';
+import type { PoolUserOptions } from '@rserpool/pool';
+import { withClientEnvironment } from '@rserpool/pool/internal';
 import type { Transport } from '@rserpool/wire';
-import type { PoolUserOptions } from 'rserpool';
-import { withClientEnvironment } from 'rserpool/internal';
 import type { JobRequest } from '../conversation.ts';
 import { callerVariables } from '../jobs/job-variables.ts';
 import type { ElementSession } from './element-session.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ErrorCode, RSerPoolError } from 'rserpool';
-import type { PoolElementParameter, PoolUser } from 'rserpool';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import type { PoolElementParameter, PoolUser } from '@rserpool/pool';
 import { JobQueue } from '../jobs/job-queue.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { JobSender } from './job-sender.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { ErrorCode, RSerPoolError } from 'rserpool';
-import type { PoolElementParameter, PoolUser } from 'rserpool';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import type { PoolElementParameter, PoolUser } from '@rserpool/pool';
 import type { Machine, MachineHealth } from '../jobs/machine-health.ts';
 import { ElementSession } from './element-session.ts';
 import type { SessionOptions, Turn } from './element-session.ts';

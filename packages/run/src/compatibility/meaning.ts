@@ -1,7 +1,7 @@
 // Chooses between the meanings that releases give to a run.
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { SwitchOptions } from 'rserpool/internal';
+import type { SwitchOptions } from '@rserpool/pool/internal';
 import { CommandLineJobs } from '../client/command-line.ts';
 import type { CommandLine, LineJobs } from '../client/command-line.ts';
 import type { HistoryOptions } from '../client/job-history.ts';

@@ -1,6 +1,6 @@
 // What `run` does where releases differ. The switch chooses the row, or else the job log that is continued.
-import { rulesOf } from 'rserpool/internal';
-import type { RuleTable, SwitchOptions } from 'rserpool/internal';
+import { rulesOf } from '@rserpool/pool/internal';
+import type { RuleTable, SwitchOptions } from '@rserpool/pool/internal';
 import type { HistoryOptions } from '../client/job-history.ts';
 import type { PlanOptions } from '../client/job-plan.ts';
 import type { ReporterOptions } from '../client/job-reporter.ts';

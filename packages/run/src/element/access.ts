@@ -1,5 +1,5 @@
 import { timingSafeEqual } from 'node:crypto';
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import type { JobMessage } from '../conversation.ts';
 import { onlyOwner, ownerProof } from '../owner-key.ts';
 import type { Admission, JobGuard } from '../permit.ts';

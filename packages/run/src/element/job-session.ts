@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, stat } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Log, ServedSession } from '@rserpool/pool';
 import type { ScriptingMessage } from '@rserpool/wire';
-import type { Log, ServedSession } from 'rserpool';
 import {
   Conversation,
   ConversationEnd,

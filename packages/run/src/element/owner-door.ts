@@ -1,9 +1,9 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { endianness } from 'node:os';
 import { plainCookies } from '@rserpool/core';
+import { Network, ServedSession, silent } from '@rserpool/pool';
+import type { PoolElement, PoolElementParameter } from '@rserpool/pool';
 import { poolHandle } from '@rserpool/wire';
-import { Network, ServedSession, silent } from 'rserpool';
-import type { PoolElement, PoolElementParameter } from 'rserpool';
 import { readText } from './process-table.ts';
 
 /*

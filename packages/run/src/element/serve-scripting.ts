@@ -1,5 +1,5 @@
-import { ErrorCode, PoolElement, RSerPoolError, silent } from 'rserpool';
-import type { Policy, PoolElementOptions } from 'rserpool';
+import { ErrorCode, PoolElement, RSerPoolError, silent } from '@rserpool/pool';
+import type { Policy, PoolElementOptions } from '@rserpool/pool';
 import { runRulesOf } from '../compatibility/run-rules.ts';
 import { maxKeepMs, timingThatKeeps } from '../conversation.ts';
 import { wrongInput } from '../errors.ts';

@@ -1,5 +1,5 @@
 import { hostname } from 'node:os';
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import { FairSlots } from '../jobs/fair-slots.ts';
 import { Access } from './access.ts';
 import { JobRunner } from './job-runner.ts';

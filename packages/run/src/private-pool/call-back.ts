@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { connect, createServer } from 'node:tls';
-import { preSharedKeyTls } from 'rserpool';
-import type { HostAndPort } from 'rserpool/internal';
+import { preSharedKeyTls } from '@rserpool/pool';
+import type { HostAndPort } from '@rserpool/pool/internal';
 import { messageOf, wrongInput } from '../errors.ts';
 
 /*

@@ -1,5 +1,5 @@
-import { ErrorCode, PoolUser, RSerPoolError } from 'rserpool';
-import type { PoolUserOptions } from 'rserpool';
+import { ErrorCode, PoolUser, RSerPoolError } from '@rserpool/pool';
+import type { PoolUserOptions } from '@rserpool/pool';
 import type { PoolRun, RunOptions } from '../client/pool-run.ts';
 import { leaveLimitMs, startInSlurm } from '../client/slurm.ts';
 import type { SlurmOptions } from '../client/slurm.ts';

@@ -1,9 +1,9 @@
 import { randomInt } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import type { PoolMember, SelectedElement } from '@rserpool/core';
+import { ErrorCode, NodeHost, PoolUser, RSerPoolError, Session, silent } from '@rserpool/pool';
+import type { PoolElementParameter, PoolUserOptions, ResolveOptions } from '@rserpool/pool';
 import { poolHandle, printable } from '@rserpool/wire';
-import { ErrorCode, NodeHost, PoolUser, RSerPoolError, Session, silent } from 'rserpool';
-import type { PoolElementParameter, PoolUserOptions, ResolveOptions } from 'rserpool';
 import { maxKeepMs } from '../conversation.ts';
 import { placeOf } from './channel.ts';
 import type { Link } from './link.ts';

@@ -1,9 +1,9 @@
 import { createWriteStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
+import type { Session } from '@rserpool/pool';
 import { scriptingMaxDataBytes } from '@rserpool/wire';
 import type { ScriptingMessage } from '@rserpool/wire';
-import type { Session } from 'rserpool';
 import type { Attempt } from '../client/attempt.ts';
 import type { ReceivedFile } from '../client/scratch-folder.ts';
 import { ConversationEnd } from '../conversation.ts';

@@ -1,9 +1,9 @@
 import { createReadStream } from 'node:fs';
 import { mkdtemp, open, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Log, ServedSession } from '@rserpool/pool';
 import { scriptingMaxDataBytes } from '@rserpool/wire';
 import type { ScriptingMessage } from '@rserpool/wire';
-import type { Log, ServedSession } from 'rserpool';
 import { ConversationEnd } from '../conversation.ts';
 import type { Conversation } from '../conversation.ts';
 import { hashFile } from '../file-transfer.ts';

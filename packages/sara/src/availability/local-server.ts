@@ -1,8 +1,8 @@
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NetworkInterfaceInfo } from 'node:os';
-import { silent } from 'rserpool';
-import type { Log } from 'rserpool';
+import { silent } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
 import { ProblemLog } from '../problem-log.ts';
 import type { SipAddress } from '../sessions/address.ts';
 import { isShortage, openLine, questions } from './probe-lines.ts';

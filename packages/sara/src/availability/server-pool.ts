@@ -1,7 +1,7 @@
 import { isIP } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { PoolUser } from 'rserpool';
-import type { PoolElementParameter, PoolUserOptions } from 'rserpool';
+import { PoolUser } from '@rserpool/pool';
+import type { PoolElementParameter, PoolUserOptions } from '@rserpool/pool';
 import { Shell } from '../selection/shell.ts';
 import { isPort } from '../sessions/address.ts';
 import type { SipServer } from '../sessions/call.ts';

@@ -1,4 +1,4 @@
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import { ProblemLog } from '../problem-log.ts';
 import { addressText } from '../sessions/address.ts';
 import type { SipServer } from '../sessions/call.ts';

@@ -1,6 +1,6 @@
 // What dispatchers and the agents of servers do where releases differ.
-import { rulesOf } from 'rserpool/internal';
-import type { RuleTable, SwitchOptions } from 'rserpool/internal';
+import { rulesOf } from '@rserpool/pool/internal';
+import type { RuleTable, SwitchOptions } from '@rserpool/pool/internal';
 import type { DispatcherOptions } from '../sessions/protocol.ts';
 
 interface SaraRules {

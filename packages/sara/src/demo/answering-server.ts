@@ -1,5 +1,5 @@
 import type { Socket } from 'node:dgram';
-import { NodeHost, silent } from 'rserpool';
+import { NodeHost, silent } from '@rserpool/pool';
 import { openSocket } from '../forwarding/relay/open-socket.ts';
 import { SipConnections } from '../forwarding/relay/sip-connections.ts';
 import { TcpListener } from '../forwarding/relay/tcp-listener.ts';

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:dgram';
 import { randomUUID } from 'node:crypto';
-import { silent } from 'rserpool';
-import type { Log } from 'rserpool';
+import { silent } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
 import { lacksAddress, openSocket, sourceAddressFor } from '../forwarding/relay/open-socket.ts';
 import { SipConnections } from '../forwarding/relay/sip-connections.ts';
 import { ProblemLog } from '../problem-log.ts';

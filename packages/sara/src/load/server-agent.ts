@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import { addressText } from '../sessions/address.ts';
 import type { Address } from '../sessions/address.ts';
 import type { DispatcherStatus } from '../status.ts';

@@ -1,6 +1,6 @@
+import type { Log } from '@rserpool/pool';
 import { AddressAnnouncer } from '@rserpool/transport';
 import { outputOf } from '@rserpool/transport/child-process';
-import type { Log } from 'rserpool';
 import * as z from 'zod';
 import type { NftTable } from '../forwarding/linux/nft-table.ts';
 import { ProblemLog, messageOf } from '../problem-log.ts';

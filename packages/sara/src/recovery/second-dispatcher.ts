@@ -1,5 +1,5 @@
-import { Network } from 'rserpool';
-import type { Log, NetworkOptions } from 'rserpool';
+import { Network } from '@rserpool/pool';
+import type { Log, NetworkOptions } from '@rserpool/pool';
 import type { CallTable } from '../sessions/call-table.ts';
 import { PartnerLink } from './partner-link.ts';
 import { Partnership, timesFor } from './partnership.ts';

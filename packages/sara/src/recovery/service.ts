@@ -1,4 +1,4 @@
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import type { DataPlane, DataPlaneOptions } from '../forwarding/data-plane.ts';
 import { lacksAddress } from '../forwarding/relay/open-socket.ts';
 import { ProblemLog, messageOf } from '../problem-log.ts';

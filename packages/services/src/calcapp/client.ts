@@ -1,5 +1,5 @@
-import { ErrorCode, NodeHost, RSerPoolError, silent } from 'rserpool';
-import type { Host, PoolUser } from 'rserpool';
+import { ErrorCode, NodeHost, RSerPoolError, silent } from '@rserpool/pool';
+import type { Host, PoolUser } from '@rserpool/pool';
 import { decodeJobMessage, encodeJobMessage } from './job-messages.ts';
 import { JobQueue } from './job-queue.ts';
 import type { Arrival, QueuedJob } from './job-queue.ts';

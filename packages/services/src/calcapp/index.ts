@@ -1,7 +1,7 @@
 // What the simulator shares with the service on real sockets.
 export { loadPolicyModule } from '../policy-module.ts';
 export { readPolicySource } from '../policy-parameters.ts';
-export type { ElementStatus, PolicyModule } from 'rserpool';
+export type { ElementStatus, PolicyModule } from '@rserpool/pool';
 export type { Job, JobMessageType } from './job.ts';
 export { arrivalsOf, JobQueue } from './job-queue.ts';
 export type { Arrival, QueuedJob } from './job-queue.ts';

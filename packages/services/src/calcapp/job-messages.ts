@@ -1,5 +1,5 @@
+import type { Message } from '@rserpool/pool';
 import { calcAppPpid, decodeCalcApp, encodeCalcApp } from '@rserpool/wire';
-import type { Message } from 'rserpool';
 import type { Job, JobMessageType } from './job.ts';
 
 /** As in RSPLIB, only a request and its completion state the size. */

@@ -1,4 +1,4 @@
-import type { Host, Timer } from 'rserpool';
+import type { Host, Timer } from '@rserpool/pool';
 import type { Job } from './job.ts';
 
 /** A job of a workload. */

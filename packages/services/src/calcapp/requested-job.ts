@@ -1,4 +1,4 @@
-import type { Host, Timer } from 'rserpool';
+import type { Host, Timer } from '@rserpool/pool';
 import type { Job, JobMessageType } from './job.ts';
 
 /** How a user watches its element. */

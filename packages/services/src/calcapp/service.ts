@@ -1,5 +1,5 @@
-import { NodeHost, PoolElement, silent } from 'rserpool';
-import type { Host, ServedSession } from 'rserpool';
+import { NodeHost, PoolElement, silent } from '@rserpool/pool';
+import type { Host, ServedSession } from '@rserpool/pool';
 import { defaultMaxSessions, SessionLoad } from '../serve-sessions.ts';
 import type { ServiceOptions } from '../serve-sessions.ts';
 import { decodeJobMessage, encodeJobMessage } from './job-messages.ts';

@@ -1,4 +1,4 @@
-import type { Host, Timer } from 'rserpool';
+import type { Host, Timer } from '@rserpool/pool';
 
 /** What runs on a {@link SharedProcessor}. */
 export interface ProcessorTask {

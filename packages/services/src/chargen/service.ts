@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import type { PoolElement, ServedSession } from 'rserpool';
+import type { PoolElement, ServedSession } from '@rserpool/pool';
 import { discardMessages } from '../discard/service.ts';
 import { serveSessions } from '../serve-sessions.ts';
 import type { ServiceOptions } from '../serve-sessions.ts';

@@ -1,4 +1,4 @@
-import type { PoolElement, ServedSession } from 'rserpool';
+import type { PoolElement, ServedSession } from '@rserpool/pool';
 import { serveSessions } from '../serve-sessions.ts';
 import type { ServiceOptions } from '../serve-sessions.ts';
 

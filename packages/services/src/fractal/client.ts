@@ -1,6 +1,6 @@
+import type { PoolUser, Session, SessionOptions } from '@rserpool/pool';
 import { decodeFractal, encodeFractal, FractalAlgorithm, fractalPpid } from '@rserpool/wire';
 import type { FractalData, FractalParameters } from '@rserpool/wire';
-import type { PoolUser, Session, SessionOptions } from 'rserpool';
 import { FractalPicture } from './fractal-picture.ts';
 import { fractalPool } from './service.ts';
 

@@ -1,6 +1,6 @@
 import { setImmediate, setTimeout } from 'node:timers/promises';
+import type { PoolElement, ServedSession } from '@rserpool/pool';
 import { decodeFractal, fractalPpid } from '@rserpool/wire';
-import type { PoolElement, ServedSession } from 'rserpool';
 import { serveSessions } from '../serve-sessions.ts';
 import type { ServiceOptions } from '../serve-sessions.ts';
 import { FractalWork, isComputable } from './fractal-work.ts';

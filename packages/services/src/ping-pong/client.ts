@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
+import { type PoolUser, RSerPoolError, type Session, type SessionOptions } from '@rserpool/pool';
 import { decodePingPong, encodePingPong, pingPongPpid } from '@rserpool/wire';
-import { type PoolUser, RSerPoolError, type Session, type SessionOptions } from 'rserpool';
 import { type PingAnswer, type PingFailover, PingLedger, type PingSummary } from './ping-ledger.ts';
 import { pingPongPool } from './service.ts';
 

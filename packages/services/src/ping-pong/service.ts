@@ -1,3 +1,4 @@
+import type { PoolElement, ServedSession } from '@rserpool/pool';
 import {
   decodePingPongCookie,
   encodePingPong,
@@ -6,7 +7,6 @@ import {
   decodePingPong,
   pingPongPpid,
 } from '@rserpool/wire';
-import type { PoolElement, ServedSession } from 'rserpool';
 import { serveSessions } from '../serve-sessions.ts';
 import type { ServiceOptions } from '../serve-sessions.ts';
 

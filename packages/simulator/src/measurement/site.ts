@@ -1,9 +1,9 @@
 import { setTimeout } from 'node:timers/promises';
+import { PoolUser, Registrar, silent } from '@rserpool/pool';
+import type { PoolElement } from '@rserpool/pool';
 import { runCalcAppUser, serveCalcApp } from '@rserpool/services';
 import type { CompletedJob } from '@rserpool/services';
 import type { Arrival } from '@rserpool/services/calcapp';
-import { PoolUser, Registrar, silent } from 'rserpool';
-import type { PoolElement } from 'rserpool';
 import { delayDatagrams, machineTimeMs } from './delayed-datagrams.ts';
 import type { Lateness } from './delayed-datagrams.ts';
 import { calculationsPerSecond, distanceStepMs, loadPerDistanceMs, policies } from './setup.ts';

@@ -1,7 +1,7 @@
 import { defaultTimers } from '@rserpool/core';
 import type { Host } from '@rserpool/core';
 import type { Balancer, Server } from '@rserpool/gateway/balancer';
-import { fromWirePolicy } from 'rserpool';
+import { fromWirePolicy } from '@rserpool/pool';
 import { elementPolicy } from '../element-policy.ts';
 import type { ElementPolicy } from '../element-policy.ts';
 import type { Scenario, TimedEvent } from '../scenario.ts';

@@ -1,4 +1,4 @@
-import type { CallClient, CallLimits, CallOutcome, CallSession } from '@rserpool/core';
+import type { CallClient, CallLimits, CallOutcome, CallSession } from '@rserpool/call-engine';
 import type { Policy } from '@rserpool/wire';
 import { PoolWorld } from '@rserpool/world';
 import { Draw } from '../mixed-world/draw.ts';

@@ -1,5 +1,6 @@
-import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
-import type { CallFailure, CallLimits, CallService, RunningCall, ServedCall } from '@rserpool/core';
+import { CallScheduler, CallServer } from '@rserpool/call-engine';
+import type { CallFailure, CallLimits, CallService, RunningCall, ServedCall } from '@rserpool/call-engine';
+import { ServedSession, plainCookies } from '@rserpool/core';
 import type { ElementService, ServiceContext } from '@rserpool/world';
 
 /** What a server does with its calls. A world changes that at any time. */

@@ -1,4 +1,4 @@
-import type { ServedCall } from '@rserpool/core';
+import type { ServedCall } from '@rserpool/call-engine';
 import type { PoolWorld } from '@rserpool/world';
 
 /** What servers have really done with the calls of a world. Each call has a token of its own, since many have the same input. */

@@ -1,6 +1,6 @@
 // The clients of both versions of the format, as a world drives them.
-import { encodeValue } from '@rserpool/core';
-import type { CallClient, CallMeta, CallOutcome } from '@rserpool/core';
+import { encodeValue } from '@rserpool/call-engine';
+import type { CallClient, CallMeta, CallOutcome } from '@rserpool/call-engine';
 import type { UserProcess } from '@rserpool/world';
 import { Version1Caller } from './version-1-caller.ts';
 

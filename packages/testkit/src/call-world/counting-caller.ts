@@ -1,5 +1,5 @@
-import { callFailures } from '@rserpool/core';
-import type { CallOutcome } from '@rserpool/core';
+import { callFailures } from '@rserpool/call-engine';
+import type { CallOutcome } from '@rserpool/call-engine';
 import type { UserProcess } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
 import type { CallingSide } from './calling-sides.ts';

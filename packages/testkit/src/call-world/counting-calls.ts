@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
-import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
-import type { CallService, RunningCall, ServedCall } from '@rserpool/core';
+import { CallScheduler, CallServer } from '@rserpool/call-engine';
+import type { CallService, RunningCall, ServedCall } from '@rserpool/call-engine';
+import { ServedSession, plainCookies } from '@rserpool/core';
 import type { ElementService, ServiceContext } from '@rserpool/world';
 import type { CallLedger } from './call-ledger.ts';
 

@@ -1,5 +1,5 @@
-import { CallClient } from '@rserpool/core';
-import type { CallClientOptions } from '@rserpool/core';
+import { CallClient } from '@rserpool/call-engine';
+import type { CallClientOptions } from '@rserpool/call-engine';
 import { poolHandle } from '@rserpool/wire';
 import type { UserProcess } from '@rserpool/world';
 

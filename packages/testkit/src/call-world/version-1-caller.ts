@@ -6,7 +6,7 @@ import {
   failureOf,
   readReply,
   streamWindow,
-} from '@rserpool/core';
+} from '@rserpool/call-engine';
 import type {
   CallAttempt,
   CallFailure,
@@ -14,12 +14,14 @@ import type {
   CallReply,
   CallRequest,
   EncodedValue,
+  Received,
+} from '@rserpool/call-engine';
+import type {
   FailoverCompleted,
   FailoverReason,
   FailoverStarted,
   Host,
   Message,
-  Received,
   SessionElement,
   SessionEngine,
   SessionHandler,

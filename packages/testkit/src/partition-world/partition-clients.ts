@@ -1,6 +1,6 @@
 // Clients with the library's default timeouts, which keep using a pool and report what has failed.
-import { encodeValue } from '@rserpool/core';
-import type { CallClient } from '@rserpool/core';
+import { encodeValue } from '@rserpool/call-engine';
+import type { CallClient } from '@rserpool/call-engine';
 import { poolHandle } from '@rserpool/wire';
 import type {
   ElementService,

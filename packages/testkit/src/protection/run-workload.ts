@@ -1,5 +1,6 @@
-import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
-import type { CallClient, CallOutcome } from '@rserpool/core';
+import { CallScheduler, CallServer } from '@rserpool/call-engine';
+import type { CallClient, CallOutcome } from '@rserpool/call-engine';
+import { ServedSession, plainCookies } from '@rserpool/core';
 import type { Policy } from '@rserpool/wire';
 import { PoolWorld } from '@rserpool/world';
 import { WorkloadService } from './workload-service.ts';

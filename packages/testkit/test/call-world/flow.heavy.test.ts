@@ -1,5 +1,6 @@
-import { CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
-import type { CallOrder, CallOutcome, CallService, PendingCall } from '@rserpool/core';
+import { CallScheduler, CallServer } from '@rserpool/call-engine';
+import type { CallOrder, CallOutcome, CallService, PendingCall } from '@rserpool/call-engine';
+import { ServedSession, plainCookies } from '@rserpool/core';
 import { PoolWorld } from '@rserpool/world';
 import { describe, expect, it, vi } from 'vitest';
 import { newCallClient } from '../../src/call-world/new-call-client.ts';

@@ -1,5 +1,6 @@
-import { CallClient, CallScheduler, CallServer, ServedSession, plainCookies } from '@rserpool/core';
-import type { CallService } from '@rserpool/core';
+import { CallClient, CallScheduler, CallServer } from '@rserpool/call-engine';
+import type { CallService } from '@rserpool/call-engine';
+import { ServedSession, plainCookies } from '@rserpool/core';
 import { poolHandle as handleOf } from '@rserpool/wire';
 import { PoolWorld } from '@rserpool/world';
 import { expect, it } from 'vitest';

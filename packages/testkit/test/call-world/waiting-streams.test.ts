@@ -1,4 +1,4 @@
-import type { CallOutcome } from '@rserpool/core';
+import type { CallOutcome } from '@rserpool/call-engine';
 import { expect, test } from 'vitest';
 import { AilingPool } from '../../src/call-world/ailing-pool.ts';
 

@@ -1,4 +1,4 @@
-import { encodeValue } from '@rserpool/core';
+import { encodeValue } from '@rserpool/call-engine';
 import { PoolWorld } from '@rserpool/world';
 import type { PoolWorldOptions } from '@rserpool/world';
 import { expect, test } from 'vitest';

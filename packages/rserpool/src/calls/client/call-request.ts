@@ -1,5 +1,4 @@
-import type { CallSession, EncodedValue, KeyOrder } from '@rserpool/core';
-import { warnOnce } from '../../compatibility/deprecations.ts';
+import type { CallSession, EncodedValue, KeyOrder } from '@rserpool/call-engine';
 import {
   abortSignal,
   anObject,
@@ -7,9 +6,10 @@ import {
   checkOptions,
   milliseconds,
   text,
+  warnOnce,
   wrongArgument,
-} from '../../options/check-options.ts';
-import type { Checks } from '../../options/check-options.ts';
+} from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
 import type { CallOptions } from '../call-types.ts';
 import type { CallingPool } from './calling-pool.ts';
 import { checkMeta } from '../hooks.ts';

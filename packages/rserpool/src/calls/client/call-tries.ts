@@ -1,8 +1,7 @@
-import { callFailures } from '@rserpool/core';
-import type { CallOutcome } from '@rserpool/core';
-import { warnOnce } from '../../compatibility/deprecations.ts';
-import { ErrorCode } from '../../rserpool-error.ts';
-import { deferred } from '../../waiting.ts';
+import { callFailures } from '@rserpool/call-engine';
+import type { CallOutcome } from '@rserpool/call-engine';
+import { ErrorCode } from '@rserpool/pool';
+import { deferred, warnOnce } from '@rserpool/pool/internal';
 import { CallError, errorOfCall } from '../call-error.ts';
 import { ClientCall, checkMeta } from '../hooks.ts';
 import type { CallRequest } from './call-request.ts';

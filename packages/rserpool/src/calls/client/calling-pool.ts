@@ -1,5 +1,10 @@
-import { CallClient } from '@rserpool/core';
-import type { CallSession, ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
+import { CallClient } from '@rserpool/call-engine';
+import type { CallSession } from '@rserpool/call-engine';
+import type { ElementSelector, FailoverCompleted, Timer } from '@rserpool/core';
+import { ErrorCode, PoolUser, RSerPoolError } from '@rserpool/pool';
+import type { PoolUserOptions } from '@rserpool/pool';
+import { consoleLog, guarded, guardedLog, noKey, pick } from '@rserpool/pool/internal';
+import type { ElementAttempts, Given } from '@rserpool/pool/internal';
 import {
   clearTimeout,
   onAbort,
@@ -11,18 +16,9 @@ import {
 import type { AsyncContext } from '@rserpool/transport';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
-import { pick } from '../../options/check-options.ts';
-import type { Given } from '../../options/check-options.ts';
-import type { ElementAttempts } from '../../client/element-attempts.ts';
-import { consoleLog } from '../../log.ts';
-import { PoolUser } from '../../client/pool-user.ts';
-import type { PoolUserOptions } from '../../client/pool-user.ts';
-import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
 import { originOf } from '../../compatibility/call-origin.ts';
 import type { CallRules } from '../call-rules.ts';
-import { guarded, guardedLog } from '../guarded.ts';
 import { addClient, removeClient } from '../../compatibility/hot-reload.ts';
-import { noKey } from '../../server/state-key-text.ts';
 
 export interface CallingPoolOptions {
   readonly timeoutMs: number;

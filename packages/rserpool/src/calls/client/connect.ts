@@ -1,13 +1,20 @@
-import { callFailures } from '@rserpool/core';
+import { callFailures } from '@rserpool/call-engine';
 import type { FailoverCompleted } from '@rserpool/core';
-import { callback, check, checkOptions, flag, milliseconds, poolName } from '../../options/check-options.ts';
-import type { Checks } from '../../options/check-options.ts';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import type { PoolUser, PoolUserOptions } from '@rserpool/pool';
+import {
+  callback,
+  check,
+  checkOptions,
+  flag,
+  milliseconds,
+  poolName,
+  poolUserChecks,
+} from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
 import { callRulesOf } from '../../compatibility/call-table.ts';
 import type { AnyIfCompared, UnknownIfCompared } from '../../compatibility/hand-made-types.ts';
-import { poolUserChecks } from '../../client/pool-user.ts';
-import type { PoolUser, PoolUserOptions } from '../../client/pool-user.ts';
 import { backgroundContext } from '../background-context.ts';
-import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
 import { CallError } from '../call-error.ts';
 import type { Methods } from '../call-types.ts';
 import { CallingPool } from './calling-pool.ts';

@@ -1,5 +1,5 @@
 // How a client's `around` hooks are nested, with and without the option `strictHooks`.
-import { ErrorCode } from '../../rserpool-error.ts';
+import { ErrorCode } from '@rserpool/pool';
 import { CallError, errorOfCall } from '../call-error.ts';
 import { nested } from '../hooks.ts';
 import type { ClientHook } from '../hooks.ts';

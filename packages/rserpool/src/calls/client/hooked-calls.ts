@@ -1,6 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
+import { deferred } from '@rserpool/pool/internal';
 import { clearTimeout, setTimeout } from '@rserpool/transport';
-import { deferred } from '../../waiting.ts';
 import type { CallRequest } from './call-request.ts';
 import { CallTries } from './call-tries.ts';
 import type { HookChain } from './hook-chain.ts';

@@ -1,5 +1,5 @@
+import { warnOnce } from '@rserpool/pool/internal';
 import { IncomingQueue } from '@rserpool/transport';
-import { warnOnce } from '../../compatibility/deprecations.ts';
 import { retraced } from '../call-error.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 

@@ -1,13 +1,14 @@
 import { addAbortListener } from 'node:events';
-import { TransportError, callFailures } from '@rserpool/core';
-import type { CallAttempt, CallObserver, CallOutcome, FailoverReason, PendingCall } from '@rserpool/core';
+import { callFailures } from '@rserpool/call-engine';
+import type { CallAttempt, CallObserver, CallOutcome, PendingCall } from '@rserpool/call-engine';
+import { TransportError } from '@rserpool/core';
+import type { FailoverReason } from '@rserpool/core';
+import { ErrorCode } from '@rserpool/pool';
+import { deferred, guarded } from '@rserpool/pool/internal';
+import type { Deferred } from '@rserpool/pool/internal';
 import { AsyncContext, performance } from '@rserpool/transport';
-import { ErrorCode } from '../../rserpool-error.ts';
-import { deferred } from '../../waiting.ts';
-import type { Deferred } from '../../waiting.ts';
 import { CallError, errorOfCall, markUnfinished, messageOf } from '../call-error.ts';
 import type { CallRequest } from './call-request.ts';
-import { guarded } from '../guarded.ts';
 import type { ClientCall } from '../hooks.ts';
 import { tokenOf } from './session-token.ts';
 

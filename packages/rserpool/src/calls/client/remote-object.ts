@@ -1,6 +1,6 @@
 import { TransportError } from '@rserpool/core';
-import { flag, wrongArgument } from '../../options/check-options.ts';
-import { ErrorCode } from '../../rserpool-error.ts';
+import { ErrorCode } from '@rserpool/pool';
+import { flag, wrongArgument } from '@rserpool/pool/internal';
 import { CallError, errorOfCall } from '../call-error.ts';
 import { CallRequest, checkCallOptions } from './call-request.ts';
 import type { CallTarget } from './call-request.ts';

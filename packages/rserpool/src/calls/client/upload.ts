@@ -1,6 +1,6 @@
 import { Socket } from 'node:net';
-import { encodeValue } from '@rserpool/core';
-import type { PendingCall } from '@rserpool/core';
+import { encodeValue } from '@rserpool/call-engine';
+import type { PendingCall } from '@rserpool/call-engine';
 import { isStream } from '../hooks.ts';
 
 /** An input that streams, or has a property that does. It is read only as fast as the handler reads. */

@@ -1,10 +1,8 @@
-import type { CallScheduler } from '@rserpool/core';
+import type { CallScheduler } from '@rserpool/call-engine';
+import type { Log, PoolElement, PoolUser } from '@rserpool/pool';
+import { spread } from '@rserpool/pool/internal';
+import type { PolicyUpdates } from '@rserpool/pool/internal';
 import { eventLoopMeter, processorMeter, sleep } from '@rserpool/transport';
-import type { Log } from '../../log.ts';
-import type { PoolElement } from '../../server/pool-element.ts';
-import type { PoolUser } from '../../client/pool-user.ts';
-import { spread } from '../../waiting.ts';
-import type { PolicyUpdates } from '../../server/policy-updates.ts';
 
 const measureIntervalMs = 1_000;
 /** Sessions that a server hands over before it looks again. */

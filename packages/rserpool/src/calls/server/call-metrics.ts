@@ -1,8 +1,8 @@
-import { callEndings, callFailures } from '@rserpool/core';
-import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/core';
+import { callEndings, callFailures } from '@rserpool/call-engine';
+import type { CallEnding, CallMeter, CallScheduler } from '@rserpool/call-engine';
+import { numberText } from '@rserpool/pool/internal';
+import type { MetricRegistry, Sample } from '@rserpool/pool/internal';
 import { RecentCalls } from './recent-calls.ts';
-import { numberText } from './metric-registry.ts';
-import type { MetricRegistry, Sample } from './metric-registry.ts';
 
 const boundsSeconds = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, Infinity];
 /** Clients choose the names that they call, so all that the server lacks share this label. */

@@ -1,5 +1,5 @@
 // Inputs that are checked by schemas of any library that follows https://standardschema.dev (zod, valibot, arktype and others).
-import { wrongArgument } from '../../options/check-options.ts';
+import { wrongArgument } from '@rserpool/pool/internal';
 import { CallError } from '../call-error.ts';
 
 /** The part of the Standard Schema interface that the option `inputs` uses. Zod, Valibot and ArkType implement it. */

@@ -1,7 +1,7 @@
-import { canonicalForm, sortedForm } from '@rserpool/core';
-import type { CheckpointEnd, EncodedValue, KeyOrder, RunningCall, ServedCall } from '@rserpool/core';
-import { warnOnce } from '../../compatibility/deprecations.ts';
-import { ErrorCode } from '../../rserpool-error.ts';
+import { canonicalForm, sortedForm } from '@rserpool/call-engine';
+import type { CheckpointEnd, EncodedValue, KeyOrder, RunningCall, ServedCall } from '@rserpool/call-engine';
+import { ErrorCode } from '@rserpool/pool';
+import { warnOnce } from '@rserpool/pool/internal';
 import { CallError } from '../call-error.ts';
 import type { Call } from '../call-types.ts';
 import { Cancellation } from './cancellation.ts';

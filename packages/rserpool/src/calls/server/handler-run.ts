@@ -1,8 +1,10 @@
 import { types } from 'node:util';
-import { TransportError, callFailures } from '@rserpool/core';
-import type { CallFailure, CallKind, ServedCall } from '@rserpool/core';
-import type { Log } from '../../log.ts';
-import { ErrorCode } from '../../rserpool-error.ts';
+import { callFailures } from '@rserpool/call-engine';
+import type { CallFailure, CallKind, ServedCall } from '@rserpool/call-engine';
+import { TransportError } from '@rserpool/core';
+import { ErrorCode } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
+import { formatThrown } from '@rserpool/pool/internal';
 import { CallError, isChosenFailure, messageOf } from '../call-error.ts';
 import type { CallRules } from '../call-rules.ts';
 import { checkedInput } from './contracts.ts';
@@ -16,7 +18,6 @@ import type { SecondArgument } from '../../compatibility/second-parameter.ts';
 import type { Method } from './served-methods.ts';
 import type { CallSteps } from './steps/call-steps.ts';
 import type { Invocation } from './steps/invocation.ts';
-import { formatThrown } from '../../format-thrown.ts';
 
 /** How a method is run. */
 export interface RunStyle {

@@ -1,6 +1,6 @@
-import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/core';
-import { wrongArgument } from '../../options/check-options.ts';
-import type { Log } from '../../log.ts';
+import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/call-engine';
+import type { Log } from '@rserpool/pool';
+import { wrongArgument } from '@rserpool/pool/internal';
 import { callRulesOf } from '../../compatibility/call-table.ts';
 import { strictRules } from '../call-rules.ts';
 import { callClassWith } from './call-members.ts';

@@ -1,6 +1,6 @@
 // What a handler's caller gets when a call inside the handler fails.
-import { callFailures } from '@rserpool/core';
-import { ErrorCode } from '../../rserpool-error.ts';
+import { callFailures } from '@rserpool/call-engine';
+import { ErrorCode } from '@rserpool/pool';
 import { CallError, isChosenFailure, originOf } from '../call-error.ts';
 
 const { tokenExpired, stateRefused, stateTooLarge, stateConflict } = callFailures;

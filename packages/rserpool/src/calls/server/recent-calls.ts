@@ -1,4 +1,4 @@
-import type { CallEnding } from '@rserpool/core';
+import type { CallEnding } from '@rserpool/call-engine';
 import { clearInterval, setInterval } from '@rserpool/transport';
 import type { ElementDescription } from '@rserpool/wire';
 

@@ -1,8 +1,8 @@
 // Apart from serve.ts, so that `rserpool/handler` does not load the pool element and its transports.
-import { CallScheduler, callLimitDefaults } from '@rserpool/core';
+import { CallScheduler, callLimitDefaults } from '@rserpool/call-engine';
+import { pick } from '@rserpool/pool/internal';
+import type { Given } from '@rserpool/pool/internal';
 import type { NodeHost } from '@rserpool/transport';
-import { pick } from '../../options/check-options.ts';
-import type { Given } from '../../options/check-options.ts';
 import { heapBudgets } from './heap-budgets.ts';
 import type { ServeOptions } from './serve-options.ts';
 

@@ -1,6 +1,6 @@
 import { constants } from 'node:os';
-import { maxValueBytes } from '@rserpool/core';
-import type { WidenedOptions } from '../../compatibility/hand-made-types.ts';
+import { maxValueBytes } from '@rserpool/call-engine';
+import type { PoolElementOptions } from '@rserpool/pool';
 import {
   anObject,
   callback,
@@ -10,11 +10,11 @@ import {
   listOf,
   milliseconds,
   number,
+  poolElementChecks,
   text,
-} from '../../options/check-options.ts';
-import type { Checks } from '../../options/check-options.ts';
-import { poolElementChecks } from '../../server/pool-element-options.ts';
-import type { PoolElementOptions } from '../../server/pool-element-options.ts';
+} from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
+import type { WidenedOptions } from '../../compatibility/hand-made-types.ts';
 import type { Call } from '../call-types.ts';
 import type { Inputs } from './contracts.ts';
 import { hookOrList } from '../hooks.ts';

@@ -1,26 +1,29 @@
-import { CallServer } from '@rserpool/core';
-import type { CallScheduler, CallServerOptions } from '@rserpool/core';
+import { CallServer } from '@rserpool/call-engine';
+import type { CallScheduler, CallServerOptions } from '@rserpool/call-engine';
+import { NodeHost, PoolElement } from '@rserpool/pool';
+import type { Log, PoolElementOptions, ServedSession } from '@rserpool/pool';
+import {
+  checkOptions,
+  consoleLog,
+  elementVariables,
+  guarded,
+  guardedLog,
+  pick,
+  poolElementChecks,
+  poolName,
+  serverLabels,
+  userOfEquals,
+  withClientEnvironment,
+  wrongArgument,
+} from '@rserpool/pool/internal';
+import type { Given, OnProbes } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
-import { checkOptions, pick, poolName, wrongArgument } from '../../options/check-options.ts';
-import type { Given } from '../../options/check-options.ts';
-import { elementVariables, withClientEnvironment } from '../../options/environment.ts';
-import { serverLabels } from '../../options/labels.ts';
 import { callRulesOf } from '../../compatibility/call-table.ts';
-import { CallMetrics } from '../../http/call-metrics.ts';
-import type { OnProbes } from '../../http/element-probes.ts';
-import { consoleLog } from '../../log.ts';
-import type { Log } from '../../log.ts';
-import { NodeHost } from '../../network/node-host.ts';
-import { PoolElement } from '../../server/pool-element.ts';
-import { poolElementChecks } from '../../server/pool-element-options.ts';
-import type { PoolElementOptions } from '../../server/pool-element-options.ts';
-import { userOfEquals } from '../../server/recommendations.ts';
-import type { ServedSession } from '../../server/served-session.ts';
+import { CallMetrics } from './call-metrics.ts';
 import { busyMeter, reportLoad, reportToPolicy, shareSessions } from './balance.ts';
 import { originOf } from '../../compatibility/call-origin.ts';
 import type { Origin } from '../../compatibility/call-origin.ts';
 import { strictRules } from '../call-rules.ts';
-import { guarded, guardedLog } from '../guarded.ts';
 import { Handlers } from './handlers.ts';
 import { schedulerOf } from './scheduler-of.ts';
 import { replacingReloaded } from '../../compatibility/hot-reload.ts';

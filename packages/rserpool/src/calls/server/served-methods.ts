@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import { wrongArgument } from '@rserpool/pool/internal';
 import { isNative } from '../../compatibility/source-text.ts';
-import { wrongArgument } from '../../options/check-options.ts';
-import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
 import type { Call } from '../call-types.ts';
 
 export type Method = (this: object, input: unknown, call: Call | undefined) => unknown;

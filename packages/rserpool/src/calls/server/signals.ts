@@ -1,8 +1,8 @@
 // Servers leave their pools when the process is told to end. Whether it then ends is up to the application, if that listens too.
 import { constants } from 'node:os';
+import type { PoolElement } from '@rserpool/pool';
 import { nextTurn } from '@rserpool/transport';
 import { isPolite } from '../../compatibility/source-text.ts';
-import type { PoolElement } from '../../server/pool-element.ts';
 
 /** A server, or one that still waits for its pool. */
 type Leaver = Pick<PoolElement, 'signal' | 'drain'>;

@@ -1,14 +1,11 @@
 import { hash } from 'node:crypto';
-import type { CallServer, StateSealing } from '@rserpool/core';
+import type { CallServer, StateSealing } from '@rserpool/call-engine';
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
+import { credentialStateKey, noKey, readVariable, stateKeys, withEnvironment } from '@rserpool/pool/internal';
+import type { Keys } from '@rserpool/pool/internal';
 import { poolHandle } from '@rserpool/wire';
 import type { PoolHandle } from '@rserpool/wire';
-import { withEnvironment } from '../../options/environment.ts';
-import type { Log } from '../../log.ts';
-import { noKey, stateKeys } from '../../server/state-key-text.ts';
-import type { Keys } from '../../server/state-key-text.ts';
-import { ErrorCode, RSerPoolError } from '../../rserpool-error.ts';
-import { credentialStateKey } from '../../security/credential-files.ts';
-import { readVariable } from '../../options/variables.ts';
 import type { ServeOptions } from './serve-options.ts';
 
 /** The keys of a server: those of its option, or else of RSERPOOL_KEY, or else of its credential. */

@@ -1,7 +1,7 @@
 import { isIPv4 } from 'node:net';
 import { platform } from 'node:os';
-import { silent } from 'rserpool';
-import type { Log } from 'rserpool';
+import { silent } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
 import { ProblemLog, messageOf } from '../../problem-log.ts';
 import { Helper } from '../linux/helper-process.ts';
 import { lacksAddress } from '../relay/open-socket.ts';

@@ -1,10 +1,10 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
+import { silent } from '@rserpool/pool';
+import type { Log } from '@rserpool/pool';
 import { FrameSocket } from '@rserpool/transport';
 import type { FilterInstruction } from '@rserpool/transport';
-import { silent } from 'rserpool';
-import type { Log } from 'rserpool';
 import { ProblemLog } from '../../problem-log.ts';
 import { addressText, isPort } from '../../sessions/address.ts';
 import type { Address } from '../../sessions/address.ts';

@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import { ProblemLog } from '../../problem-log.ts';
 import type { Address } from '../../sessions/address.ts';
 import type { Call } from '../../sessions/call.ts';

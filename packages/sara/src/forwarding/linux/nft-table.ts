@@ -1,6 +1,6 @@
 import { EventEmitter } from 'node:events';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Log } from 'rserpool';
+import type { Log } from '@rserpool/pool';
 import { ProblemLog } from '../../problem-log.ts';
 import { Helper } from './helper-process.ts';
 

@@ -1,5 +1,5 @@
 // Builds the copy of a recorded error that the handler catches.
-import { decodeText } from '@rserpool/core';
+import { decodeText } from '@rserpool/call-engine';
 import { CallError, matchesSubclass } from '../../call-error.ts';
 import type { ErrorClass } from '../../call-error.ts';
 import { asDiscardError } from './discarded-rejections.ts';

@@ -1,6 +1,6 @@
 // Writes the CallError of a step to the journal.
 import { types } from 'node:util';
-import { textOfValue } from '@rserpool/core';
+import { textOfValue } from '@rserpool/call-engine';
 import { CallError, messageOf } from '../../call-error.ts';
 import { formatterNamesOf } from './error-formatters.ts';
 import { shapesOfCopies } from './error-record.ts';

@@ -1,6 +1,5 @@
-import type { ServedCall } from '@rserpool/core';
-import { formatThrown } from '../../../format-thrown.ts';
-import { never } from '../../../waiting.ts';
+import type { ServedCall } from '@rserpool/call-engine';
+import { formatThrown, never } from '@rserpool/pool/internal';
 import { isCausedByDiscard, runScope } from './discarded-rejections.ts';
 import type { RunScope } from './discarded-rejections.ts';
 import type { Source } from './running-step.ts';

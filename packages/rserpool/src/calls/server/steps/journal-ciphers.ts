@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
-import type { JournalCipher, JournalCiphers } from '@rserpool/core';
-import { nodeCookieCrypto } from '../../../server/node-cookie-crypto.ts';
+import type { JournalCipher, JournalCiphers } from '@rserpool/call-engine';
+import { nodeCookieCrypto } from '@rserpool/pool';
 import { messageOf } from '../../call-error.ts';
 
 /** A segment is this byte, a nonce, the entries in AES-256-GCM, and a tag that also covers the tag of the segment before. */

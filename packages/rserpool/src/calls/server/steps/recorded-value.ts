@@ -1,5 +1,6 @@
 // How the result of a step is written to the journal. The first run gets the recorded copy too, so that no replay can differ from it.
-import { TransportError, decodeText, isValueLimitError, textOfValue, withinLimit } from '@rserpool/core';
+import { decodeText, isValueLimitError, textOfValue, withinLimit } from '@rserpool/call-engine';
+import { TransportError } from '@rserpool/core';
 import { CallError, messageOf } from '../../call-error.ts';
 import { asDiscardError } from './discarded-rejections.ts';
 import { canHavePlaceholder, signOfIncompleteWork } from './droppable-result.ts';

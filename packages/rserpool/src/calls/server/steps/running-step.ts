@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/core';
-import type { EncodedValue, KeyOrder, ServedCall } from '@rserpool/core';
+import { decodeText, sortedForm, stepKeyMark, textOfValue } from '@rserpool/call-engine';
+import type { EncodedValue, KeyOrder, ServedCall } from '@rserpool/call-engine';
 import { Cancellation } from '../cancellation.ts';
 import type { ParentCall } from '../../parent-call.ts';
 import { digest } from '../state-keys.ts';

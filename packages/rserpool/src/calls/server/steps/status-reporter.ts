@@ -1,4 +1,5 @@
-import type { CallStatus, ServedCall, Timer } from '@rserpool/core';
+import type { CallStatus, ServedCall } from '@rserpool/call-engine';
+import type { Timer } from '@rserpool/core';
 import type { StepDefinition } from './step-execution.ts';
 
 /** A step that ends sooner costs no message. */

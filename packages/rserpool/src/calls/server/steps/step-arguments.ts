@@ -1,6 +1,5 @@
-import { warnOnce } from '../../../compatibility/deprecations.ts';
-import { check, checkOptions, integer, milliseconds } from '../../../options/check-options.ts';
-import type { Checks } from '../../../options/check-options.ts';
+import { check, checkOptions, integer, milliseconds, warnOnce } from '@rserpool/pool/internal';
+import type { Checks } from '@rserpool/pool/internal';
 import type { StepOptions } from './step-types.ts';
 
 /** With the largest value, such a name still fits into a message. */

@@ -1,4 +1,4 @@
-import type { Journal, ServedCall } from '@rserpool/core';
+import type { Journal, ServedCall } from '@rserpool/call-engine';
 import type { Cancellation } from '../cancellation.ts';
 import type { WarnOfLoss } from './recorded-value.ts';
 import type { CallFacts } from './running-step.ts';

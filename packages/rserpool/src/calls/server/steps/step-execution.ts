@@ -1,6 +1,7 @@
-import type { ServedCall, Timer } from '@rserpool/core';
+import type { ServedCall } from '@rserpool/call-engine';
+import type { Timer } from '@rserpool/core';
+import { deferred } from '@rserpool/pool/internal';
 import { messageOf } from '../../call-error.ts';
-import { deferred } from '../../../waiting.ts';
 import { isPerhapsDone, isTerminalError } from '../inner-errors.ts';
 import type { RunningStep } from './running-step.ts';
 import type { StepOptions } from './step-types.ts';

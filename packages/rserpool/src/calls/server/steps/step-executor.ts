@@ -1,6 +1,6 @@
-import { redactCredentials, textOfValue } from '@rserpool/core';
-import { formatThrown } from '../../../format-thrown.ts';
-import { deferred } from '../../../waiting.ts';
+import { textOfValue } from '@rserpool/call-engine';
+import { redactCredentials } from '@rserpool/core';
+import { deferred, formatThrown } from '@rserpool/pool/internal';
 import { CallError, messageOf } from '../../call-error.ts';
 import { isTerminalError } from '../inner-errors.ts';
 import type { MovePolicy } from './move-policy.ts';

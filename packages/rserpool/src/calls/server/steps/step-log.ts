@@ -1,6 +1,6 @@
 // The entries of a journal. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/formats/calls.md).
-import { decodeText, textOfValue } from '@rserpool/core';
-import type { Departure, Journal } from '@rserpool/core';
+import { decodeText, textOfValue } from '@rserpool/call-engine';
+import type { Departure, Journal } from '@rserpool/call-engine';
 
 /** A step has one `value`, `unserialisable` or `error`. A source has `part`s, and then its `end` or an `error`. */
 export interface EncodedOutcome {

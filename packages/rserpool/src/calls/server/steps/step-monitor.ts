@@ -1,4 +1,4 @@
-import type { Log } from '../../../log.ts';
+import type { Log } from '@rserpool/pool';
 import { KnownErrorClasses } from './known-error-classes.ts';
 
 /** Warnings can contain property names, so their number must be bounded. */

@@ -1,7 +1,7 @@
-import { graceMs } from '@rserpool/core';
+import { graceMs } from '@rserpool/call-engine';
 import type { Timer } from '@rserpool/core';
+import { never } from '@rserpool/pool/internal';
 import { nextTick } from '@rserpool/transport';
-import { never } from '../../../waiting.ts';
 import { messageOf } from '../../call-error.ts';
 import { haltError } from './halt-error.ts';
 import type { MovePolicy } from './move-policy.ts';

@@ -1,4 +1,4 @@
-import { textOfValue } from '@rserpool/core';
+import { textOfValue } from '@rserpool/call-engine';
 import { digest } from '../state-keys.ts';
 import { RunningStep } from './running-step.ts';
 import type { Source } from './running-step.ts';

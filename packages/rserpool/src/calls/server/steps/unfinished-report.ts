@@ -1,5 +1,5 @@
 import type { LogLevel } from '@rserpool/core';
-import { callAuditEvents } from '../../../log.ts';
+import { callAuditEvents } from '@rserpool/pool/internal';
 import { isTerminalError } from '../inner-errors.ts';
 import { stepKeyOf } from './running-step.ts';
 import type { StepContext } from './step-context.ts';

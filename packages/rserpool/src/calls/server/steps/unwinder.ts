@@ -1,6 +1,7 @@
-import { graceMs } from '@rserpool/core';
-import type { ServedCall, Timer } from '@rserpool/core';
-import { waitAtMost } from '../../../waiting.ts';
+import { graceMs } from '@rserpool/call-engine';
+import type { ServedCall } from '@rserpool/call-engine';
+import type { Timer } from '@rserpool/core';
+import { waitAtMost } from '@rserpool/pool/internal';
 import { newDiscardError } from './discarded-rejections.ts';
 
 /** A loop that catches every error would never end. It is suspended after this many rounds, or this many rejections of one step. */

@@ -1,0 +1,26 @@
+// `@rserpool/core/internal`: the parts of sessions on which the RPC engine builds its own.
+export { runInContext } from './port/execution-context.ts';
+export type { ExecutionContext } from './port/execution-context.ts';
+export { ChangeBudget } from './session/change-budget.ts';
+export { ControlChannel } from './session/control-channel.ts';
+export {
+  concatenate,
+  decodeHeader,
+  isChangeOf,
+  join,
+  joinedHeaderBytes,
+  nameOf,
+  partsOf,
+} from './session/sealed-cookie-format.ts';
+export type { ServedSessionHandler } from './session/served-session.ts';
+export {
+  isRejection,
+  isWantedElement,
+  logWrongPool,
+  noticeMessage,
+  noticesOf,
+} from './session/session-notices.ts';
+export { bulkBytes } from './session/silence-watchdog.ts';
+export { BusyMap } from './structures/busy-map.ts';
+export type { BusyValues } from './structures/busy-map.ts';
+export { allocate, borrowUtf8, decodeUtf8, encodeUtf8 } from './structures/small-bytes.ts';

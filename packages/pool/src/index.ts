@@ -1,0 +1,127 @@
+// `@rserpool/pool`: the API of RFC 5352. The package `rserpool` publishes all of it, so plumbing goes into internal.ts instead.
+export { ErrorCode, RSerPoolError } from './rserpool-error.ts';
+export { silent } from './log.ts';
+export type { Log } from './log.ts';
+
+// Servers and clients that exchange messages, as RFC 5352 describes them.
+export { PoolElement } from './pool-element/pool-element.ts';
+export type { PoolElementEvents } from './pool-element/pool-element-events.ts';
+export type {
+  AdvertisedAddresses,
+  CookieKeys,
+  PoolElementOptions,
+} from './pool-element/pool-element-options.ts';
+export { ServedSession } from './pool-element/served-session.ts';
+export type {
+  ServedSessionClosed,
+  ServedSessionEndReason,
+  ServedSessionEvents,
+} from './pool-element/served-session.ts';
+export { PoolUser } from './pool-user/pool-user.ts';
+export type { PoolUserEvents, PoolUserOptions, ResolveOptions } from './pool-user/pool-user.ts';
+export { Session } from './pool-user/session.ts';
+export type { SessionEvents } from './pool-user/session.ts';
+export type { RequestOptions, SessionOptions } from './pool-user/session-options.ts';
+export type { ApplicationMessage, SendOptions } from './messages/application-message.ts';
+export type { DeriveState } from './messages/state-parts.ts';
+
+// A registrar inside the application.
+export { Registrar } from './registrar/registrar.ts';
+export type { RegistrarEvents, RegistrarOptions } from './registrar/registrar.ts';
+export type { AddressTexts, ServiceAddresses } from './registrar/registrar-service.ts';
+export type { HealthCheckOptions } from './pool-element/health-check.ts';
+export type {
+  ElementState,
+  RegisteredServer,
+  PoolState,
+  RegistrarState,
+} from './registrar/registrar-state.ts';
+export { rfcTimers } from '@rserpool/core';
+
+// Addresses, transports and security, for all of them.
+export { addressText, parseServiceAddress, WellKnownPort } from './network/address.ts';
+export type { ServiceAddress } from './network/address.ts';
+export type { AnnounceOptions } from './network/announcements.ts';
+export type { ProbeOptions } from './http/probe-options.ts';
+export type { ClientOptions } from './options/client-options.ts';
+export type { NetworkOptions } from './network/network.ts';
+export type { SecurityOptions } from './security/credential.ts';
+export type { TlsFiles } from './security/tls-files.ts';
+export { transportNames } from './network/transport-choice.ts';
+export type { TransportName } from './network/transport-choice.ts';
+export { preSharedKeyTls } from '@rserpool/transport';
+export type { PreSharedKeyOptions } from '@rserpool/transport';
+
+// Types that the exports above refer to, so that an application needs no other package.
+export type {
+  CookieOrder,
+  CookieOrigin,
+  CookieRefusal,
+  DownReason,
+  FailoverCompleted,
+  FailoverReason,
+  FailoverStarted,
+  HandlespaceLimits,
+  Host,
+  LogLevel,
+  Message,
+  PeerState,
+  PeerView,
+  PolicyDefinition,
+  PolicyMember,
+  PolicyOrder,
+  PoolElementEvent,
+  PoolElementState,
+  PoolUserEvent,
+  PoolUserState,
+  ReadableParts,
+  RegistrarEvent,
+  RegistrarLimits,
+  RegistrarStatistics,
+  RegistrarTimers,
+  RemovalReason,
+  SelectionFailure,
+  SessionClosed,
+  SessionElement,
+  SessionEnd,
+  SessionState,
+  StateParts,
+  StateRefusal,
+  Timer,
+} from '@rserpool/core';
+export type { ElementStatus, PolicyModule } from './policies/policy-module.ts';
+export type { TlsTransportOptions, TransportTiming } from '@rserpool/transport';
+export type {
+  DccpTransport,
+  ElementDescription,
+  ErrorCause,
+  Labels,
+  ServerState,
+  ServerStatus,
+  ServiceState,
+  MessageTransport,
+  OpaqueTransport,
+  Policy,
+  PoolElementParameter,
+  PoolHandle,
+  Profile,
+  SctpTransport,
+  TcpTransport,
+  Transport,
+  UdpTransport,
+} from '@rserpool/wire';
+
+// Plumbing, marked @internal where it is declared. Releases have exported it, so it stays.
+export { portWithoutBrackets } from './network/address.ts';
+export { parseLabels } from './options/labels.ts';
+export { logLine } from './log.ts';
+export { Network } from './network/network.ts';
+export type { AddressUse } from './network/network.ts';
+export { nodeCookieCrypto } from './pool-element/node-cookie-crypto.ts';
+export { NodeHost } from './network/node-host.ts';
+export { fromWirePolicy, toWirePolicy } from './options/policy.ts';
+export { readAccessFile } from './security/credential.ts';
+export { credentialFiles } from './security/credential-files.ts';
+export { keyFileForm, readKeyFile, readTextFile } from './security/text-file.ts';
+export { readTlsFiles } from './security/tls-files.ts';
+export { WatchedFiles } from './security/watched-files.ts';

@@ -1,0 +1,71 @@
+// `@rserpool/pool/internal`: plumbing for the other packages of this repository. It is not published, so it may change freely.
+export { warnOnce } from './compatibility/deprecations.ts';
+export { rulesOf } from './compatibility/switch.ts';
+export type { RuleTable, SwitchOptions } from './compatibility/switch.ts';
+export { formatThrown } from './format-thrown.ts';
+export { guarded, guardedLog } from './guarded.ts';
+export type { OnProbes } from './http/element-probes.ts';
+export { createHttpServer, listenHttp, sendAnswer, serveHttp, textAnswer } from './http/http-server.ts';
+export type { HttpAnswer, HttpRoute, HttpServer } from './http/http-server.ts';
+export { jsonText } from './http/json-text.ts';
+export { numberText } from './http/metric-registry.ts';
+export type { MetricRegistry, Sample } from './http/metric-registry.ts';
+export { isOwnHost } from './http/own-host.ts';
+export { serveProbes } from './http/probe-endpoint.ts';
+export { registrarProbes } from './http/registrar-probes.ts';
+export { callAuditEvents, consoleLog } from './log.ts';
+export { hostAndPortText, parseHostAndPort } from './network/host-and-port.ts';
+export type { HostAndPort } from './network/host-and-port.ts';
+export {
+  abortSignal,
+  anObject,
+  callback,
+  check,
+  checkOptions,
+  flag,
+  integer,
+  listOf,
+  milliseconds,
+  number,
+  oneOf,
+  pick,
+  poolName,
+  text,
+  wrongArgument,
+} from './options/check-options.ts';
+export type { Check, Checks, Given } from './options/check-options.ts';
+export { clientChecks, networkChecks } from './options/client-options.ts';
+export { describeText, describeType, looksSecret } from './options/describe-value.ts';
+export {
+  compatibilityOf,
+  elementVariables,
+  withClientEnvironment,
+  withEnvironment,
+} from './options/environment.ts';
+export { checkLabels, serverLabels } from './options/labels.ts';
+export {
+  emptyGuardText,
+  isEmptyGuard,
+  readVariable,
+  severalValues,
+  variableName,
+} from './options/variables.ts';
+export {
+  assertPolicyModule,
+  isPolicyDefinition,
+  policiesCheck,
+  policyExportsOf,
+} from './policies/policy-module.ts';
+export { PolicyReporter, reportedPolicy, statusWithoutSessions } from './policies/policy-reporter.ts';
+export type { PolicyUpdates } from './pool-element/policy-updates.ts';
+export { poolElementChecks } from './pool-element/pool-element-options.ts';
+export { portProblem } from './pool-element/port-probe.ts';
+export type { ServerAddress } from './pool-element/port-probe.ts';
+export { userOfEquals } from './pool-element/recommendations.ts';
+export { noKey, stateKeys } from './pool-element/state-key-text.ts';
+export type { Keys } from './pool-element/state-key-text.ts';
+export type { ElementAttempts } from './pool-user/element-attempts.ts';
+export { poolUserChecks } from './pool-user/pool-user.ts';
+export { credentialStateKey } from './security/credential-files.ts';
+export { deferred, never, spread, waitAtMost } from './waiting.ts';
+export type { Deferred } from './waiting.ts';
