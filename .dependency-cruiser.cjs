@@ -1,17 +1,19 @@
-// The direction of imports: a row of the picture in ARCHITECTURE.md imports only rows above it.
+// The direction of imports: a row of the table in ARCHITECTURE.md imports only rows above it.
 const rows = [
   'wire',
   'core',
   'sctp',
   'transport',
   'world',
-  'testkit',
   'capture',
-  'rserpool',
-  'opentelemetry',
+  'pool',
   'services',
   'sara',
   'run',
+  'call-engine',
+  'testkit',
+  'rserpool',
+  'opentelemetry',
   'gateway',
   'web',
   'simulator',
@@ -37,6 +39,13 @@ module.exports = {
       to: { path: `^packages/(${rows.slice(index + 1).join('|')})/` },
     })),
     {
+      name: 'rserpool-without-rpc',
+      severity: 'error',
+      comment: 'these build on the package pool alone, and must not get RPC through another package either',
+      from: { path: '^packages/(pool|services|sara|run|simulator|operations|demo)/src/' },
+      to: { path: '^packages/(call-engine|rserpool)/', reachable: true },
+    },
+    {
       name: 'sctp-stands-alone',
       severity: 'error',
       comment: 'SCTP is of use without RSerPool',
@@ -46,8 +55,8 @@ module.exports = {
     {
       name: 'dependency-free',
       severity: 'error',
-      comment: 'wire, core, sctp, world, transport and the client library depend on nothing from npm',
-      from: { path: '^packages/(wire|core|sctp|world|transport|capture|rserpool)/src/' },
+      comment: 'the engines, the transports and the library depend on nothing from npm',
+      from: { path: '^packages/(wire|core|sctp|world|transport|capture|pool|call-engine|rserpool)/src/' },
       to: { path: 'node_modules/' },
     },
     {
@@ -55,7 +64,7 @@ module.exports = {
       severity: 'error',
       from: {
         path: [
-          '^packages/(wire|core|capture|world)/src/',
+          '^packages/(wire|core|call-engine|capture|world)/src/',
           '^packages/run/src/jobs/',
           '^packages/gateway/src/engines/',
           '^packages/sara/src/(sessions|protocols|admission|selection)/',

@@ -11,6 +11,8 @@ const plants = [
   ['no-restricted-globals', 'packages/sctp/src/association/microtask.ts', 'queueMicrotask(work);'],
   ['no-restricted-properties', 'packages/world/src/random.ts', 'Math.random();'],
   ['no-restricted-properties', 'packages/sctp/src/association/tick.ts', 'process.nextTick(work);'],
+  ['no-restricted-globals', 'packages/call-engine/src/clock.ts', 'Date.now();'],
+  ['no-restricted-globals', 'packages/pool/src/timer.ts', 'clearTimeout(timer);'],
   ['no-restricted-globals', 'packages/rserpool/src/timer.ts', 'clearTimeout(timer);'],
   ['no-restricted-properties', 'packages/transport/src/tick.ts', 'process.nextTick(work);'],
   ['no-restricted-imports', 'packages/sctp/src/link/timer.ts', "import { setTimeout } from 'node:timers';"],

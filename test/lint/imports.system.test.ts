@@ -7,10 +7,11 @@ import { lintPlanted } from './planted-tree.ts';
 type Plant = readonly [rule: string, file: string, imported: string];
 
 const architecture = readFileSync(new URL('../../ARCHITECTURE.md', import.meta.url), 'utf8');
-const rows: readonly string[] = architecture.match(/(?<=^\| `)\w+(?=` )/gm) ?? [];
+const rows: readonly string[] = architecture.match(/(?<=^\| `)[\w-]+(?=` )/gm) ?? [];
 const engineFolders = [
   'wire/src',
   'core/src',
+  'call-engine/src',
   'capture/src',
   'world/src',
   'run/src/jobs',
@@ -30,12 +31,18 @@ const plants: readonly Plant[] = [
       `../../${rows[index + 1] ?? ''}/src/index.ts`,
     ]),
   ['wire-imports-only-rows-above', 'wire/src/built.ts', '../../core/dist/index.js'],
+  ...['pool', 'services', 'sara', 'run', 'simulator', 'operations', 'demo'].flatMap((name) =>
+    ['call-engine', 'rserpool'].map((rpc): Plant => [
+      'rserpool-without-rpc',
+      `${name}/src/uses-${rpc}.ts`,
+      `../../${rpc}/src/index.ts`,
+    ]),
+  ),
+  ['rserpool-without-rpc', 'simulator/src/through-gateway.ts', '../../gateway/src/with-rpc.ts'],
   ['sctp-stands-alone', 'sctp/src/above.ts', '../../wire/src/index.ts'],
-  ...['wire', 'core', 'sctp', 'world', 'transport', 'capture', 'rserpool'].map((name): Plant => [
-    'dependency-free',
-    `${name}/src/declared.ts`,
-    'declared',
-  ]),
+  ...['wire', 'core', 'sctp', 'world', 'transport', 'capture', 'pool', 'call-engine', 'rserpool'].map(
+    (name): Plant => ['dependency-free', `${name}/src/declared.ts`, 'declared'],
+  ),
   ['dependency-free', 'core/src/hoisted.ts', 'hoisted'],
   ...engineFolders.map((folder): Plant => ['engines-without-io', `${folder}/io.ts`, 'node:fs']),
   ['sctp-association-below-endpoint', 'sctp/src/association/up.ts', '../endpoint/index.ts'],
@@ -52,6 +59,7 @@ const files = {
   'packages/core/src/egg.ts': "import './hen.ts';",
   'packages/core/src/distribution/egg.ts': "import './hen.ts';",
   'packages/sctp/src/endpoint/index.ts': '',
+  'packages/gateway/src/with-rpc.ts': "import '../../rserpool/src/index.ts';",
   'packages/cli/src/allowed.ts': "import 'declared'; import 'node:fs'; import '../../wire/src/index.ts';",
   ...Object.fromEntries(rows.map((row) => [`packages/${row}/src/index.ts`, ''])),
   ...Object.fromEntries(plants.map(([, file, imported]) => [`packages/${file}`, `import '${imported}';`])),
@@ -62,10 +70,10 @@ const { modules, summary } = lintPlanted(files, 'depcruise', [
   'packages',
 ]) as ICruiseResult;
 
+/** A rule about indirect imports is reported for the module, and the others for its import. */
 function rulesBrokenBy(file: string): unknown[] | undefined {
-  return modules
-    .find(({ source }) => source === `packages/${file}`)
-    ?.dependencies.flatMap(({ rules = [] }) => rules);
+  const module = modules.find(({ source }) => source === `packages/${file}`);
+  return module && [module, ...module.dependencies].flatMap(({ rules = [] }) => rules);
 }
 
 test.each(plants)('%s rejects that %s imports %s', (name, file) => {
