@@ -4,7 +4,6 @@ export { rulesOf } from './compatibility/switch.ts';
 export type { RuleTable, SwitchOptions } from './compatibility/switch.ts';
 export { formatThrown } from './format-thrown.ts';
 export { guarded, guardedLog } from './guarded.ts';
-export type { OnProbes } from './http/element-probes.ts';
 export { createHttpServer, listenHttp, sendAnswer, serveHttp, textAnswer } from './http/http-server.ts';
 export type { HttpAnswer, HttpRoute, HttpServer } from './http/http-server.ts';
 export { jsonText } from './http/json-text.ts';
@@ -57,10 +56,10 @@ export {
   policyExportsOf,
 } from './policies/policy-module.ts';
 export { PolicyReporter, reportedPolicy, statusWithoutSessions } from './policies/policy-reporter.ts';
-export type { PolicyUpdates } from './pool-element/policy-updates.ts';
 export { poolElementChecks } from './pool-element/pool-element-options.ts';
 export { portProblem } from './pool-element/port-probe.ts';
 export type { ServerAddress } from './pool-element/port-probe.ts';
+export type { LayerReports, ProtocolLayer } from './pool-element/protocol-layer.ts';
 export { userOfEquals } from './pool-element/recommendations.ts';
 export { noKey, stateKeys } from './pool-element/state-key-text.ts';
 export type { Keys } from './pool-element/state-key-text.ts';

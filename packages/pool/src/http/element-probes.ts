@@ -14,7 +14,7 @@ interface ElementFacts {
   readonly security: Security;
   /** Whether a registrar has accepted it, at any time. */
   readonly hasJoined: () => boolean;
-  readonly onProbes: OnProbes | undefined;
+  readonly onProbes: OnProbes;
 }
 
 let elementCount = 0;
@@ -64,7 +64,7 @@ export function elementProbes(element: PoolElement, labels: Labels, facts: Eleme
     return policy !== undefined && 'load' in policy ? policy.load : [];
   });
   registry.add('gauge', 'memory_bytes', 'Resident memory of its process', () => process.memoryUsage.rss());
-  onProbes?.(registry, element);
+  onProbes(registry, element);
   // Without the reason, which may quote the application's errors: these paths answer everybody.
   return { readiness: () => ({ isReady: isReady(), text: state() }), registry };
 }

@@ -7,6 +7,7 @@ import type { ElementStatus, PolicyModule } from '../policies/policy-module.ts';
 import { PolicyReporter, statusWithoutSessions } from '../policies/policy-reporter.ts';
 import { defaultMaxSessions } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
+import type { ProtocolLayer } from './protocol-layer.ts';
 import type { Registration } from './registration.ts';
 import type { ServedSession } from './served-session.ts';
 
@@ -18,8 +19,7 @@ const serviceAdvice =
 export class PolicyUpdates {
   /** The report of the idle server, for its first registration. */
   readonly initial: Policy;
-  /** `serve` replaces this function, since one of its connections carries many sessions or calls. */
-  countSessions = (): number => this.#openSessions;
+  readonly #layer: ProtocolLayer;
   readonly #reporter: PolicyReporter;
   readonly #limits: Omit<ElementStatus, 'sessions'>;
   readonly #hasReport: boolean;
@@ -30,8 +30,9 @@ export class PolicyUpdates {
   #isScheduled = false;
 
   /** @throws RSerPoolError invalid-argument if the first report fails */
-  constructor(module: PolicyModule, options: Given<PoolElementOptions>) {
+  constructor(module: PolicyModule, options: Given<PoolElementOptions>, layer: ProtocolLayer) {
     const { maxSessions = defaultMaxSessions, capacity = 1, log = consoleLog, service } = options;
+    this.#layer = layer;
     this.#limits = { maxSessions, capacity };
     this.#hasReport = module.report !== undefined;
     let reportLog = log; // what it throws about the first report fails the start
@@ -70,6 +71,6 @@ export class PolicyUpdates {
   }
 
   #status(): ElementStatus {
-    return { sessions: this.countSessions(), ...this.#limits };
+    return { sessions: this.#layer.countForPolicy(this.#openSessions), ...this.#limits };
   }
 }

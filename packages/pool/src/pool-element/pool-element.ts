@@ -35,7 +35,6 @@ import type { ServerCheck } from './existing-server.ts';
 import { Network } from '../network/network.ts';
 import { sicknesses } from './health-check.ts';
 import { elementProbes } from '../http/element-probes.ts';
-import type { OnProbes } from '../http/element-probes.ts';
 import type { HttpServer } from '../http/http-server.ts';
 import { openProbes } from '../http/probe-endpoint.ts';
 import { fromWirePolicy, isSamePolicy, policy as policyCheck } from '../options/policy.ts';
@@ -48,6 +47,8 @@ import {
 } from './pool-element-options.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
 import { PolicyUpdates } from './policy-updates.ts';
+import { plainSessions, reportsTo } from './protocol-layer.ts';
+import type { ProtocolLayer } from './protocol-layer.ts';
 import { Recommendations } from './recommendations.ts';
 import { Registration } from './registration.ts';
 import type { Whereabouts } from './registration.ts';
@@ -75,6 +76,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   readonly #rules: PoolRules;
   readonly #drainTimeoutMs: number | undefined;
   readonly #network: Network;
+  readonly #layer: ProtocolLayer;
   readonly #sessions: AcceptedSessions;
   readonly #sessionOptions: SessionSettings;
   readonly #finishing: FinishingSessions;
@@ -96,26 +98,17 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   /** What the last event 'health' has said. */
   #isHealthy = true;
   #probes: HttpServer | undefined;
-  /** Defined with the option `policyModule`. @internal */
-  policyUpdates: PolicyUpdates | undefined;
-  /** One connection of `serve` carries many sessions. @internal */
-  countSessions = (connections: number): number => connections;
-  /** A handler of `serve` can outlive its connection. @internal */
-  isBusy = (): boolean => false;
-  /** The steps of `serve`, for which a drain waits even if their caller has gone. @internal */
-  runningSteps: ReadonlySet<Promise<unknown>> = new Set();
-  /** Gives `serve` the new keys of a credential. It is not a listener, since the application can remove those. @internal */
-  onStateKey: ((text: string) => void) | undefined;
-  /** Lets operators see the errors and the latency of `serve`. @internal */
-  readonly tellCalls = (figures: Partial<ElementDescription>): void => this.#service.measured(figures);
+  /** Defined with the option `policyModule`. */
+  #policyUpdates: PolicyUpdates | undefined;
 
-  private constructor(options: Given<PoolElementOptions>, network: Network) {
+  private constructor(options: Given<PoolElementOptions>, network: Network, layer: ProtocolLayer) {
     if (!(network instanceof Network)) throw wrongConstructor('new PoolElement', 'PoolElement.register');
     super();
     this.#rules = poolRulesOf(options);
     this.#options = options;
     this.#drainTimeoutMs = this.#rules.limitsEveryDrain ? options.drainTimeoutMs : undefined;
     this.#network = network;
+    this.#layer = layer;
     const { maxSessions = defaultMaxSessions } = options;
     // A lower limit is the capacity of the application, which a single front end must be able to use.
     const { reserveSessions = maxSessions >= defaultMaxSessions || this.#rules.alwaysReservesSessions } =
@@ -140,13 +133,13 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       network,
       sessions: this.#sessions.open,
       drainTimeoutMs: this.#drainTimeoutMs,
-      isBusy: () => this.#rules.drainWaitsForHandlers && this.isBusy(),
+      isBusy: () => this.#rules.drainWaitsForHandlers && layer.isBusy(),
       onChange: (now, before) => this.#described(now, before),
     });
     const { security } = network;
     security.on('change', () => {
       if (security.stateKey === undefined) return;
-      this.onStateKey?.(security.stateKey);
+      layer.onStateKey(security.stateKey);
       this.emit('state-key', security.stateKey);
     });
     this.#registration = new Registration(options, network, (event) => this.#take(event));
@@ -187,24 +180,29 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     given: PoolElementOptions,
     guard: ListenGuard,
     check?: ServerCheck,
-    onProbes?: OnProbes,
+    layer = plainSessions,
   ): Promise<PoolElement> {
     const checked = checkOptions('PoolElement.register', given, poolElementChecks, ['pool']);
     const options = withClientEnvironment(checked, elementVariables);
     const { service, listen, asapListen, asapIn = 'main' } = options;
     checkServing(options);
     checkPolicyOptions(options);
-    const updates = options.policyModule && new PolicyUpdates(options.policyModule, options);
+    const updates = options.policyModule && new PolicyUpdates(options.policyModule, options, layer);
     const network = await Network.open(options, {
       limits: { maxAssociationsPerEndpoint: (options.maxSessions ?? defaultMaxSessions) + roomForRejections },
       ...udpPortOf(asapIn === 'main' ? { listen, asapListen } : { listen }),
     });
     network.logChoice('pool element');
-    const element = new PoolElement({ ...options, ...(updates && { policy: updates.initial }) }, network);
-    element.policyUpdates = updates;
+    const element = new PoolElement(
+      { ...options, ...(updates && { policy: updates.initial }) },
+      network,
+      layer,
+    );
+    element.#policyUpdates = updates;
     const registrars = registrarPlaces(options, network);
     let hasJoined = false;
     try {
+      const { onProbes } = layer;
       const facts = { pool: options.pool, security: network.security, hasJoined: () => hasJoined, onProbes };
       element.#probes = await openProbes(
         options,
@@ -236,6 +234,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     }
     hasJoined = true;
     updates?.start(element.#registration);
+    layer.onJoined(element, reportsTo(element.#service, updates));
     return element;
   }
 
@@ -273,7 +272,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       phase: (hasLeftSick ? this.#rules.sickPhase : undefined) ?? state.phase,
       policy: { ...fromWirePolicy(policy) },
       userTransport: structuredClone(state.userTransport),
-      sessions: this.countSessions(this.#sessions.open.size),
+      sessions: this.#layer.countSessions(this.#sessions.open.size),
       denied: this.#network.guard.deniedCount,
     };
   }
@@ -326,11 +325,6 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#registration.updatePolicy(policy);
   }
 
-  /** Lets the other servers of the pool compare their number of sessions. @internal */
-  tellSessions(count: number): void {
-    this.#service.holds(count);
-  }
-
   /**
    * Shuts the server down gracefully. The server leaves its pool and accepts no new sessions. Within a quarter of the time it emits 'drain'
    * on each open session. After four fifths of the time it closes the remaining sessions, and their clients continue at another server from
@@ -353,7 +347,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
   async drain(timeoutMs = this.#drainTimeoutMs ?? defaultDrainTimeoutMs): Promise<void> {
     if (isListenerArgument(timeoutMs)) return this.drain();
     milliseconds(timeoutMs, 'timeoutMs');
-    if (this.#sessions.open.size === 0 && this.#finishing.isEmpty && this.runningSteps.size === 0)
+    if (this.#sessions.open.size === 0 && this.#finishing.isEmpty && this.#layer.lastingWork.size === 0)
       await this.deregister(timeoutMs);
     else await this.#drainWork(timeoutMs);
     for (const session of this.#finishing.unfinished) session.reportUnfinishedWork();
@@ -366,7 +360,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
     this.#service.leave();
     this.#context.run(() => this.#over.abort());
     await drainSessions(host, this.#sessions.open, timeoutMs);
-    await waitUntilEmpty(this.runningSteps, startMs + workShare * timeoutMs - host.nowMs());
+    await waitUntilEmpty(this.#layer.lastingWork, startMs + workShare * timeoutMs - host.nowMs());
     await this.#finishing.finished(Math.max(0, endMs - host.nowMs()));
     await this.deregister(Math.max(0, endMs - host.nowMs()));
   }
@@ -494,7 +488,7 @@ export class PoolElement extends EventEmitter<PoolElementEvents> {
       session.hooks.onError = (thrown) => this.#emitServeError(thrown, session);
       const served = session.start(() => this.#serve(session));
       void this.#finishing.follow(session, served);
-      void this.policyUpdates?.follow(session);
+      void this.#policyUpdates?.follow(session);
     } else {
       const fields = { text: refusal, pool: this.#options.pool, user: session.peer };
       this.#network.host.log('info', 'session rejected', fields);

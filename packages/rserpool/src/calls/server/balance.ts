@@ -1,7 +1,7 @@
 import type { CallScheduler } from '@rserpool/call-engine';
 import type { Log, PoolElement, PoolUser } from '@rserpool/pool';
 import { spread } from '@rserpool/pool/internal';
-import type { PolicyUpdates } from '@rserpool/pool/internal';
+import type { LayerReports } from '@rserpool/pool/internal';
 import { eventLoopMeter, processorMeter, sleep } from '@rserpool/transport';
 
 const measureIntervalMs = 1_000;
@@ -38,6 +38,7 @@ export function busyMeter(): () => number {
 
 interface Balanced {
   readonly element: PoolElement;
+  readonly reports: LayerReports;
   /** How busy the server is, from 0 to 1. With anything else, the last value stays. */
   readonly busy: () => number | Promise<number> | undefined;
   readonly scheduler: CallScheduler;
@@ -45,8 +46,8 @@ interface Balanced {
 }
 
 /** Keeps the registrar informed about the load of a server, until it leaves. */
-export async function reportLoad({ element, busy, scheduler, hasState }: Balanced): Promise<void> {
-  if (hasState) element.tellSessions(0);
+export async function reportLoad({ element, reports, busy, scheduler, hasState }: Balanced): Promise<void> {
+  if (hasState) reports.sessions(0);
   let average = 0;
   let told = { busy: 0, sessions: 0 };
   while (await pause(measureIntervalMs, element.signal)) {
@@ -62,7 +63,7 @@ export async function reportLoad({ element, busy, scheduler, hasState }: Balance
     const isNews = now.busy !== told.busy || Math.abs(now.sessions - told.sessions) > told.sessions / 20;
     if (!isNews || !('load' in policy)) continue;
     told = now;
-    if (hasState) element.tellSessions(count);
+    if (hasState) reports.sessions(count);
     // What one more session adds, so that not all new ones go to the same server until the next report.
     const degradation = Math.max(leastDegradation, now.busy / Math.max(10, count));
     element.updatePolicy({
@@ -70,17 +71,6 @@ export async function reportLoad({ element, busy, scheduler, hasState }: Balance
       load: now.busy,
       ...('degradation' in policy ? { degradation } : {}),
     });
-  }
-}
-
-/** Lets a custom policy count what it selects servers for: the sessions of a class, or the calls of an object. */
-export function reportToPolicy(updates: PolicyUpdates, scheduler: CallScheduler, hasState: boolean): void {
-  if (hasState) {
-    updates.countSessions = () => scheduler.sessions.size;
-    scheduler.onSessionsChange = () => updates.schedule();
-  } else {
-    updates.countSessions = () => scheduler.activeCalls;
-    scheduler.onCallsChange = () => updates.schedule();
   }
 }
 

@@ -16,14 +16,15 @@ import {
   withClientEnvironment,
   wrongArgument,
 } from '@rserpool/pool/internal';
-import type { Given, OnProbes } from '@rserpool/pool/internal';
+import type { Given, LayerReports } from '@rserpool/pool/internal';
 import { AsyncContext } from '@rserpool/transport';
 import { callRulesOf } from '../../compatibility/call-table.ts';
 import { CallMetrics } from './call-metrics.ts';
-import { busyMeter, reportLoad, reportToPolicy, shareSessions } from './balance.ts';
+import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import { originOf } from '../../compatibility/call-origin.ts';
 import type { Origin } from '../../compatibility/call-origin.ts';
 import { strictRules } from '../call-rules.ts';
+import { callLayer } from './call-layer.ts';
 import { Handlers } from './handlers.ts';
 import { schedulerOf } from './scheduler-of.ts';
 import { replacingReloaded } from '../../compatibility/hot-reload.ts';
@@ -123,10 +124,6 @@ export async function startServer(
   const started = new AbortController();
   const meter = new CallMetrics(service.methods);
   const hostName = serverLabels(withClientEnvironment(options, elementVariables).labels)['host'];
-  const onProbes: OnProbes = (registry, waiting) => {
-    meter.addTo(registry, scheduler);
-    abortStartupOn(drainSignals, waiting, started.signal);
-  };
   const invitesComparison = !namesPolicy(options) && options.load === undefined;
   const elementOptions: PoolElementOptions = {
     policy: defaultPolicy(options, hasState),
@@ -142,14 +139,19 @@ export async function startServer(
     if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
     if (options.methods === undefined) logExposedMethods(pool, service.methods, isOnlyHere, log);
   };
+  const layer = callLayer(
+    { service, scheduler, meter, rules },
+    {
+      onStateKey: guarded('state.key', (text: string) => keys?.renew(text), log),
+      onWaiting: (waiting) => abortStartupOn(drainSignals, waiting, started.signal),
+      onJoined: (joined, reports) =>
+        balance(joined, elementOptions, options, { reports, scheduler, hasState, log }),
+    },
+  );
   const register = (): Promise<PoolElement> =>
-    PoolElement.registerGuarded(elementOptions, guard, undefined, onProbes);
+    PoolElement.registerGuarded(elementOptions, guard, undefined, layer);
   const starting = origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
   const element = await starting.finally(() => started.abort());
-  reportActivity(element, { service, scheduler, meter }, hasState && rules.holdsIdleSessions);
-  const renewKeys = (text: string): void => keys?.renew(text);
-  element.onStateKey = guarded('state.key', renewKeys, log);
-  balance(element, elementOptions, options, { scheduler, hasState, log });
   for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
   return element;
 }
@@ -186,34 +188,30 @@ function logExposedMethods(pool: string, methods: readonly string[], isOnlyHere:
   log(isOnlyHere ? 'info' : 'warn', 'every client can call', { text, pool });
 }
 
-/** Gives the element the figures of its calls and sessions, which operators and drains need. */
-function reportActivity(
-  element: PoolElement,
-  { service, scheduler, meter }: { service: Handlers; scheduler: CallScheduler; meter: CallMetrics },
-  holdsIdleSessions: boolean,
-): void {
-  meter.recent.report((figures) => element.tellCalls(figures), element.signal);
-  element.isBusy = () => service.busy.runs > 0 || service.steps.work.size > 0;
-  element.runningSteps = service.steps.work;
-  service.steps.meter = meter;
-  service.steps.stopSignal = element.signal;
-  // Where idle sessions are forgotten, a connection stands for at least one.
-  element.countSessions = (connections) =>
-    Math.max(scheduler.sessions.size, holdsIdleSessions ? 0 : connections);
-}
-
 function balance(
   element: PoolElement,
   elementOptions: PoolElementOptions,
   options: Given<ServeOptions<object, unknown>>,
-  { scheduler, hasState, log }: { scheduler: CallScheduler; hasState: boolean; log: Log },
+  {
+    reports,
+    scheduler,
+    hasState,
+    log,
+  }: { reports: LayerReports; scheduler: CallScheduler; hasState: boolean; log: Log },
 ): void {
   const { load, rebalanceIntervalMs: intervalMs = 10_000 } = options;
   const { pool } = elementOptions;
-  if (element.policyUpdates !== undefined) reportToPolicy(element.policyUpdates, scheduler, hasState);
+  if (options.policyModule !== undefined)
+    scheduler[hasState ? 'onSessionsChange' : 'onCallsChange'] = () => reports.countChanged();
   // The values of a policy that the application has chosen are its own, unless it says how to get the load.
   if (load !== undefined || !namesPolicy(options))
-    void reportLoad({ element, busy: guarded('load', load ?? busyMeter(), log), scheduler, hasState });
+    void reportLoad({
+      element,
+      reports,
+      busy: guarded('load', load ?? busyMeter(), log),
+      scheduler,
+      hasState,
+    });
   if (hasState && intervalMs < Infinity && 'load' in element.state.policy)
     void shareSessions({
       element,

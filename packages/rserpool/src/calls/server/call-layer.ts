@@ -1,0 +1,46 @@
+import type { CallScheduler } from '@rserpool/call-engine';
+import type { PoolElement } from '@rserpool/pool';
+import type { ProtocolLayer } from '@rserpool/pool/internal';
+import type { CallRules } from '../call-rules.ts';
+import type { CallMetrics } from './call-metrics.ts';
+import type { Handlers } from './handlers.ts';
+
+interface ServerParts {
+  readonly service: Handlers;
+  readonly scheduler: CallScheduler;
+  readonly meter: CallMetrics;
+  readonly rules: CallRules;
+}
+
+interface ServerEvents extends Pick<ProtocolLayer, 'onStateKey' | 'onJoined'> {
+  /** The server has probes, so it waits for its registrar without a limit. */
+  readonly onWaiting: (element: PoolElement) => void;
+}
+
+/** Shows a pool element the calls and sessions on its connections, which policies, operators and drains need. */
+export function callLayer(
+  { service, scheduler, meter, rules }: ServerParts,
+  events: ServerEvents,
+): ProtocolLayer {
+  const hasState = service.newState !== undefined;
+  const holdsIdleSessions = hasState && rules.holdsIdleSessions;
+  return {
+    // Where idle sessions are forgotten, a connection stands for at least one.
+    countSessions: (connections) => Math.max(scheduler.sessions.size, holdsIdleSessions ? 0 : connections),
+    // A custom policy counts what it selects servers for: the sessions of a class, or the calls of an object.
+    countForPolicy: () => (hasState ? scheduler.sessions.size : scheduler.activeCalls),
+    isBusy: () => service.busy.runs > 0 || service.steps.work.size > 0,
+    lastingWork: service.steps.work,
+    onStateKey: events.onStateKey,
+    onProbes(registry, element) {
+      meter.addTo(registry, scheduler);
+      events.onWaiting(element);
+    },
+    onJoined(element, reports) {
+      meter.recent.report((figures) => reports.figures(figures), element.signal);
+      service.steps.meter = meter;
+      service.steps.stopSignal = element.signal;
+      events.onJoined(element, reports);
+    },
+  };
+}
