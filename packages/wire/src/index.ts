@@ -14,8 +14,14 @@ export { isPlainName } from './parameters/text-parameter.ts';
 export { CauseCode } from './parameters/operation-error.ts';
 export type { ErrorCause } from './parameters/operation-error.ts';
 export { encodePolicy } from './parameters/policy.ts';
-export { PolicyType, policyValues } from './parameters/policy-table.ts';
-export type { Policy, PolicyName } from './parameters/policy-table.ts';
+export {
+  makePolicy,
+  policyFieldNames,
+  policyFields,
+  PolicyType,
+  policyValues,
+} from './parameters/policy-table.ts';
+export type { Policy, PolicyName, PolicyNumbers } from './parameters/policy-table.ts';
 export { poolElementSizeBytes } from './parameters/pool-element.ts';
 export type { PoolElementParameter } from './parameters/pool-element.ts';
 export {

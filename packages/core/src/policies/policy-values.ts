@@ -1,20 +1,8 @@
-import type { Policy } from '@rserpool/wire';
+import type { Policy, PolicyNumbers } from '@rserpool/wire';
 import type { PolicyMember } from './policy-definition.ts';
 
 /** Full load. RSPLIB's distance penalty factors use the same number for 1. */
 const fullLoad = 0xffffffff;
-
-/** The numbers of any policy. Numbers that a policy does not have count as 0. */
-interface PolicyNumbers {
-  readonly name: string;
-  readonly load?: number;
-  readonly degradation?: number;
-  readonly loadDpf?: number;
-  readonly weight?: number;
-  readonly weightDpf?: number;
-  readonly priority?: number;
-  readonly distanceMs?: number;
-}
 
 export function load(policy: PolicyNumbers): number {
   return policy.load ?? 0;

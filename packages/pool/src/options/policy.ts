@@ -1,5 +1,5 @@
-import { policyValues } from '@rserpool/wire';
-import type { Policy, PoolElementParameter } from '@rserpool/wire';
+import { policyFieldNames, policyFields, policyValues } from '@rserpool/wire';
+import type { Policy, PolicyNumbers, PoolElementParameter } from '@rserpool/wire';
 import {
   check,
   checkOptions,
@@ -25,9 +25,11 @@ const fromZeroToOne = check(
   (value) => typeof value === 'number' && value >= 0 && value <= 1,
 );
 const fraction: Check = (value, what) => fromZeroToOne(asFraction(value, what), what);
+const fractionFields = policyFieldNames.filter((field) => policyFields[field].unit === 'fraction');
 const valueChecks: Readonly<Record<string, Check>> = {
-  ...{ weight: uint32, priority: uint32, distanceMs: uint32 },
-  ...{ load: fraction, degradation: fraction, loadDpf: fraction, weightDpf: fraction },
+  ...Object.fromEntries(
+    policyFieldNames.map((field) => [field, fractionFields.includes(field) ? fraction : uint32]),
+  ),
   type: integer(1, whole),
   data: check('a Uint8Array', (value) => value instanceof Uint8Array),
 };
@@ -80,10 +82,11 @@ export function withPolicy(
 }
 
 function withFractions(given: Policy, convert: (value: number) => number): Policy {
+  const numbers: PolicyNumbers = given;
   let result = given;
-  if ('load' in result) result = { ...result, load: convert(result.load) };
-  if ('degradation' in result) result = { ...result, degradation: convert(result.degradation) };
-  if ('loadDpf' in result) result = { ...result, loadDpf: convert(result.loadDpf) };
-  if ('weightDpf' in result) result = { ...result, weightDpf: convert(result.weightDpf) };
+  for (const field of fractionFields) {
+    const value = numbers[field];
+    if (value !== undefined) result = { ...result, [field]: convert(value) };
+  }
   return result;
 }

@@ -1,5 +1,5 @@
-import { makePolicy, policyValues } from '../parameters/policy-table.ts';
-import type { Policy, PolicyName } from '../parameters/policy-table.ts';
+import { makePolicy, policyFieldNames, policyFields, policyValues } from '../parameters/policy-table.ts';
+import type { Policy, PolicyField, PolicyName, PolicyNumbers } from '../parameters/policy-table.ts';
 
 type KnownPolicyName = Exclude<PolicyName, 'other'>;
 
@@ -24,7 +24,7 @@ export function parsePolicy(text: string): Policy {
   if (values.length !== fields.length) throw new Error(`expected ${formText(name)}, got '${text}'`);
   return makePolicy(name, (field) => {
     const index = fields.indexOf(field);
-    return index < 0 ? 0 : readValue(parameterName(field), values[index] ?? '', text);
+    return index < 0 ? 0 : readValue(field, values[index] ?? '', text);
   });
 }
 
@@ -39,45 +39,44 @@ function suggestions(name: string): readonly string[] {
 /** A policy for people: its name and parameters, with loads in percent. */
 export function policyText(policy: Policy): string {
   if (policy.name === 'other') return `0x${policy.type.toString(16).padStart(8, '0')}`;
-  const parts: string[] = [policy.name];
-  if ('weight' in policy) parts.push(`weight=${policy.weight}`);
-  if ('priority' in policy) parts.push(`priority=${policy.priority}`);
-  if ('load' in policy) parts.push(`load=${percent(policy.load)}`);
-  if ('degradation' in policy) parts.push(`degradation=${percent(policy.degradation)}`);
-  if ('loadDpf' in policy) parts.push(`load-dpf=${percent(policy.loadDpf)}`);
-  if ('weightDpf' in policy) parts.push(`weight-dpf=${percent(policy.weightDpf)}`);
-  if ('distanceMs' in policy) parts.push(`distance=${policy.distanceMs}ms`);
-  return parts.join(' ');
+  const numbers: PolicyNumbers = policy;
+  const parts = policyFieldNames.flatMap((field) => {
+    const value = numbers[field];
+    return value === undefined
+      ? []
+      : `${parameterName(field)}=${valueTexts[policyFields[field].unit](value)}`;
+  });
+  return [policy.name, ...parts].join(' ');
 }
 
-function percent(value: number): string {
-  return `${Number(((value / whole) * 100).toPrecision(4))}%`;
-}
+const valueTexts = {
+  integer: String,
+  fraction: (value: number) => `${Number(((value / whole) * 100).toPrecision(4))}%`,
+  milliseconds: (value: number) => `${value}ms`,
+};
 
 function isKnown(name: string): name is KnownPolicyName {
   return Object.hasOwn(policyValues, name);
 }
 
-/**
- * What the text of a policy contains after its name, in RSPLIB's order (`rspserver -policy`). Loads and distances are left out: they start at
- * 0, and the service or the registrar updates them.
- */
-function writtenFields(name: KnownPolicyName): readonly string[] {
-  return policyValues[name].filter((field) => field !== 'load' && field !== 'distanceMs');
+/** What the text of a policy contains after its name, in RSPLIB's order (`rspserver -policy`). */
+function writtenFields(name: KnownPolicyName): readonly PolicyField[] {
+  return policyValues[name].filter((field) => policyFields[field].source === 'configured');
 }
 
 function formText(name: KnownPolicyName): string {
   return [name, ...writtenFields(name).map((field) => `<${parameterName(field)}>`)].join(':');
 }
 
-/** `loadDpf` is written `load-dpf`. */
-function parameterName(field: string): string {
-  return field.replace('Dpf', '-dpf');
+/** `loadDpf` is written `load-dpf`, and `distanceMs` without its unit. */
+function parameterName(field: PolicyField): string {
+  return field.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 }
 
-/** Weights and priorities are unsigned 32-bit integers. The other parameters are fractions from 0 to 1 of the largest 32-bit value. */
-function readValue(parameter: string, text: string, policy: string): number {
-  if (parameter === 'weight' || parameter === 'priority') {
+/** Reads an unsigned 32-bit integer, or a fraction from 0 to 1 of the largest one. */
+function readValue(field: PolicyField, text: string, policy: string): number {
+  const parameter = parameterName(field);
+  if (policyFields[field].unit !== 'fraction') {
     const value = Number(text);
     if (/^\d+$/.test(text) && value <= whole) return value;
     throw new Error(`expected ${parameter} as an integer from 0 to ${whole}, got '${text}' in '${policy}'`);

@@ -1,3 +1,24 @@
+interface PolicyFieldDefinition {
+  /** A fraction is from 0 to 1 in the library and on the command line, and from 0 to 0xffffffff on the wire and in engines. */
+  readonly unit: 'integer' | 'fraction' | 'milliseconds';
+  /** A measured value starts at 0, and the service or the registrar updates it. The command line therefore leaves it out. */
+  readonly source: 'configured' | 'measured';
+}
+
+/** Every value that a policy can have, in the order in which texts show them. Options, conversions and texts are derived from this table. */
+export const policyFields = {
+  weight: { unit: 'integer', source: 'configured' },
+  priority: { unit: 'integer', source: 'configured' },
+  load: { unit: 'fraction', source: 'measured' },
+  degradation: { unit: 'fraction', source: 'configured' },
+  loadDpf: { unit: 'fraction', source: 'configured' },
+  weightDpf: { unit: 'fraction', source: 'configured' },
+  distanceMs: { unit: 'milliseconds', source: 'measured' },
+} as const satisfies Readonly<Record<string, PolicyFieldDefinition>>;
+
+export type PolicyField = keyof typeof policyFields;
+export const policyFieldNames = Object.keys(policyFields) as readonly PolicyField[];
+
 const load = ['load'] as const;
 const loads = ['load', 'degradation'] as const;
 
@@ -29,7 +50,7 @@ export const policyValues = {
   'least-used-dpf': ['load', 'loadDpf', 'distanceMs'],
   'least-used-degradation-dpf': ['load', 'degradation', 'loadDpf', 'distanceMs'],
   ...ownPolicyValues,
-} as const;
+} as const satisfies Readonly<Record<string, readonly PolicyField[]>>;
 
 type PolicyValues = typeof policyValues;
 type WithValues<Name extends keyof PolicyValues> = {
@@ -73,8 +94,11 @@ export const PolicyType = {
   'priority-least-used-degradation-dpf': 0xb000_2005,
 } as const satisfies Readonly<Record<keyof PolicyValues, number>>;
 
+/** The values of a policy by their names. Those that the policy does not have are undefined. */
+export type PolicyNumbers = { readonly name: string } & Readonly<Partial<Record<PolicyField, number>>>;
+
 /** Asks for each value of the policy in turn. */
-export function makePolicy(name: keyof PolicyValues, value: (field: string) => number): Policy {
+export function makePolicy(name: keyof PolicyValues, value: (field: PolicyField) => number): Policy {
   const policy: Record<string, string | number> = {};
   policy['name'] = name;
   for (const field of policyValues[name]) policy[field] = value(field);
