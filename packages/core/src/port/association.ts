@@ -140,7 +140,7 @@ export interface AssociationHandler {
   /** An opened association is up. Not called for accepted associations, which are up from the start. */
   onUp(): void;
   /**
-   * The peer's machine refuses the connection, so the peer is probably dead. A firewall can cause this too, so the attempt goes on, and `onUp` or
+   * The peer's machine refuses the connection, so the peer is probably dead. It may also be just starting, so the attempt goes on, and `onUp` or
    * `onDown` follows. Only our own SCTP reports this; other transports end the association at once.
    */
   onConnectRefused?(): void;

@@ -11,7 +11,7 @@ interface Attempt {
   readonly beganAtMs: number;
   /** The timeout for connecting; undefined once it is connected, and waits for the earlier attempts. */
   timer: Timer | undefined;
-  /** The element's machine has refused the connection. The attempt goes on, because a firewall may have caused that. */
+  /** The element's machine has refused the connection. The attempt goes on, because the element may be just starting. */
   wasRefused: boolean;
 }
 
@@ -116,10 +116,9 @@ export class ConnectionAttempts {
     else attempt.connection.association.pause();
   }
 
-  /** The attempt that wins if it is connected. One that is connected in spite of a refusal shows that refusals mean nothing here. */
+  /** The attempt that wins if it is connected. */
   get #leader(): Attempt | undefined {
-    const areRefusalsWrong = this.#attempts.some((attempt) => attempt.wasRefused && isConnected(attempt));
-    return this.#attempts.find((attempt) => areRefusalsWrong || !isRefused(attempt));
+    return this.#attempts.find((attempt) => !isRefused(attempt));
   }
 
   #win(winner: Attempt): void {

@@ -16,7 +16,7 @@ describe('an element whose machine refuses the connection over SCTP', () => {
     const deadIds = Array.from({ length: dead }, (_, index) => index + 1);
     for (const elementId of deadIds) world.kill(elementId);
     const { user } = world.openSession();
-    world.clock.runFor(25 * (dead + 1));
+    world.clock.runFor(45 * dead + 25);
     expect([user.events, world.reports]).toEqual([[`open ${dead + 1}`], []]);
     world.clock.runFor(1_000);
     expect([user.events, world.reports]).toEqual([[`open ${dead + 1}`], deadIds]);
@@ -27,7 +27,7 @@ describe('an element whose machine refuses the connection over SCTP', () => {
     const { world } = poolOf(2, 'sctp');
     world.kill(1);
     const { session } = world.openSession();
-    world.clock.runFor(50);
+    world.clock.runFor(70);
     session.abort();
     world.clock.runFor(10);
     expect(world.reports).toEqual([1]);
@@ -46,16 +46,15 @@ describe('an element whose machine refuses the connection over SCTP', () => {
   });
 });
 
-describe('a living first choice behind a firewall that rejects probes', () => {
-  function openBehindFirewall(oneWayMs: number, rejectedIds: readonly number[]) {
+describe('a first choice that starts just after its machine has refused the connection', () => {
+  function openWithFirstChoiceAt(oneWayMs: number) {
     const { world, elements } = poolOf(2, 'ordered');
     world.network.setDelay('10.0.0.200', elementAddress(1), { minMs: oneWayMs, maxMs: oneWayMs });
     const { host, connectElement: connect } = world.sessionOptions;
     const connectElement: ElementConnector = (remote, handler) => {
       const association = connect(remote, handler);
-      if (!rejectedIds.some((elementId) => remote.addresses[0] === elementAddress(elementId)))
-        return association;
-      const answeredAtMs = host.nowMs() + 2 * (remote.addresses[0] === elementAddress(1) ? oneWayMs : 5);
+      if (remote.addresses[0] !== elementAddress(1)) return association;
+      const answeredAtMs = host.nowMs() + 2 * oneWayMs;
       host.setTimer(1, () => handler.onConnectRefused?.());
       return Object.defineProperty(association, 'wasRefused', { get: () => host.nowMs() < answeredAtMs });
     };
@@ -64,15 +63,12 @@ describe('a living first choice behind a firewall that rejects probes', () => {
     return { events: user.events, reports: world.reports, elements };
   }
 
-  it.each([
-    ['it is as near as the second', 5, [1]],
-    ['the firewall rejects the probes of the second too', 100, [1, 2]],
-  ])('gets the session if %s', (_condition, oneWayMs, rejectedIds) => {
-    expect(openBehindFirewall(oneWayMs, rejectedIds)).toMatchObject({ events: ['open 1'], reports: [] });
+  it('gets the session if it is as near as the second', () => {
+    expect(openWithFirstChoiceAt(5)).toMatchObject({ events: ['open 1'], reports: [] });
   });
 
   it('is not reported if the second is faster, and keeps no connection', () => {
-    const { events, reports, elements } = openBehindFirewall(100, [1]);
+    const { events, reports, elements } = openWithFirstChoiceAt(100);
     expect([events, reports]).toEqual([['open 2'], []]);
     expect(elements[0]?.sessions.map((session) => session.events.at(-1))).toEqual([
       expect.stringContaining('down: aborted'),

@@ -18,7 +18,10 @@ type Version = keyof typeof libraries;
 const start = (version: Version): string => `import { connect, serve, silent } from '${libraries[version]}';
   const options = { registrars: ['10.9.0.1'], log: silent };`;
 
-/** Each call blocks for 3 ms. SIGUSR2 closes the lifelines and their listener in an orderly way, as a TCP proxy that stops would. */
+/**
+ * Each call blocks for 3 ms. SIGUSR2 closes the lifelines and their listener in an orderly way, as a TCP proxy that stops
+ * would. SIGUSR1 does the same, and then blocks for 600 ms.
+ */
 const server = `import net from 'node:net';
   const closers = [];
   const { listen } = net.Server.prototype;
@@ -26,8 +29,10 @@ const server = `import net from 'node:net';
     closers.unshift(() => this.close());
     return listen.apply(this.on('connection', (socket) => closers.push(() => socket.destroy())), args);
   };
-  process.on('SIGUSR2', () => closers.forEach((close) => close()));
-  await serve('Pool', { work() { for (const end = Date.now() + 3; Date.now() < end; ); } }, options);`;
+  const block = (ms) => { for (const end = Date.now() + ms; Date.now() < end; ); };
+  const closeAll = () => closers.forEach((close) => close());
+  process.on('SIGUSR2', closeAll).on('SIGUSR1', () => (closeAll(), block(600)));
+  await serve('Pool', { work: () => block(3) }, options);`;
 
 const client = `const log = (level, event) => event === 'failover' && console.log('lost');
   const pool = connect('Pool', { ...options, log, timeoutMs: 600_000 });
@@ -94,6 +99,50 @@ describe.skipIf(lacks(whyNoNetworks(), missingProgram('nft', 'ss')))('a busy ser
         expect(output()).toBe('ready\n');
       },
     );
+  });
+
+  test('on the same host keeps its client while it is frozen with a closed listener', async () => {
+    const { serving, output } = await disturbed(current, 1, []);
+    serving.kill('SIGUSR1');
+    await sleep(1_500);
+    expect(output()).toBe('ready\n');
+  });
+
+  test('stays the first choice of a new client, although its probes are rejected and it is slow to answer', async () => {
+    const lan = new Lan();
+    onTestFinished(() => lan.close());
+    const [near, far] = [lan.machine(1), lan.machine(2)];
+    const outputs: string[] = [];
+    const run = (machine: Machine, text: string) => {
+      const started = machine.start(
+        process.execPath,
+        '--input-type=module',
+        '-e',
+        start('this version') + text,
+      );
+      started.stdout?.on('data', (line) => outputs.push(String(line).trim()));
+      return started;
+    };
+    const serverOf = (
+      priority: number,
+    ): string => `const policy = { name: 'priority', priority: ${priority} };
+      await serve('Pool', { priority: () => ${priority} }, { ...options, policy });
+      console.log('serving');`;
+    near.run('registrar', '--asap', near.address);
+    const primary = run(far, serverOf(2));
+    run(near, serverOf(1));
+    await until(() => expect(outputs).toEqual(['serving', 'serving']));
+    reject(far, 'probes');
+    far.exec('sysctl', '-w', 'net.ipv4.icmp_ratelimit=0');
+    await sleep(1_000);
+    run(
+      near,
+      `process.kill(${primary.pid}, 'SIGSTOP');
+      setTimeout(() => process.kill(${primary.pid}, 'SIGCONT'), 200);
+      console.log(await connect('Pool', options).priority());`,
+    );
+    await until(() => expect(outputs).toHaveLength(3));
+    expect(outputs[2]).toBe('2');
   });
 
   test.each([

@@ -33,7 +33,7 @@ export interface AssociationHandler {
   /** The association is up. Not called for accepted ones, which are up from the start. */
   onUp?(): void;
   /**
-   * The peer's machine says that no process has the UDP port, so the association will probably be 'unreachable'. A firewall can say the same, so the
+   * The peer's machine has refused the INIT, so the association will probably be 'unreachable'. The peer may be just starting, so the
    * handshake goes on for another 300 ms. Meanwhile the application can try another peer.
    */
   onConnectRefused?(): void;

@@ -53,8 +53,6 @@ const refusedWaitMs = 100;
 interface Target extends PathAddress {
   /** The machine there says that no process has the UDP port. */
   isRefused: boolean;
-  /** That refusal is old, or an earlier one was wrong. */
-  isDoubtful?: boolean;
 }
 
 /** Kept from the INIT ACK until the COOKIE ACK. */
@@ -344,6 +342,7 @@ export class Handshake {
     const target = targets[this.#transmissions % targets.length];
     if (target === undefined) {
       this.#alarm.set(refusedWaitMs);
+      this.#confirmRefusals();
       return;
     }
     this.#transmissions += 1;
@@ -351,19 +350,32 @@ export class Handshake {
     const path = paths.get(target.address);
     if (path === undefined) return;
     if (this.#transmissions > targets.length) paths.changeSource(path, this.#block.parameters);
-    this.#endProbe = link.probe?.(path.localAddress, target, (isDoubtful = false) =>
-      this.#onRefused(target, isDoubtful),
-    );
+    this.#endProbe = link.probe?.(path.localAddress, target, () => {
+      target.isRefused = true;
+      this.#transmissions -= 1;
+      this.#callNext();
+    });
     this.#sendInit(target);
   }
 
-  #onRefused(target: Target, isDoubtful: boolean): void {
-    target.isRefused = true;
-    target.isDoubtful = isDoubtful;
-    this.#transmissions -= 1;
-    this.#callNext();
-    // The first target is the most likely one. The others often have an old refusal, since no process ever had their ports.
-    if (this.isRefused && this.#targets[0]?.isDoubtful === false) this.#block.events.connectIsRefused();
+  /**
+   * All targets have refused a probe. That may have been a firewall, or seconds ago. So the application hears of it only if they also refuse the
+   * INIT itself, which a living peer answers without keeping any state.
+   */
+  #confirmRefusals(): void {
+    const block = this.#block;
+    const unconfirmed = new Set(this.#targets);
+    const ends = this.#targets.map((target) => {
+      const path = block.paths.get(target.address);
+      if (path === undefined) return undefined;
+      const packet = block.packet(path, 0);
+      writeInit(packet, 'init', this.#initWithPreservative);
+      return block.link.tryPacket?.(packet.finish(), path.localAddress, target, () => {
+        if (unconfirmed.delete(target) && unconfirmed.size === 0 && this.isRefused)
+          block.events.connectIsRefused();
+      });
+    });
+    this.#endProbe = () => ends.forEach((end) => end?.());
   }
 
   #sendInit(target: Target): void {

@@ -5,7 +5,7 @@ import { machine } from './machine.ts';
 import { clearTimeout, performance, setTimeout } from './real-time.ts';
 import { keyOf, refusals } from './refusals.ts';
 import { WatchedPeer } from './watched-peer.ts';
-import type { Caller, Watcher } from './watched-peer.ts';
+import type { Watcher } from './watched-peer.ts';
 
 /** Time between two probes of a peer while a link has at most {@link peersAtFullPace} peers. It doubles whenever their number does. */
 const shortestIntervalMs = 250;
@@ -64,7 +64,6 @@ export class PeerWatch {
     onConfirmed?: () => void,
   ): ProcessWatch {
     const peer = this.#peerAt(localAddress, remote);
-    if (refusals.isRefused(peer.key)) refusals.noteMisleading(peer.key);
     // The first probe is sent soon, but if thousands of peers connect at once, their probes are spread.
     if (peer.isAlone)
       this.#probeIn(peer, firstProbeAfterMs + Math.random() * (this.#intervalMs - shortestIntervalMs));
@@ -86,10 +85,9 @@ export class PeerWatch {
    * @param onRefused called at once if a refusal is known; this is only a hint
    * @returns stops listening for the answer
    */
-  probe(localAddress: string, remote: PathAddress, onRefused: Caller): () => void {
-    const key = keyOf(remote);
-    if (refusals.isRefused(key)) {
-      const timer = setTimeout(() => onRefused(refusals.isDoubtful(key)), 0);
+  probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {
+    if (refusals.isRefused(keyOf(remote))) {
+      const timer = setTimeout(onRefused, 0);
       return () => clearTimeout(timer);
     }
     const peer = this.#peerAt(localAddress, remote);
@@ -102,7 +100,7 @@ export class PeerWatch {
     return this.#listen(
       peer,
       peer.callers,
-      (isDoubtful) => onRefused(isDoubtful),
+      () => onRefused(),
       () => (this.#calls -= 1),
     );
   }

@@ -2,8 +2,6 @@ import type { PathAddress } from '../port/packet-link.ts';
 import { performance } from './real-time.ts';
 
 const rememberedMs = 10_000;
-/** After this time, a new process may have taken a port that was refused. */
-const freshMs = 500;
 /** The most ports in one list; for one more, the oldest is forgotten. */
 const maxPorts = 1_000;
 
@@ -12,23 +10,18 @@ export function keyOf({ address, udpPort }: PathAddress): string {
   return `${address} ${udpPort}`;
 }
 
-/** A list of peers' ports that forgets each after some time. */
+/** A list of peers' ports that forgets each after {@link rememberedMs}. */
 class RecentPorts {
-  readonly #lifeMs: number;
   /** When each was last added, the latest one last. */
   readonly #atMs = new Map<string, number>();
-
-  constructor(lifeMs: number) {
-    this.#lifeMs = lifeMs;
-  }
 
   get isEmpty(): boolean {
     this.#forgetOld();
     return this.#atMs.size === 0;
   }
 
-  has(key: string, withinMs = this.#lifeMs): boolean {
-    return performance.now() - (this.#atMs.get(key) ?? -Infinity) < withinMs;
+  has(key: string): boolean {
+    return performance.now() - (this.#atMs.get(key) ?? -Infinity) < rememberedMs;
   }
 
   add(key: string): void {
@@ -54,11 +47,9 @@ class RecentPorts {
  * refusals to an address at once, and then one per second (`icmp_ratelimit`). A client whose server has just died has already used most of them.
  */
 class Refusals {
-  readonly #refused = new RecentPorts(rememberedMs);
+  readonly #refused = new RecentPorts();
   /** Those of them whose lifelines have closed. */
-  readonly #dead = new RecentPorts(rememberedMs);
-  /** Ports to which an association came up in spite of a refusal, as happens behind a firewall that rejects only probes. */
-  readonly #misleading = new RecentPorts(Infinity);
+  readonly #dead = new RecentPorts();
 
   get hasAny(): boolean {
     return !this.#refused.isEmpty;
@@ -66,11 +57,6 @@ class Refusals {
 
   isRefused(key: string): boolean {
     return this.#refused.has(key);
-  }
-
-  /** Whether a process may well have the port although it was refused: the refusal is old, or an earlier one was wrong. */
-  isDoubtful(key: string): boolean {
-    return !this.#refused.has(key, freshMs) || this.#misleading.has(key);
   }
 
   /** Whether the peer's lifeline shows that a process had this port until a moment ago. */
@@ -87,12 +73,9 @@ class Refusals {
     this.#dead.add(key);
   }
 
-  noteMisleading(key: string): void {
-    this.#misleading.add(key);
-  }
-
   noteAnswered(key: string): void {
-    for (const ports of [this.#refused, this.#dead, this.#misleading]) ports.delete(key);
+    this.#refused.delete(key);
+    this.#dead.delete(key);
   }
 }
 

@@ -17,6 +17,7 @@ import { PeerWatch } from './peer-watch.ts';
 import { keyOf, refusals } from './refusals.ts';
 import { SharedLink } from './shared-link.ts';
 import { hasSocketOptions } from './socket-options.ts';
+import { tryPacket } from './trial-packets.ts';
 import {
   checkPeerUdpPorts,
   checkUdpPort,
@@ -164,8 +165,18 @@ export class UdpLink extends SharedLink {
     );
   }
 
-  probe(localAddress: string, remote: PathAddress, onRefused: (isDoubtful?: boolean) => void): () => void {
+  probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {
     return this.#watch.probe(localAddress, remote, onRefused);
+  }
+
+  /** @internal */
+  tryPacket(
+    packet: Uint8Array,
+    localAddress: string,
+    remote: PathAddress,
+    onRefused: () => void,
+  ): () => void {
+    return tryPacket(packet, localAddress, remote, onRefused);
   }
 
   udpPortsToTry(address: string, port: number): readonly [number, ...number[]] {

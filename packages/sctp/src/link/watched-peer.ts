@@ -1,7 +1,7 @@
-import { createSocket } from 'node:dgram';
 import type { Socket } from 'node:dgram';
 import { releasePacket } from '../packet/packet-writer.ts';
 import type { PathAddress } from '../port/packet-link.ts';
+import { connectedSocket, isRefusal } from './connected-socket.ts';
 import { Lifeline } from './lifeline.ts';
 import { lifelineNote, lifelinePortOf, noteOf, packetOfNote, readUint16 } from './link-note.ts';
 import { machine } from './machine.ts';
@@ -28,15 +28,12 @@ type SignOfDeath = 'probe-refused' | 'lifeline-closed';
 
 /** Has an association with the peer. */
 export interface Watcher {
-  /** Called for the first sign of the peer's death. */
+  /** Called when the peer first seems to have died. */
   readonly onRefused: (roundTripMs?: number) => void;
-  /** Called for the second sign. */
+  /** Called when both signs are there. */
   readonly onConfirmed: (() => void) | undefined;
   readonly isIdle: () => boolean;
 }
-
-/** Is opening an association to the peer, and is called for every refusal. */
-export type Caller = (isDoubtful: boolean) => void;
 
 interface PeerOwner {
   /** Sends a probe at once. */
@@ -54,7 +51,8 @@ export class WatchedPeer {
 
   readonly key: string;
   readonly watchers = new Set<Watcher>();
-  readonly callers = new Set<Caller>();
+  /** Called for every refusal, for those that open an association. */
+  readonly callers = new Set<() => void>();
   timer: NodeJS.Timeout | undefined;
   /** Sends a probe, unless the peer answers data with data before. */
   doubt: NodeJS.Timeout | undefined;
@@ -135,8 +133,6 @@ export class WatchedPeer {
 
   /** Tells the peers of all links that have this key. */
   static #report(key: string, sign: SignOfDeath): void {
-    if (sign === 'lifeline-closed') refusals.noteLifelineClosed(key);
-    else refusals.noteRefused(key);
     for (const peer of [...(peersByKey.get(key) ?? [])]) peer.#onSignOfDeath(sign);
   }
 
@@ -152,18 +148,30 @@ export class WatchedPeer {
       setTimeout(() => WatchedPeer.#probeUntilRefused(key, laterPausesMs), pauseMs).unref();
   }
 
+  /** On this machine every probe of a dead process is refused, so a lifeline alone means nothing there. Deno hears no refusals. */
+  get #isSuspect(): boolean {
+    if (this.#signsOfDeath.has('probe-refused')) return true;
+    return (
+      this.#signsOfDeath.size > 0 && (!machine.isOwn(this.#remote.address) || 'deno' in process.versions)
+    );
+  }
+
   #onSignOfDeath(sign: SignOfDeath): void {
-    this.isAnswering = false;
+    const wasSuspect = this.#isSuspect;
     const isNews = !this.#signsOfDeath.has(sign);
-    const isFirst = this.#signsOfDeath.add(sign).size === 1;
-    for (const onRefused of [...this.callers]) onRefused(refusals.isDoubtful(this.key));
+    this.#signsOfDeath.add(sign);
+    if (!this.#isSuspect) return;
+    this.isAnswering = false;
+    if (sign === 'lifeline-closed') refusals.noteLifelineClosed(this.key);
+    else refusals.noteRefused(this.key);
+    for (const onRefused of [...this.callers]) onRefused();
     if (!isNews) return;
     // Load stretches the last round trip. A peer needs that much time to answer only after an ICMP message from the network, which anybody can send.
     const isForgeable = sign === 'probe-refused' && !machine.isOwn(this.#remote.address);
     const roundTripMs = (isForgeable ? undefined : this.#leastRoundTripMs) ?? this.#roundTripMs;
     for (const watcher of [...this.watchers]) {
-      if (isFirst) watcher.onRefused(roundTripMs);
-      else watcher.onConfirmed?.();
+      if (!wasSuspect) watcher.onRefused(roundTripMs);
+      if (this.#signsOfDeath.size > 1) watcher.onConfirmed?.();
     }
   }
 
@@ -189,16 +197,9 @@ export class WatchedPeer {
     );
   }
 
-  /** @returns undefined if the process has no file descriptor left, or the machine does not have the address */
   #open(): Socket | undefined {
-    const isIpv6 = this.#remote.address.includes(':');
-    const socket = createSocket({
-      type: isIpv6 ? 'udp6' : 'udp4',
-      // Without the detour through DNS, Node binds and connects before it returns.
-      lookup: (host, _options, found) => found(null, host, isIpv6 ? 6 : 4),
-    });
-    socket.on('error', (error) => this.#failed(error));
-    socket.on('message', (datagram) => {
+    const socket = connectedSocket(this.localAddress, this.#remote, (error) => this.#failed(error));
+    return socket?.on('message', (datagram) => {
       const answer = noteOf(datagram);
       const port = lifelinePortOf(answer) ?? 0;
       if (port > 0 && this.#answersWithoutLifeline > 0) this.#holdLifeline(port);
@@ -214,15 +215,6 @@ export class WatchedPeer {
       refusals.noteAnswered(this.key);
       this.#askForLifeline(socket);
     });
-    socket.bind({ address: this.localAddress, port: 0, exclusive: true });
-    socket.connect(this.#remote.udpPort, this.#remote.address);
-    try {
-      socket.remoteAddress();
-      return socket.unref();
-    } catch {
-      socket.close();
-      return undefined;
-    }
   }
 
   #close(): void {
@@ -233,7 +225,7 @@ export class WatchedPeer {
 
   /** Other errors concern this machine or the route, so the next probe gets a new socket. */
   #failed(error: Error): void {
-    if ('code' in error && error.code === 'ECONNREFUSED') WatchedPeer.#report(this.key, 'probe-refused');
+    if (isRefusal(error)) WatchedPeer.#report(this.key, 'probe-refused');
     else this.#close();
   }
 }

@@ -67,11 +67,22 @@ export interface PacketLink {
   ): ProcessWatch;
   /**
    * Asks once whether any process has an address and UDP port, while an INIT is on its way there. Absent: the link cannot detect this.
-   * @param onRefused called when the machine there refuses packets: a hint, which a firewall may give too. `isDoubtful` says that
-   * the refusal is old, or that an earlier one was wrong.
+   * @param onRefused called when the machine there refuses packets: a hint, which a firewall may give too
    * @returns stops listening for the answer
    */
-  probe?(localAddress: string, remote: PathAddress, onRefused: (isDoubtful?: boolean) => void): () => void;
+  probe?(localAddress: string, remote: PathAddress, onRefused: () => void): () => void;
+  /**
+   * Sends a packet in such a way that the link hears if the peer's machine refuses it. A firewall that rejects only probes lets it pass. The
+   * peer's answer is lost. Afterwards the link owns the packet.
+   * @returns stops listening for the refusal
+   * @internal
+   */
+  tryPacket?(
+    packet: Uint8Array,
+    localAddress: string,
+    remote: PathAddress,
+    onRefused: () => void,
+  ): () => void;
   /** The largest SCTP packet, common header included, that fits one IP packet to that address. */
   maxPacketBytes(address: string): number;
   /** The next larger size for path MTU discovery to try. Absent or undefined: none. */

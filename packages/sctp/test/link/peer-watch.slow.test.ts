@@ -77,23 +77,20 @@ test('who opens an association hears at once that nobody has the port, and nothi
   await vi.waitFor(() => expect([refusedPorts, probes.length]).toEqual([[gone.udpPort], 1]), soon);
 });
 
-test('a refusal is doubtful when it is old, or when an association has come up in spite of one', async () => {
+test('a packet on trial is refused by a closed port, and is sent only once for all who ask meanwhile', async () => {
   const link = open();
-  const isDoubtful = (udpPort: number): Promise<boolean | undefined> =>
-    new Promise((resolve) => {
-      const stop = link.probe(address, { address, udpPort }, (doubt) => {
-        stop();
-        resolve(doubt);
-      });
-    });
-  const [old, misleading] = [open(), open()];
-  old.close();
-  misleading.close();
-  expect([await isDoubtful(old.udpPort), await isDoubtful(misleading.udpPort)]).toEqual([false, false]);
-  refusals(link, misleading.udpPort);
-  expect(await isDoubtful(misleading.udpPort)).toBe(true);
-  await new Promise((resolve) => setTimeout(resolve, 600));
-  expect(await isDoubtful(old.udpPort)).toBe(true);
+  const { socket, probes } = await silentSocket();
+  onTestFinished(() => void socket.close());
+  const gone = open();
+  gone.close();
+  const [packet, livingPort] = [Buffer.from('an INIT'), socket.address().port];
+  const refusedPorts: number[] = [];
+  for (const udpPort of [livingPort, livingPort, gone.udpPort, gone.udpPort])
+    onTestFinished(link.tryPacket(packet, address, { address, udpPort }, () => refusedPorts.push(udpPort)));
+  await vi.waitFor(
+    () => expect([refusedPorts, probes]).toEqual([[gone.udpPort, gone.udpPort], [packet]]),
+    soon,
+  );
 });
 
 test('nothing is sent any more when nobody watches', async () => {

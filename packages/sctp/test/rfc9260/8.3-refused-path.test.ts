@@ -132,21 +132,18 @@ describe('an INIT to a machine that refuses packets does not wait for T1-init (s
     expect([a.watched, bench.clock.timerCount]).toEqual([[], 0]);
   });
 
-  test.each([
-    ['at once when the last address has refused', true, 1],
-    ['nothing if the first refusal is doubtful', false, 0],
-  ])('the application hears %s', (_what, isTrusted, refusals) => {
+  test('the application hears of it once every address has refused a probe, and then the INIT itself', () => {
     const bench = new SctpBench();
     const [a, z] = [bench.endpoint('A'), bench.endpoint('Z', { homes: 2 })];
-    const [first, second = ''] = z.addresses;
     bench.lose(/A > Z/, Infinity);
     const end = bench.connect(a, z);
-    a.hearRefusal(first, isTrusted);
-    expect(end.connectRefusals).toBe(0);
-    a.hearRefusal(second);
-    expect([end.connectRefusals, end.events]).toEqual([refusals, []]);
+    const heardAfterEach = [...z.addresses, ...z.addresses].map((address) => {
+      a.hearRefusal(address);
+      return end.connectRefusals;
+    });
+    expect([heardAfterEach, end.events]).toEqual([[0, 0, 0, 1], []]);
     bench.clock.run(1_000);
-    expect([end.connectRefusals, end.events]).toEqual([refusals, ['down unreachable']]);
+    expect([end.connectRefusals, end.events, a.watched]).toEqual([1, ['down unreachable'], []]);
   });
 
   test('a firewall refused the probe, and the peer is far away: the association comes up', () => {

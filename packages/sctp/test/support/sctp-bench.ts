@@ -128,9 +128,17 @@ class MortalLink implements PacketLink {
     return { ask: () => (this.questions += 1), end: () => void this.watches.delete(watch) };
   }
 
-  /** A refusal without a round-trip time stands for a doubtful one. */
-  probe(localAddress: string, remote: PathAddress, onRefused: (isDoubtful: boolean) => void): () => void {
-    return this.watch(localAddress, remote, (roundTripMs) => onRefused(roundTripMs === undefined)).end;
+  probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {
+    return this.watch(localAddress, remote, onRefused).end;
+  }
+
+  tryPacket(
+    _packet: Uint8Array,
+    localAddress: string,
+    remote: PathAddress,
+    onRefused: () => void,
+  ): () => void {
+    return this.probe(localAddress, remote, onRefused);
   }
 
   udpPortsToTry(): readonly [number, ...number[]] {

@@ -182,7 +182,7 @@ export class SctpProcess implements EventOwner, PacketLink {
 
   probe(localAddress: string, remote: PathAddress, onRefused: () => void): () => void {
     this.world.probed(remote.address, this);
-    return this.watch(localAddress, remote, () => onRefused()).end;
+    return this.watch(localAddress, remote, onRefused).end;
   }
 
   /** Its system hears that nobody takes packets at these addresses, true or not. */

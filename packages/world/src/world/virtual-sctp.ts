@@ -248,7 +248,16 @@ class NodeLink extends SharedLink {
     const { clock } = this.#node.network;
     const askedMs = this.#node.network.link(localAddress, address).roundTripTimeMs;
     clock.setTimer(askedMs, () => this.#sctp.ask(address));
-    return this.watch(localAddress, remote, () => onRefused()).end;
+    return this.watch(localAddress, remote, onRefused).end;
+  }
+
+  tryPacket(
+    _packet: Uint8Array,
+    localAddress: string,
+    remote: PathAddress,
+    onRefused: () => void,
+  ): () => void {
+    return this.probe(localAddress, remote, onRefused);
   }
 
   udpPortsToTry(): readonly [number, ...number[]] {
