@@ -1,7 +1,7 @@
 import { freePorts } from '@rserpool/testkit';
 import { expect, test } from 'vitest';
 import { TestProcess } from './process.ts';
-import { startRegistrar } from './world.ts';
+import { startRegistrar } from '../../pool/test/world.ts';
 
 const waiting = { timeout: 30_000 };
 
