@@ -7,7 +7,10 @@ console.log('new peers a second:', sctp.defaultEndpointLimits.maxStatelessAnswer
 const tools = ['MemoryNetwork', 'realClock', 'FaultProxy', 'runEndurance'];
 console.log('test tools:', tools.filter((name) => name in testkit || name in transport).join());
 
-const declarations = (path) => readFileSync(`node_modules/rserpool/dist/${path}.d.ts`, 'utf8');
+// The library declares Session itself, or exports everything of the package that does.
+const index = readFileSync('node_modules/rserpool/dist/index.d.ts', 'utf8');
+const owner = /export \* from ['"](@rserpool\/pool)['"]/.exec(index)?.[1] ?? 'rserpool';
+const declarations = (path) => readFileSync(`node_modules/${owner}/dist/${path}.d.ts`, 'utf8');
 const [, module] = /\{ Session \} from ['"](.*)\.[jt]s/.exec(declarations('index'));
 console.log(
   'the constructor of Session is internal:',
