@@ -31,6 +31,7 @@ export { isPlainJson } from './state-fields.ts';
 export * from './value-codec.ts';
 export { jsonCopy } from './value-notes.ts';
 export { isValueLimitError, maxDepth as maxValueDepth } from './value-writer.ts';
+export type { Instances } from './value-writer.ts';
 export {
   canonicalForm,
   decodeText,

@@ -3,6 +3,7 @@ import { forEachMember } from './json-members.ts';
 import { defineLazy, lazyTextOf } from './lazy-fields.ts';
 import { applyNotes, define } from './value-notes.ts';
 import { ValueWriter, cannotTravel, hiddenKeyOf, hiddenProperty } from './value-writer.ts';
+import type { Instances } from './value-writer.ts';
 import { encodeText, jsonPart, notesMark, notesOf, requiredMark } from './values.ts';
 
 /** By name, the encoded value of each field. */
@@ -31,10 +32,14 @@ export function shapeOf(state: object, outside?: ReadonlySet<PropertyKey>): Stat
 }
 
 /** @throws TransportError invalid-argument with the path of what cannot travel */
-export function fieldsOf(state: object, { names, defined, outside }: StateShape): Map<string, string> {
+export function fieldsOf(
+  state: object,
+  { names, defined, outside }: StateShape,
+  instances?: Instances,
+): Map<string, string> {
   const hidden = hiddenKeyOf(state, outside);
   if (hidden !== undefined) throw cannotTravel(`this.${String(hidden)}`, hiddenProperty);
-  const writer = new ValueWriter('this', true);
+  const writer = new ValueWriter('this', true, instances);
   const fields = new Map<string, string>();
   let keys = Object.keys(state).filter((name) => outside?.has(name) !== true);
   if (keys.some((name, index) => name !== names[index])) {

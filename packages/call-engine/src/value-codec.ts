@@ -14,4 +14,13 @@ export interface ValueCodec {
 }
 
 /** Keeps a value whole, or refuses it. */
-export const losslessCodec: ValueCodec = { encode: encodeValue, fieldsOf };
+export const losslessCodec: ValueCodec = {
+  encode: encodeValue,
+  fieldsOf: (state, shape) => fieldsOf(state, shape),
+};
+
+/** Writes the same, but also refuses what would arrive without its class, or as the result of its `toJSON`. */
+export const plainCodec: ValueCodec = {
+  encode: (value, name) => encodeValue(value, name, 'reject'),
+  fieldsOf: (state, shape) => fieldsOf(state, shape, 'reject'),
+};

@@ -16,11 +16,17 @@ interface Place {
   json: unknown;
 }
 
+/**
+ * What becomes of an instance of a class, and of an object with `toJSON`. Both would arrive as something else than their type says.
+ * A function copies them, and gets the name of each class that is lost.
+ */
+export type Instances = 'copy' | 'reject' | ((className: string) => void);
+
 /** Turns values into what `JSON.stringify` keeps whole, and notes. It finds objects that occur twice, also in different values. */
 export class ValueWriter {
   readonly #name: string;
   readonly #isState: boolean;
-  readonly #onClassLost: ((className: string) => void) | undefined;
+  readonly #instances: Instances;
   /** The first object, and the others. Most inputs are a single one, and a Map takes longer to make than they do. */
   #top: { readonly value: object; readonly place: Place } | undefined;
   #places: Map<object, Place> | undefined;
@@ -32,8 +38,8 @@ export class ValueWriter {
    * @param name of the whole, for errors
    * @param isState also refuse getters, hidden properties and `toJSON`. An argument is a copy, but a state must not notice that it is one.
    */
-  constructor(name: string, isState: boolean, onClassLost?: (className: string) => void) {
-    this.#onClassLost = onClassLost;
+  constructor(name: string, isState: boolean, instances: Instances = 'copy') {
+    this.#instances = instances;
     this.#name = name;
     this.#isState = isState;
   }
@@ -72,7 +78,9 @@ export class ValueWriter {
 
   /** Whoever writes a `toJSON` expects JSON's rules for all that it returns. */
   #visitToJson(value: object, parent: Place | undefined, key: string | number): unknown {
-    this.#reportClass(value);
+    this.#onClass(value, { parent, key });
+    if (this.#instances === 'reject')
+      throw this.#refusal({ parent, key }, "an object with 'toJSON'", remedyForToJson);
     const refusal = (what: string): Error =>
       this.#refusal({ parent, key }, `a toJSON that returns a ${what}`);
     const json = (jsonCopy({ [key]: value }, refusal) as Readonly<Record<string, unknown>>)[key];
@@ -95,8 +103,8 @@ export class ValueWriter {
 
   #visitObject(value: object, place: Place): unknown {
     if (Array.isArray(value)) {
-      if (this.#isState) this.#checkBuiltIn(value, place, 'Array');
-      this.#reportClass(value, 'Array');
+      this.#onClass(value, place, 'Array');
+      if (this.#isState || this.#instances === 'reject') this.#checkBuiltIn(value, place, 'Array');
       return this.#visitArray(value, place);
     }
     const prototype = prototypeOf(value);
@@ -106,22 +114,28 @@ export class ValueWriter {
     // By tag, since test runners such as Jest have classes of their own for all of these.
     const tag = tagOf(value);
     if (tag === 'Object' && !hasBehaviour(prototype)) {
-      this.#reportClass(value);
+      this.#onClass(value, place);
       return this.#visitRecord(value, place);
     }
     if (tag === 'Uint8Array') return this.#note('bytes', place, toBase64(value as Uint8Array));
     if (tag === 'ArrayBuffer')
       return this.#note('array-buffer', place, toBase64(new Uint8Array(value as ArrayBuffer)));
-    if (tag !== 'Map' && tag !== 'Set' && tag !== 'Date')
-      throw this.#refusal(place, `an instance of ${classOf(value)}`, remedyFor(value, tag));
+    if (tag !== 'Map' && tag !== 'Set' && tag !== 'Date') {
+      const general = this.#instances === 'reject' ? remedyForInstance(value) : undefined;
+      throw this.#refusal(place, `an instance of ${classOf(value)}`, remedyFor(value, tag) ?? general);
+    }
     this.#checkBuiltIn(value, place, tag);
     if (tag === 'Date') return this.#note('date', place, (value as { toJSON(): unknown }).toJSON());
     const members = this.#visitArray([...(value as Iterable<unknown>)], place);
     return this.#note(tag === 'Map' ? 'map' : 'set', place, members);
   }
 
-  #reportClass(value: object, plainClass = 'Object'): void {
-    if (this.#onClassLost !== undefined && classOf(value) !== plainClass) this.#onClassLost(classOf(value));
+  /** The value will arrive without its class, if it has one. */
+  #onClass(value: object, step: Step, plainClass = 'Object'): void {
+    const instances = this.#instances;
+    if (instances === 'copy' || classOf(value) === plainClass) return;
+    if (instances !== 'reject') instances(classOf(value));
+    else throw this.#refusal(step, `an instance of ${classOf(value)}`, remedyForInstance(value));
   }
 
   /** What a subclass or an assignment has added to a collection would not arrive. */
@@ -218,6 +232,13 @@ const remedies = new Map([
 
 function remedyFor(value: object, tag: string): string | undefined {
   return 'rows' in value && 'rowCount' in value ? "use its 'rows'" : remedies.get(tag);
+}
+
+const remedyForToJson = 'convert it yourself, for example to a string or a number';
+
+function remedyForInstance(value: object): string {
+  if (Array.isArray(value)) return "use '[...value]'";
+  return needsToJson(value) ? remedyForToJson : 'copy the fields that you need into a plain object';
 }
 
 export function cannotTravel(path: string, what: string, remedy?: string): TransportError {

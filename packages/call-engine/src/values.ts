@@ -4,6 +4,7 @@ import { textBytes } from '@rserpool/wire';
 import { addMember, applyNotes, isBuffer, jsonCopy, optionalNotes, tagOf, toBuffer } from './value-notes.ts';
 import type { Note } from './value-notes.ts';
 import { ValueWriter } from './value-writer.ts';
+import type { Instances } from './value-writer.ts';
 
 /** Size of an input, a result or an item. With its head it fits into a message of 1 MiB, the most that a transport carries. */
 export const maxValueBytes = 1_048_576 - 4_096;
@@ -21,9 +22,9 @@ export type EncodedValue = string | Uint8Array | undefined;
  * @param name of the value, for errors
  * @throws TransportError invalid-argument with the path of what cannot travel, message-size
  */
-export function encodeValue(value: unknown, name = 'value'): EncodedValue {
+export function encodeValue(value: unknown, name = 'value', instances?: Instances): EncodedValue {
   if (value === undefined) return undefined;
-  const encoded = isBytes(value) ? copyOf(value) : textOfValue(value, name);
+  const encoded = isBytes(value) ? copyOf(value) : textOfValue(value, name, instances);
   return withinLimit(encoded, name);
 }
 
@@ -68,11 +69,10 @@ export function encodeText(writer: ValueWriter, field: string, value: unknown): 
 
 /**
  * Copies any value into one line, also bytes and `undefined`.
- * @param onClassLost gets the class name of each instance that is copied as plain data
  * @throws TransportError invalid-argument
  */
-export function textOfValue(value: unknown, name: string, onClassLost?: (className: string) => void): string {
-  return encodeText(new ValueWriter(name, false, onClassLost), '', value);
+export function textOfValue(value: unknown, name: string, instances?: Instances): string {
+  return encodeText(new ValueWriter(name, false, instances), '', value);
 }
 
 /** @throws Error for a text that is no value */

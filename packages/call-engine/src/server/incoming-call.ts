@@ -106,6 +106,13 @@ export class IncomingCall implements ServedCall, HostedCall, LinkedCall {
     return this.head.session !== undefined || this.#link.hello.hasState;
   }
 
+  get isResumable(): boolean {
+    const { page, key, ownerKey } = this.head;
+    // A relay gives every call of a page a `key`. Only one that the page has chosen comes with an `ownerKey`.
+    const chosenKey = page === undefined ? key : ownerKey;
+    return this.#link.options.service.newState !== undefined || chosenKey !== undefined;
+  }
+
   get identity(): string | undefined {
     return this.#link.connection.identity;
   }

@@ -17,6 +17,8 @@ export interface ServedCall {
   readonly keyScheme: KeyScheme;
   /** Whether the caller has made it on a session. */
   readonly hasSession: boolean;
+  /** Whether its caller can repeat it with the same idempotency key: it belongs to a session, or has got a key from its caller or parent. */
+  readonly isResumable: boolean;
   /** What the transport has proven of the caller. */
   readonly identity: string | undefined;
   /** Until the caller gives up; may be Infinity. */
