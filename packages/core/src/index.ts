@@ -59,5 +59,6 @@ export { IndexedHeap } from './structures/indexed-heap.ts';
 export { SharedPlaces } from './structures/shared-places.ts';
 export { hashOf } from './structures/text-hash.ts';
 export { meantName } from './misspelling.ts';
+export { isPlainObject } from './plain-object.ts';
 export * from './timer/back-off.ts';
 export { redactCredentials } from './redact-credentials.ts';

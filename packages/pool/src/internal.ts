@@ -20,6 +20,7 @@ export {
   anObject,
   callback,
   check,
+  checkExactOptions,
   checkOptions,
   flag,
   integer,
@@ -28,12 +29,13 @@ export {
   number,
   oneOf,
   pick,
+  plainObject,
   poolName,
   text,
   wrongArgument,
 } from './options/check-options.ts';
-export type { Check, Checks, Given } from './options/check-options.ts';
-export { clientChecks, networkChecks } from './options/client-options.ts';
+export type { Check, Checks, Given, OrUndefined } from './options/check-options.ts';
+export { clientChecks, networkChecks, noCompatibility } from './options/client-options.ts';
 export { describeText, describeType, looksSecret } from './options/describe-value.ts';
 export {
   compatibilityOf,

@@ -23,6 +23,7 @@ import type { IpAddress, MessageTransport, Profile } from '@rserpool/wire';
 import { WellKnownPort, addressText, hasNames, lookUpHost, parseAddress, wrongAddress } from './address.ts';
 import type { Address, Scheme, UdpPort } from './address.ts';
 import { pick } from '../options/check-options.ts';
+import { compatibilityOf } from '../options/environment.ts';
 import type { Log } from '../log.ts';
 import { ApplicationLog } from './application-log.ts';
 import { NodeHost } from './node-host.ts';
@@ -161,11 +162,14 @@ export class Network {
     const peerUdpPorts = new Map(endpoints.peerUdpPorts);
     const security = new Security(options, log);
     const addressesByName = new Map<string, readonly IpAddress[]>();
+    // SCTP would read the variable itself, and knows only the values that name a release.
+    const sctpSwitch = { compatibility: compatibilityOf(options), environment: false };
     const transport = await openTransports(choice, {
       security,
       namesOf: (address) =>
         [...addressesByName].flatMap(([name, found]) => (found.includes(address) ? name : [])),
-      ...pick(options, ['timing', 'mtuBytes', 'multipath', 'backupNetworks', 'compatibility', 'environment']),
+      ...pick(options, ['timing', 'mtuBytes', 'multipath', 'backupNetworks']),
+      ...sctpSwitch,
       lifelines: options.lifelines,
       ...others,
       udpPort,

@@ -1,4 +1,4 @@
-import { meantName } from '@rserpool/core';
+import { isPlainObject, meantName } from '@rserpool/core';
 import { parseAddress } from '../network/address.ts';
 import { ignoreSpare } from '../compatibility/deprecations.ts';
 import { ErrorCode, RSerPoolError } from '../rserpool-error.ts';
@@ -7,10 +7,14 @@ import { describeType, describeValue, looksSecret } from './describe-value.ts';
 /**
  * Checks one value that the application passed in.
  * @param what names the value in the error message
+ * @param spare for a value that is itself a set of options
  * @returns the value, without entries that are undefined
  * @throws RSerPoolError invalid-argument
  */
-export type Check = (value: unknown, what: string) => unknown;
+export type Check = (value: unknown, what: string, spare?: SpareOptions) => unknown;
+
+/** What happens to a name that is neither an option nor a misspelling of one. */
+export type SpareOptions = 'warn' | 'reject';
 
 /** One check for each option, so that the compiler finds a forgotten one. */
 export type Checks<Options extends object> = { readonly [Name in keyof Required<Options>]: Check };
@@ -50,18 +54,31 @@ export function checkOptions<Options extends object>(
   checks: Checks<Options>,
   required: readonly (keyof Options & string)[] = [],
   prefix = '',
+  spare: SpareOptions = 'warn',
 ): Given<Options> {
   if (!isRecord(options)) throw wrongArgument(owner, 'an object', options);
+  if (spare === 'reject') plainObject(options, owner);
   const given: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(options)) {
     if (value === undefined) continue;
     const check = Object.hasOwn(checks, name) ? checks[name as keyof Options] : undefined;
-    if (check === undefined) unknownOption(owner, name, Object.keys(checks));
-    const checked = check?.(value, prefix + name);
+    if (check === undefined) unknownOption(owner, name, Object.keys(checks), spare);
+    const checked = check?.(value, prefix + name, spare);
     if (checked !== undefined) given[name] = checked;
   }
   for (const name of required) if (!Object.hasOwn(given, name)) checks[name](undefined, prefix + name);
   return given as Given<Options>; // the check of each option has validated its value
+}
+
+/** As {@link checkOptions}, but nothing is ignored: it rejects every unknown name, and any object whose options could be inherited. */
+export function checkExactOptions<Options extends object>(
+  owner: string,
+  options: Options,
+  checks: Checks<Options>,
+  required: readonly (keyof Options & string)[] = [],
+  prefix = '',
+): Given<Options> {
+  return checkOptions(owner, options, checks, required, prefix, 'reject');
 }
 
 /** Picks the named options that are present, to pass them on to an engine. */
@@ -79,7 +96,7 @@ export function optionSet<Options extends object>(
   checks: Checks<Options>,
   required: readonly (keyof Options & string)[] = [],
 ): Check {
-  return (value, what) => checkOptions(what, value as Options, checks, required, `${what}.`);
+  return (value, what, spare) => checkOptions(what, value as Options, checks, required, `${what}.`, spare);
 }
 
 /** Accepts the keys of `defaults`, each with a number of at least 0. */
@@ -118,6 +135,11 @@ export const milliseconds = number(0, ' of milliseconds');
 export const flag = check('true or false', (value) => typeof value === 'boolean');
 export const callback = check('a function', (value) => typeof value === 'function');
 export const anObject = check('an object', isRecord);
+export const plainObject: Check = (value, what) => {
+  if (isPlainObject(value)) return value;
+  const text = `${what}: expected a plain object, such as { name: value }, got ${describeType(value)}`;
+  throw new RSerPoolError(ErrorCode.invalidArgument, text);
+};
 export const text = check('a text that is not empty', (value) => typeof value === 'string' && value !== '');
 /** Short enough to fit into a registrar's answer. */
 export const poolName = check(
@@ -145,11 +167,15 @@ export const addressOrList: Check = (value, what) =>
   Array.isArray(value) ? addressList(value, what) : address(value, what);
 export const addressList = listOf("addresses like ['10.0.0.1:3863']", address);
 
-/** A misspelt option is an error, since its default would hold in its place. Any other name only warns. */
-function unknownOption(owner: string, name: string, known: readonly string[]): void {
+/** A misspelt option is an error, since its default would hold in its place. */
+function unknownOption(owner: string, name: string, known: readonly string[], spare: SpareOptions): void {
   const meant = meantName(name, known);
-  if (meant === undefined) return ignoreSpare(owner, looksSecret(name) ? '…' : name);
-  const text = `${owner}: there is no '${name}'; did you mean '${meant}'?`;
+  const shown = looksSecret(name) ? '…' : name;
+  if (meant === undefined && spare === 'warn') return ignoreSpare(owner, shown);
+  const text =
+    meant === undefined
+      ? `${owner}: there is no option '${shown}'. Remove it; the options are in docs/reference/options.md.`
+      : `${owner}: there is no '${name}'; did you mean '${meant}'?`;
   throw new RSerPoolError(ErrorCode.invalidArgument, text);
 }
 

@@ -56,10 +56,14 @@ export function registrarPlaces({ registrars = ['127.0.0.1'] }: ClientOptions, n
 /** A setting that protects something. White space is what a template leaves of a lost value. */
 const guard = check('a text that is not empty', (value) => typeof value === 'string' && value.trim() !== '');
 
+/** Overrides RSERPOOL_COMPATIBILITY, for `rserpool/rpc`, which has no such switch. The option's public type leaves it out. */
+export const noCompatibility = 'none' as NonNullable<NetworkOptions['compatibility']>;
+const releases = oneOf(['0.1', '0.2']);
+
 /** Checks for the options that every component has. */
 export const networkChecks: Checks<NetworkOptions> = {
   log: callback,
-  compatibility: oneOf(['0.1', '0.2']),
+  compatibility: (value, what) => (value === noCompatibility ? value : releases(value, what)),
   profile: oneOf(['rfc', 'rsplib']),
   timing: numbersLike(defaultTransportTiming),
   transport: oneOf(transportNames),
@@ -100,8 +104,8 @@ const announceOptions = optionSet<AnnounceOptions>({
 });
 
 /** `true` stands for the defaults, and `false` for no announces. */
-export const announce: Check = (value, what) =>
-  value === false ? undefined : announceOptions(value === true ? {} : value, what);
+export const announce: Check = (value, what, spare) =>
+  value === false ? undefined : announceOptions(value === true ? {} : value, what, spare);
 
 /** Checks for the options that pool elements and pool users share. */
 export const clientChecks: Checks<ClientOptions> = {

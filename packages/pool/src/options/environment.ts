@@ -1,7 +1,7 @@
 // Defaults from the environment. The variables are those of the command: `--registrar` is RSERPOOL_REGISTRAR.
 import { addressList, wrongArgument } from './check-options.ts';
 import type { OrUndefined } from './check-options.ts';
-import { networkChecks } from './client-options.ts';
+import { networkChecks, noCompatibility } from './client-options.ts';
 import { parseLabels } from './labels.ts';
 import type { NetworkOptions } from '../network/network.ts';
 import { readVariable, severalValues, variableName } from './variables.ts';
@@ -80,8 +80,9 @@ export function withClientEnvironment<Given extends Options>(options: Given, mor
 
 /** Reads no other variable, so that a test is not refused for settings that it does not use. */
 export function compatibilityOf({ compatibility, environment }: Options): Options['compatibility'] {
-  if (compatibility !== undefined || environment === false) return compatibility;
-  return (read(switchVariables) as Options).compatibility;
+  const isDecided = compatibility !== undefined || environment === false;
+  const chosen = isDecided ? compatibility : (read(switchVariables) as Options).compatibility;
+  return chosen === noCompatibility ? undefined : chosen;
 }
 
 /**

@@ -40,7 +40,7 @@ const fieldsByName = new Map<unknown, readonly string[]>([
 const policyName = oneOf([...fieldsByName.keys()].map(String));
 
 /** Accepts a policy that has the values that it needs. */
-export const policy: Check = (value, what) => {
+export const policy: Check = (value, what, spare) => {
   const exported = policyExportsOf(value).policy;
   const hasKnownName = isRecord(value) && fieldsByName.has(value['name']);
   if (!hasKnownName && (isPolicyDefinition(exported) || typeof exported === 'function'))
@@ -59,6 +59,7 @@ export const policy: Check = (value, what) => {
     checks,
     Object.keys(checks),
     `${what}.`,
+    spare,
   );
 };
 
