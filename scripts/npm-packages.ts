@@ -88,10 +88,11 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
   const published: Record<string, Conditions> = {};
   for (const [path, files] of Object.entries({ ...exports, ...additions.entries })) {
     if (path === './internal') continue; // only for the other packages of the workspace
-    const entry = basename(files['@rserpool/source'], '.ts');
+    const entry = path === '.' ? 'index' : path.slice('./'.length).replaceAll('/', '-');
+    const source = join(from, files['@rserpool/source']);
     // A page must not get the chunks that the other entries share, which import Node's modules.
-    if (path === './browser') await bundleBrowser(join(from, files['@rserpool/source']), join(to, 'dist'));
-    else entries[entry] = join(from, files['@rserpool/source']);
+    if (path.endsWith('/browser')) await bundleBrowser(entry, source, join(to, 'dist'));
+    else entries[entry] = source;
     published[path] = publishEntry(entry, join(from, files.types), to);
   }
   const external = Object.keys(others.peerDependencies ?? {});

@@ -10,7 +10,8 @@ export function load(app) {
 
 /** @param {string} path such as `gateway/src/agent`, or `simulator/src` for an index file */
 function publishedName(path) {
-  const [folder, , name = folder] = path.split('/');
+  const [folder, , ...subpath] = path.split('/');
+  const name = subpath.join('/') || folder;
   if (name === 'sctp') return '@rserpool/sctp';
   return name === 'rserpool' ? name : `rserpool/${name}`;
 }

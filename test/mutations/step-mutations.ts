@@ -167,7 +167,7 @@ export const stepMutations: readonly Mutation[] = [
     broken: 'a TypeError discards the journal',
     package: 'rserpool',
     file: 'calls/server/steps/step-run.ts',
-    from: 'isBug(end.thrown, log)',
+    from: '!rules.finishesCall(end.thrown, log)',
     to: 'false',
   },
   {

@@ -10,6 +10,7 @@ test("'rserpool/browser' imports nothing, and has less than 16 kB with gzip", as
   const folder = mkdtempSync(join(tmpdir(), 'rserpool-browser-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   await bundleBrowser(
+    'browser',
     fileURLToPath(new URL('../../packages/rserpool/src/browser.ts', import.meta.url)),
     folder,
   );

@@ -1,16 +1,12 @@
-// `rserpool/browser`: calls from a web page, to a `handler` or through `rserpool gateway`. It needs only `fetch`, and a test keeps it small.
+// `rserpool/browser`: the released entry point for web pages. `rserpool/rpc/browser` builds on it, so that a page has each class and session once.
 import { decodeText } from '@rserpool/call-engine';
 import { answerOf } from './browser/call-answer.ts';
 import { CallGroup } from './browser/call-group.ts';
-import {
-  connectOptionTypes,
-  sessionOptionTypes,
-  warnOfWrongOptions,
-  warnOnce,
-} from './browser/check-options.ts';
+import { warnOnce } from './browser/check-options.ts';
 import { PageCall } from './browser/page-call.ts';
 import type { Target } from './browser/page-call.ts';
 import { PageLink } from './browser/page-link.ts';
+import { givenRules, releasedPageRules } from './browser/page-rules.ts';
 import { PageSession } from './browser/page-session.ts';
 import type {
   CallOptions,
@@ -30,34 +26,18 @@ const probedNames = /^(then$|toJSON$|\$\$|__|@@)/;
 const getTarget = Symbol();
 
 /**
- * Creates a typed RPC client for a `handler`, or for a pool behind a gateway. It makes no request before the first call. If the service
- * is a class, call its methods on a `session()`. If it is an object, call them on the client.
- *
- * After a network or server failure, the client retries with exponential backoff until the call's timeout. Each call changes the session
- * state at most once, but its handler can run twice. A failed call rejects with a {@link CallError}. An unknown option only causes a
- * warning in the console.
+ * Creates a typed RPC client for a `handler`, or for a pool behind a gateway, by the rules of release 0.5.
+ * @deprecated Import `connect` from 'rserpool/rpc/browser', which rejects mistakes that this one accepts. This function keeps working;
+ * docs/reference/older-entry-points.md has its rules and the migration.
  * @param url the URL of a `handler`, or `/v1/calls/POOL` at a gateway
- * @example
- * ```ts
- * import { connect } from 'rserpool/browser';
- *
- * // Usually an `import type` from the server's code.
- * declare const assistant: { ask(question: string): AsyncIterable<string> };
- *
- * const client = connect<typeof assistant>('/api/assistant');
- * for await (const word of client.ask('Why is the sky blue?')) console.log(word);
- * ```
  */
 export function connect<H extends object>(url: string | URL, options: PageOptions = {}): Pool<H> {
-  warnOfWrongOptions('connect', options, connectOptionTypes);
+  const rules = givenRules(options) ?? releasedPageRules;
   const href = url instanceof URL ? url.href : url;
-  // Only a warning, because a proxy may take the path from the query, as in `/proxy?to=/carts`.
-  if (/[?#]/.test(href))
-    warnOnce(
-      "connect appends '/METHOD' to the URL, so the URL should have no query or fragment. Send such values in 'headers'.",
-    );
+  rules.checkConnect(href, options);
   const target: Target = {
     url: href.replace(/\/$/, ''),
+    rules,
     link: new PageLink(options),
     group: new CallGroup(),
     session: undefined,
@@ -71,14 +51,13 @@ export function connect<H extends object>(url: string | URL, options: PageOption
  * Finds the session's call with steps that has not ended, for example because the page was reloaded during a payment. Until that call is
  * resumed or abandoned, other calls cannot change the session. A stream whose reader has stopped it does not count.
  *
- * A call that came in a token, with `session({ from })`, is not found and only causes a warning, because the token is encrypted. To
- * resume it, call its method with the same input.
- *
  * This makes no request, but waits while a plain call of the session is running in any tab.
  * @throws TypeError if the argument is not a session
+ * @throws CallError `unfinished` if the call came in a token, with `session({ from })`, which is encrypted. To resume it, call its method
+ * with the same input. A session of the deprecated `connect` only warns.
  * @example
  * ```ts
- * import { connect, unfinished } from 'rserpool/browser';
+ * import { connect, unfinished } from 'rserpool/rpc/browser';
  *
  * declare class Cart {
  *   checkOut(): Promise<string>;
@@ -94,10 +73,7 @@ export async function unfinished(session: Closable): Promise<ResumableCall | und
   const holder = target.session;
   const endTurn = await holder.turn();
   endTurn();
-  if (holder.hasUnknownJournal)
-    warnOnce(
-      "the token in 'from' has an unfinished call, which 'unfinished' cannot read. To resume it, call its method with the same input.",
-    );
+  if (holder.hasUnknownJournal) target.rules.onUnknownJournal();
   const { call, leftAt } = holder.entry.head.steps ?? {};
   if (call === undefined || leftAt !== undefined) return undefined;
   const ageMs = call.startedAtMs === undefined ? undefined : Math.max(0, Date.now() - call.startedAtMs);
@@ -122,7 +98,7 @@ export async function unfinished(session: Closable): Promise<ResumableCall | und
  * @throws TypeError if the argument is not a session
  * @example
  * ```ts
- * import { clearSession, unfinished, type Closable } from 'rserpool/browser';
+ * import { clearSession, unfinished, type Closable } from 'rserpool/rpc/browser';
  *
  * export async function logOut(cart: Closable) {
  *   if (await unfinished(cart)) throw new Error('Finish your order first.');
@@ -142,7 +118,7 @@ function proxyOf(target: Target, entryName: string): object {
       return Promise.resolve();
     },
     session(options?: SessionOptions) {
-      warnOfWrongOptions('session', options, sessionOptionTypes);
+      target.rules.checkSession(options);
       const session = new PageSession(entryName, options);
       return proxyOf({ ...target, group: new CallGroup(target.group), session }, entryName);
     },

@@ -1,7 +1,8 @@
 // RSerPool itself: Registrar, PoolElement and PoolUser.
 export * from '@rserpool/pool';
 
-// RPC: calls and sessions on top of it.
+// RPC as it was released. New programs import it from `rserpool/rpc`.
+// oxlint-disable-next-line typescript/no-deprecated -- released, so it stays
 export { serve, connect } from './calls/index.ts';
 export * from './calls/index.ts';
 export * from './calls/call-types.ts'; // so that applications can add to Call

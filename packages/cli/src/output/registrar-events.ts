@@ -7,15 +7,15 @@ import { logLine, type Registrar } from 'rserpool';
 export const firstSteps = `
 No server has registered yet. This is one, server.mjs; start it as often as you like:
 
-  import { serve } from 'rserpool';
+  import { serve } from 'rserpool/rpc';
 
   const greeter = { hello: ({ name }) => \`Hello, \${name}\` };
-  await serve('greeter', greeter, { strict: true, methods: ['hello'] });
+  await serve('greeter', greeter, { methods: ['hello'] });
   console.log('serving greeter');
 
 And its client, client.mjs:
 
-  import { connect } from 'rserpool';
+  import { connect } from 'rserpool/rpc';
 
   const greeter = connect('greeter');
   console.log(await greeter.hello({ name: 'Carl' }));

@@ -22,7 +22,8 @@ export interface ElementStatus {
  * `registration-rejected`. All methods must be synchronous.
  * @example
  * ```ts
- * import { Registrar, serve, type PolicyMember, type PolicyModule } from 'rserpool';
+ * import { Registrar, type PolicyMember, type PolicyModule } from 'rserpool';
+ * import { serve } from 'rserpool/rpc';
  *
  * const sessionsOf = ({ policy }: PolicyMember) => (policy.name === 'other' ? (policy.data[0] ?? 0) : 0);
  *

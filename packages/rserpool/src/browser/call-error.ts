@@ -3,7 +3,7 @@
  * exception appears only in the server's log. A failure such as 'timeout' does not mean that the handler did not run.
  * @example
  * ```ts
- * import { CallError } from 'rserpool/browser';
+ * import { CallError } from 'rserpool/rpc/browser';
  *
  * export function statusOf(error: unknown): string {
  *   if (!(error instanceof CallError)) throw error;

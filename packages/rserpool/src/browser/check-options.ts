@@ -3,7 +3,7 @@ import { meantName } from '@rserpool/core';
 import type { CallOptions, PageOptions, SessionOptions } from './types.ts';
 
 /** The results of `typeof` that each option allows. */
-type OptionTypes<Options> = Readonly<Record<keyof Options, readonly string[]>>;
+export type OptionTypes<Options> = Readonly<Record<keyof Options, readonly string[]>>;
 
 export const connectOptionTypes: OptionTypes<PageOptions> = {
   timeoutMs: ['number'],
@@ -19,7 +19,7 @@ export const sessionOptionTypes: OptionTypes<SessionOptions> = {
   storage: ['object'],
   name: ['string'],
 };
-const callOptionTypes: OptionTypes<CallOptions> = {
+export const callOptionTypes: OptionTypes<CallOptions> = {
   timeoutMs: ['number'],
   signal: ['object'],
   key: ['string'],
@@ -56,14 +56,20 @@ export function warnOfWrongOptions(
 
 /** @throws TypeError */
 export function checkCallOptions(method: string, options: CallOptions): void {
-  const { key = '', signal } = options as { key?: unknown; signal?: Partial<AbortSignal> | null };
+  const { key = '' } = options as { key?: unknown };
   // An id object, such as a Date or an ObjectId, is sent as its JSON.
   if (typeof key !== 'string' && !(typeof key === 'object' && JSON.stringify(key).startsWith('"')))
     throw new TypeError(`the option 'key' must be a string, got ${key === null ? 'null' : typeof key}`);
-  if (signal !== undefined && signal !== null && typeof signal.addEventListener !== 'function')
-    throw new TypeError("the option 'signal' must be an AbortSignal, such as controller.signal");
+  checkSignal(options);
   // Programs pass `save` as a callback, whatever arguments that gets.
   if (method !== 'save') warnOfWrongOptions(method, options, callOptionTypes);
+}
+
+/** @throws TypeError */
+export function checkSignal(options: CallOptions): void {
+  const { signal } = options as { signal?: Partial<AbortSignal> | null };
+  if (signal !== undefined && signal !== null && typeof signal.addEventListener !== 'function')
+    throw new TypeError("the option 'signal' must be an AbortSignal, such as controller.signal");
 }
 
 export function warnOnce(text: string): void {

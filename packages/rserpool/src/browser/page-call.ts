@@ -5,11 +5,11 @@ import { CallError } from './call-error.ts';
 import type { CallGroup } from './call-group.ts';
 import { CallRecord, randomName } from './call-record.ts';
 import { CallTimeout } from './call-timeout.ts';
-import { checkCallOptions } from './check-options.ts';
 import type { Update, WireError } from './frames.ts';
 import { mayBeOffline } from './http-client.ts';
 import { borrowJournal } from './keyed-journals.ts';
 import type { PageLink } from './page-link.ts';
+import type { PageRules } from './page-rules.ts';
 import { PageSession } from './page-session.ts';
 import { RemoteRun } from './remote-run.ts';
 import { RequestFailure } from './request-failure.ts';
@@ -25,6 +25,7 @@ const defaultTimeoutMs = 10_000;
 /** Where calls go. */
 export interface Target {
   readonly url: string;
+  readonly rules: PageRules;
   readonly link: PageLink;
   readonly group: CallGroup;
   readonly session: PageSession | undefined;
@@ -165,12 +166,13 @@ export class PageCall implements CallOutput {
 
   #encodeCall(options: CallOptions): StoredCall {
     const spec = this.#spec;
+    const { rules } = this.#target;
     try {
-      checkCallOptions(this.#method, options);
+      rules.checkCall(this.#method, options, spec.purpose === 'resume');
       if (spec.purpose !== 'call') return spec.call;
       return {
         method: spec.method,
-        input: textOfValue(spec.input, 'input'),
+        input: textOfValue(spec.input, 'input', rules.instances),
         key: options.key,
         id: randomName(),
       };

@@ -1,3 +1,4 @@
+import { isBuiltIn } from './built-in-storage.ts';
 import { warnOnce } from './check-options.ts';
 import { LogoutGuard } from './logout-guard.ts';
 import type { Channel } from './logout-guard.ts';
@@ -24,8 +25,6 @@ interface Shared {
 const page = globalThis as unknown as {
   BroadcastChannel?: new (name: string) => Channel;
   document?: unknown;
-  localStorage?: unknown;
-  sessionStorage?: unknown;
   navigator?: { locks?: Locks };
 };
 const sharedByStorage = new WeakMap<SessionStore, Map<string, Shared>>();
@@ -196,14 +195,6 @@ function sharedOf(storage: SessionStore, name: string): Shared {
 function openChannel(storage: SessionStore, name: string): Channel | undefined {
   if (!page.document || !isBuiltIn(storage, 'localStorage')) return undefined;
   return page.BroadcastChannel && new page.BroadcastChannel(`rserpool ${name}`);
-}
-
-function isBuiltIn(storage: SessionStore, kind: 'localStorage' | 'sessionStorage'): boolean {
-  try {
-    return storage === page[kind];
-  } catch {
-    return false; // the browser blocks its storages, so this is the application's own
-  }
 }
 
 /** Is the same for tokens that differ only in their age: the start of the history's name, and which call is unfinished. */

@@ -54,7 +54,7 @@ export interface ResumableCall extends UnfinishedCall {
    * @throws CallError `state-conflict` if the call has ended meanwhile, or another tab or component takes it over
    * @example
    * ```ts
-   * import { unfinished, type Closable } from 'rserpool/browser';
+   * import { unfinished, type Closable } from 'rserpool/rpc/browser';
    *
    * declare const chat: Closable;
    *
@@ -129,7 +129,7 @@ export interface Sessions<S> {
    * A bad token does not throw here. The session's calls fail with 'state-refused' or 'token-expired'.
    * @example
    * ```ts
-   * import { connect } from 'rserpool/browser';
+   * import { connect } from 'rserpool/rpc/browser';
    *
    * declare class Cart {
    *   add(sku: string): number;
@@ -150,7 +150,7 @@ export interface Savable {
    * @throws CallError as for any call
    * @example
    * ```ts
-   * import type { Savable } from 'rserpool/browser';
+   * import type { Savable } from 'rserpool/rpc/browser';
    *
    * declare const cart: Savable;
    *
@@ -169,7 +169,7 @@ export interface Savable {
    * @throws CallError as for any call
    * @example
    * ```ts
-   * import type { Savable } from 'rserpool/browser';
+   * import type { Savable } from 'rserpool/rpc/browser';
    *
    * declare const cart: Savable;
    *

@@ -35,7 +35,7 @@ interface FailedCall {
  * A failure such as 'timeout' does not mean that the handler did not run. Check {@link CallError.done} before you retry.
  * @example
  * ```ts
- * import { CallError } from 'rserpool';
+ * import { CallError } from 'rserpool/rpc';
  *
  * declare const shop: { reserve(sku: string): Promise<void> };
  *
@@ -99,7 +99,7 @@ export class CallError extends Error {
    * Apart from checkpoints, the session state has changed only if this is `true`.
    * @example
    * ```ts
-   * import { CallError } from 'rserpool';
+   * import { CallError } from 'rserpool/rpc';
    *
    * declare const cart: { add(sku: string): Promise<number> };
    *

@@ -1,6 +1,8 @@
-import { losslessCodec } from '@rserpool/call-engine';
+import { encodeValue, losslessCodec } from '@rserpool/call-engine';
 import type { ValueCodec } from '@rserpool/call-engine';
 import type { CallError } from './call-error.ts';
+import type { CallOptions } from './call-types.ts';
+import { checkCallOptions } from './client/call-options.ts';
 import type { CallMember } from './server/call-members.ts';
 import type { RunStyle } from './server/handler-run.ts';
 import { refusingEnds } from './hooks.ts';
@@ -9,12 +11,20 @@ import { wouldMislead } from './server/inner-errors.ts';
 import type { Method } from './server/served-methods.ts';
 import { checkStateClass } from './server/state-class.ts';
 import type { SessionClass } from './server/state-class.ts';
+import { releasedStepRules } from './server/steps/step-rules.ts';
+import type { StepRules } from './server/steps/step-rules.ts';
 
-/** What calls mean where releases differ. */
+/** What calls mean where releases and entry points differ. */
 export interface CallRules {
   /** The newest version of the format that is spoken, which decides keys and tokens. Undefined for the newest there is. */
   readonly maxVersion: number | undefined;
   readonly codec: ValueCodec;
+  /** Encodes a chunk of an upload. */
+  readonly encodePart: ValueCodec['encode'];
+  /** Why the caller must not get a handler's error with this data, if that is so. Otherwise data that cannot be sent is left out. */
+  readonly rejectionOfErrorData: (data: unknown) => string | undefined;
+  /** @returns a copy @throws RSerPoolError invalid-argument */
+  readonly checkCallOptions: (method: string, options: CallOptions | null | undefined) => CallOptions;
   /** What the application gets for an input, a result, an item or the data of an error. @throws TransportError to refuse it */
   readonly receive: (value: unknown, name: string) => unknown;
   /** @returns the properties of its instances that are no part of the state @throws RSerPoolError invalid-argument */
@@ -49,12 +59,22 @@ export interface CallRules {
   readonly holdsIdleSessions: boolean;
   /** A client with hooks sends the calls of a session one at a time. */
   readonly queuesHookedCalls: boolean;
+  /** Follows the message that a method is unknown. */
+  readonly methodHint: string;
+  /** Whether a session may call a served object, which it then shares with all other sessions. */
+  readonly allowsSessionsOfObjects: boolean;
+  /** Whether a server that no other host can reach may work without a state key. */
+  readonly allowsKeylessLoopback: boolean;
+  readonly steps: StepRules;
 }
 
-/** The option `strict`. The releases' own meanings differ from it as `compatibility/call-table.ts` says. */
+/** The option `strict`. The releases' own meanings differ from it as `compatibility/call-table.ts` says, and `rserpool/rpc` as `rpc/rules.ts` says. */
 export const strictRules: CallRules = {
   maxVersion: undefined,
   codec: { ...losslessCodec, isLazy: true },
+  encodePart: encodeValue,
+  rejectionOfErrorData: () => undefined,
+  checkCallOptions,
   receive: (value) => value,
   isClass: (handlers): handlers is SessionClass => typeof handlers === 'function',
   checkClass: checkStateClass,
@@ -76,4 +96,8 @@ export const strictRules: CallRules = {
   waitsForHandlers: false,
   holdsIdleSessions: false,
   queuesHookedCalls: true,
+  methodHint: " in the server's option 'methods'",
+  allowsSessionsOfObjects: true,
+  allowsKeylessLoopback: true,
+  steps: releasedStepRules,
 };

@@ -6,7 +6,7 @@ import type { LaterCallMembers, NamedContext, PromisedStream } from '../compatib
  * {@link ServerHook} adds, use `declare module 'rserpool' { interface Call { … } }`.
  * @example
  * ```ts
- * import type { Call } from 'rserpool';
+ * import type { Call } from 'rserpool/rpc';
  *
  * export const greeter = {
  *   hello(name: string, call: Call) {
@@ -30,7 +30,7 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
    * use the step's own `signal`.
    * @example
    * ```ts
-   * import type { Call } from 'rserpool';
+   * import type { Call } from 'rserpool/rpc';
    *
    * declare function search(text: string, signal: AbortSignal): Promise<string[]>;
    *
@@ -45,7 +45,7 @@ export interface Call<Context = unknown, Named extends object = NamedContext<Con
    * deduplicate a side effect. A different input gives a different key. Inside a step, use the step's own `key`.
    * @example
    * ```ts
-   * import type { Call } from 'rserpool';
+   * import type { Call } from 'rserpool/rpc';
    *
    * declare function enqueue(address: string, options: { idempotencyKey: string }): Promise<void>;
    *

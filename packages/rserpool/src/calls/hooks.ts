@@ -10,7 +10,7 @@ import type { Call } from './call-types.ts';
  * the hook throws, the call fails. For a stream, `next` resolves after the last item, so filter items with an {@link ItemMapper}.
  * @example
  * ```ts
- * import { CallError, type ServerHook } from 'rserpool';
+ * import { CallError, type ServerHook } from 'rserpool/rpc';
  *
  * declare function isValid(token: string | undefined): Promise<boolean>;
  *
@@ -31,9 +31,11 @@ export interface HookGuard {
   watch(hook: ServerHook): ServerHook;
   /** @throws Error if no item may leave */
   check(): void;
+  /** The hooks have returned a value in place of a stream that has begun. Unless this rejects, the value ends the stream. */
+  onReplacedStream?(stream: Promise<unknown>): Promise<void>;
 }
 
-function refuseEnd(): never {
+export function refuseEnd(): never {
   throw new TypeError(
     "an 'around' hook cannot iterate or replace a stream, because 'next' resolves after the items have been sent. Return the result of 'next' unchanged, and change items with the option 'mapItems'.",
   );
@@ -66,10 +68,10 @@ export type ItemMapper = (item: unknown, call: Call) => unknown;
 
 /**
  * Client middleware (an interceptor). `next` sends the call, and the application gets what the hook returns. Calling `next` again
- * retries with the same idempotency key.
+ * after an error retries with the same idempotency key.
  * @example
  * ```ts
- * import type { ClientHook } from 'rserpool';
+ * import type { ClientHook } from 'rserpool/rpc';
  *
  * declare function accessToken(): Promise<string>;
  *

@@ -1,5 +1,6 @@
 export { CallError } from './call-error.ts';
 export * from './call-types.ts'; // so that applications can add to Call
+// oxlint-disable-next-line typescript/no-deprecated -- released, so it stays
 export { connect } from './client/connect.ts';
 export type {
   Closable,
@@ -20,6 +21,7 @@ export type {
   StreamFunction,
   StreamStep,
 } from './server/steps/step-types.ts';
+// oxlint-disable-next-line typescript/no-deprecated -- released, so it stays
 export { serve } from './server/serve.ts';
 export type { ServeOptions, ServiceOptions } from './server/serve-options.ts';
 export type {

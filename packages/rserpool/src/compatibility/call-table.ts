@@ -38,6 +38,7 @@ const release03: CallRules = {
   newGuard: () => new StreamGuard(),
   resumesByHand: true,
   undoesTimedOutStreams: false,
+  methodHint: '',
 };
 
 const release02: CallRules = {

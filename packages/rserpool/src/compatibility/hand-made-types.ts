@@ -34,14 +34,14 @@ export interface LaterCallMembers<Context> {
    * The handler's dependencies, such as a database pool, from the option `context` of `serve` or `handler`. They are not session state.
    * @example
    * ```ts
-   * import { serve, type Call } from 'rserpool';
+   * import { serve, type Call } from 'rserpool/rpc';
    *
    * declare const db: { priceOf(sku: string): Promise<number> };
    *
    * const prices = {
    *   quote: (sku: string, call: Call<{ db: typeof db }>) => call.context.db.priceOf(sku),
    * };
-   * await serve('prices', prices, { strict: true, methods: ['quote'], context: { db } });
+   * await serve('prices', prices, { methods: ['quote'], context: { db } });
    * ```
    */
   /*!
@@ -59,7 +59,7 @@ export interface LaterCallMembers<Context> {
    * @throws TypeError if the call has already started a step
    * @example
    * ```ts
-   * import type { Call } from 'rserpool';
+   * import type { Call } from 'rserpool/rpc';
    *
    * export const numbers = {
    *   async *count(limit: number, call: Call) {
@@ -75,12 +75,12 @@ export interface LaterCallMembers<Context> {
    * Commits the session state so far, with the number of items that a stream has yielded. After a failover, the handler starts at its
    * first line with that state; local variables are not saved. A call that fails keeps its checkpoints.
    *
-   * Checkpoints are available only without `strict`. In new code, use `call.step`.
-   * @throws TypeError with `strict`, or in a call with steps or an upload
+   * @deprecated Use `call.step`. Checkpoints exist only in the entry point `rserpool`, without `strict`.
+   * @throws TypeError in `rserpool/rpc`, with `strict`, or in a call with steps or an upload
    * @throws AbortError after committing, if the caller has aborted the call or timed out
    * @example
    * ```ts
-   * import type { Call } from 'rserpool';
+   * import type { Call } from 'rserpool/rpc';
    *
    * declare function convert(file: string): Promise<void>;
    *
@@ -110,18 +110,18 @@ export interface LaterCallMembers<Context> {
    * - The handler must be deterministic outside of steps. Put side effects, I/O, time and random numbers into steps.
    * - A step's name must be unique within the call, and stay the same across deploys.
    * - A step must not change fields or variables, or start another step, because a replay skips its function.
-   * - Return plain data. The handler gets a copy of the result, without its class.
-   * - A call with steps cannot use an upload, `received`, `checkpoint` or `{ parent: call }`.
+   * - Return plain data, without instances of classes. The handler gets a copy of the result.
+   * - A call with steps cannot use an upload or `received`, and needs a session, a `key` or a `parent`.
    * - No step starts without a connected caller. Hand work that must finish to a job queue.
    *
    * If the function throws anything but your own `CallError`, and no `retries` are left, the caller gets the code `unfinished` and can
    * resume the call by repeating it. This run of the handler is discarded: it starts no further step, not even in a `catch`.
    * @throws CallError that your code threw in the step. It is recorded and final, so a `catch` can run a compensation step.
-   * @throws AbortError if the run is discarded and the server has `unwind: true`. Without that option, the promise never settles.
+   * @throws AbortError if the run is discarded, so `catch` and `finally` blocks run. Keep their side effects in steps too.
    * @throws TypeError if it is called from a hook, or after the handler has ended
    * @example
    * ```ts
-   * import { CallError, type Call } from 'rserpool';
+   * import { CallError, type Call } from 'rserpool/rpc';
    *
    * declare function charge(cents: number, idempotencyKey: string): Promise<{ id: string; isDeclined: boolean }>;
    *
@@ -150,7 +150,7 @@ export interface LaterCallMembers<Context> {
    * @throws the same errors as `call.step`
    * @example
    * ```ts
-   * import type { Call } from 'rserpool';
+   * import type { Call } from 'rserpool/rpc';
    *
    * declare function generate(question: string, answerSoFar: string): AsyncIterable<string>;
    *

@@ -26,7 +26,7 @@ const disconnectCodes = new Set<unknown>([
  * @example
  * ```ts
  * import { createServer } from 'node:http';
- * import { handler, nodeListener } from 'rserpool/handler';
+ * import { handler, nodeListener } from 'rserpool/rpc/handler';
  *
  * const greeter = { hello: (name: string) => `Hello, ${name}` };
  * const route = handler(greeter, { pool: 'greeter', methods: ['hello'] });

@@ -1,5 +1,6 @@
 import { PassThrough } from 'node:stream';
 import type { Writable } from 'node:stream';
+import { TransportError } from '@rserpool/core';
 import { isOwnHost } from '@rserpool/pool/internal';
 import { requestType } from '../browser/protocol.ts';
 import { ApiError } from './api-error.ts';
@@ -10,12 +11,16 @@ import { PageRelay } from './page-relay.ts';
 import type { RelayedPool } from './relayed-call.ts';
 import type { RoomOptions } from './request-room.ts';
 
+/** What happens to a page's `key` that neither a session nor an owner ties to one user: request headers scope it, or the call fails. */
+export type KeyScope = 'headers' | 'session-or-owner';
+
 export interface WebRouteParts extends RoomOptions {
   readonly pool: RelayedPool;
   readonly callers: Callers;
   /** Beside the route's own. */
   readonly origins: readonly string[];
   readonly hasOwners: boolean;
+  readonly keyScope: KeyScope;
   readonly hasKey: boolean;
 }
 
@@ -98,13 +103,18 @@ async function serve(request: Exchange, relay: PageRelay, parts: WebRouteParts):
 }
 
 /** Warns about a key as soon as it is used, since a serverless platform may freeze the process after the response. */
-function callerOf(request: Exchange, { callers, pool, hasOwners }: WebRouteParts): Caller {
+function callerOf(request: Exchange, { callers, pool, hasOwners, keyScope }: WebRouteParts): Caller {
   const headersDistinct: Record<string, string[]> = {};
   for (const name in request.headers) headersDistinct[name] = [String(request.headers[name])];
   const caller = callers.of({ headersDistinct }, []);
   return {
     ...caller,
     scoped(key, hasSession) {
+      if (keyScope === 'session-or-owner' && !hasSession && !hasOwners)
+        throw new TransportError(
+          'invalid-argument',
+          "a browser's 'key' must belong to a session or a user. Serve a class, or set the handler's option 'owner'. With 'owner: () => undefined', all visitors share their keys, so these must be random.",
+        );
       const scoped = caller.scoped(key, hasSession);
       caller.warnAboutKey(pool, 'browser', !hasOwners);
       return scoped;
@@ -150,7 +160,7 @@ function callOf(
     throw new ApiError(
       405,
       'wrong-method',
-      "expected a POST request. Call this route with 'connect' from 'rserpool/browser'.",
+      "expected a POST request. Call this route with 'connect' from 'rserpool/rpc/browser'.",
     );
   // No form can send this type, and no foreign script without a preflight.
   if (body === null || headers['content-type'] !== requestType)

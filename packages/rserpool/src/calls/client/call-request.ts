@@ -1,52 +1,12 @@
 import type { CallSession, EncodedValue, KeyOrder } from '@rserpool/call-engine';
-import {
-  abortSignal,
-  anObject,
-  check,
-  checkOptions,
-  milliseconds,
-  text,
-  warnOnce,
-  wrongArgument,
-} from '@rserpool/pool/internal';
-import type { Checks } from '@rserpool/pool/internal';
+import { performance } from '@rserpool/transport';
 import type { CallOptions } from '../call-types.ts';
 import type { CallingPool } from './calling-pool.ts';
-import { checkMeta } from '../hooks.ts';
 import { ItemReader } from './item-reader.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 import { isParentCall } from '../parent-call.ts';
 import type { ParentCall } from '../parent-call.ts';
 import { Upload } from './upload.ts';
-
-const callChecks: Checks<CallOptions> = {
-  timeoutMs: milliseconds,
-  signal: abortSignal,
-  key: text,
-  meta(value, what) {
-    const meta = anObject(value, what) as object;
-    if (Symbol.iterator in meta)
-      warnOnce(
-        "the entries of a Map or Headers in 'meta' are not sent. Convert it with Object.fromEntries.",
-        'Warning',
-      );
-    return checkMeta({ ...meta });
-  },
-  parent: check('the second argument of a handler, or a step', isParentCall),
-};
-
-/** @throws RSerPoolError invalid-argument */
-export function checkCallOptions(method: string, options: CallOptions | null | undefined): CallOptions {
-  if (options === undefined || options === null) return {};
-  if (options instanceof AbortSignal)
-    warnOnce("an AbortSignal as the second argument of a call is ignored. Pass '{ signal }'.", 'Warning');
-  if (typeof options === 'object') return checkOptions(method, options, callChecks);
-  throw wrongArgument(
-    method,
-    'an object of options after the input (put all inputs into one object)',
-    options,
-  );
-}
 
 /** What servers get for a key that a caller has chosen. */
 export function wireKeyOf(pool: string, key: string, mark = ''): string {
@@ -78,13 +38,15 @@ export class CallRequest {
   lastBegun: OutgoingCall | undefined;
   /** A try has failed after it started a step, and no other has finished the steps since. */
   isUnfinished = false;
+  /** When all its tries together time out, as `performance.now()` counts. Infinity if each try starts its own timeout. */
+  deadlineMs = Infinity;
 
   /** @throws TransportError for an input that cannot travel */
   constructor(target: CallTarget, method: string, input: unknown, options: CallOptions) {
     this.target = target;
     this.method = method;
     this.options = options;
-    this.upload = Upload.of(input);
+    this.upload = Upload.of(input, target.pool.rules.encodePart);
     this.input = target.pool.rules.codec.encode(
       this.upload === undefined ? input : this.upload.rest,
       'input',
@@ -98,5 +60,12 @@ export class CallRequest {
       key && wireKeyOf(pool, key, options.key === undefined ? this.parent?.keyMark : target.gatewayKeyMark);
     this.keyOrder =
       this.parent && (this.parent.innerOrder?.(options.key !== undefined, this.input) ?? 'kept');
+  }
+
+  /** Until its own deadline or its parent's. */
+  get leftMs(): number {
+    const parentMs = this.parent?.leftMs ?? Infinity;
+    if (this.deadlineMs === Infinity) return parentMs;
+    return Math.min(parentMs, Math.max(0, Math.ceil(this.deadlineMs - performance.now())));
   }
 }

@@ -2,17 +2,26 @@ import { callFailures } from '@rserpool/call-engine';
 import type { CallOutcome } from '@rserpool/call-engine';
 import { ErrorCode } from '@rserpool/pool';
 import { deferred, warnOnce } from '@rserpool/pool/internal';
-import { CallError, errorOfCall } from '../call-error.ts';
+import { CallError, errorOfCall, markUnfinished } from '../call-error.ts';
 import { ClientCall, checkMeta } from '../hooks.ts';
 import type { CallRequest } from './call-request.ts';
 import type { HookScope } from './hook-chain.ts';
-import { OutgoingCall } from './outgoing-call.ts';
+import { OutgoingCall, doneOf } from './outgoing-call.ts';
+
+/** Interrupts the hooks of one call. */
+export interface HookLimit {
+  /** If it has interrupted them, this rejects with the caller's error. */
+  lateTry(): Promise<never> | undefined;
+  onTry(outgoing: OutgoingCall): void;
+}
 
 /** The tries that hooks make of one call. They have the same key, and together they change the state at most once. */
 export class CallTries {
   readonly request: CallRequest;
   /** The first argument of the hooks. */
   readonly call: ClientCall;
+  /** Undefined if hooks may take any time. */
+  limit: HookLimit | undefined;
   /** Resolves when the next try may begin. */
   #ready: Promise<unknown> | undefined;
   /** The session's state number when the last try began. */
@@ -32,6 +41,8 @@ export class CallTries {
   /** The `next` of the innermost hook. @param scope limits the try's lifetime, with `strictHooks` */
   start(scope?: HookScope): Promise<unknown> {
     if (scope?.hasEnded === true) return this.#rejectLateTry();
+    const late = this.limit?.lateTry();
+    if (late !== undefined) return late;
     checkMeta(this.call.meta);
     const { reader, upload } = this.request;
     // Only one try can feed the reader or read the upload. An overlapping one is needed only if that fails.
@@ -40,12 +51,25 @@ export class CallTries {
       return reader.call.result.catch(() => this.start(scope));
     const outgoing = new OutgoingCall(this.request, this.call);
     scope?.add(outgoing);
+    this.limit?.onTry(outgoing);
     this.#ready = this.#begin(outgoing, this.#ready, scope !== undefined);
     return isExclusive ? outgoing.result : this.#resultOf(outgoing);
   }
 
   onHooksFailed(): void {
     this.#haveHooksFailed = true;
+  }
+
+  /** An error with which the client fails the call in place of its hooks. It says what has become of the tries. */
+  errorOf(code: string, text: string, cause?: unknown): CallError {
+    const { request } = this;
+    const done = request.lastBegun?.outcome.then(doneOf);
+    const error = new CallError(code, `${request.method}: ${text}`, {
+      ...(done && { done }),
+      ...(cause !== undefined && { cause }),
+    });
+    if (request.isUnfinished) markUnfinished(error);
+    return errorOfCall(request, error);
   }
 
   async #begin(outgoing: OutgoingCall, turn: Promise<unknown> | undefined, isStrict: boolean): Promise<void> {

@@ -31,6 +31,11 @@ export interface CallingPoolOptions {
   readonly background: AsyncContext;
 }
 
+export interface WaitingHooks {
+  readonly session: CallSession | undefined;
+  onClose(): void;
+}
+
 /** Servers that have joined get calls after this time at the latest. */
 const defaultStaleCacheMs = 1_000;
 const explainAfterMs = 1_500;
@@ -44,6 +49,8 @@ export class CallingPool implements ElementSelector {
   /** For the timeouts of calls. Unlike the host's, they can be refreshed. A simulated world brings its own. */
   readonly timers = { setTimeout, clearTimeout, setImmediate };
   readonly client: CallClient;
+  /** The calls that wait for a hook, and that closing their session or this client interrupts. */
+  readonly waitingHooks = new Set<WaitingHooks>();
   readonly #background: AsyncContext;
   readonly #newUser: () => PoolUser;
   #user: PoolUser;
@@ -170,6 +177,7 @@ export class CallingPool implements ElementSelector {
 
   close(): Promise<void> {
     this.#unsubscribe?.();
+    for (const hooks of this.waitingHooks) hooks.onClose();
     removeClient(this);
     this.#explanation?.cancel();
     this.#closed ??= new Promise<void>((resolve) => this.client.close(resolve)).then(() =>

@@ -11,11 +11,12 @@ import {
   poolName,
   poolUserChecks,
 } from '@rserpool/pool/internal';
-import type { Checks } from '@rserpool/pool/internal';
+import type { Checks, Given } from '@rserpool/pool/internal';
 import { callRulesOf } from '../../compatibility/call-table.ts';
 import type { AnyIfCompared, UnknownIfCompared } from '../../compatibility/hand-made-types.ts';
 import { backgroundContext } from '../background-context.ts';
 import { CallError } from '../call-error.ts';
+import type { CallRules } from '../call-rules.ts';
 import type { Methods } from '../call-types.ts';
 import { CallingPool } from './calling-pool.ts';
 import { outsideHooks } from './hooked-calls.ts';
@@ -84,7 +85,7 @@ export interface Sessions<S> {
    * @throws RSerPoolError `invalid-argument` for an invalid option
    * @example
    * ```ts
-   * import { connect } from 'rserpool';
+   * import { connect } from 'rserpool/rpc';
    *
    * declare class Cart {
    *   add(sku: string): number;
@@ -146,7 +147,7 @@ export interface Savable {
    * @throws CallError as for any call, or `unfinished` if you abandon a stream that is still open
    * @example
    * ```ts
-   * import type { Savable } from 'rserpool';
+   * import type { Savable } from 'rserpool/rpc';
    *
    * declare const cart: Savable;
    *
@@ -164,7 +165,7 @@ export interface Savable {
    * @throws CallError as for any call, or `no-state` if the pool serves an object
    * @example
    * ```ts
-   * import { connect } from 'rserpool';
+   * import { connect } from 'rserpool/rpc';
    *
    * declare class Cart {
    *   add(sku: string): number;
@@ -187,7 +188,8 @@ export interface Closable extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-const connectChecks: Checks<ConnectOptions> = {
+/** @internal */
+export const connectChecks: Checks<ConnectOptions> = {
   ...poolUserChecks,
   timeoutMs: milliseconds,
   silenceTimeoutMs: milliseconds,
@@ -195,39 +197,28 @@ const connectChecks: Checks<ConnectOptions> = {
   around: hookOrList,
   strictHooks: flag,
 };
-const resumeChecks: Checks<ResumeOptions> = {
+/** @internal */
+export const resumeChecks: Checks<ResumeOptions> = {
   from: check("a token from 'save'", (value) => typeof value === 'string' || value === null),
   maxAgeMs: milliseconds,
 };
 
 /**
- * Creates a typed RPC client for a pool whose servers run {@link serve}. The type argument is the served class or object, as in
- * `connect<typeof Cart>('carts')`, or the server that `serve` returned.
- *
- * It returns at once. Calls wait for a registrar and a server until their timeout, and the log says what is missing if that takes long.
- *
- * - If the pool serves a class, call its methods on a `session()`. Each call changes the session's state at most once.
- * - If it serves an object, call its methods on the client. The pool's policy balances the calls across the servers.
- *
- * If a server fails, its calls fail over to another one, so a handler can run twice. A failed call rejects with a {@link CallError}.
+ * Creates a typed RPC client for a pool, by the rules of release 0.5.
+ * @deprecated Import `connect` from 'rserpool/rpc', which rejects mistakes that this one accepts. This function keeps working;
+ * docs/reference/older-entry-points.md has its rules and the migration.
  * @throws RSerPoolError `invalid-argument` for an invalid pool name or option
- * @example
- * ```ts
- * import { connect } from 'rserpool';
- *
- * // Usually an `import type` from the server's code.
- * declare const greeter: { hello(name: string): string };
- *
- * const client = connect<typeof greeter>('greeter');
- * console.log(await client.hello('Ada', { timeoutMs: 30_000 }));
- * await client.close();
- * ```
  */
 export function connect<H extends object>(pool: string, given: ConnectOptions = {}): Pool<H> {
+  // Only the caller can know what is served there.
+  return releasedClient(pool, given) as Pool<H>;
+}
+
+/** @internal */
+export function releasedClient(pool: string, given: ConnectOptions): object {
   const { pool: calling, around } = clientOf(pool, given);
   const openSession = (resume?: ResumeOptions): object => remoteObject(sessionOf(calling, around, resume));
-  // Only the caller can know what is served there.
-  return remoteObject({ pool: calling, session: undefined, around, openSession }) as Pool<H>;
+  return remoteObject({ pool: calling, session: undefined, around, openSession });
 }
 
 /**
@@ -236,16 +227,21 @@ export function connect<H extends object>(pool: string, given: ConnectOptions = 
  */
 export function clientOf(pool: string, given: ConnectOptions, sharedUser?: PoolUser): RemoteParts {
   poolName(pool, 'pool');
-  const {
-    timeoutMs = 10_000,
-    silenceTimeoutMs = 5_000,
-    onFailover,
-    around,
-    strictHooks = false,
-    ...user
-  } = checkOptions('connect', given, connectChecks);
-  const rules = callRulesOf(user);
-  const calling = new CallingPool(pool, {
+  const { around, strictHooks = false, ...options } = checkOptions('connect', given, connectChecks);
+  const calling = callingPoolOf(pool, options, callRulesOf(options), sharedUser);
+  const chainOf = strictHooks ? strictChain : lenientChain;
+  return { pool: calling, session: undefined, around: around && chainOf(around) };
+}
+
+/** @internal */
+export function callingPoolOf(
+  pool: string,
+  options: Omit<Given<ConnectOptions>, 'around' | 'strictHooks'>,
+  rules: CallRules,
+  sharedUser?: PoolUser,
+): CallingPool {
+  const { timeoutMs = 10_000, silenceTimeoutMs = 5_000, onFailover, ...user } = options;
+  return new CallingPool(pool, {
     timeoutMs,
     silenceTimeoutMs,
     onFailover: onFailover && ((event) => outsideHooks(() => onFailover(event))),
@@ -254,8 +250,6 @@ export function clientOf(pool: string, given: ConnectOptions, sharedUser?: PoolU
     rules,
     background: backgroundContext(user),
   });
-  const chainOf = strictHooks ? strictChain : lenientChain;
-  return { pool: calling, session: undefined, around: around && chainOf(around) };
 }
 
 /** @internal */

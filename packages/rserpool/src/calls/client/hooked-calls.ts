@@ -69,7 +69,7 @@ export class HookedCalls {
       resolve(request.isSave || isOurs ? tries.start() : this.#around(tries)),
     );
     result.catch(() => tries.onHooksFailed());
-    if (request.reader.call === undefined) warnIfStalled(request, result);
+    if (request.reader.call === undefined && tries.limit === undefined) warnIfStalled(request, result);
     return result;
   }
 }

@@ -12,7 +12,7 @@ import type { CallRequest } from './call-request.ts';
 import type { ClientCall } from '../hooks.ts';
 import { tokenOf } from './session-token.ts';
 
-const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond it
+export const longestTimerMs = 0x7fffffff; // 24 days; setTimeout fires at once beyond it
 
 /** One try of a call: its timeout, its signals, and the promise of its result. */
 export class OutgoingCall implements CallObserver {
@@ -41,8 +41,7 @@ export class OutgoingCall implements CallObserver {
   #overlapped: OutgoingCall[] | undefined;
 
   constructor(request: CallRequest, hooked?: ClientCall) {
-    const { options, parent, target, reader } = request;
-    const leftMs = parent?.leftMs ?? Infinity;
+    const { options, parent, target, reader, leftMs } = request;
     const timeoutMs = Math.min(
       leftMs,
       options.timeoutMs ?? (leftMs < Infinity ? leftMs : (parent?.innerTimeoutMs ?? target.pool.timeoutMs)),
@@ -409,6 +408,6 @@ function isTimeoutError(reason: unknown): boolean {
   return typeof reason === 'object' && reason !== null && 'name' in reason && reason.name === 'TimeoutError';
 }
 
-function doneOf(outcome: CallOutcome): boolean | undefined {
+export function doneOf(outcome: CallOutcome): boolean | undefined {
   return 'failure' in outcome ? outcome.done : true;
 }

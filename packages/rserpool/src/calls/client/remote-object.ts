@@ -2,7 +2,7 @@ import { TransportError } from '@rserpool/core';
 import { ErrorCode } from '@rserpool/pool';
 import { flag, wrongArgument } from '@rserpool/pool/internal';
 import { CallError, errorOfCall } from '../call-error.ts';
-import { CallRequest, checkCallOptions } from './call-request.ts';
+import { CallRequest } from './call-request.ts';
 import type { CallTarget } from './call-request.ts';
 import type { CallOptions } from '../call-types.ts';
 import type { SaveOptions } from './connect.ts';
@@ -63,7 +63,7 @@ class RemoteMethods implements ProxyHandler<object> {
 
   /** @throws RSerPoolError invalid-argument for wrong options */
   call(method: string, input: unknown, given: CallOptions | undefined, isSave: boolean): Answer {
-    const options = checkCallOptions(method, given);
+    const options = this.#parts.pool.rules.checkCallOptions(method, given);
     let request;
     try {
       request = new CallRequest(this.#parts, method, input, options);
@@ -94,8 +94,9 @@ class RemoteMethods implements ProxyHandler<object> {
 
   async #close(): Promise<void> {
     const { pool, session } = this.#parts;
-    if (session === undefined) await pool.close();
-    else session.close();
+    if (session === undefined) return pool.close();
+    session.close();
+    for (const hooks of pool.waitingHooks) if (hooks.session === session) hooks.onClose();
   }
 }
 
@@ -120,7 +121,7 @@ export async function saveParts(parts: RemoteParts, options: CallOptions): Promi
  * @throws RSerPoolError `invalid-argument` if `session` is not a session, or an option is invalid
  * @example
  * ```ts
- * import { connect, saveSession } from 'rserpool';
+ * import { connect, saveSession } from 'rserpool/rpc';
  *
  * declare class Draft {
  *   save(text: string): void;

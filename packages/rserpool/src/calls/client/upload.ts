@@ -1,6 +1,5 @@
 import { Socket } from 'node:net';
-import { encodeValue } from '@rserpool/call-engine';
-import type { PendingCall } from '@rserpool/call-engine';
+import type { PendingCall, ValueCodec } from '@rserpool/call-engine';
 import { isStream } from '../hooks.ts';
 
 /** An input that streams, or has a property that does. It is read only as fast as the handler reads. */
@@ -10,24 +9,32 @@ export class Upload {
   /** The input without the stream. */
   readonly rest: object | undefined;
   readonly #source: AsyncIterable<unknown>;
+  readonly #encode: ValueCodec['encode'];
   #parts: AsyncIterator<unknown> | undefined;
   #isReading = false;
   /** A Node stream reports a missing file before anybody reads it, and would end the process with that. */
   #error: { readonly thrown: unknown } | undefined;
 
-  private constructor(source: AsyncIterable<unknown>, property: string, rest?: object) {
+  private constructor(
+    source: AsyncIterable<unknown>,
+    encode: ValueCodec['encode'],
+    property: string,
+    rest?: object,
+  ) {
+    this.#encode = encode;
     this.#source = source;
     this.property = property;
     this.rest = rest;
     (source as Partial<NodeJS.EventEmitter>).on?.('error', (thrown: unknown) => (this.#error = { thrown }));
   }
 
-  static of(input: unknown): Upload | undefined {
-    if (isSource(input)) return new Upload(input, '');
+  static of(input: unknown, encode: ValueCodec['encode']): Upload | undefined {
+    if (isSource(input)) return new Upload(input, encode, '');
     if (typeof input !== 'object' || input === null || Symbol.iterator in input) return undefined;
     for (const name in input) {
       const member: unknown = Reflect.get(input, name);
-      if (name !== '' && isSource(member)) return new Upload(member, name, { ...input, [name]: null });
+      if (name !== '' && isSource(member))
+        return new Upload(member, encode, name, { ...input, [name]: null });
     }
     return undefined;
   }
@@ -44,7 +51,7 @@ export class Upload {
     this.#parts ??= this.#source[Symbol.asyncIterator]();
     while (call.wantsPart) {
       const part = await this.#parts.next();
-      call.addPart(part.done === true ? part : { value: encodeValue(part.value, 'part') });
+      call.addPart(part.done === true ? part : { value: this.#encode(part.value, 'part') });
       onPart();
     }
     this.#isReading = false;

@@ -1,5 +1,5 @@
-// Without `strict`, a method may take its Call for an options object, so each new member would change what some program reads there.
-// New members are therefore defined here, and listed only in `strictRules`.
+// Without `strict`, a method may take its Call for an options object, so these two members exist only where the rules list them.
+// A Call gets no further members, since applications own all other names on it. Offer a new feature as a function that takes the call.
 import { HandlerCall } from './handler-call.ts';
 import type { StepFunction, StreamFunction } from './steps/step-types.ts';
 

@@ -21,7 +21,7 @@ export interface CallSettings extends StepSettings {
 const ignore = (): void => undefined;
 
 /**
- * What every {@link Call} has. Add no public instance member here, but see `call-members.ts`. The class does not say `implements Call`,
+ * What every {@link Call} has. Add no public instance member; `call-members.ts` says why. The class does not say `implements Call`,
  * since applications add members to that interface.
  */
 export class HandlerCall implements RunningCall, ParentCall {
@@ -134,7 +134,7 @@ export class HandlerCall implements RunningCall, ParentCall {
     return () => {
       if (!this.#settings.resumesByHand)
         throw new TypeError(
-          `${this.method}: with 'strict' there is no 'checkpoint'. Record progress with 'call.step' instead.`,
+          `${this.method}: there is no 'checkpoint' in 'rserpool/rpc', or with 'strict'. Record progress with 'call.step' instead.`,
         );
       this.#steps.exclude("'call.checkpoint'");
       const checkpoint = this.#checkpoint();

@@ -42,6 +42,7 @@ export interface Handler extends RunStyle, CallSettings {
   readonly innerHook: ServerHook | undefined;
   readonly guard: HookGuard;
   readonly hidesCode: CallRules['hidesCode'];
+  readonly rejectionOfErrorData: CallRules['rejectionOfErrorData'];
   readonly mapItems: ItemMapper | undefined;
   readonly ownerOf: ((call: HandlerCall) => unknown) | undefined;
   readonly log: Log;
@@ -60,6 +61,8 @@ export class HandlerRun {
   #last: 'none' | 'running' | 'returned' | 'threw' = 'none';
   #hasReturned = false;
   #running: Promise<unknown> | undefined;
+  /** The last run that has begun to stream. */
+  #streamed: Promise<unknown> | undefined;
   #isOver = false;
   #isBusy = true;
 
@@ -72,7 +75,7 @@ export class HandlerRun {
   }
 
   async run(): Promise<void> {
-    const { outerHook, innerHook, busy } = this.#handler;
+    const { outerHook, innerHook, guard, busy } = this.#handler;
     busy.runs++;
     try {
       let result;
@@ -84,6 +87,8 @@ export class HandlerRun {
       if (isStream(result)) result = await this.#send(result);
       // A hook that has not waited for `next` cannot leave half a change behind.
       if (this.#running !== undefined) await this.#running;
+      if (this.#streamed !== undefined && result !== streamEnd)
+        await guard.onReplacedStream?.(this.#streamed);
       if (this.#last === 'threw') this.#served.restart(false);
       this.#restIfIdle();
       this.#served.done(result === streamEnd ? undefined : result);
@@ -210,6 +215,7 @@ export class HandlerRun {
 
   async #send(items: AsyncIterable<unknown>, invocation?: Invocation): Promise<unknown> {
     const { outerHook, guard, mapItems, isPaced } = this.#handler;
+    this.#streamed = this.#running;
     this.#rest(); // a stream whose reader has left may wait for its next event for ever
     try {
       guard.check();
@@ -268,7 +274,11 @@ export class HandlerRun {
     const done = this.#hasReturned ? 'yes' : perhaps;
     if (thrown instanceof CallError && !this.#handler.hidesCode(thrown, this.#handler.target === undefined)) {
       const { code, message, data } = thrown;
-      return { code, message, data, done, ...(isChosenFailure(thrown) && { chosen: true }) };
+      const rejection = data === undefined ? undefined : this.#handler.rejectionOfErrorData(data);
+      if (rejection === undefined)
+        return { code, message, data, done, ...(isChosenFailure(thrown) && { chosen: true }) };
+      const text = `${this.#call.method}: its error '${code}' cannot be sent, because ${rejection}`;
+      return { code: callFailures.notData, message: text, done };
     }
     const isObeying =
       types.isNativeError(thrown) && thrown.name === 'AbortError' && this.#call.signal.aborted;

@@ -24,6 +24,7 @@ import { busyMeter, reportLoad, shareSessions } from './balance.ts';
 import { originOf } from '../../compatibility/call-origin.ts';
 import type { Origin } from '../../compatibility/call-origin.ts';
 import { strictRules } from '../call-rules.ts';
+import type { CallRules } from '../call-rules.ts';
 import { callLayer } from './call-layer.ts';
 import { Handlers } from './handlers.ts';
 import { schedulerOf } from './scheduler-of.ts';
@@ -32,6 +33,7 @@ import { serveChecks } from './serve-options.ts';
 import type { ServeOptions } from './serve-options.ts';
 import type { Checked, CheckedOptions, ContextOf, PoolServer, ServedApi } from './serve-types.ts';
 import { drainOn } from './signals.ts';
+import type { AfterDrain, Shutdown } from './signals.ts';
 import { StateKeys, digest, guardKeyless } from './state-keys.ts';
 import { journalCiphers } from './steps/journal-ciphers.ts';
 import type { StepTestOptions } from './steps/test-checks.ts';
@@ -46,68 +48,60 @@ const policies = {
 } as const;
 
 /**
- * Serves the methods of a class or an object as a member of a pool. Resolves once a registrar has accepted the server. Clients call the
- * methods with `connect`.
- *
- * - With a class, each session has its own instance, whose fields are the session state. The client holds that state, encrypted, so it
- *   survives this server. A session's calls run in order. Each changes the state at most once, and one that throws changes nothing.
- * - With an object, there is no session state, and each call may go to a different server.
- *
- * **Handlers run at least once.** After a failover, a handler runs again on another server, possibly while the first run continues. Put
- * side effects into `call.step`, and pass the step's idempotency key. By default, the server drains gracefully on SIGTERM.
- * @throws RSerPoolError `invalid-argument` for an invalid option, a class whose fields cannot be serialised, or a class without a state
- * key on a server that other hosts can reach. Also the errors of {@link PoolElement.register}, such as `no-registrar`.
- * @example
- * ```ts
- * import { serve } from 'rserpool';
- *
- * export class Cart {
- *   skus: string[] = [];
- *
- *   add(sku: string) {
- *     return this.skus.push(sku);
- *   }
- * }
- *
- * await serve('carts', Cart, { strict: true, unwind: true, methods: ['add'] });
- * ```
+ * Serves the methods of a class or an object as a member of a pool, by the rules of release 0.5.
+ * @deprecated Import `serve` from 'rserpool/rpc', which rejects mistakes that this one accepts. This function keeps working;
+ * docs/reference/older-entry-points.md has its rules and the migration.
+ * @throws RSerPoolError `invalid-argument` for an invalid option or handler, and the errors of {@link PoolElement.register}
  */
-export function serve<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
+export async function serve<H extends object, Options = unknown, Schemas = unknown, Exact = unknown>(
   pool: string,
   handlers: H & Checked<H, Schemas, Exact>,
   options: CheckedOptions<ServeOptions<H, ContextOf<H>>, H, Options, Schemas, Exact> = {},
 ): Promise<PoolServer<ServedApi<H, Options, Schemas>>> {
-  return startServer(pool, handlers, options, undefined, originOf(serve));
+  // oxlint-disable-next-line typescript/no-deprecated -- it only finds its caller
+  return startServer(pool, handlers, { ...releasedSetup(pool, options), origin: originOf(serve) });
 }
 
-/**
- * @param testing defined in a test, where calls with steps are replayed, and each session may be sent to another server after each call
- * @param origin without it, no reload replaces the server
- */
+/** How an entry point wants its server to run. @internal */
+export interface ServerSetup {
+  readonly options: Given<ServeOptions<object, unknown>>;
+  readonly rules: CallRules;
+  readonly afterDrain: AfterDrain;
+  /** Defined in a test, where calls with steps are replayed, and each session may be sent to another server after each call. */
+  readonly testing?: StepTestOptions & { readonly movesSessions: boolean };
+  /** Without it, no reload replaces the server. */
+  readonly origin?: Origin;
+}
+
+/** Checks the arguments of {@link serve}. @throws RSerPoolError invalid-argument @internal */
+export function releasedSetup(pool: string, given: ServeOptions<object, unknown>): ServerSetup {
+  poolName(pool, 'pool');
+  const options = checkOptions<typeof given>('serve', given, serveChecks);
+  const rules = options.strict === true ? strictRules : callRulesOf(options);
+  return { options, rules, afterDrain: 'exit-if-listeners-are-polite' };
+}
+
+/** @internal */
 export async function startServer(
   pool: string,
   handlers: object,
-  given: ServeOptions<object, unknown>,
-  testing: (StepTestOptions & { readonly movesSessions: boolean }) | undefined,
-  origin?: Origin,
+  { options, rules, afterDrain, testing, origin }: ServerSetup,
 ): Promise<PoolElement> {
   const startupContext = AsyncContext.capture();
-  poolName(pool, 'pool');
-  const options = checkOptions<typeof given>('serve', given, serveChecks);
   const { signals = true, drainTimeoutMs = 10_000 } = options;
   const log = guardedLog(options.log ?? consoleLog);
-  const rules = options.strict === true ? strictRules : callRulesOf(options);
   const service = new Handlers(pool, handlers, options, log, rules, testing);
   const hasState = service.newState !== undefined;
   const host = new NodeHost(log);
   const scheduler = schedulerOf(host, options);
   const sealing = hasState ? new StateKeys(pool, options) : undefined;
   let keys = sealing;
-  let isReachable = false;
+  let needsKey = !rules.allowsKeylessLoopback;
+  if (needsKey && sealing?.isKeyless === true) guardKeyless(pool, false, log);
   // An object needs no key until its first step.
   const ciphers = journalCiphers(pool, () => {
     keys ??= new StateKeys(pool, options);
-    if (keys.isKeyless && isReachable) guardKeyless(pool, false, log);
+    if (keys.isKeyless && needsKey) guardKeyless(pool, false, log);
     return keys.keys.map(({ bytes }) => bytes);
   });
   const engine = {
@@ -121,6 +115,7 @@ export async function startServer(
     requestContext: () => startupContext,
   };
   const drainSignals = signals === true ? (['SIGTERM'] as const) : signals === false ? [] : signals;
+  const shutdown = { timeoutMs: drainTimeoutMs, heedsSecond: rules.heedsSecondSignal, afterDrain, log };
   const started = new AbortController();
   const meter = new CallMetrics(service.methods);
   const hostName = serverLabels(withClientEnvironment(options, elementVariables).labels)['host'];
@@ -135,7 +130,7 @@ export async function startServer(
       serveCalls(connection, { ...engine, ...testing, meter, hostName, invitesComparison }, drainTimeoutMs),
   };
   const guard = (isOnlyHere: boolean): void => {
-    isReachable = !isOnlyHere;
+    needsKey ||= !isOnlyHere;
     if (sealing?.isKeyless === true) guardKeyless(pool, isOnlyHere, log);
     if (options.methods === undefined) logExposedMethods(pool, service.methods, isOnlyHere, log);
   };
@@ -143,7 +138,7 @@ export async function startServer(
     { service, scheduler, meter, rules },
     {
       onStateKey: guarded('state.key', (text: string) => keys?.renew(text), log),
-      onWaiting: (waiting) => abortStartupOn(drainSignals, waiting, started.signal),
+      onWaiting: (waiting) => abortStartupOn(drainSignals, waiting, started.signal, shutdown),
       onJoined: (joined, reports) =>
         balance(joined, elementOptions, options, { reports, scheduler, hasState, log }),
     },
@@ -152,7 +147,7 @@ export async function startServer(
     PoolElement.registerGuarded(elementOptions, guard, undefined, layer);
   const starting = origin ? replacingReloaded(pool, origin, drainTimeoutMs, register) : register();
   const element = await starting.finally(() => started.abort());
-  for (const signal of drainSignals) drainOn(signal, element, drainTimeoutMs, rules.heedsSecondSignal);
+  for (const signal of drainSignals) drainOn(signal, element, shutdown);
   return element;
 }
 
@@ -175,12 +170,14 @@ function abortStartupOn(
   signals: readonly NodeJS.Signals[],
   startup: { abort(): void },
   started: AbortSignal,
+  shutdown: Shutdown,
 ): void {
   const drain = (): Promise<void> => {
     startup.abort();
     return Promise.resolve();
   };
-  for (const signal of signals) drainOn(signal, { signal: started, drain }, 0);
+  for (const signal of signals)
+    drainOn(signal, { signal: started, drain }, { ...shutdown, heedsSecond: true });
 }
 
 function logExposedMethods(pool: string, methods: readonly string[], isOnlyHere: boolean, log: Log): void {

@@ -1,31 +1,50 @@
-// Servers leave their pools when the process is told to end. Whether it then ends is up to the application, if that listens too.
+// Servers leave their pools when the process is told to end, and then decide together whether it ends.
 import { constants } from 'node:os';
-import type { PoolElement } from '@rserpool/pool';
+import type { Log, PoolElement } from '@rserpool/pool';
 import { nextTurn } from '@rserpool/transport';
 import { isPolite } from '../../compatibility/source-text.ts';
 
 /** A server, or one that still waits for its pool. */
 type Leaver = Pick<PoolElement, 'signal' | 'drain'>;
 
-/** By signal: who leaves, and how long that may take. */
-const watched = new Map<NodeJS.Signals, Map<Leaver, number>>();
-const draining = new Set<NodeJS.Signals>();
-/** Signals that came while the application did not listen. Each ends the process after the drain. */
+/**
+ * What follows a drain. If the servers of a process differ, the earliest in this list holds.
+ *
+ * - `stay` and `exit` are what the program has stated.
+ * - `exit-if-no-listener` is Node's own rule: a signal ends the process unless the application listens for it.
+ * - `exit-if-listeners-are-polite` is the frozen rule of the released `serve`, which reads the source text of listeners.
+ */
+const afterDrains = ['stay', 'exit', 'exit-if-no-listener', 'exit-if-listeners-are-polite'] as const;
+export type AfterDrain = (typeof afterDrains)[number];
+
+export interface Shutdown {
+  /** How long the drain may take. */
+  readonly timeoutMs: number;
+  /** A signal that comes again during the drain can end the process. */
+  readonly heedsSecond: boolean;
+  readonly afterDrain: AfterDrain;
+  readonly log: Log;
+}
+
+/** Marks the listener of each copy of this package. */
+const drainListener = Symbol.for('rserpool.drainListener');
+
+/** By signal: who leaves, and how. */
+const watched = new Map<NodeJS.Signals, Map<Leaver, Shutdown>>();
+/** The signals for which servers are draining, and what follows. */
+const draining = new Map<NodeJS.Signals, AfterDrain>();
+/** Signals that end the process after the drain. */
 const fatal = new Set<NodeJS.Signals>();
 /** Signals that count for nothing while servers drain. */
 const heededOnce = new Set<NodeJS.Signals>();
 
-export function drainOn(
-  signal: NodeJS.Signals,
-  element: Leaver,
-  timeoutMs: number,
-  heedsSecond = true,
-): void {
-  if (!heedsSecond) heededOnce.add(signal);
-  const elements = watched.get(signal) ?? new Map<Leaver, number>();
+export function drainOn(signal: NodeJS.Signals, element: Leaver, shutdown: Shutdown): void {
+  if (!shutdown.heedsSecond) heededOnce.add(signal);
+  const elements = watched.get(signal) ?? new Map<Leaver, Shutdown>();
   // In front of the others, since Node removes a `once` listener before it calls it.
-  if (!watched.has(signal)) process.prependListener(signal, onSignal);
-  watched.set(signal, elements.set(element, timeoutMs));
+  if (!watched.has(signal))
+    process.prependListener(signal, Object.assign(onSignal, { [drainListener]: true }));
+  watched.set(signal, elements.set(element, shutdown));
   const forget = (): void => {
     elements.delete(element);
     if (elements.size === 0 && !draining.has(signal)) unwatch(signal);
@@ -35,32 +54,57 @@ export function drainOn(
 
 /**
  * It stays a listener while servers drain, so that the process ends neither by a polite listener, nor by an application that cleans up and
- * sends the signal again, as NestJS does. Its own code reads the listeners, so other copies of this package find it polite.
+ * sends the signal again, as NestJS does. Its own code reads the listeners, so released copies of this package find it polite.
  */
 function onSignal(signal: NodeJS.Signals = 'SIGTERM'): void {
   if (draining.has(signal) && heededOnce.has(signal)) return;
-  if (process.listeners(signal).every(isPolite)) fatal.add(signal);
-  if (!draining.has(signal)) void drainAll(signal);
+  const leavers = [...(watched.get(signal) ?? [])];
+  const isChosen = (rule: AfterDrain): boolean => leavers.some(([, { afterDrain }]) => afterDrain === rule);
+  const afterDrain = draining.get(signal) ?? afterDrains.find(isChosen) ?? 'exit-if-listeners-are-polite';
+  if (endsProcess(afterDrain, process.listeners(signal))) fatal.add(signal);
+  if (!draining.has(signal)) void drainAll(signal, leavers, afterDrain);
 }
 
-async function drainAll(signal: NodeJS.Signals): Promise<void> {
-  draining.add(signal);
-  const elements = [...(watched.get(signal) ?? [])];
-  await Promise.allSettled(elements.map(([element, timeoutMs]) => element.drain(timeoutMs)));
+function endsProcess(afterDrain: AfterDrain, listeners: readonly object[]): boolean {
+  switch (afterDrain) {
+    case 'stay':
+      return false;
+    case 'exit':
+      return true;
+    case 'exit-if-no-listener':
+      return listeners.every((listener) => drainListener in listener);
+    case 'exit-if-listeners-are-polite':
+      return listeners.every(isPolite);
+  }
+}
+
+async function drainAll(
+  signal: NodeJS.Signals,
+  leavers: readonly (readonly [Leaver, Shutdown])[],
+  afterDrain: AfterDrain,
+): Promise<void> {
+  draining.set(signal, afterDrain);
+  await Promise.allSettled(leavers.map(([element, { timeoutMs }]) => element.drain(timeoutMs)));
   // An application that no longer listens may just have sent the signal again. Node drops it unless we listen for one whole turn more.
-  if (!fatal.has(signal) && process.listeners(signal).every(isPolite)) await nextTurn().then(nextTurn);
+  if (!fatal.has(signal) && endsProcess(afterDrain, process.listeners(signal)))
+    await nextTurn().then(nextTurn);
   draining.delete(signal);
-  const endsProcess = fatal.delete(signal);
-  if (endsProcess || watched.get(signal)?.size === 0) unwatch(signal);
-  if (endsProcess) raise(signal);
+  const isFatal = fatal.delete(signal);
+  if (isFatal || watched.get(signal)?.size === 0) unwatch(signal);
+  if (isFatal) raise(signal, afterDrain);
+  else if (afterDrain === 'exit-if-no-listener') {
+    const text = `The application or a library listens for ${signal} too, so the server leaves it to end the process. To decide that yourself, set the option 'exitAfterDrain'.`;
+    leavers[0]?.[1].log('info', 'drained without exit', { text });
+  }
 }
 
-function raise(signal: NodeJS.Signals): void {
-  if (process.listenerCount(signal) > 0) {
+function raise(signal: NodeJS.Signals, afterDrain: AfterDrain): void {
+  const hasListeners = process.listenerCount(signal) > 0;
+  if (hasListeners && afterDrain !== 'exit') {
     process.emit(signal, signal);
     return;
   }
-  process.kill(process.pid, signal);
+  if (!hasListeners) process.kill(process.pid, signal);
   process.exit(128 + constants.signals[signal]); // the first process of a container ignores signals that it does not handle
 }
 

@@ -10,6 +10,7 @@ import type { StepContext } from './step-context.ts';
 import type { StepDefinition } from './step-execution.ts';
 import { StepLog } from './step-log.ts';
 import type { StepMonitor } from './step-monitor.ts';
+import type { StepRules } from './step-rules.ts';
 import type { Step, StepOptions } from './step-types.ts';
 import { TestChecks } from './test-checks.ts';
 import type { StepTestOptions } from './test-checks.ts';
@@ -27,6 +28,7 @@ export interface StepSettings {
   /** Why the method can have no steps, if that is so. */
   readonly whyNoSteps: string | undefined;
   readonly unwinds: boolean;
+  readonly stepRules: StepRules;
   /** Defined under `testPool`. */
   readonly testing: StepTestOptions | undefined;
   readonly monitor: StepMonitor;
@@ -113,9 +115,7 @@ export class CallSteps implements InvocationOwner {
   openSteps(conflict: string | undefined): StepContext | Error {
     const { served } = this;
     const isUnwanted = this.#cancellation.hasFired && (served.departure?.items ?? 0) === 0;
-    const refusal = isUnwanted
-      ? this.stopError.message
-      : (this.#settings.whyNoSteps ?? (conflict && `steps cannot be used in a call with ${conflict}`));
+    const refusal = isUnwanted ? this.stopError.message : this.#whyNoSteps(conflict);
     if (refusal === undefined && served.journal === undefined) served.beginJournal();
     const { journal, method } = served;
     if (refusal !== undefined || journal === undefined || journal.isClosed) {
@@ -142,6 +142,12 @@ export class CallSteps implements InvocationOwner {
   /** The call has been answered. */
   onEnd(): void {
     this.#status?.stop();
+  }
+
+  #whyNoSteps(conflict: string | undefined): string | undefined {
+    const { whyNoSteps, stepRules } = this.#settings;
+    const conflictText = conflict && `steps cannot be used in a call with ${conflict}`;
+    return whyNoSteps ?? conflictText ?? stepRules.whyNoSteps(this.served);
   }
 
   /** With `unwind`, the handler's own Call is bound to its invocation. The Call of the hooks is shared, so there the async context decides. */
@@ -175,9 +181,10 @@ export class CallSteps implements InvocationOwner {
 
   #newContext(journal: Journal): StepContext {
     const { served } = this;
-    const { testing, monitor } = this.#settings;
+    const { testing, monitor, stepRules } = this.#settings;
     return {
       served,
+      rules: stepRules,
       call: this.#call,
       journal,
       log: new StepLog(journal),
@@ -188,7 +195,8 @@ export class CallSteps implements InvocationOwner {
       stopError: () => this.stopError,
       errorClasses: monitor.errorClasses,
       warnerOf: (step) => (text) => monitor.warnOfLoss(served.method, step, text),
-      runFunction: (step, run) => this.#runFunction(step, run),
+      runFunction: (step, run) =>
+        this.#runFunction(step, () => stepRules.runFunction(served, step.name, run)),
     };
   }
 

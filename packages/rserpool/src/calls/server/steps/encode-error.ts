@@ -11,7 +11,7 @@ import type { WarnOfLoss } from './recorded-value.ts';
 import type { EncodedOutcome } from './step-log.ts';
 
 /** These are not recorded as fields. `name` stays 'CallError', as its type promises and as programs test it. */
-const standardProperties = new Set(['name', 'code', 'message', 'data', 'stack', 'cause']);
+export const standardProperties = new Set(['name', 'code', 'message', 'data', 'stack', 'cause']);
 const functionProperties = new Set(['length', 'name', 'prototype']);
 
 /** Once a call's errors exceed the first limit, only short fields are recorded, so that unread response bodies do not fill the journal. */
@@ -115,7 +115,7 @@ function methodNamesOf(prototype: object): string[] {
 }
 
 /** Stops at the prototype of CallError, which may belong to another copy of this package. */
-function subclassPrototypesOf(value: object): object[] {
+export function subclassPrototypesOf(value: object): object[] {
   const prototype = Reflect.getPrototypeOf(value);
   const isSubclass = prototype !== null && Reflect.getPrototypeOf(prototype) instanceof CallError;
   return isSubclass ? [prototype, ...subclassPrototypesOf(prototype)] : [];

@@ -6,7 +6,7 @@ import type { StepDefinition } from './step-execution.ts';
 import type { StepLog } from './step-log.ts';
 
 /** How long Stripe remembers an idempotency key at least. */
-const usualKeyTtlMs = 24 * 3_600_000;
+export const usualKeyTtlMs = 24 * 3_600_000;
 
 /** Halts a run with the code 'reconciliation-required'. */
 export class ReconciliationRequired extends Error {

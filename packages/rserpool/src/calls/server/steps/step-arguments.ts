@@ -5,7 +5,7 @@ import type { StepOptions } from './step-types.ts';
 /** With the largest value, such a name still fits into a message. */
 const maxNameLength = 500;
 
-const optionChecks: Checks<StepOptions> = {
+export const stepOptionChecks: Checks<StepOptions> = {
   retries: integer(0),
   retryDelayMs: check(
     'a finite number of milliseconds',
@@ -29,5 +29,5 @@ export function checkStepArguments(name: unknown, action: unknown, options: unkn
     warnOnce('the third argument of a step is ignored, because it is not an object of options', 'Warning');
     return {};
   }
-  return checkOptions<StepOptions>('a step', options, optionChecks, [], `step '${name}': `);
+  return checkOptions<StepOptions>('a step', options, stepOptionChecks, [], `step '${name}': `);
 }

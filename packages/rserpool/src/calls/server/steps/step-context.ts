@@ -5,12 +5,14 @@ import type { CallFacts } from './running-step.ts';
 import type { StatusReporter } from './status-reporter.ts';
 import type { StepDefinition } from './step-execution.ts';
 import type { StepLog } from './step-log.ts';
+import type { StepRules } from './step-rules.ts';
 import type { TestChecks } from './test-checks.ts';
 import type { KnownErrorClasses } from './known-error-classes.ts';
 
 /** What all runs of one call with steps share at one server. */
 export interface StepContext {
   readonly served: ServedCall;
+  readonly rules: StepRules;
   readonly call: CallFacts;
   readonly journal: Journal;
   readonly log: StepLog;

@@ -5,8 +5,6 @@ import { CallError, messageOf } from '../../call-error.ts';
 import { isTerminalError } from '../inner-errors.ts';
 import type { MovePolicy } from './move-policy.ts';
 import { ReconciliationRequired, checkKeyAge } from './reconciliation.ts';
-import { encodeError } from './encode-error.ts';
-import { encodeResult, serialise } from './recorded-value.ts';
 import { RunningStep } from './running-step.ts';
 import type { Source } from './running-step.ts';
 import type { StepContext } from './step-context.ts';
@@ -86,7 +84,7 @@ export class StepExecutor {
       const { signal } = step;
       for await (const part of step.newParts(source)) {
         if (signal.aborted) break;
-        const text = serialise(part, 'part', this.#context.warnerOf(name));
+        const text = this.#context.rules.encodePart(part, this.#context.warnerOf(name));
         const demanded = execution.pause();
         if (!step.hasReadParts) this.#context.checks?.onRepeatingSource(name);
         this.#run.onOutcome(name, { kind: 'part', text });
@@ -175,7 +173,7 @@ export class StepExecutor {
     try {
       const value = await execution.run((step) => this.#context.runFunction(definition, () => action(step)));
       if (!this.#isOutcomeValid(execution)) return undefined;
-      return definition.kind === 'step' ? encodeResult(value, warn) : endOfSource;
+      return definition.kind === 'step' ? this.#context.rules.encodeResult(value, warn) : endOfSource;
     } catch (thrown) {
       if (!this.#isOutcomeValid(execution)) return undefined;
       if (!isTerminalError(thrown)) throw thrown;
@@ -185,10 +183,10 @@ export class StepExecutor {
 
   /** An error is encoded only now, so that its size limit counts other steps that have failed at the same time. */
   #record(name: string, outcome: EncodedOutcome | CallError): void {
-    const { log, errorClasses } = this.#context;
+    const { log, errorClasses, rules } = this.#context;
     const encoded =
       outcome instanceof CallError
-        ? encodeError(outcome, log.errorChars, errorClasses, this.#context.warnerOf(name))
+        ? rules.encodeError(outcome, log.errorChars, errorClasses, this.#context.warnerOf(name))
         : outcome;
     this.#run.onOutcome(name, encoded);
   }

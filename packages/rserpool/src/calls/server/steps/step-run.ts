@@ -5,12 +5,11 @@ import { nextTick } from '@rserpool/transport';
 import { messageOf } from '../../call-error.ts';
 import { haltError } from './halt-error.ts';
 import type { MovePolicy } from './move-policy.ts';
-import { divergenceOf, isBug, requireCompensations } from './reconciliation.ts';
+import { divergenceOf, requireCompensations } from './reconciliation.ts';
 import { decodeError } from './decode-error.ts';
 import { decodeResult, detectPlaceholders } from './recorded-value.ts';
 import { ReplayQueue } from './replay-queue.ts';
 import type { Source } from './running-step.ts';
-import { checkStepArguments } from './step-arguments.ts';
 import type { HandlerEnd, RunResult, StepContext } from './step-context.ts';
 import type { StepDefinition, StepExecution, StepKind } from './step-execution.ts';
 import { StepExecutor } from './step-executor.ts';
@@ -253,7 +252,7 @@ export class StepRun implements ExecutorOwner {
 
   /** Decides whether the handler's end finishes the call. A call that stays unfinished keeps its journal and its idempotency keys. */
   #conclude(end: HandlerEnd): void {
-    const { journal, log, checks } = this.#context;
+    const { journal, log, checks, rules } = this.#context;
     // A handler that rejects its caller before the first step has not continued anything.
     if (this.#names.size === 0 && 'thrown' in end) return this.#finish({ type: 'ended', end });
     const replay = checks?.requestReplay();
@@ -266,7 +265,8 @@ export class StepRun implements ExecutorOwner {
     if ('value' in end) {
       if (skipped.length > 0) log.mark('diverged');
       journal.outcome = 'returned';
-    } else if (isBug(end.thrown, log) || skipped.length > 0) requireCompensations(log, [...this.#names]);
+    } else if (!rules.finishesCall(end.thrown, log) || skipped.length > 0)
+      requireCompensations(log, [...this.#names]);
     else journal.outcome = 'threw';
     this.#finish({ type: 'ended', end });
   }
@@ -330,7 +330,7 @@ export class StepRun implements ExecutorOwner {
   ): StepDefinition | undefined {
     let options;
     try {
-      options = checkStepArguments(name, action, given);
+      options = this.#context.rules.checkArguments(this.#context.served, name, action, given);
     } catch (thrown) {
       this.halt(messageOf(thrown));
       return undefined;

@@ -17,7 +17,7 @@ type OwnName = 'name' | 'key' | 'signal' | 'parts';
  * key in every run, even if its input differs.
  * @example
  * ```ts
- * import { connect, type Call } from 'rserpool';
+ * import { connect, type Call } from 'rserpool/rpc';
  *
  * const warehouse = connect<{ ship(sku: string): string }>('warehouse');
  *
@@ -45,7 +45,7 @@ export interface StreamStep<Part = unknown> extends Step {
  * The third argument of `call.step` and `call.stream`.
  * @example
  * ```ts
- * import type { Call, StepOptions } from 'rserpool';
+ * import type { Call, StepOptions } from 'rserpool/rpc';
  *
  * declare function charge(cents: number, idempotencyKey: string): Promise<string>;
  *
@@ -75,7 +75,7 @@ export interface StepOptions {
   readonly timeoutMs?: number | undefined;
   /**
    * How long the provider remembers an idempotency key. A step that first started longer ago is not repeated, and the call fails with
-   * 'reconciliation-required'. Default: the step is always repeated, with a warning after more than a day.
+   * 'reconciliation-required'. `Infinity` always repeats it. Default: 24 hours; the deprecated entry points then only warn.
    */
   readonly keyTtlMs?: number | undefined;
 }

@@ -54,7 +54,8 @@ export class UnfinishedReport {
   #onEnd(): void {
     const { journal, log, served } = this.#context;
     const text = 'A call that was interrupted has finished.';
-    if (!journal.isFinished) this.#onUnfinished('The call failed.');
+    const advice = this.#isErrorUnexpected ? ' To finish a call with an error, throw a CallError.' : '';
+    if (!journal.isFinished) this.#onUnfinished(`The call failed.${advice}`);
     else if (log.hasMark('diverged'))
       return; // it has logged 'steps left out', and an operator should still look at it
     else if (journal.outcome === 'threw' && this.#isErrorUnexpected)

@@ -1,0 +1,96 @@
+// The option checks of `rserpool/rpc`. They are those of the released entry points, except that nothing is ignored.
+import { ErrorCode, RSerPoolError } from '@rserpool/pool';
+import { checkExactOptions, plainObject, wrongArgument } from '@rserpool/pool/internal';
+import type { Check, Checks, Given } from '@rserpool/pool/internal';
+import type { CallOptions } from '../calls/call-types.ts';
+import { callChecks } from '../calls/client/call-options.ts';
+import { checkMeta } from '../calls/hooks.ts';
+import { isParentCall } from '../calls/parent-call.ts';
+
+const alwaysOn = "Remove it, since 'rserpool/rpc' always behaves as if it were true.";
+
+/** What to do about each option of the released entry points that these do not have. */
+const droppedOptions = {
+  strict: alwaysOn,
+  unwind: alwaysOn,
+  strictHooks: alwaysOn,
+  moveAfterEachCall: alwaysOn,
+  compatibility: "Remove it. Only the entry point 'rserpool' has the rules of older releases.",
+  callerHeaders:
+    "Identify users with the option 'owner'. That changes their keys, so do it when no retries are pending.",
+};
+
+export type DroppedOption = keyof typeof droppedOptions;
+
+/** Rejects them at compile time, also in an object of options that is no literal. */
+export type WithoutDroppedOptions = Readonly<Partial<Record<DroppedOption, never>>>;
+
+/**
+ * Checks the options of `serve`, `connect`, `handler` or `testPool`.
+ * @returns a copy without undefined values
+ * @throws RSerPoolError invalid-argument
+ */
+export function checkEntryOptions<Options extends object>(
+  owner: string,
+  options: Options,
+  checks: Checks<Options>,
+  required: readonly (keyof Options & string)[] = [],
+): Given<Options> {
+  plainObject(options, `the options of ${owner}`);
+  for (const [name, advice] of Object.entries(droppedOptions))
+    if (Reflect.get(options, name) !== undefined)
+      throw invalid(`${owner}: there is no option '${name}'. ${advice}`);
+  return checkExactOptions(owner, options, checks, required);
+}
+
+/** The checks without those of dropped options, and without the named ones. */
+export function withoutChecks<All extends object, Name extends keyof All = never>(
+  checks: All,
+  names: readonly Name[] = [],
+): Omit<All, DroppedOption | Name> {
+  const isKept = (name: string): boolean =>
+    !Object.hasOwn(droppedOptions, name) && !names.includes(name as Name);
+  return Object.fromEntries(Object.entries(checks).filter(([name]) => isKept(name))) as Omit<
+    All,
+    DroppedOption | Name
+  >;
+}
+
+/** Explains why an option without a default is required. */
+export function requiredMethods(names: Check): Check {
+  return (value, what) => {
+    if (value !== undefined) return names(value, what);
+    throw invalid(
+      `the option '${what}' is required. List the methods that clients may call, as in methods: ['add'].`,
+    );
+  };
+}
+
+const exactCallChecks: Checks<CallOptions> = {
+  ...callChecks,
+  meta: (value, what) => checkMeta({ ...(plainObject(value, what) as object) }),
+  parent(value, what) {
+    if (!isParentCall(value)) throw wrongArgument(what, "the argument of a step's function", value);
+    // Only a step has this mark. The keys that a Call gives depend on the input, which can differ in the next run.
+    if (value.keyMark !== undefined) return value;
+    throw invalid(
+      `${what}: expected a step, got a Call. Write 'call.step(name, (step) => client.method(input, { parent: step }))'. A call without side effects needs only '{ signal: call.signal }'.`,
+    );
+  },
+};
+
+/** @throws RSerPoolError invalid-argument */
+export function checkCallOptions(method: string, options: CallOptions | null | undefined): CallOptions {
+  if (options === undefined || options === null) return {};
+  if (options instanceof AbortSignal) throw invalid(`${method}: pass the AbortSignal as '{ signal }'`);
+  if (typeof options === 'object') return checkExactOptions(method, options, exactCallChecks);
+  throw wrongArgument(
+    method,
+    'an object of options after the input (put all inputs into one object)',
+    options,
+  );
+}
+
+function invalid(text: string): RSerPoolError {
+  return new RSerPoolError(ErrorCode.invalidArgument, text);
+}
