@@ -2,7 +2,7 @@
 //
 // All classes and page state come from '../browser.ts', which stays a file of its own in the package. So both entry points share them.
 import { isPlainObject, meantName } from '@rserpool/core';
-import { CallError, connect as connectWithRules } from '../browser.ts';
+import { CallError as SharedCallError, connect as connectWithRules } from '../browser.ts';
 import { isBuiltIn } from '../browser/built-in-storage.ts';
 import {
   callOptionTypes,
@@ -26,7 +26,30 @@ export type {
   UnfinishedCall,
 } from '../browser/types.ts';
 export type * from './browser-types.ts';
-export { CallError };
+
+/** The error of a failed call, with its `code`, `message`, `data` and `done`. */
+export type CallError = SharedCallError;
+
+/** A class cannot extend a constructor that returns a union, and the compiler's message then shows this name. */
+export type CallErrorHasNoSubclasses_UseCodeAndData =
+  SharedCallError | (SharedCallError & { readonly final?: never });
+
+/**
+ * The error of a failed call. If the handler threw a `CallError`, this has its `code`, `message` and `data`, but never its class. The text
+ * of any other exception appears only in the server's log. A failure such as 'timeout' does not mean that the handler did not run.
+ * @example
+ * ```ts
+ * import { CallError } from 'rserpool/rpc/browser';
+ *
+ * export const isDeclined = (error: unknown) => error instanceof CallError && error.code === 'declined';
+ * ```
+ */
+export const CallError: {
+  /** The same as in the entry point `rserpool/browser`, so `instanceof` works with both. */
+  readonly prototype: SharedCallError;
+  /** Creates an error, for example for a test. */
+  new (...args: ConstructorParameters<typeof SharedCallError>): CallErrorHasNoSubclasses_UseCodeAndData;
+} = SharedCallError;
 
 /**
  * Creates a typed RPC client for a `handler`, or for a pool behind a gateway. It makes no request before the first call. If the service
