@@ -43,18 +43,28 @@ test.each([
   const loaded = (entry: string) => loadedBy(entry).sources.filter((source) => source.includes(path));
   expect(loaded('index.js')).not.toEqual([]);
   expect(loaded('handler.js')).toEqual([]);
+  expect(loaded('rpc-handler.js')).toEqual([]);
 });
 
 test.each(['node:dgram', 'node:tls', 'node:worker_threads'])(
   'rserpool/handler does not import %s',
   (name) => {
     expect(loadedBy('index.js').builtIns).toContain(name);
-    expect(loadedBy('handler.js').builtIns).not.toContain(name);
+    expect(loadedBy('handler.js', 'rpc-handler.js').builtIns).not.toContain(name);
   },
 );
 
 test('no module is in two chunks, so the entries share all module state', () => {
-  const { sources } = loadedBy('index.js', 'handler.js', 'testing.js', 'agent.js', 'operations.js');
+  const { sources } = loadedBy(
+    'index.js',
+    'handler.js',
+    'testing.js',
+    'agent.js',
+    'operations.js',
+    'rpc.js',
+    'rpc-handler.js',
+    'rpc-testing.js',
+  );
   expect(sources).toEqual([...new Set(sources)]);
 });
 
@@ -83,14 +93,21 @@ describe.each([
   const run = (code: string, ...flags: string[]): string =>
     execFileSync(process.execPath, [flag, ...flags, '-e', code], { cwd: project, encoding: 'utf8' }).trim();
 
-  test.each(['handler', 'testing', 'agent', 'operations'])(
+  test.each(['handler', 'testing', 'agent', 'operations', 'rpc', 'rpc/handler', 'rpc/testing'])(
     'rserpool/%s can be loaded first, and classes are shared',
     (entry) => {
       const code = `${load}('rserpool/${entry}');
-      console.log(new Set([${load}('rserpool'), ${load}('rserpool/handler')].map((each) => each.CallError.prototype)).size + ' class');`;
+      console.log(new Set([${load}('rserpool'), ${load}('rserpool/handler'), ${load}('rserpool/rpc'), ${load}('rserpool/rpc/handler')].map((each) => each.CallError.prototype)).size + ' class');`;
       expect(run(code)).toBe('1 class');
     },
   );
+
+  test('both browser entries have one CallError, and know the sessions of each other', () => {
+    const code = `const [old, rpc] = [${load}('rserpool/browser'), ${load}('rserpool/rpc/browser')];
+      old.clearSession(rpc.connect('/api').session());
+      try { rpc.connect('/api', { retries: 1 }) } catch (error) { console.log(error instanceof old.CallError) }`;
+    expect(run(code)).toBe('true');
+  });
 
   test.each([
     ['rserpool/handler', 'handler({}, {})'],

@@ -99,7 +99,9 @@ test.each([
   ],
   ['a bundler', 'bundled.mts', 'bundled.mjs', ['--module', 'esnext', '--moduleResolution', 'bundler']],
 ])('strict types, and a program that works: %s', (_how, source, built, options) => {
-  const subpaths = `export { testPool } from 'rserpool/testing'; export { PoolAgent } from 'rserpool/agent';`;
+  const subpaths = `export { testPool } from 'rserpool/testing'; export { PoolAgent } from 'rserpool/agent';
+    export { serve as rpcServe } from 'rserpool/rpc'; export { handler } from 'rserpool/rpc/handler';
+    export { unfinished } from 'rserpool/rpc/browser'; export { testPool as rpcTestPool } from 'rserpool/rpc/testing';`;
   writeFileSync(join(project, source), program + subpaths);
   expect(compile(source, options)).toEqual({ code: 0, output: '' });
   expect(runGreeter(built)).toEqual({ code: 0, output: 'Hello, Carl' });
@@ -182,8 +184,10 @@ test('it has all that the releases exported, also their plumbing, and nothing of
   });
 });
 
-test("a page compiles against 'rserpool/browser' without Node's types", () => {
-  const page = `import { CallError, connect } from 'rserpool/browser';
+test.each(['rserpool/browser', 'rserpool/rpc/browser'])(
+  "a page compiles against '%s' without Node's types",
+  (entry) => {
+    const page = `import { CallError, connect } from '${entry}';
     declare class Cart { add(sku: string): Date; lines(): AsyncGenerator<bigint> }
     const carts = connect<typeof Cart>('/api/carts');
     export async function use(): Promise<[Date, string]> {
@@ -194,13 +198,14 @@ test("a page compiles against 'rserpool/browser' without Node's types", () => {
       return [await cart.add('tea'), await cart.save()];
     }
     console.log(new CallError('sold-out', '').code);`;
-  writeFileSync(join(project, 'page.mts'), page);
-  const compilerOptions = { strict: true, module: 'nodenext', lib: ['es2022', 'dom'], types: [] };
-  writeFileSync(join(project, 'page.json'), JSON.stringify({ compilerOptions, files: ['page.mts'] }));
-  const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
-  expect(run(process.execPath, [tsc, '-p', 'page.json'])).toEqual({ code: 0, output: '' });
-  expect(run(process.execPath, ['page.mjs'])).toEqual({ code: 0, output: 'sold-out' });
-});
+    writeFileSync(join(project, 'page.mts'), page);
+    const compilerOptions = { strict: true, module: 'nodenext', lib: ['es2022', 'dom'], types: [] };
+    writeFileSync(join(project, 'page.json'), JSON.stringify({ compilerOptions, files: ['page.mts'] }));
+    const tsc = join(root, 'node_modules/typescript-native/bin/tsc');
+    expect(run(process.execPath, [tsc, '-p', 'page.json'])).toEqual({ code: 0, output: '' });
+    expect(run(process.execPath, ['page.mjs'])).toEqual({ code: 0, output: 'sold-out' });
+  },
+);
 
 test('the manual lists and drains servers from a program, with import and with require', () => {
   const manual = readFileSync(join(root, 'docs/cli.md'), 'utf8');

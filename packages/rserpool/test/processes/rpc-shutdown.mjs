@@ -1,0 +1,33 @@
+// A server of `rserpool/rpc` that gets SIGTERM in the middle of a call, perhaps beside another listener for it.
+import { EventEmitter } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { serve } from 'rserpool/rpc';
+
+const { neighbour, secondServer, ...options } = JSON.parse(process.argv[2]);
+const timer = setInterval(() => undefined, 1_000);
+const bus = new EventEmitter();
+
+async function cleanUp() {
+  while (server.sessions.size > 0) await sleep(10);
+  await sleep(300);
+  process.exitCode = (process.exitCode ?? 0) + 7;
+  clearInterval(timer);
+}
+
+const neighbours = {
+  none() {},
+  'cleans up': () => process.on('SIGTERM', cleanUp),
+  'counts listeners, and cleans up': () => process.once('SIGTERM', () => cleanUp(bus.listenerCount('order'))),
+  'waits for the others': () => process.on('SIGTERM', () => process.listenerCount('SIGTERM')),
+  'sends the signal again': () => process.once('SIGTERM', () => process.kill(process.pid, 'SIGTERM')),
+  'cleans up after the drain': () => server.signal.addEventListener('abort', cleanUp),
+};
+
+function pay() {
+  process.kill(process.pid, 'SIGTERM');
+  return sleep(100, 'paid');
+}
+const server = await serve('Bank', { pay }, { ...options, methods: ['pay'] });
+if (secondServer) await serve('Other', { pay }, { ...options, ...secondServer, methods: ['pay'] });
+neighbours[neighbour]();
+console.log('{}');
