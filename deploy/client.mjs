@@ -1,6 +1,6 @@
 // The client that the other files here start: put yours in its place. Its order outlives every server.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from 'rserpool';
+import { connect } from 'rserpool/rpc';
 
 process.on('SIGTERM', () => process.exit()); // the first process of a container ignores signals that it does not handle
 

@@ -1,6 +1,6 @@
 // The server that the other files here start: put yours in its place.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 
 class Order {
   apples = 0;
@@ -16,7 +16,6 @@ class Order {
 }
 
 const server = await serve('orders', Order, {
-  strict: true,
   methods: ['add', 'track'],
   maxConcurrentCalls: 100, // write how many your database takes at once; further calls wait, or go to another server
 });

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serve, silent } from 'rserpool';
+import { silent } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 
 export type Ailment = 'none' | 'throws' | 'slow' | 'hangs';
 
@@ -36,8 +37,8 @@ export class Cart {
 }
 
 const options = { registrars: [registrar], transport: 'tcp', log: silent } as const;
-await serve('prices', prices, options);
-await serve('carts', Cart, options);
+await serve('prices', prices, { ...options, methods: ['get'] });
+await serve('carts', Cart, { ...options, methods: ['add'], key: 'ab'.repeat(32) });
 const web = createServer({ keepAliveTimeout: 0 }, (_, response) => {
   ofHttp().then(
     () => response.end(),

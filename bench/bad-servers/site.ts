@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { freePorts } from '@rserpool/testkit';
 import { until } from '@rserpool/testkit/until';
 import { Subprocess } from '@rserpool/transport/subprocess';
-import { Registrar, connect, silent } from 'rserpool';
+import { Registrar, silent } from 'rserpool';
+import { connect } from 'rserpool/rpc';
 import { BenchProcess } from '../bench-process.ts';
 import type { Ailment, Cart, prices } from './server.ts';
 

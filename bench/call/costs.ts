@@ -10,11 +10,17 @@ import { installRivals } from './rivals.ts';
 import { systems } from './systems.ts';
 import type { SystemName } from './systems.ts';
 
-/** A system, or one of ours with the library of release 0.5.0. */
-export type Contender = SystemName | `${SystemName} in 0.5`;
+/** A system, or one of ours with the library of release 0.5.0, or with today's entry point `rserpool` and its flags. */
+export type Contender = SystemName | `${SystemName} ${'in 0.5' | 'with flags'}`;
 export const releaseArguments = ['--release=a936db05'];
 
-const systemOf = (contender: Contender): SystemName => contender.replace(' in 0.5', '') as SystemName;
+const systemOf = (contender: Contender): SystemName =>
+  contender.replace(/ (in 0\.5|with flags)$/, '') as SystemName;
+
+function libraryArgumentsOf(contender: Contender): readonly string[] {
+  if (contender.endsWith(' with flags')) return ['--flags'];
+  return contender.endsWith(' in 0.5') ? releaseArguments : [];
+}
 
 export interface Comparison {
   readonly systems: readonly Contender[];
@@ -45,15 +51,15 @@ interface Subject {
 
 async function start(contender: Contender, port: number): Promise<Subject> {
   const name = systemOf(contender);
-  const release = name === contender ? [] : releaseArguments;
+  const library = libraryArgumentsOf(contender);
   const [program, ...args] = systems[name].daemon ?? [];
   const daemon =
     program === undefined
       ? undefined
       : new Subprocess([program, ...args, '--port', String(port)], { stdout: 'ignore', stderr: 'ignore' });
   const party = new URL('party.ts', import.meta.url);
-  const server = new BenchProcess(party, [name, 'server', `127.0.0.1:${port}`, ...release]);
-  const client = new BenchProcess(party, [name, 'client', await server.next<string>(), ...release]);
+  const server = new BenchProcess(party, [name, 'server', `127.0.0.1:${port}`, ...library]);
+  const client = new BenchProcess(party, [name, 'client', await server.next<string>(), ...library]);
   await client.next();
   return { name, server, client, daemon };
 }

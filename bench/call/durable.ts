@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '@rserpool/testkit';
-import type { Call } from 'rserpool';
+import type { Call } from 'rserpool/rpc';
 import { library } from './library.ts';
 import { loadRival, rivalsFolder } from './rivals.ts';
 import { key } from './shapes.ts';
@@ -65,7 +65,6 @@ const ours = (method: 'place' | 'recorded' | 'plain'): System => ({
       registrars: [asapAddress],
       transport: 'tcp',
       key,
-      strict: true,
       methods: ['place', 'recorded', 'plain'],
       readAhead: ['plain'],
     });

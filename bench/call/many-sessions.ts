@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { connect } from 'rserpool';
+import { connect } from 'rserpool/rpc';
 import { BenchProcess } from '../bench-process.ts';
 import type { Counter } from './pool-server.ts';
 

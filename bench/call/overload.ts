@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from 'rserpool';
+import { connect } from 'rserpool/rpc';
 import { BenchProcess } from '../bench-process.ts';
 import type { workers } from './pool-server.ts';
 

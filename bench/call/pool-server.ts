@@ -1,6 +1,7 @@
 // A server for the measurements of many sessions and of overload. Arguments: its pool, and the registrar.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
+import { key } from './shapes.ts';
 
 export class Counter {
   count = 0;
@@ -17,8 +18,14 @@ export const workers = {
 };
 
 const [pool = '', registrar = ''] = process.argv.slice(2);
-const options = { registrars: [registrar] };
-if (pool === 'counters') await serve(pool, Counter, { ...options, policy: { name: 'round-robin' } });
-else await serve(pool, workers, { ...options, maxConcurrentCalls: pool === 'waits' ? 1 : undefined });
+const options = { registrars: [registrar], key };
+if (pool === 'counters')
+  await serve(pool, Counter, { ...options, methods: ['add'], policy: { name: 'round-robin' } });
+else
+  await serve(pool, workers, {
+    ...options,
+    methods: ['blocks', 'waits'],
+    maxConcurrentCalls: pool === 'waits' ? 1 : undefined,
+  });
 process.on('disconnect', () => process.exit());
 process.send?.('ready');

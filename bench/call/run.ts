@@ -3,6 +3,7 @@
 // The parts are the comparisons below, and `download`, `upload`, `sessions` and `overload`.
 // `--only REGEXP` chooses the systems of the comparisons, and `--loads REGEXP` their lines, such as 'tiny, 20'.
 // `--against-release` compares each of our systems with itself in release 0.5.0, which is built from git, instead of with the peers.
+// `--against-flags` compares each with itself on the entry point `rserpool`, with `strict`, `unwind` and `strictHooks`. Releases get these too.
 // NATS and Redis need Debian's nats-server and redis-server. Except with --short, `web`, `request` and `steps` install their peers with npm
 // and micromamba. Most of those need Node 22.
 import { parseArgs } from 'node:util';
@@ -20,6 +21,7 @@ const { values, positionals } = parseArgs({
   options: {
     short: { type: 'boolean', default: false },
     'against-release': { type: 'boolean', default: false },
+    'against-flags': { type: 'boolean', default: false },
     sessions: { type: 'string' },
     only: { type: 'string' },
     loads: { type: 'string', default: '' },
@@ -62,13 +64,13 @@ const comparisons: Record<string, Part> = {
     ],
   },
   state: {
-    ours: ['strict', 'beside 500 kB'],
-    baselines: ['strict'],
+    ours: ['session', 'beside 500 kB'],
+    baselines: ['session'],
     loads: loadsOf('counter', 20, 1),
     warmUpFactor: 4,
   },
   tokens: {
-    ours: ['strict', 'token'],
+    ours: ['session', 'token'],
     peers: ['by hand', 'redis'],
     baselines: ['by hand'],
     warmUpFactor: 2,
@@ -119,9 +121,18 @@ for (const [part, { ours, peers = [], ...rest }] of Object.entries(comparisons))
   const loads = rest.loads.filter(({ shape, atOnce }) =>
     new RegExp(values.loads).test(`${shape}, ${atOnce}`),
   );
-  if (values['against-release'])
+  if (values['against-release'] || values['against-flags'])
     for (const name of ours.filter(isChosen))
-      await compareCosts({ ...rest, loads, systems: [`${name} in 0.5`, name], baselines: [] }, timing, print);
+      await compareCosts(
+        {
+          ...rest,
+          loads,
+          systems: [`${name} ${values['against-release'] ? 'in 0.5' : 'with flags'}`, name],
+          baselines: [],
+        },
+        timing,
+        print,
+      );
   else await compareCosts({ ...rest, loads, systems: [...ours, ...peers].filter(isChosen) }, timing, print);
 }
 const transfers = { pairs: isShort ? 1 : pairsOfProcesses, againstRelease: values['against-release'] };

@@ -1,7 +1,8 @@
 // The ways to use this library that the benchmark compares, and its peers.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { Redis } from 'ioredis';
-import type { NetworkOptions, Pool as PoolOf } from 'rserpool';
+import type { NetworkOptions } from 'rserpool';
+import type { Pool as PoolOf } from 'rserpool/rpc';
 import { durable } from './durable.ts';
 import { library } from './library.ts';
 import { peers } from './peers.ts';
@@ -14,7 +15,6 @@ const { Registrar, connect, preSharedKeyTls, serve } = library;
 type Network = Pick<NetworkOptions, 'transport' | 'tls'>;
 
 const tcp: Network = { transport: 'tcp' };
-const strict = { strict: true, methods: ['change'], maxStateBytes: 1_000_000 };
 const psk = Buffer.from(key, 'hex');
 
 /** Serves these pools, and one for each state. @returns the registrar's address */
@@ -26,6 +26,7 @@ async function servePools(
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', ...network });
   for (const [pool, handlers] of Object.entries({ ...states, ...pools })) {
     await serve<object>(pool, handlers, {
+      methods: ['answer' in handlers ? 'answer' : 'change'],
       registrars: [registrar.asapAddress],
       key,
       ...network,
@@ -63,9 +64,9 @@ function rserpool(network: Network, inPool: (pool: Pool) => Call = inSession): S
   };
 }
 
-const strictly = (pools: Record<string, object>, inPool: (pool: Pool) => Call): System => ({
+const withLargeLimit = (pools: Record<string, object>, inPool: (pool: Pool) => Call): System => ({
   ...rserpool(tcp, inPool),
-  serve: () => servePools(pools, tcp, strict),
+  serve: () => servePools(pools, tcp, { maxStateBytes: 1_000_000 }),
 });
 
 function inSession(pool: Pool): Call {
@@ -145,9 +146,9 @@ const all = {
   default: rserpool({}),
   tcp: rserpool({ transport: 'tcp' }),
   tls: rserpool({ tls: preSharedKeyTls({ identity: 'bench', key: psk, keyOf: () => psk }) }),
-  strict: strictly(states, inSession),
-  'beside 500 kB': strictly(largeStates, inSession),
-  token: strictly(states, fromToken),
+  session: withLargeLimit(states, inSession),
+  'beside 500 kB': withLargeLimit(largeStates, inSession),
+  token: withLargeLimit(states, fromToken),
   'by hand': byHand,
   redis: withRedis(tcp),
   ...peers,

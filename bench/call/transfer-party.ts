@@ -42,7 +42,12 @@ const systems = {
   rserpool: {
     async serve(): Promise<string> {
       const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0', tls });
-      await serve('files', files, { registrars: [registrar.asapAddress], key: 'ab'.repeat(32), tls });
+      await serve('files', files, {
+        methods: ['produce', 'consume'],
+        registrars: [registrar.asapAddress],
+        key: 'ab'.repeat(32),
+        tls,
+      });
       return registrar.asapAddress;
     },
     connect(address: string): Client {

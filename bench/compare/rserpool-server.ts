@@ -1,4 +1,4 @@
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 
 export class Order {
   apples = 0;
@@ -9,4 +9,4 @@ export class Order {
   }
 }
 
-await serve('orders', Order);
+await serve('orders', Order, { methods: ['add'], key: 'ab'.repeat(32) });

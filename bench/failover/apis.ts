@@ -1,5 +1,6 @@
 // The same counter, whose state survives a failover, as calls and as a message session.
-import { PoolElement, PoolUser, connect, serve } from 'rserpool';
+import { PoolElement, PoolUser } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 import type { Log, ServedSession, TransportName } from 'rserpool';
 
 interface Options {
@@ -34,7 +35,7 @@ class CounterService {
 }
 
 const calls: Api = {
-  serve: (options) => serve(pool, CounterService, { ...options, policy, key }),
+  serve: (options) => serve(pool, CounterService, { ...options, methods: ['add'], policy, key }),
   connect(options) {
     const client = connect<typeof CounterService>(pool, options);
     return {

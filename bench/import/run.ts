@@ -46,16 +46,16 @@ try {
   const released = install(release.root, join(folder, 'released'));
   const current = install(fileURLToPath(new URL('../..', import.meta.url)), join(folder, 'current'));
   console.log(`CPU time of an import on Node ${process.versions.node}, median of ${rounds}`);
-  for (const entry of ['rserpool/handler', 'rserpool']) {
+  for (const entry of ['rserpool/rpc/handler', 'rserpool/rpc']) {
     const samples = Array.from({ length: rounds }, () => ({
-      releasedMs: importCpuMs(released, entry),
+      releasedMs: importCpuMs(released, entry.replace('/rpc', '')),
       currentMs: importCpuMs(current, entry),
     }));
     const releasedMs = median(samples.map((sample) => sample.releasedMs));
     const currentMs = median(samples.map((sample) => sample.currentMs));
     const ratio = (currentMs / releasedMs).toFixed(2);
     console.log(
-      `${entry.padEnd(18)}${currentMs.toFixed(1)} ms; 0.4.0: ${releasedMs.toFixed(1)} ms; ratio ${ratio}`,
+      `${entry.padEnd(22)}${currentMs.toFixed(1)} ms; 0.4.0: ${releasedMs.toFixed(1)} ms; ratio ${ratio}`,
     );
   }
 } finally {

@@ -4,7 +4,8 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import type * as Library from 'rserpool';
-import type { Pool } from 'rserpool';
+import type * as Rpc from 'rserpool/rpc';
+import type { Pool } from 'rserpool/rpc';
 import { usage } from './common.ts';
 import type { Request } from './common.ts';
 
@@ -16,7 +17,9 @@ interface Named {
 }
 
 const [library = '', networkName, role, count = 0, registrar = ''] = process.argv.slice(2);
-const { Registrar, connect, preSharedKeyTls, serve, silent } = (await import(library)) as typeof Library;
+const { Registrar, preSharedKeyTls, silent } = (await import(library)) as typeof Library;
+// A release that is loaded from its file has both functions at its root.
+const { connect, serve } = (await import(library === 'rserpool' ? 'rserpool/rpc' : library)) as typeof Rpc;
 // Handshakes are not measured, and the curve that Node 20 chooses for pre-shared keys makes 10,000 of them take minutes.
 tls.DEFAULT_ECDH_CURVE = 'X25519';
 const key = Buffer.alloc(32, 1);
@@ -59,7 +62,7 @@ for (let made = 0; made < Number(count); made += 1) {
     await serve(
       'scaling',
       { name: () => name },
-      { ...options, policy: { name: 'round-robin' }, signals: false },
+      { ...options, methods: ['name'], policy: { name: 'round-robin' }, signals: false },
     );
 }
 process.on('message', (request: Request) => void answer(request).then((result) => process.send?.(result)));

@@ -1,5 +1,7 @@
 // A session that survives its server. Run it with `npx tsx examples/01-first-pool/main.ts`.
-import { Registrar, connect, serve } from 'rserpool';
+import { randomBytes } from 'node:crypto';
+import { Registrar } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
 
 class Order {
   apples = 0; // The fields are the session's state.
@@ -11,7 +13,8 @@ class Order {
 
 const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
 const registrars = [registrar.asapAddress];
-const startServer = () => serve('orders', Order, { strict: true, methods: ['add'], registrars });
+const key = randomBytes(32).toString('hex'); // All servers of a pool encrypt its sessions with the same key.
+const startServer = () => serve('orders', Order, { methods: ['add'], key, registrars });
 const first = await startServer();
 
 const orders = connect<typeof Order>('orders', { registrars });

@@ -2,8 +2,10 @@
 import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect, Registrar } from 'rserpool';
-import type { ConnectOptions, PolicyModule } from 'rserpool';
+import { Registrar } from 'rserpool';
+import { connect } from 'rserpool/rpc';
+import type { PolicyModule } from 'rserpool';
+import type { ConnectOptions } from 'rserpool/rpc';
 import { requests, speeds } from './workload.ts';
 
 interface Worker {

@@ -2,7 +2,7 @@
 import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serve } from 'rserpool';
+import { serve } from 'rserpool/rpc';
 import shortestDelay from './shortest-delay.mjs';
 
 const options = { registrars: [process.argv[2]], methods: ['work'], signals: false, timeoutMs: 120_000 };

@@ -1,13 +1,15 @@
 // A server is killed in the middle of a call, and the trace of the call shows what happened. Run it with
 // `npx tsx examples/04-trace/main.ts`.
 import { fork } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { InMemorySpanExporter, NodeTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-node';
 import type { ReadableSpan } from '@opentelemetry/sdk-trace-node';
 import { telemetry } from '@rserpool/opentelemetry';
-import { Registrar, connect, serve } from 'rserpool';
-import type { Call } from 'rserpool';
+import { Registrar } from 'rserpool';
+import { connect, serve } from 'rserpool/rpc';
+import type { Call } from 'rserpool/rpc';
 
 class Order {
   paid = 0;
@@ -21,7 +23,7 @@ class Order {
 const [, program = '', address] = process.argv;
 if (address === undefined) await trace();
 else {
-  await serve('orders', Order, { strict: true, methods: ['pay'], registrars: [address] });
+  await serve('orders', Order, { methods: ['pay'], registrars: [address] });
   process.send?.('serving');
 }
 
@@ -31,13 +33,13 @@ async function trace(): Promise<void> {
 
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
   const registrars = [registrar.asapAddress];
+  process.env['RSERPOOL_KEY'] ??= randomBytes(32).toString('hex'); // the state key of both servers
   const doomed = fork(program, registrars);
   await once(doomed, 'message');
   const orders = connect<typeof Order>('orders', { registrars, around: telemetry });
   const order = orders.session();
   await order.pay({ cents: 100 });
   const next = await serve('orders', Order, {
-    strict: true,
     methods: ['pay'],
     registrars,
     around: telemetry,

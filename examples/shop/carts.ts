@@ -1,6 +1,6 @@
 // The cart service. It stores nothing: each cart is in its visitor's HTTP cookie.
-import { CallError, connect, serve } from 'rserpool';
-import type { Call } from 'rserpool';
+import { CallError, connect, serve } from 'rserpool/rpc';
+import type { Call } from 'rserpool/rpc';
 import type { payments } from './payments.ts';
 
 const context = {
@@ -40,8 +40,6 @@ export class Cart {
 }
 
 await serve('carts', Cart, {
-  strict: true,
-  unwind: true,
   methods: ['add', 'checkOut'],
   context,
   maxTokenAgeMs: 86_400_000,

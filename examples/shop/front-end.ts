@@ -1,8 +1,8 @@
 // A front end. It continues the visitor's session for each request, so any front end can take any request.
 import Fastify from 'fastify';
 import type { FastifyReply, FastifyRequest } from 'fastify';
-import { CallError, connect } from 'rserpool';
-import type { Methods } from 'rserpool';
+import { CallError, connect } from 'rserpool/rpc';
+import type { Methods } from 'rserpool/rpc';
 import type { Cart } from './carts.ts';
 
 const carts = connect<typeof Cart>('carts');

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { link, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { serve } from 'rserpool';
-import type { Call } from 'rserpool';
+import { serve } from 'rserpool/rpc';
+import type { Call } from 'rserpool/rpc';
 
 export const payments = {
   async charge(cents: bigint, { key, context }: Call<{ ledger: string }>): Promise<string> {
@@ -21,7 +21,6 @@ export const payments = {
 };
 
 await serve('payments', payments, {
-  strict: true,
   methods: ['charge'],
   context: { ledger: process.env['LEDGER'] ?? '.' },
 });
