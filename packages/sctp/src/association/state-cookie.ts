@@ -1,7 +1,16 @@
 import type { PathAddress } from '../port/packet-link.ts';
 
+/**
+ * Random numbers that link a cookie to the association that existed when its INIT arrived, or 0 if there was none (RFC 9260 section 5.2.2).
+ * A cookie is signed but not encrypted, so it must not contain that association's verification tags.
+ */
+export interface TieTags {
+  readonly localTieTag: number;
+  readonly remoteTieTag: number;
+}
+
 /** What a responder needs when its cookie returns in a COOKIE ECHO. Until then it stores nothing (RFC 9260 section 5.1.3). */
-export interface StateCookie {
+export interface StateCookie extends TieTags {
   readonly createdAtMs: number;
   readonly lifeMs: number;
   readonly localTag: number;
@@ -12,9 +21,6 @@ export interface StateCookie {
   /** Of ours to the peer, after both sides have been heard (RFC 9260 section 5.1.1). */
   readonly outboundStreams: number;
   readonly inboundStreams: number;
-  /** Tags of an association that there was already, 0 where there was none (section 5.2.2). */
-  readonly localTieTag: number;
-  readonly remoteTieTag: number;
   readonly remotePort: number;
   /** Where the INIT came from, and where to. */
   readonly source: PathAddress;

@@ -1,11 +1,12 @@
 import type { SctpAssociation } from '../association/sctp-association.ts';
 import type { AssociationRegistry } from '../association/association-setup.ts';
+import type { TieTags } from '../association/state-cookie.ts';
 import type { PathAddress } from '../port/packet-link.ts';
 import type { SctpHost } from '../port/sctp-host.ts';
 
 /**
- * The associations of an endpoint, by verification tag and by the peer's addresses. Many peers may be behind one address, on one machine or
- * behind an address translator, and two of them may use the same SCTP port. Their UDP ports distinguish them.
+ * The associations of an endpoint, by verification tag, by Tie-Tags and by the peer's addresses. Many peers may be behind one address, on one
+ * machine or behind an address translator, and two of them may use the same SCTP port. Their UDP ports distinguish them.
  */
 export class AssociationTable implements AssociationRegistry {
   readonly #all = new Set<SctpAssociation>();
@@ -13,6 +14,9 @@ export class AssociationTable implements AssociationRegistry {
   readonly #byPeer = new Map<string, readonly SctpAssociation[]>();
   /** Keys of `byPeer` that each association has. */
   readonly #peerKeys = new Map<SctpAssociation, Set<string>>();
+  /** Only associations that have received an unexpected INIT have Tie-Tags. */
+  readonly #tieTags = new Map<SctpAssociation, TieTags>();
+  readonly #byTieTags = new Map<string, SctpAssociation>();
 
   get all(): ReadonlySet<SctpAssociation> {
     return this.#all;
@@ -24,6 +28,23 @@ export class AssociationTable implements AssociationRegistry {
 
   byTag(localTag: number): SctpAssociation | undefined {
     return this.#byTag.get(localTag);
+  }
+
+  byTieTags(tieTags: TieTags): SctpAssociation | undefined {
+    return this.#byTieTags.get(tieKey(tieTags));
+  }
+
+  /** Draws them on first use. They then stay the same, because the peer may echo the cookie of any of its repeated INITs. */
+  tieTagsOf(association: SctpAssociation, host: SctpHost): TieTags {
+    const known = this.#tieTags.get(association);
+    if (known !== undefined) return known;
+    for (;;) {
+      const tieTags = { localTieTag: this.newTag(host), remoteTieTag: this.newTag(host) };
+      if (this.byTieTags(tieTags) !== undefined) continue;
+      this.#tieTags.set(association, tieTags);
+      this.#byTieTags.set(tieKey(tieTags), association);
+      return tieTags;
+    }
   }
 
   /** With the peer at this address and SCTP port, whatever its UDP port. */
@@ -62,6 +83,7 @@ export class AssociationTable implements AssociationRegistry {
     const tag = this.newTag(host);
     this.#byTag.delete(association.localTag);
     this.#byTag.set(tag, association);
+    this.#removeTieTags(association); // a late cookie of the abandoned handshake must not look like a restart
     return tag;
   }
 
@@ -100,6 +122,13 @@ export class AssociationTable implements AssociationRegistry {
     if (this.#byTag.get(association.localTag) === association) this.#byTag.delete(association.localTag);
     for (const key of this.#peerKeys.get(association) ?? []) this.#removeKey(association, key);
     this.#peerKeys.delete(association);
+    this.#removeTieTags(association);
+  }
+
+  #removeTieTags(association: SctpAssociation): void {
+    const tieTags = this.#tieTags.get(association);
+    if (tieTags !== undefined) this.#byTieTags.delete(tieKey(tieTags));
+    this.#tieTags.delete(association);
   }
 
   #removeKey(association: SctpAssociation, key: string): void {
@@ -111,4 +140,8 @@ export class AssociationTable implements AssociationRegistry {
 
 function peerKey(address: string, remotePort: number): string {
   return `${address} ${remotePort}`;
+}
+
+function tieKey({ localTieTag, remoteTieTag }: TieTags): string {
+  return `${localTieTag} ${remoteTieTag}`;
 }

@@ -56,7 +56,7 @@ export class CookieReceipt {
     const { table } = this.#parts;
     return (
       table.byTag(cookie.localTag) ??
-      table.byTag(cookie.localTieTag) ??
+      table.byTieTags(cookie) ??
       table.withPeer(cookie.source, cookie.addresses, cookie.remotePort)
     );
   }
@@ -120,7 +120,7 @@ export class CookieReceipt {
   ): SctpAssociation | undefined {
     const localMatches = cookie.localTag === existing.localTag;
     const remoteMatches = cookie.remoteTag === existing.remoteTag;
-    const tiesMatch = cookie.localTieTag === existing.localTag && cookie.remoteTieTag === existing.remoteTag;
+    const tiesMatch = this.#parts.table.byTieTags(cookie) === existing;
     if (localMatches && remoteMatches) {
       existing.acknowledgeCookie(from); // D
       return existing;
@@ -130,7 +130,7 @@ export class CookieReceipt {
       return existing;
     }
     // B when it is up: the peer has restarted during the handshake. C and all other cases are ignored.
-    const isRestart = localMatches || (!remoteMatches && tiesMatch && existing.remoteTag !== 0);
+    const isRestart = localMatches || (!remoteMatches && tiesMatch);
     if (!isRestart) return undefined;
     if (existing.state === 'shutdown-ack-sent') {
       existing.repeatShutdownAck();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { ChunkType } from '../../src/chunks/chunk-type.ts';
 import { CookieJar } from '../../src/endpoint/cookie-jar.ts';
-import type { StateCookie } from '../../src/association/state-cookie.ts';
+import type { StateCookie, TieTags } from '../../src/association/state-cookie.ts';
 import { associationIn, openingStates, upStates } from '../support/association-in.ts';
 import type { AssociationIn } from '../support/association-in.ts';
 import { rawChunk } from '../support/raw-chunk.ts';
@@ -12,6 +12,7 @@ import { TestHost } from '../support/test-host.ts';
 type Match = 'M' | 'X' | '0';
 type Action = 'A' | 'B' | 'C' | 'D' | 'none';
 
+const noTies: TieTags = { localTieTag: 0, remoteTieTag: 0 };
 const matches: readonly Match[] = ['M', 'X', '0'];
 const combinations = (['M', 'X'] as const).flatMap((local) =>
   (['M', 'X'] as const).flatMap((peer) =>
@@ -34,11 +35,25 @@ function actionOf(local: Match, peer: Match, localTie: Match, peerTie: Match): A
   return localTie === '0' && peerTie === '0' ? 'C' : 'none';
 }
 
+/** With the key of A, the first host. */
+const jarOfA = (bench: SctpBench): CookieJar => new CookieJar(new TestHost(bench.clock, 1), 60_000);
+
+/** Sends an INIT, and returns the cookie of A's answer. */
+function cookieForInit({ bench, a, peer }: AssociationIn, initiateTag = 0x4711): StateCookie {
+  peer.sendInit(a.addresses[0], { initiateTag });
+  bench.after(20);
+  const cookie = jarOfA(bench).open(peer.remote.cookie);
+  if (cookie === undefined) throw new Error('A has sent no cookie');
+  return cookie;
+}
+
 /** Sends a valid cookie of A with these tags, and says what it does. */
 function echo(
-  { bench, end, peer }: AssociationIn,
+  association: AssociationIn,
   [local, remote, localTie, remoteTie]: readonly Match[],
+  ties: TieTags = [localTie, remoteTie].includes('M') ? cookieForInit(association) : noTies,
 ): string[] {
+  const { bench, end, peer } = association;
   const { localTag, remoteTag } = end.association;
   const tag = (match: Match | undefined, matching: number, other: number): number =>
     match === '0' ? 0 : match === 'M' ? matching : other;
@@ -52,8 +67,8 @@ function echo(
     remoteWindowBytes: 50_000,
     outboundStreams: 3,
     inboundStreams: 3,
-    localTieTag: tag(localTie, localTag, 0x3333_3333),
-    remoteTieTag: tag(remoteTie, remoteTag, 0x4444_4444),
+    localTieTag: tag(localTie, ties.localTieTag, 0x3333_3333),
+    remoteTieTag: tag(remoteTie, ties.remoteTieTag, 0x4444_4444),
     remotePort: peer.port,
     source: { address: peer.addresses[0], udpPort: 0 },
     localAddress: '10.0.0.1',
@@ -61,10 +76,65 @@ function echo(
     supportedExtensions: [],
     remembered: [],
   };
-  const sealed = new CookieJar(new TestHost(bench.clock, 1), 60_000).seal(cookie); // the key of A, the first host
+  const sealed = jarOfA(bench).seal(cookie);
   peer.send(rawChunk(ChunkType.cookieEcho, sealed), { tag: cookie.localTag });
   return bench.after(20).slice(1);
 }
+
+describe('Tie-Tags (sections 5.2.1 and 5.2.2)', () => {
+  const tiesOf = ({ localTieTag, remoteTieTag }: TieTags): number[] => [localTieTag, remoteTieTag];
+  const answering = upStates.filter((state) => state !== 'shutdown-ack-sent');
+
+  test.each(['cookie-echoed', ...answering] as const)('in %s reveal no verification tag', (state) => {
+    const association = associationIn(state);
+    const { localTag, remoteTag } = association.end.association;
+    const ties = tiesOf(cookieForInit(association));
+    expect(new Set([0, localTag, remoteTag, ...ties]).size).toBe(5);
+  });
+
+  test('no bytes of the answer to an INIT are a tag of the established association', () => {
+    const association = associationIn('established');
+    const { localTag, remoteTag } = association.end.association;
+    cookieForInit(association);
+    const bytes = Buffer.from(association.peer.remote.cookie);
+    const words = Array.from({ length: bytes.length - 3 }, (_, offset) => bytes.readUInt32BE(offset));
+    expect(words.filter((word) => word === localTag || word === remoteTag)).toEqual([]);
+  });
+
+  test('in cookie-wait are 0', () => {
+    expect(tiesOf(cookieForInit(associationIn('cookie-wait')))).toEqual([0, 0]);
+  });
+
+  test('are the same for the same seed', () => {
+    const [first, second] = [1, 2].map(() => tiesOf(cookieForInit(associationIn('established'))));
+    expect(first).toEqual(second);
+  });
+
+  test('stay valid after a further INIT, and end with their association', () => {
+    const association = associationIn('established');
+    const { a, end } = association;
+    const first = cookieForInit(association);
+    expect(tiesOf(cookieForInit(association, 0x4712))).toEqual(tiesOf(first));
+    expect(echo(association, ['X', 'X', 'M', 'M'], first)).toEqual(['A > P COOKIE ACK']);
+    expect(end.events).toEqual(['down restarted']);
+
+    const next = cookieForInit(association);
+    expect(new Set([...tiesOf(first), ...tiesOf(next)]).size).toBe(4);
+    association.peer.send(rawChunk(ChunkType.cookieEcho, jarOfA(association.bench).seal(first)), {
+      tag: first.localTag,
+    });
+    expect(association.bench.after(20)).toEqual(['P > A COOKIE ECHO']);
+    expect(a.accepted[1]?.association.state).toBe('established');
+  });
+
+  test('the verification tags in their place cause no restart', () => {
+    const association = associationIn('established');
+    const { localTag, remoteTag } = association.end.association;
+    const ties = { localTieTag: localTag, remoteTieTag: remoteTag };
+    expect(echo(association, ['X', 'X', 'M', 'M'], ties)).toEqual([]);
+    expect(association.end.events).toEqual([]);
+  });
+});
 
 describe('a COOKIE ECHO for an association in established', () => {
   test.each(combinations)('local tag %s, peer’s tag %s, tie-tags %s %s: %s', (...combination) => {
@@ -123,9 +193,13 @@ describe('action A, the peer has started anew', () => {
   });
 
   test('in shutdown-ack-sent: no new association, but SHUTDOWN ACK again and an ERROR', () => {
-    const association = associationIn('shutdown-ack-sent');
-    const { a, end } = association;
-    expect(echo(association, ['X', 'X', 'M', 'M'])).toEqual([
+    const association = associationIn('established');
+    const { bench, a, end, peer } = association;
+    const shutdown = peer.shutdown(-1);
+    const ties = cookieForInit(association);
+    peer.send(shutdown, { tag: end.association.localTag });
+    bench.after(20);
+    expect(echo(association, ['X', 'X', 'M', 'M'], ties)).toEqual([
       'A > P SHUTDOWN ACK',
       'A > P ERROR cookie-received-while-shutting-down',
     ]);
