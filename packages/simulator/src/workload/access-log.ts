@@ -61,6 +61,7 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
     'requests that the proxy refused': 0,
     WebSockets: 0,
     'event streams': 0,
+    'TCP connections': 0,
   };
   const stampsMs: number[] = [];
   let [atServersMs, inBodiesMs, lines, locals] = [0, 0, 0, 0];
@@ -69,12 +70,10 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
   let [isSuppressed, hasStatus] = [false, false];
   const add = (line: LogEntry): void => {
     const { arrivalMs, mode, totalMs, server, method = '', status = 0, waitMs = 0, serverMs } = line;
-    // nginx writes the status 499 if the client has left, and Envoy 0.
-    const { outcome = status === 499 || line.status === 0 ? 'client-left' : 'ok' } = line;
+    const { outcome = 'ok', idleKind = isWebSocket(method, status) ? 'WebSockets' : undefined } = line;
     hasStatus ||= status > 0;
     if (outcome === 'refused') skipped['requests that the proxy refused']++;
-    else if (status === 101) skipped.WebSockets++;
-    else if (line.isEventStream) skipped['event streams']++;
+    else if (idleKind !== undefined) skipped[idleKind]++;
     else {
       // A server that fails fast must not look fast. A connection is used up when its client resets it.
       const isAnswered = outcome === 'ok' || (mode === 'tcp' && outcome === 'client-left');
@@ -125,6 +124,11 @@ export function readAccessLog(bytes: Buffer, format: LogFormat): Recording {
       'journald has suppressed messages, so the busiest times lack requests: give --access-log a file',
     );
   return warnOfTwins({ ...recorder.finish(first.pool), hasSlowBodies }, format === ownFormat ? 0.001 : 0.1);
+}
+
+/** HTTP/1.1 answers with 101. HTTP/2 and HTTP/3 use a successful CONNECT (RFC 8441 section 5), as other tunnels do. */
+function isWebSocket(method: string, status: number): boolean {
+  return status === 101 || (method === 'CONNECT' && status >= 200 && status < 300);
 }
 
 /** @returns whether slow response bodies took much of the time */

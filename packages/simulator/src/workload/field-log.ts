@@ -7,6 +7,17 @@ import type { LogEntry, LogFormat } from './recording.ts';
 
 export type Fields = Partial<Record<string, string>>;
 
+/** Interprets what only one proxy's statuses and fields tell about a request. `local` means that it was not meant for a server. */
+export type DetailsOf = (status: number, fields: Fields) => Partial<LogEntry> | 'local';
+
+/** The status that nginx invented for a client that has left before the response. Other proxies have adopted it. */
+export const clientClosedRequest = 499;
+
+/** For nginx, which writes 000 if it has sent no response, and for logs of unknown origin. */
+function usualDetailsOf(status: number): Partial<LogEntry> {
+  return status === clientClosedRequest || status === 0 ? { outcome: 'client-left' } : {};
+}
+
 /** What AWS ALB writes if no server has answered. */
 export const noDuration = '-1';
 
@@ -58,15 +69,19 @@ function redirectsOf(
   addresses: string,
   groupsMs: readonly number[][],
 ): LogEntry[] {
-  return groupsMs.map((attemptsMs, index) => ({
-    arrivalMs: first.arrivalMs + first.totalMs + sum(groupsMs.slice(0, index).flat()),
-    stampMs: first.stampMs,
-    totalMs: sum(attemptsMs),
-    waitMs: sum(attemptsMs.slice(0, -1)),
-    server: lastAttemptOf(addresses, index + 1),
-    status: parseInt(lastAttemptOf(fields['upstream_status'], index + 1) || (fields['status'] ?? '')),
-    method: 'GET', // nginx changes the method, except for named locations
-  }));
+  return groupsMs.map((attemptsMs, index) => {
+    const status = parseInt(lastAttemptOf(fields['upstream_status'], index + 1) || (fields['status'] ?? ''));
+    return {
+      arrivalMs: first.arrivalMs + first.totalMs + sum(groupsMs.slice(0, index).flat()),
+      stampMs: first.stampMs,
+      totalMs: sum(attemptsMs),
+      waitMs: sum(attemptsMs.slice(0, -1)),
+      server: lastAttemptOf(addresses, index + 1),
+      status,
+      method: 'GET', // nginx changes the method, except for named locations
+      ...usualDetailsOf(status),
+    };
+  });
 }
 
 /** @returns undefined unless the fields have a time and a duration @throws Error */
@@ -74,7 +89,7 @@ export function fieldFormat(
   names: string[],
   given: readonly string[],
   fieldsOf = jsonFieldsOf,
-  detailsOf?: (fields: Fields) => Partial<LogEntry>,
+  detailsOf: DetailsOf = usualDetailsOf,
 ): LogFormat | undefined {
   const known = nginxColumns.map((all) => all.find((each) => names.includes(each.split(/[=:]/)[1] ?? '')));
   const isNginx = known[0] !== undefined && !given.some((each) => /^(arrival|size)=/.test(each));
@@ -95,7 +110,9 @@ export function fieldFormat(
     const status = parseInt(lastAttemptOf(firstStatus ?? fields[statusName ?? '']));
     const [durations, address] = [attemptsOf(cell(size)), server && lastAttemptOf(cell(server))];
     if (cell(time) === '' || (cell(size) === '' && (!status || address))) return undefined;
-    if (durations.join('') === '' || (address === '' && !(status >= 500))) return 'local';
+    const details = detailsOf(status, fields);
+    if (details === 'local' || durations.join('') === '' || (address === '' && !(status >= 500)))
+      return 'local';
     const stampMs = dateOf(cell(time))?.ms ?? millisecondsOf(line, cell(time), time, '.');
     if (stampMs > 1e13) throw new Error(`line ${line}: the time is centuries away, so its unit is wrong`);
     const msOf = (each: string): number =>
@@ -124,7 +141,7 @@ export function fieldFormat(
       waitMs: totalMs - (attemptsMs.at(-1) ?? 0) + (hasBoth ? connectMs : 0),
       method: fields[methodName]?.split(' ', 1)[0] ?? 'GET',
       path: fields[pathName] ?? fields['request']?.split(' ', 2)[1],
-      ...detailsOf?.(fields),
+      ...details,
     };
     if (!isRedirected) return entry;
     return { ...entry, redirects: redirectsOf(entry, fields, server ? cell(server) : '', laterGroupsMs) };

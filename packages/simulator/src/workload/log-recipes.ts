@@ -1,7 +1,8 @@
 // The logs that `--log-format` knows by name. The fields of a text log get the names that its proxy uses in JSON.
 import { wishesOf } from './csv-columns.ts';
-import { type Fields, fieldFormat, jsonFieldsOf, noDuration, rejectJsonArray } from './field-log.ts';
-import { type LogEntry, type LogFormat, logsPage } from './recording.ts';
+import { clientClosedRequest, fieldFormat, jsonFieldsOf, noDuration, rejectJsonArray } from './field-log.ts';
+import type { DetailsOf, Fields } from './field-log.ts';
+import { type LogFormat, logsPage } from './recording.ts';
 
 interface Recipe {
   /** The value of `--log-format`. */
@@ -14,9 +15,11 @@ interface Recipe {
   /** As for `--column`. */
   readonly columns: readonly string[];
   readonly fieldsOf: (text: string) => Fields;
-  /** What only this proxy's fields tell about a request. */
-  readonly detailsOf?: (fields: Fields) => Partial<LogEntry>;
+  /** Required, because proxies give the same status different meanings. */
+  readonly detailsOf: DetailsOf;
 }
+
+const clientLeft = { outcome: 'client-left' } as const;
 
 const spaced = (...parts: RegExp[]): RegExp => new RegExp(parts.map(({ source }) => source).join(' '));
 
@@ -45,6 +48,20 @@ const albLine = spaced(
   /"[^"]*"(?: "[^"]*" "[^"]*" \S+ (?<request_creation_time>\S+Z))?/,
 );
 
+function envoyFieldsOf(text: string): Fields {
+  const fields: Fields = (envoyLine.exec(text) ?? istioLine.exec(text))?.groups ?? jsonFieldsOf(text);
+  if (/"method" ?: ?null/.test(text)) fields['method'] ??= '-'; // the text formats' mark for a missing value
+  return fields;
+}
+
+/** Envoy writes 0 if no response has begun. Its TCP proxy, which Istio logs into the same file, has neither a status nor a method. */
+const envoyDetailsOf: DetailsOf = (status, fields) => {
+  if (status === 0 && fields['method'] === '-') return { idleKind: 'TCP connections' };
+  if (status === 0 || status === clientClosedRequest) return clientLeft;
+  const serverMs = parseInt(fields['upstream_service_time'] ?? '');
+  return serverMs >= 0 ? { serverMs: serverMs + envoyRoundingMs } : {};
+};
+
 function albFieldsOf(text: string): Fields {
   const fields: Fields = { ...albLine.exec(text)?.groups };
   // Without a duration, the end does not tell when a request arrived. A timeout is logged a minute later.
@@ -52,6 +69,15 @@ function albFieldsOf(text: string): Fields {
     fields['time'] = fields['request_creation_time'] ?? fields['time'];
   return fields;
 }
+
+const albClientClosed = 460;
+/** Without a target, other errors are ALB's own, such as 561 for a failed login and 500 for a failure of its firewall. */
+const albNoTargetStatuses = new Set([502, 503, 504]);
+
+const albDetailsOf: DetailsOf = (status, fields) => {
+  if (fields['target'] === '-' && !albNoTargetStatuses.has(status)) return 'local';
+  return [0, albClientClosed, clientClosedRequest].includes(status) ? clientLeft : {};
+};
 
 function caddyFieldsOf(text: string): Fields {
   const fields = jsonFieldsOf(text);
@@ -61,11 +87,29 @@ function caddyFieldsOf(text: string): Fields {
   return fields;
 }
 
+/**
+ * Caddy logs the last status that it has sent. If the client has left, that is 0 or an interim status such as 103; some versions write 499.
+ * Caddy 2.6 logs a WebSocket with 0 too, but with the response's Upgrade header.
+ */
+const caddyDetailsOf: DetailsOf = (status, fields) => {
+  if (status === 0 && fields['resp_headers.Upgrade.0'] !== undefined) return { idleKind: 'WebSockets' };
+  if (/^text\/event-stream/i.test(fields['resp_headers.Content-Type.0'] ?? ''))
+    return { idleKind: 'event streams' };
+  const isUnanswered = status < 200 && status !== 101;
+  return isUnanswered || status === clientClosedRequest ? clientLeft : {};
+};
+
 function traefikFieldsOf(text: string): Fields {
   const fields: Fields = traefikLine.exec(text)?.groups ?? jsonFieldsOf(text);
   fields['StartUTC'] ??= fields['StartLocal']; // dropping StartUTC is how Traefik is told to log local times
   return fields;
 }
+
+/** The 101 of an upgrade bypasses Traefik's record of the status, which stays 0. For a client that has left, it writes 499. */
+const traefikDetailsOf: DetailsOf = (status) => {
+  if (status === 0) return { idleKind: 'WebSockets' };
+  return status === clientClosedRequest ? clientLeft : {};
+};
 
 const recipes: readonly Recipe[] = [
   {
@@ -77,11 +121,8 @@ const recipes: readonly Recipe[] = [
     needs:
       'the default format of Envoy or Istio, or JSON with start_time, duration, upstream_host and response_code',
     columns: ['arrival=start_time', 'duration=duration:ms', 'server=upstream_host', 'status=response_code'],
-    fieldsOf: (text) => (envoyLine.exec(text) ?? istioLine.exec(text))?.groups ?? jsonFieldsOf(text),
-    detailsOf: (fields) => {
-      const serverMs = parseInt(fields['upstream_service_time'] ?? '');
-      return serverMs >= 0 ? { serverMs: serverMs + envoyRoundingMs } : {};
-    },
+    fieldsOf: envoyFieldsOf,
+    detailsOf: envoyDetailsOf,
   },
   {
     name: 'traefik',
@@ -91,6 +132,7 @@ const recipes: readonly Recipe[] = [
       'the fields StartUTC, Duration, ServiceAddr and DownstreamStatus, preferably from --accesslog.format=json',
     columns: ['arrival=StartUTC', 'duration=Duration:ns', 'server=ServiceAddr', 'status=DownstreamStatus'],
     fieldsOf: traefikFieldsOf,
+    detailsOf: traefikDetailsOf,
   },
   {
     name: 'caddy',
@@ -99,9 +141,7 @@ const recipes: readonly Recipe[] = [
     needs: '"format json" and, to name the servers, "log_append upstream {upstream_hostport}"',
     columns: ['end=ts:s', 'duration=duration:s', 'server=upstream', 'status=status'],
     fieldsOf: caddyFieldsOf,
-    detailsOf: (fields) => ({
-      isEventStream: /^text\/event-stream/i.test(fields['resp_headers.Content-Type.0'] ?? ''),
-    }),
+    detailsOf: caddyDetailsOf,
   },
   {
     name: 'alb',
@@ -110,6 +150,7 @@ const recipes: readonly Recipe[] = [
     needs: 'the lines as AWS writes them, with targets that are not Lambda functions',
     columns: ['end=time', 'duration=target_processing_time:s', 'server=target', 'status=elb_status_code'],
     fieldsOf: albFieldsOf,
+    detailsOf: albDetailsOf,
   },
 ];
 

@@ -42,6 +42,8 @@ export interface Recording {
   readonly warnings: readonly string[];
 }
 
+export type IdleKind = 'WebSockets' | 'event streams' | 'TCP connections';
+
 /** A request in a log, with the meanings of our proxy's fields. */
 export interface LogEntry {
   readonly arrivalMs: number;
@@ -54,10 +56,12 @@ export interface LogEntry {
   readonly service?: string | undefined;
   /** The request's path or URL. */
   readonly path?: string | undefined;
-  readonly isEventStream?: boolean;
+  /** Set for a connection that mostly waits, so that its duration is not work. A replay leaves it out. */
+  readonly idleKind?: IdleKind | undefined;
   /** Set if nginx redirected the request internally: the later upstream requests, as far as the log has their times. */
   readonly redirects?: readonly LogEntry[] | undefined;
   readonly mode?: string;
+  /** As in our proxy's log, such as `failed` or `client-left`. Default: `ok`. */
   readonly outcome?: string | undefined;
   readonly server?: string | undefined;
   readonly method?: string;
