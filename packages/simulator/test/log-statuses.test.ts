@@ -67,10 +67,10 @@ test("Envoy's JSON has null as the method of a TCP connection, but a format may 
   expect(fateOf(first, line({ response_code: 0 }), 'envoy')).toBe('failed');
 });
 
-test('Caddy 2.6 logs a WebSocket with 0 and an Upgrade header', () => {
+test('Caddy 2.6 logs a WebSocket with 0, an Upgrade header and no server', () => {
   const line = (fields: object): string =>
     JSON.stringify({ ts: 1772359200.5, duration: 1, upstream: server, ...fields });
-  const socket = line({ status: 0, resp_headers: { Upgrade: ['websocket'] } });
+  const socket = line({ status: 0, upstream: undefined, resp_headers: { Upgrade: ['websocket'] } });
   expect(fateOf(line({ status: 200 }), socket, 'caddy')).toBe('WebSockets');
 });
 

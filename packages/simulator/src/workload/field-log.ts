@@ -111,8 +111,9 @@ export function fieldFormat(
     const [durations, address] = [attemptsOf(cell(size)), server && lastAttemptOf(cell(server))];
     if (cell(time) === '' || (cell(size) === '' && (!status || address))) return undefined;
     const details = detailsOf(status, fields);
-    if (details === 'local' || durations.join('') === '' || (address === '' && !(status >= 500)))
-      return 'local';
+    const isProxysOwn = address === '' && !(status >= 500);
+    if (details === 'local' || durations.join('') === '') return 'local';
+    if (isProxysOwn && details.idleKind === undefined) return 'local';
     const stampMs = dateOf(cell(time))?.ms ?? millisecondsOf(line, cell(time), time, '.');
     if (stampMs > 1e13) throw new Error(`line ${line}: the time is centuries away, so its unit is wrong`);
     const msOf = (each: string): number =>
