@@ -1,24 +1,12 @@
-import {
-  addressesOf,
-  defaultRegistrarLimits,
-  denialIn,
-  isLoopback,
-  isWildcard,
-  policyFailureIn,
-  shareAddress,
-} from '@rserpool/core';
-import type { Place, PoolElementState } from '@rserpool/core';
-import { CauseCode, decodeTransports, poolHandle, printable, textFromBytes } from '@rserpool/wire';
-import type { ErrorCause, IpAddress, MessageTransport, Transport } from '@rserpool/wire';
+import { isLoopback, isWildcard } from '@rserpool/core';
+import type { Place } from '@rserpool/core';
+import type { IpAddress, MessageTransport, Transport } from '@rserpool/wire';
 import { poolRulesOf } from '../compatibility/pool-rules.ts';
 import type { SwitchOptions } from '../compatibility/switch.ts';
 import { addressText, lookUpHost, parseAddress } from '../network/address.ts';
 import { everywhereFor, staysHere } from '../network/announcements.ts';
 import type { ClientOptions } from '../options/client-options.ts';
 import type { Network } from '../network/network.ts';
-import { ErrorCode } from '../rserpool-error.ts';
-import type { Obstacle } from '../waiting.ts';
-import { denied } from '../waiting.ts';
 import type { Given } from '../options/check-options.ts';
 import { fixedPort } from '../options/environment.ts';
 import type { PoolElementOptions } from './pool-element-options.ts';
@@ -137,91 +125,4 @@ export function userAddressText(transport: Transport, network: Network): string 
   if (transport.protocol === 'tcp' && transport.use === 'data') return `tcp://${addressText(transport)}`;
   if (transport.protocol === 'sctp' || transport.protocol === 'tcp') return network.addressOf(transport);
   return transport.protocol === 'udp' ? `udp://${addressText(transport)}` : '';
-}
-
-/** Explains the causes that users can do something about. The registrar's log has the others. */
-const explanations: Readonly<Partial<Record<number, string>>> = {
-  [CauseCode.inconsistentPolicy]:
-    'the pool has another policy, and all servers of a pool must name the same policy',
-  [CauseCode.nonUniquePoolElementId]:
-    'another server of the pool has this elementId; choose a unique one, or omit the option for a random one',
-};
-
-/** Says why a registrar refuses a registration. */
-export function refusal(causes: readonly ErrorCause[], state: PoolElementState, pool: string): Obstacle {
-  const denial = denialIn(causes);
-  if (denial !== undefined) return denied(denial);
-  const texts = causes.map(({ code, data }) => {
-    const failure = policyFailureIn([{ code, data }]);
-    if (failure !== undefined) return failure;
-    const name = Object.entries(CauseCode).find(([, value]) => value === code)?.[0];
-    const text = name ?? `cause 0x${code.toString(16)}`;
-    const explanation =
-      code === CauseCode.invalidValues
-        ? (aboutName(pool) ?? aboutPolicy(state, data) ?? aboutAddresses(state, data))
-        : (limitIn(code, data) ?? explanations[code]);
-    return explanation === undefined ? text : `${explanation} (${text})`;
-  });
-  return {
-    code: ErrorCode.registrationRejected,
-    event: 'the registrar refused',
-    text: texts.join(', ') || 'no cause given',
-  };
-}
-
-/** Our registrars say which of their limits a registration exceeds. */
-function limitIn(code: number, data: Uint8Array): string | undefined {
-  const text = code === CauseCode.lackOfResources && data.length > 0 ? textFromBytes(data) : undefined;
-  return text && `the registrar has reached one of its limits: ${printable(text.slice(0, 300))}`;
-}
-
-/** @param data of the error cause: the rejected parameter */
-function aboutPolicy({ policy }: PoolElementState, data: Uint8Array): string | undefined {
-  if (policy.name !== 'other' || decodeTransports(data).length > 0) return undefined;
-  return (
-    `the registrar lacks the custom policy 0x${policy.type.toString(16)}, or its copy does not accept this server's report; ` +
-    "give every registrar the same file and parameters, with --policy-module or the option 'policies'"
-  );
-}
-
-function aboutName(pool: string): string | undefined {
-  const { maxPoolHandleBytes } = defaultRegistrarLimits;
-  const { length } = poolHandle(pool);
-  if (length <= maxPoolHandleBytes) return undefined;
-  return `the pool's name has ${length} bytes, and a registrar takes ${maxPoolHandleBytes} by default; shorten the name, or raise the limit maxPoolHandleBytes`;
-}
-
-/**
- * A registrar accepts only addresses that the element's own association uses (RFC 5352 section 2.2.1).
- * @param data of the error cause: the refused transport, and since release 0.3 the one that the registrar saw
- */
-function aboutAddresses(
-  { home, homeReachedFrom, userTransport }: PoolElementState,
-  data: Uint8Array,
-): string | undefined {
-  if (home === undefined || homeReachedFrom === undefined) return undefined;
-  const registered = addressesOf(userTransport);
-  const own = homeReachedFrom.addresses;
-  const [, source] = decodeTransports(data);
-  const seen = source === undefined ? own : addressesOf(source);
-  const isTranslated = !shareAddress(seen, own) || shareAddress(own, registered);
-  const hasSessions = 'use' in userTransport && userTransport.use === 'data-control';
-  const everywhere = own[0]?.includes(':') === true ? '[::]' : '0.0.0.0';
-  const from = isTranslated && source === undefined ? 'another address' : seen.join(', ');
-  const remedy = !hasSessions
-    ? `name one of these in the option 'service', or no host`
-    : !isTranslated
-      ? `leave out the option 'listen', or set it to '${everywhere}:0'`
-      : source !== undefined && seen.every(isLoopback)
-        ? 'let the connection bypass the proxy or sidecar'
-        : `if addresses are translated between the two, set 'advertise.users' to where clients reach this server`;
-  // A server that merely listens at the wrong address should not be told to weaken the registrar.
-  const otherwise =
-    hasSessions && !isTranslated
-      ? ''
-      : ", or let the registrar take other addresses: the role 'advertise' in its access file, or --no-check-addresses";
-  return (
-    `the server wants clients to connect to ${registered.join(', ')}, but reaches the registrar at ` +
-    `${addressText(home)} from ${from}, and a registrar takes only addresses that it sees; ${remedy}${otherwise}`
-  );
 }

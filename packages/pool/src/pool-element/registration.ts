@@ -7,7 +7,7 @@ import type { Given } from '../options/check-options.ts';
 import { networkOptionsOf } from '../options/client-options.ts';
 import { startElementAgent } from './element-agent.ts';
 import type { AgentObserver, AgentOptions, ElementAgent } from './element-agent.ts';
-import { refusal } from './element-addresses.ts';
+import { refusal } from './rejection-reasons.ts';
 import { fixedPort } from '../options/environment.ts';
 import { protocolOf } from '../network/network.ts';
 import type { Network } from '../network/network.ts';
