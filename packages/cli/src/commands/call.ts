@@ -1,12 +1,10 @@
-import { CallError, connect } from 'rserpool';
+import { CallError } from 'rserpool';
+import { callByName, clientOf, sessionOf } from 'rserpool/internal';
 import { CommandError, ExitCode } from '../exit-code.ts';
 import { defineCommand } from '../program/define-command.ts';
 import { duration, withDefault } from '../settings/setting.ts';
 import { clientOptions, clientSettings } from '../settings/shared-settings.ts';
 import { clientPolicySettings, loadPolicies } from '../settings/policy-settings.ts';
-
-/** A class with whatever methods the pool has. */
-type AnyClass = new () => Readonly<Record<string, (input?: unknown) => AsyncIterable<unknown>>>;
 
 /** `rserpool call`: for pools whose servers use `serve` of the library. */
 export const callCommand = defineCommand({
@@ -33,25 +31,34 @@ export const callCommand = defineCommand({
     ],
     [`call logs tail '{"file":"syslog"}' | head`, 'print each item of a stream as a line'],
   ],
+  notes: [
+    'A failed call exits with 1, also if no registrar answers, the pool is unknown, or',
+    'no server can be reached. The call keeps trying until --timeout, and says why.',
+  ],
   async run({ output, log, interruption }, values, [pool = '', method = '', input]) {
-    const timeout = new AbortController();
-    const timer = setTimeout(() => timeout.abort(), values.timeout);
-    const signal = AbortSignal.any([interruption.signal, output.closed, timeout.signal]);
     const policies = await loadPolicies(values);
-    const service = connect<AnyClass>(pool, { log, policies, ...clientOptions(values, 'connects') });
+    const client = clientOf(pool, { log, policies, ...clientOptions(values, 'connects') });
+    const target = sessionOf(client.pool, client.around, undefined);
+    // The library's timeouts do not fit: the default one spares streams, and an explicit one also ends them after the first item.
+    const timeout = new AbortController();
+    const timer = setTimeout(() => {
+      const obstacle = client.pool.obstacleOf({ obstacle: target.session?.obstacle });
+      timeout.abort(new Error(`no answer after ${values.timeout} ms: ${obstacle}`));
+    }, values.timeout);
+    const signal = AbortSignal.any([interruption.signal, output.closed, timeout.signal]);
     try {
-      for await (const item of service.session()[method]?.(inputOf(input), { signal }) ?? []) {
+      for await (const item of callByName(target, method, inputOf(input), { signal })) {
         clearTimeout(timer);
         output.json(item);
       }
     } catch (thrown) {
       if (output.closed.aborted) return ExitCode.ok;
       if (!(thrown instanceof CallError) || interruption.signal.aborted) throw thrown;
-      const text = timeout.signal.aborted ? `no answer after ${values.timeout} ms` : thrown.message;
-      throw new CommandError(ExitCode.failure, `${pool}.${method}: ${text}`, { cause: thrown });
+      const { message } = timeout.signal.aborted ? (timeout.signal.reason as Error) : thrown;
+      throw new CommandError(ExitCode.failure, `${pool}.${method}: ${message}`, { cause: thrown });
     } finally {
       clearTimeout(timer);
-      await service.close();
+      await client.pool.close();
     }
     return ExitCode.ok;
   },

@@ -52,7 +52,9 @@ const settingsText = [
   'as the help of each option says.',
 ];
 
+const exitCodeNotes = ['"rserpool call" exits with 1 instead of 3, 4 or 5. Its message has the reason.'];
+
 function exitCodeText(): string {
   const rows = exitCodeMeanings.map(([code, meaning]) => `  ${String(code).padEnd(4)} ${meaning}`);
-  return ['', ...settingsText, '', 'Exit codes:', ...rows].join('\n');
+  return ['', ...settingsText, '', 'Exit codes:', ...rows, '', ...exitCodeNotes].join('\n');
 }
