@@ -47,12 +47,12 @@ jobs:
       - name: Keep downloaded Debian packages, which the image would delete
         run: rm -f /etc/apt/apt.conf.d/docker-clean
       - name: Cache Debian's packages
-        uses: actions/cache@v4
+        uses: actions/cache@v5
         with:
           path: /var/cache/apt/archives/*.deb
           key: debian-12-${{ hashFiles('.ci/packages/*.txt') }}
       - name: Cache npm's packages, the built releases and the tools' results
-        uses: actions/cache@v4
+        uses: actions/cache@v5
         with:
           path: |
             ~/.npm

@@ -26,7 +26,7 @@ jobs:
         run: echo '::error::npm accepts provenance only from a public repository.' && exit 1
       - run: npm ci --ignore-scripts --no-audit --no-fund
       - run: npm run pack
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
           name: tarballs
           path: dist/npm/*.tgz
@@ -53,7 +53,7 @@ jobs:
     permissions:
       id-token: write # for provenance and trusted publishing
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: tarballs
       - uses: actions/setup-node@v5
