@@ -7,10 +7,11 @@ import { isDeepStrictEqual } from 'node:util';
 import { until } from '@rserpool/testkit/until';
 import { bookings } from '../../examples/chat/demo/restaurants.ts';
 import { startSite } from '../../examples/chat/demo/site.ts';
-import { limitMs, startChromium } from './chromium.ts';
+import { openRecordedTab, pressBackUntilReload, untilCacheable } from './back-button.ts';
+import { limitMs, startBrowser } from './browsers.ts';
 import { type Completion, nextCompletion, providerUrl } from './scripted-provider.ts';
 
-const context = await startChromium();
+const context = await startBrowser('chromium');
 for (const command of [
   'npm ci --prefix examples/chat --prefer-offline --ignore-scripts --no-audit --no-fund --loglevel=error',
   'node node_modules/typescript-native/bin/tsc -p examples/chat',
@@ -269,5 +270,16 @@ assert.deepEqual((await read()).slice(0, -1), [...before, 'done']);
 assert.match(shown.at(-1) ?? '', /T-101.*!$/s);
 assert.equal(bookings.size, 1);
 console.log('The mock model books once through a kill.');
+
+const tab = await openRecordedTab(context, page.url());
+await page.close();
+await tab.locator('[aria-busy=false] article p', { hasText: 'T-101' }).waitFor();
+await untilCacheable(tab);
+await tab.goto(new URL('style.css', tab.url()).href);
+await tab.evaluate('localStorage.clear()');
+const [restored, reloaded] = await pressBackUntilReload(tab);
+assert.deepEqual(restored, { persisted: true, text: '' });
+assert.doesNotMatch(reloaded.text, /Book a table for two.*T-101/s);
+console.log('Back does not show a conversation that has been cleared.');
 await context.browser()?.close();
 process.exit();

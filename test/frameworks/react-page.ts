@@ -1,12 +1,13 @@
-// Drives the page of docs/react.md in Chromium, and counts the charges and parcels at its providers.
+// Drives the page of docs/react.md in Chromium and Firefox, and counts the charges and parcels at its providers.
 // No clock decides: the payment provider holds its reply back until the event has happened.
 import assert from 'node:assert/strict';
 import { until } from '@rserpool/testkit/until';
 import type { Page } from 'playwright-core';
-import { limitMs, startChromium } from './chromium.ts';
+import { openRecordedTab, pressBackUntilReload, untilCacheable } from './back-button.ts';
+import { limitMs, repeatInEachBrowser, startBrowser } from './browsers.ts';
 import { build, deploy, payments, proxy, siteUrl, warehouse } from './react-site.ts';
 
-const context = await startChromium();
+const context = await startBrowser(repeatInEachBrowser());
 setTimeout(() => assert.fail('the scenario after the last printed one hangs'), limitMs);
 // React reports a hydration mismatch and other mistakes on the console.
 context.on('console', (message) => {
@@ -30,9 +31,9 @@ async function signIn(user: string): Promise<void> {
   await page.goto(siteUrl);
 }
 
-async function signOut(): Promise<void> {
-  await click('Sign out');
-  await page.waitForURL('**/login');
+async function signOut(tab = page): Promise<void> {
+  await click('Sign out', tab);
+  await tab.waitForURL('**/login');
 }
 
 async function openTab(): Promise<Page> {
@@ -46,6 +47,11 @@ async function startPayment(): Promise<void> {
   payments.isHolding = true;
   await click('Pay €8.50');
   await until(() => payments.orders.size === 1);
+}
+
+async function deployTeaPrice(cents: number): Promise<void> {
+  build((code) => code.replace('tea: 850', `tea: ${cents}`));
+  await deploy('a');
 }
 
 async function leaveDuringPayment(): Promise<void> {
@@ -73,13 +79,18 @@ async function scenario(name: string, parcels: 0 | 1, run: () => Promise<void>):
   console.log(`${name}: one charge, ${parcels === 1 ? 'one' : 'no'} parcel.`);
 }
 
-const viewCalls = new Set<string>();
-page.on('request', (request) => {
-  if (request.url().endsWith('/view')) viewCalls.add((request.postDataJSON() as { id: string }).id);
-});
+// Playwright cannot read a request's body in Firefox.
+await page.addInitScript(`{
+  const send = fetch;
+  globalThis.viewCalls = new Set();
+  globalThis.fetch = (url, request) => {
+    if (String(url).endsWith('/view')) viewCalls.add(JSON.parse(request.body).id);
+    return send(url, request);
+  };
+}`);
 await signIn('alice');
 await shows('Your cart is empty');
-await until(() => viewCalls.size === 2);
+await until(() => page.evaluate<boolean>('viewCalls.size === 2'));
 const html = await (await fetch(siteUrl, { headers: { cookie: 'user=alice' } })).text();
 assert.match(html, /<h1>Cart of .*alice<\/h1>.*One moment/);
 console.log('The server renders the page, and StrictMode runs its effect twice.');
@@ -122,6 +133,25 @@ await scenario('A card that is declined after a reload, then a valid one', 1, as
   await shows('Your card was declined');
   payments.status = 200;
   await click('Pay');
+});
+
+await scenario('A price that changes before the payment', 1, async () => {
+  await deployTeaPrice(900);
+  await click('Pay €8.50');
+  await shows('The price has changed');
+  await deployTeaPrice(850);
+  await click('Pay €9.00');
+  await shows('Pay €8.50');
+  assert.equal(payments.orders.size, 0);
+  await click('Pay €8.50');
+});
+
+await scenario('A price that changes during the payment', 1, async () => {
+  await leaveDuringPayment();
+  await deployTeaPrice(900);
+  await page.goto(siteUrl);
+  await shows('is on its way');
+  await deployTeaPrice(850);
 });
 
 for (const [code, loginStatus] of [['wrong-owner'], ['redirected', 302], ['http-401', 401]] as const) {
@@ -217,6 +247,48 @@ assert.equal(payments.orders.size, 1);
 await signIn('alice');
 await shows('Pay €8.50');
 console.log("The previous user's tab neither charges the next user nor gives the cart away.");
+
+// Each new cart has had one change, like the one that the old tab shows. The last also has the same price.
+await signOut();
+await signIn('alice');
+await click('Add tea');
+await shows('Pay €8.50');
+await oldTab.reload();
+await shows('Pay €8.50', oldTab);
+await signOut();
+await deployTeaPrice(1_200);
+await signIn('alice');
+await click('Add a cup');
+await shows('Pay €12.00');
+await click('Pay €8.50', oldTab);
+await shows('Your cart has changed', oldTab);
+await signOut();
+await signIn('alice');
+await click('Add tea');
+await shows('Pay €12.00');
+await click('Pay €12.00', oldTab);
+await shows('Your cart has changed', oldTab);
+assert.equal(payments.orders.size, 1);
+await oldTab.close();
+console.log('A tab from before a logout pays neither another price nor other items.');
+
+await page.goto(`${siteUrl}/elsewhere`);
+for (const persisted of [true, false]) {
+  await context.addCookies([{ name: 'user', value: 'alice', url: siteUrl }]);
+  const tab = await openRecordedTab(context, siteUrl);
+  await click('Add a cup', tab);
+  await shows('cup', tab);
+  if (persisted) await untilCacheable(tab);
+  else await tab.evaluate(`void navigator.locks.request('uncacheable', () => new Promise(() => {}))`);
+  await signOut(tab);
+  // A cached page is evicted when another page wants its lock.
+  if (!persisted) await tab.evaluate(`navigator.locks.request('uncacheable', () => {})`);
+  assert.deepEqual(await pressBackUntilReload(tab), [
+    { persisted, text: '' },
+    { persisted: false, text: 'Login' },
+  ]);
+  console.log(`After a logout, Back shows nothing from the ${persisted ? 'back/forward' : 'HTTP'} cache.`);
+}
 
 await context.browser()?.close();
 process.exit();

@@ -72,17 +72,20 @@ const entry = `
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-react-'));
+symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
 process.on('exit', () => rmSync(folder, { recursive: true }));
 let client = '';
 let app: App;
 let deploys = 0;
 
-/** Bundles React's development build, which runs effects twice and reports hydration errors. React is the chat example's. */
-export function build(): void {
+/**
+ * Bundles React's development build, which runs effects twice and reports hydration errors. React is the chat example's.
+ * @param edit changes the code of each file
+ */
+export function build(edit = (code: string): string => code): void {
   execSync('node scripts/install-if-missing.js examples/chat', { cwd: root, stdio: 'inherit' });
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
   const files = filesOn('react.md').set('services.js', services).set('entry.js', entry);
-  for (const [name, code] of files) writeFileSync(join(folder, name), code);
+  for (const [name, code] of files) writeFileSync(join(folder, name), edit(code));
   const nodePaths = [join(root, 'examples/chat/node_modules')];
   const options = { absWorkingDir: folder, nodePaths, bundle: true, jsx: 'automatic' } as const;
   client = buildSync({ ...options, entryPoints: ['client.jsx'], write: false }).outputFiles[0]?.text ?? '';

@@ -24,6 +24,13 @@ const conversations = connect<typeof Conversation>('/api/chat', { onReconnect, t
 const session = conversations.session({ storage: localStorage, name: 'chat' });
 const chat = chatOf(session);
 
+// Back can restore this page from the back/forward cache, with a conversation that has been cleared since.
+addEventListener('pageshow', ({ persisted }) => {
+  if (!persisted) return;
+  document.body.style.visibility = 'hidden';
+  location.reload();
+});
+
 function startNewChat() {
   clearSession(session);
   location.reload();

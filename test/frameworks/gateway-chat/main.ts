@@ -7,14 +7,14 @@ import { lacks, missingProgram } from '@rserpool/testkit/needs';
 import type { Page } from 'playwright-core';
 import type { ServerHook } from 'rserpool';
 import { checkBrowserRecipe } from '../browser-recipe.ts';
-import { limitMs, startChromium } from '../chromium.ts';
+import { limitMs, startBrowser } from '../browsers.ts';
 import { startSite } from './site.ts';
 
 const wordsPerAnswer = 40;
 /** Of an answer, these have arrived when the event comes. */
 const wordsBefore = 15;
 if (lacks(missingProgram('nginx'))) process.exit();
-const context = await startChromium();
+const context = await startBrowser('chromium');
 
 let awaited = 'the start';
 setTimeout(() => assert.fail(`still waiting for ${awaited}`), limitMs);
