@@ -18,8 +18,14 @@ export function jsonReply(status: number, value: unknown): Reply {
   return { status, headers: { 'content-type': 'application/json' }, body: JSON.stringify(value) };
 }
 
-export function errorReply(status: number, type: string, message: string, code?: string): Reply {
-  return jsonReply(status, { error: { type, message, code } });
+export function errorReply(
+  status: number,
+  type: string,
+  message: string,
+  code?: string,
+  param?: string,
+): Reply {
+  return jsonReply(status, { error: { type, message, code, param } });
 }
 
 export abstract class MockApi {
@@ -51,7 +57,7 @@ export abstract class MockApi {
     if (first === undefined) {
       this.keys.set(key, { request });
       const reply = await this.execute(route, body);
-      this.keys.set(key, { request, reply }); // errors, such as a decline, are replayed too
+      this.keys.set(key, { request, reply }); // errors are replayed too, even a 500
       return reply;
     }
     this.hooks.log('recognised a repeated key');

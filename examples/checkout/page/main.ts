@@ -1,13 +1,13 @@
 import { CallError, clearSession, connect, unfinished } from 'rserpool/browser';
 import type { Cart, CartView, Checkout } from '../server/cart.ts';
-import { type Sku, catalog, skus, totalCents } from '../server/catalog.ts';
+import type { Catalog, Sku } from '../server/catalog.ts';
 import type { OrderSummary } from '../server/orders.ts';
 
 const statusTexts = {
   placed: 'Placed. You can close this tab.',
   paid: 'Paid. Your parcel is being packed.',
   shipped: 'Shipped.',
-  declined: 'Your card was declined, and nothing was charged.',
+  declined: 'Your card was declined or is unusable. Nothing was charged.',
 };
 
 const byId = (id: string) => document.getElementById(id) as HTMLElement;
@@ -21,8 +21,8 @@ const carts = connect<typeof Cart>('/api/carts', {
 });
 // In localStorage, the cart and an unfinished checkout outlive the tab.
 const cart = carts.session({ storage: localStorage, name: 'cart' });
-/** The JSON of the view on screen. An unchanged view is not rendered again, so buttons keep their focus. */
-let renderedView = '';
+/** The view on screen. Its unchanged parts are not rendered again, so buttons keep their focus. */
+let shown: CartView | undefined;
 
 async function checkOut(checkout: Checkout): Promise<void> {
   try {
@@ -60,17 +60,24 @@ async function runAndRender(action: () => Promise<void>, output = byId('error'))
 }
 
 function render(view: CartView): void {
-  if (JSON.stringify(view) === renderedView) return;
-  renderedView = JSON.stringify(view);
-  payButton.onclick = () =>
-    runAndRender(() => checkOut({ revision: view.revision, paymentMethod: card.value }));
-  payButton.disabled = view.items.length === 0;
-  byId('cart').textContent = view.items.length === 0 ? 'Empty' : describe(view.items);
-  byId('orders').replaceChildren(...view.orders.map(orderRow));
+  const { catalog, items, cents, revision, orders } = view;
+  const hasChanged = (part: keyof CartView) => JSON.stringify(view[part]) !== JSON.stringify(shown?.[part]);
+  if (hasChanged('catalog')) byId('products').replaceChildren(...productButtons(catalog));
+  if (hasChanged('orders'))
+    byId('orders').replaceChildren(...orders.map((order) => orderRow(catalog, order)));
+  byId('cart').textContent = items.length === 0 ? 'Empty' : describe(catalog, items, cents);
+  payButton.onclick = () => runAndRender(() => checkOut({ revision, cents, paymentMethod: card.value }));
+  payButton.disabled = items.length === 0;
+  shown = view;
 }
 
-function orderRow({ items, cents, status, needs_attention }: OrderSummary): HTMLElement {
-  const row = element('li', describe(items, cents));
+function productButtons(catalog: Catalog): HTMLElement[] {
+  const skus = Object.keys(catalog) as Sku[];
+  return skus.map((sku) => addButton(`+ ${describe(catalog, [sku], catalog[sku].cents)}`, [sku]));
+}
+
+function orderRow(catalog: Catalog, { items, cents, status, needs_attention }: OrderSummary): HTMLElement {
+  const row = element('li', describe(catalog, items, cents));
   row.append(
     element('strong', needs_attention ? 'Delayed. Please do not order again.' : statusTexts[status]),
   );
@@ -88,7 +95,7 @@ function element(tag: string, textContent: string): HTMLElement {
   return Object.assign(document.createElement(tag), { textContent });
 }
 
-function describe(items: Sku[], cents = totalCents(items)): string {
+function describe(catalog: Catalog, items: Sku[], cents: number): string {
   return `${items.map((sku) => catalog[sku].name).join(', ')} · €${(cents / 100).toFixed(2)}`;
 }
 
@@ -97,5 +104,11 @@ async function poll(): Promise<void> {
   setTimeout(poll, 500);
 }
 
-byId('products').append(...skus.map((sku) => addButton(`+ ${describe([sku])}`, [sku])));
+// Back can restore this page from the back/forward cache, with a cart that has been cleared since.
+addEventListener('pageshow', ({ persisted }) => {
+  if (!persisted) return;
+  document.body.style.visibility = 'hidden';
+  location.reload();
+});
+
 await poll();

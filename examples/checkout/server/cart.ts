@@ -1,40 +1,54 @@
 // The cart and its route. The browser holds the cart, encrypted with RSERPOOL_KEY. Only orders are in the database.
 import { type Call, CallError, handler } from 'rserpool/handler';
 import { z } from 'zod';
-import { type Sku, skus } from './catalog.ts';
+import { type Catalog, type Sku, catalog, skus, totalCents } from './catalog.ts';
 import { type OrderSummary, listOrders, orderRetentionMs, placeOrder } from './orders.ts';
 
-const checkout = z.object({ revision: z.int(), paymentMethod: z.string().regex(/^pm_\w{1,250}$/) });
+/** `revision` and `cents` are those of the view that the customer saw. */
+const checkout = z.object({
+  revision: z.uuid(),
+  cents: z.int(),
+  paymentMethod: z.string().regex(/^pm_\w{1,250}$/),
+});
 export type Checkout = z.infer<typeof checkout>;
 
 export interface CartView {
+  catalog: Catalog;
   items: Sku[];
-  revision: number;
+  cents: number;
+  revision: string;
   orders: OrderSummary[];
 }
 
 export class Cart {
   items: Sku[] = [];
-  /** Counts additions. A checkout names the revision that the customer saw, so it never buys items added later. */
-  revision = 0;
+  /** Identifies these items. It is random, because a counter would start again when the session is replaced. */
+  revision = '';
   /** The customer's latest orders, newest first. */
   orderIds: string[] = [];
 
   add(items: Sku[]): void {
     this.items.push(...items);
-    this.revision++;
+    this.revision = crypto.randomUUID();
   }
 
   async view(): Promise<CartView> {
-    return { items: this.items, revision: this.revision, orders: await listOrders(this.orderIds) };
+    const { items, revision } = this;
+    return { catalog, items, cents: totalCents(items), revision, orders: await listOrders(this.orderIds) };
   }
 
   /** Hands the order to the job queue, which charges and ships it even if the customer leaves. */
-  async checkOut({ revision, paymentMethod }: Checkout, call: Call): Promise<void> {
+  async checkOut({ revision, cents, paymentMethod }: Checkout, call: Call): Promise<void> {
     if (this.items.length === 0) throw new CallError('empty-cart', 'Your cart is empty.');
     if (revision !== this.revision)
       throw new CallError('cart-changed', 'Your cart has changed. Check it, and pay again.');
-    const orderId = await call.step('place order', ({ key }) => placeOrder(key, this.items, paymentMethod), {
+    // The price is read in a step, so that a deploy cannot make a resumed checkout reject an order that is already placed.
+    const currentCents = await call.step('quote', () => totalCents(this.items));
+    if (cents !== currentCents)
+      throw new CallError('cart-changed', 'The price has changed. Check it, and pay again.');
+
+    const order = { items: this.items, cents, paymentMethod };
+    const orderId = await call.step('place order', ({ key }) => placeOrder(key, order), {
       retries: 3,
       timeoutMs: 5_000,
       keyTtlMs: orderRetentionMs,

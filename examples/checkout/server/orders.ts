@@ -1,5 +1,5 @@
 // The handover from a step to the job queue.
-import { type Sku, totalCents } from './catalog.ts';
+import type { Sku } from './catalog.ts';
 import { type OrderJob, boss, inTransaction, orderQueue, pool, queryOne } from './database.ts';
 
 export interface Order {
@@ -14,6 +14,12 @@ export interface Order {
   needs_attention: boolean;
 }
 
+interface NewOrder {
+  items: Sku[];
+  cents: number;
+  paymentMethod: string;
+}
+
 export type OrderSummary = Omit<Order, 'payment_method' | 'payment_intent'>;
 
 /** Keep an order's row at least this long, because only the row recognises a repeated step. */
@@ -24,12 +30,12 @@ export const orderRetentionMs = 365 * 24 * 60 * 60_000;
  *
  * The unique column `step_key` deduplicates. A job id would do so only until pg-boss deletes the finished job.
  */
-export function placeOrder(stepKey: string, items: Sku[], paymentMethod: string): Promise<string> {
+export function placeOrder(stepKey: string, { items, cents, paymentMethod }: NewOrder): Promise<string> {
   return inTransaction(async (client) => {
     const inserted = await client.query(
       `INSERT INTO checkout_orders (step_key, items, cents, payment_method) VALUES ($1, $2, $3, $4)
        ON CONFLICT (step_key) DO NOTHING`,
-      [stepKey, items, totalCents(items), paymentMethod],
+      [stepKey, items, cents, paymentMethod],
     );
     const { id } = await queryOne<Order>(client, 'SELECT * FROM checkout_orders WHERE step_key = $1', [
       stepKey,
