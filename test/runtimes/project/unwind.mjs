@@ -1,7 +1,10 @@
 // A discarded run leaves unhandled rejections behind. The process must survive those, and must still end at an unrelated one.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { connect } from 'rserpool/browser';
-import { handler } from 'rserpool/handler';
+
+const [entry] = process.argv.slice(2);
+const { connect } = await import(`${entry}/browser`);
+const { handler } = await import(`${entry}/handler`);
+const flags = entry === 'rserpool' ? { unwind: true } : {};
 
 async function checkOut(_, call) {
   const fail = async (name) => await call.step(name, () => Promise.reject(new Error('status 503')));
@@ -17,13 +20,13 @@ async function checkOut(_, call) {
 
 const route = handler(
   { checkOut },
-  { pool: 'shop', key: '5e'.repeat(32), methods: ['checkOut'], unwind: true, log() {} },
+  { pool: 'shop', key: '5e'.repeat(32), methods: ['checkOut'], owner: () => 'ada', log() {}, ...flags },
 );
 const shop = connect('http://localhost/api', {
   timeoutMs: 60_000,
   fetch: (url, init) => route(new Request(url, init)),
 });
-const code = await shop.checkOut().catch((error) => error.code);
+const code = await shop.checkOut(undefined, { key: 'order-7' }).catch((error) => error.code);
 await sleep(100);
 console.log(`survived ${code}`);
 setTimeout(() => void Promise.reject(new Error('unrelated')), 1);
