@@ -53,7 +53,7 @@ await once(server, 'listening');
 export const siteUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 
 const services = `
-  import { CallError } from 'rserpool';
+  import { CallError } from 'rserpool/rpc';
   const post = (path) => async (order, key) => {
     const request = { method: 'POST', headers: { 'idempotency-key': key }, body: JSON.stringify(order) };
     const { status } = await fetch('${siteUrl}' + path, request);
@@ -64,7 +64,7 @@ const services = `
   export const ship = post('/ship');
   export const userOf = (cookie = '') => /user=(\\w+)/.exec(cookie)?.[1];`;
 const entry = `
-  import { nodeListener } from 'rserpool/handler';
+  import { nodeListener } from 'rserpool/rpc/handler';
   import { carts } from './carts.js';
   export const api = nodeListener(carts);
   export { renderPage } from './render.jsx';

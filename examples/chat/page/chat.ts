@@ -2,7 +2,7 @@
 import { Chat } from '@ai-sdk/react';
 import { convertAsyncIteratorToReadableStream as streamOf } from '@ai-sdk/provider-utils';
 import type { UIMessage, UIMessageChunk } from 'ai';
-import { type Closable, type Methods, unfinished } from 'rserpool/browser';
+import { type Closable, type Methods, unfinished } from 'rserpool/rpc/browser';
 import type { Conversation } from '../server/route.ts';
 
 export function chatOf(session: Methods<Conversation> & Closable): Chat<UIMessage> {

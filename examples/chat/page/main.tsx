@@ -2,7 +2,7 @@
 import { useChat } from '@ai-sdk/react';
 import { StrictMode, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
-import { CallError, clearSession, connect } from 'rserpool/browser';
+import { CallError, clearSession, connect } from 'rserpool/rpc/browser';
 import { Panel } from '../demo/panel.tsx';
 import type { Conversation } from '../server/route.ts';
 import { chatOf } from './chat.ts';
@@ -20,7 +20,7 @@ function onReconnect(isNow: boolean) {
 
 // The page says that it is reconnecting, so it can wait for as long as the server is away.
 const conversations = connect<typeof Conversation>('/api/chat', { onReconnect, timeoutMs: Infinity });
-// All tabs share localStorage. A duplicated tab would get a copy of sessionStorage, and could book again.
+// All tabs share localStorage.
 const session = conversations.session({ storage: localStorage, name: 'chat' });
 const chat = chatOf(session);
 

@@ -1,7 +1,7 @@
 // What the agent is: its model, its instructions and its tools.
 import { openai } from '@ai-sdk/openai';
 import { tool } from 'ai';
-import type { Step } from 'rserpool';
+import type { Step } from 'rserpool/rpc';
 import { z } from 'zod';
 import { mockModel } from '../demo/mock-model.ts';
 

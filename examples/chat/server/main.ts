@@ -1,6 +1,6 @@
 // One instance of the server. It needs no graceful shutdown, because pages take their turns to the next instance.
 import { createServer } from 'node:http';
-import { nodeListener } from 'rserpool/handler';
+import { nodeListener } from 'rserpool/rpc/handler';
 import { route } from './route.ts';
 
 const server = createServer(nodeListener(route));

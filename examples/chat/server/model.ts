@@ -1,7 +1,7 @@
 // One request to the model, as the source of a stream step.
 import { RetryError, convertToModelMessages, streamText, toUIMessageStream } from 'ai';
 import type { FinishReason, UIMessage, UIMessageChunk } from 'ai';
-import { CallError, type StreamStep } from 'rserpool';
+import { CallError, type StreamStep } from 'rserpool/rpc';
 import { agent, maxRestarts } from './agent.ts';
 
 /**

@@ -1,7 +1,7 @@
 // The chat's route. It stores nothing: each page holds its own conversation, encrypted with RSERPOOL_KEY.
 import type { UIMessage, UIMessageChunk } from 'ai';
-import type { Call } from 'rserpool';
-import { handler } from 'rserpool/handler';
+import type { Call } from 'rserpool/rpc';
+import { handler } from 'rserpool/rpc/handler';
 import { z } from 'zod';
 import { turn } from './turn.ts';
 
@@ -29,7 +29,6 @@ const text = z.object({ type: z.literal('text'), text: z.string().max(4_000) });
 const userMessage = z.object({ id: z.string(), role: z.literal('user'), parts: z.tuple([text]) });
 
 export const route = handler(Conversation, {
-  unwind: true,
   pool: 'chats',
   methods: ['history', 'keep', 'answer'],
   inputs: { keep: userMessage, answer: userMessage },

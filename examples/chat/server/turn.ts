@@ -1,7 +1,7 @@
 // The server's glue: the AI SDK's loop of model and tools, with a step for each request to either.
 import { createUIMessageStream, generateId, readUIMessageStream } from 'ai';
 import type { UIMessage, UIMessageChunk } from 'ai';
-import { type Call, CallError } from 'rserpool';
+import { type Call, CallError } from 'rserpool/rpc';
 import { maxRounds, runTool } from './agent.ts';
 import { askModel } from './model.ts';
 

@@ -1,4 +1,4 @@
-import { CallError, clearSession, connect, unfinished } from 'rserpool/browser';
+import { CallError, clearSession, connect, unfinished } from 'rserpool/rpc/browser';
 import type { Cart, CartView, Checkout } from '../server/cart.ts';
 import type { Catalog, Sku } from '../server/catalog.ts';
 import type { OrderSummary } from '../server/orders.ts';

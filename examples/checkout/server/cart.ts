@@ -1,5 +1,5 @@
 // The cart and its route. The browser holds the cart, encrypted with RSERPOOL_KEY. Only orders are in the database.
-import { type Call, CallError, handler } from 'rserpool/handler';
+import { type Call, CallError, handler } from 'rserpool/rpc/handler';
 import { z } from 'zod';
 import { type Catalog, type Sku, catalog, skus, totalCents } from './catalog.ts';
 import { type OrderSummary, listOrders, orderRetentionMs, placeOrder } from './orders.ts';
@@ -62,6 +62,4 @@ export const route = handler(Cart, {
   pool: 'carts',
   methods: ['add', 'view', 'checkOut'],
   inputs: { add: z.array(z.enum(skus)), checkOut: checkout },
-  // The steps of an interrupted run reject, so a `finally` around them can release what it holds.
-  unwind: true,
 });

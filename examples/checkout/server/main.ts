@@ -1,6 +1,6 @@
 // One instance of the server: the cart's route and a queue worker. The worker could also run in its own process.
 import { createServer } from 'node:http';
-import { nodeListener } from 'rserpool/handler';
+import { nodeListener } from 'rserpool/rpc/handler';
 import { route } from './cart.ts';
 import { prepareDatabase } from './database.ts';
 import { startWorker } from './worker.ts';
