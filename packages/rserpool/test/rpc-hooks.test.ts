@@ -1,4 +1,5 @@
 // Hooks in `rserpool/rpc` cannot lose an outcome, and a client's cannot outlast their call.
+import { once } from 'node:events';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test, vi } from 'vitest';
 import { CallError } from '../src/rpc/index.ts';
@@ -90,6 +91,28 @@ describe.each([
     const stock = await hooked((_, next) => next().catch(() => 'later'));
     expect((await errorOf(all(stock.count(true)))).code).toBe('sold-out');
   });
+});
+
+test("a server hook's value cannot hide a handler that is still running, so a repeat keeps the keys", async () => {
+  const keys: string[] = [];
+  let giveUp = (): void => undefined;
+  class Order {
+    async pay(_: undefined, call: Call): Promise<string> {
+      await call.step('charge', async ({ key, signal }) => {
+        if (keys.push(key) > 1) return;
+        giveUp();
+        await once(signal, 'abort');
+      });
+      return 'paid';
+    }
+  }
+  const around: Hook = (_, next) =>
+    Promise.race([next(), new Promise((resolve) => (giveUp = () => resolve('pending')))]);
+  const order = (await rpcPool(Order, { around })).pool.session();
+  const error = await errorOf(order.pay());
+  expect([error.message, error.unfinished]).toEqual([expect.stringContaining('still running'), true]);
+  expect(await order.pay()).toBe('paid');
+  expect(keys).toEqual([keys[0], keys[0]]);
 });
 
 describe('a client hook that waits', () => {

@@ -62,6 +62,7 @@ describe.each(Object.entries(entries))('%s', (name, start) => {
     test.each([
       [{ methods: undefined }, "the option 'methods' is required"],
       [{ inputs: new Map() }, 'inputs: expected a plain object'],
+      [{ inputs: { add: undefined } }, 'inputs.add: expected a schema'],
     ])('rejects %o', async (options, text) => {
       expect(await messageOf(() => start(options))).toContain(text);
     });
@@ -112,6 +113,18 @@ test('sessions never share a served instance', async () => {
   for (const item of ['tea', 'cup'])
     expect(await failureOf(pool.session().add(item))).toEqual(['no-state', false]);
   expect(await pool.add('pot')).toEqual(['pot']);
+});
+
+test('a migration cannot return the new state', async () => {
+  const restore = async (migrate: (state: object) => unknown): Promise<unknown> => {
+    const { pool, deploy } = await rpcPool(Cart, { migrate });
+    const cart = pool.session();
+    await cart.add('tea');
+    await deploy(Cart);
+    return cart.add('cup').catch((error: unknown) => (error as Error).message);
+  };
+  expect(await restore((state) => ({ ...state, items: [] }))).toContain('in place');
+  expect(await restore((state) => Object.assign(state, { items: [] }))).toEqual(['cup']);
 });
 
 test('a class needs a state key on loopback too', async () => {

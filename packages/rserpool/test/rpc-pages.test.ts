@@ -74,6 +74,7 @@ test('a page rejects the arguments that it would ignore or misuse', async () => 
     [() => connect(url, { timeoutMs: NaN }), 'from 0 on'],
     [() => connect(url, new Headers() as never), 'plain object'],
     [() => connect(`${url}?tenant=a`), 'no query'],
+    [() => connect(url, { headers: Promise.resolve({}) as never }), 'Pass a function'],
     [() => connect(undefined as never), 'expected a URL'],
     [() => page.session('token' as never), 'plain object'],
     [() => page.session({ from: 'token', storage: newStorage() } as never), 'Pass only one'],

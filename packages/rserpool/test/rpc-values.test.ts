@@ -124,3 +124,24 @@ test('an error whose data is rejected does not finish a call with steps', async 
   ]);
   expect(keys.size).toBe(1);
 });
+
+test('an upload that one call has used is not sent empty by another', async () => {
+  const { pool } = await rpcPool({
+    put: (parts: AsyncIterable<unknown>) => all(parts),
+    ignore: (parts: AsyncIterable<unknown>) => typeof parts,
+    reject: (parts: AsyncIterable<unknown>) => Promise.reject(new CallError('busy', typeof parts)),
+  });
+  for (const method of ['put', 'ignore'] as const) {
+    const parts = partsOf('data');
+    await pool[method](parts);
+    expect((await errorOf(pool.put(parts))).message).toContain('Open a new stream');
+  }
+  const shared = partsOf('data');
+  expect(await Promise.allSettled([pool.put(shared), pool.put(shared)])).toMatchObject([
+    { value: ['data'] },
+    { reason: { code: 'invalid-argument' } },
+  ]);
+  const unread = partsOf('data');
+  await errorOf(pool.reject(unread));
+  expect(await pool.put(unread)).toEqual(['data']);
+});

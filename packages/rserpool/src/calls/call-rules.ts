@@ -21,6 +21,8 @@ export interface CallRules {
   readonly codec: ValueCodec;
   /** Encodes a chunk of an upload. */
   readonly encodePart: ValueCodec['encode'];
+  /** Whether a call may upload an iterable that another call has used, and that may therefore be empty. */
+  readonly allowsUploadReuse: boolean;
   /** Why the caller must not get a handler's error with this data, if that is so. Otherwise data that cannot be sent is left out. */
   readonly rejectionOfErrorData: (data: unknown) => string | undefined;
   /** @returns a copy @throws RSerPoolError invalid-argument */
@@ -73,6 +75,7 @@ export const strictRules: CallRules = {
   maxVersion: undefined,
   codec: { ...losslessCodec, isLazy: true },
   encodePart: encodeValue,
+  allowsUploadReuse: true,
   rejectionOfErrorData: () => undefined,
   checkCallOptions,
   receive: (value) => value,

@@ -33,6 +33,8 @@ export interface HookGuard {
   check(): void;
   /** The hooks have returned a value in place of a stream that has begun. Unless this rejects, the value ends the stream. */
   onReplacedStream?(stream: Promise<unknown>): Promise<void>;
+  /** The hooks have returned while the handler is running. Unless this throws, the call waits for the handler, and then has their result. */
+  onEarlyResult?(): void;
 }
 
 export function refuseEnd(): never {

@@ -81,8 +81,10 @@ export function connect<H extends object>(url: string | URL, options: PageOption
 }
 
 const rules: PageRules = {
-  checkConnect(url) {
+  checkConnect(url, { headers }) {
     if (/[?#]/.test(url)) throw invalid(queryText);
+    if (typeof headers === 'object' && 'then' in Object(headers))
+      throw invalid("the option 'headers' cannot be a promise. Pass a function, which may be async.");
   },
 
   checkSession(options = {}) {

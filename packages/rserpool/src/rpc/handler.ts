@@ -1,5 +1,4 @@
 // `rserpool/rpc/handler`: serves browser clients from a route of the application, without a registrar or a gateway.
-import { plainObject } from '@rserpool/pool/internal';
 import type { Checks } from '@rserpool/pool/internal';
 import type {
   Checked,
@@ -11,9 +10,10 @@ import type {
 import { handlerChecks as releasedChecks } from '../relay/handler-options.ts';
 import type { HandlerOptions as ReleasedHandlerOptions, RouteHandler } from '../relay/handler-options.ts';
 import { routeOf } from '../relay/route-of.ts';
-import { checkEntryOptions, requiredMethods, withoutChecks } from './options.ts';
+import { checkEntryOptions, withoutChecks } from './options.ts';
 import type { DroppedOption, WithoutDroppedOptions } from './options.ts';
 import { rpcRules } from './rules.ts';
+import { serviceChecks } from './service-options.ts';
 import type { MethodOptions } from './service-options.ts';
 
 export type { Call } from '../calls/call-types.ts';
@@ -32,8 +32,7 @@ type AnyHandlerOptions = HandlerOptions<object, unknown>;
 
 const handlerChecks: Checks<AnyHandlerOptions> = {
   ...withoutChecks(releasedChecks),
-  methods: requiredMethods(releasedChecks.methods),
-  inputs: plainObject,
+  ...serviceChecks,
 };
 
 /**

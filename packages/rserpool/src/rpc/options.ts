@@ -1,7 +1,7 @@
 // The option checks of `rserpool/rpc`. They are those of the released entry points, except that nothing is ignored.
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
 import { checkExactOptions, plainObject, wrongArgument } from '@rserpool/pool/internal';
-import type { Check, Checks, Given } from '@rserpool/pool/internal';
+import type { Checks, Given } from '@rserpool/pool/internal';
 import type { CallOptions } from '../calls/call-types.ts';
 import { callChecks } from '../calls/client/call-options.ts';
 import { checkMeta } from '../calls/hooks.ts';
@@ -56,16 +56,6 @@ export function withoutChecks<All extends object, Name extends keyof All = never
   >;
 }
 
-/** Explains why an option without a default is required. */
-export function requiredMethods(names: Check): Check {
-  return (value, what) => {
-    if (value !== undefined) return names(value, what);
-    throw invalid(
-      `the option '${what}' is required. List the methods that clients may call, as in methods: ['add'].`,
-    );
-  };
-}
-
 const exactCallChecks: Checks<CallOptions> = {
   ...callChecks,
   meta: (value, what) => checkMeta({ ...(plainObject(value, what) as object) }),
@@ -91,6 +81,6 @@ export function checkCallOptions(method: string, options: CallOptions | null | u
   );
 }
 
-function invalid(text: string): RSerPoolError {
+export function invalid(text: string): RSerPoolError {
   return new RSerPoolError(ErrorCode.invalidArgument, text);
 }

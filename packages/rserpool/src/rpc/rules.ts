@@ -14,12 +14,19 @@ const hookGuard: HookGuard = {
   watch: (hook) => refusingEnds.watch(checkedHook(hook, (_, text) => new TypeError(text))),
   /** A hook that has caught the stream's error would make a part of the items look like all of them. */
   onReplacedStream: (stream) => stream.then(refuseEnd),
+  /** The value would hide that the handler goes on to succeed, and its caller would repeat a finished call. */
+  onEarlyResult() {
+    throw new TypeError(
+      "an 'around' hook has returned a value while the handler was still running. Await 'next', or throw a CallError to give up on the call.",
+    );
+  },
 };
 
 export const rpcRules: CallRules = {
   ...strictRules,
   codec: { ...plainCodec, isLazy: true },
   encodePart: plainCodec.encode,
+  allowsUploadReuse: false,
   rejectionOfErrorData,
   checkClass: (Session, maxStateBytes) => checkStateClass(Session, maxStateBytes, plainCodec),
   checkCallOptions,

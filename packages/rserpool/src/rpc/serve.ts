@@ -1,4 +1,4 @@
-import { flag, noCompatibility, plainObject, poolName } from '@rserpool/pool/internal';
+import { flag, noCompatibility, poolName } from '@rserpool/pool/internal';
 import type { Checks, Given } from '@rserpool/pool/internal';
 import { serveChecks as releasedChecks } from '../calls/server/serve-options.ts';
 import type { ServeOptions as ReleasedServeOptions } from '../calls/server/serve-options.ts';
@@ -14,9 +14,10 @@ import { startServer } from '../calls/server/serve.ts';
 import type { ServerSetup } from '../calls/server/serve.ts';
 import type { AfterDrain } from '../calls/server/signals.ts';
 import { originOf } from '../compatibility/call-origin.ts';
-import { checkEntryOptions, requiredMethods, withoutChecks } from './options.ts';
+import { checkEntryOptions, withoutChecks } from './options.ts';
 import type { DroppedOption, WithoutDroppedOptions } from './options.ts';
 import { rpcRules } from './rules.ts';
+import { serviceChecks } from './service-options.ts';
 import type { MethodOptions } from './service-options.ts';
 
 /** Options of {@link serve}. Only `methods` is required. */
@@ -52,8 +53,7 @@ export const serveChecks = {
     'service',
     'cookies',
   ]),
-  methods: requiredMethods(releasedChecks.methods),
-  inputs: plainObject,
+  ...serviceChecks,
   exitAfterDrain: flag,
 } satisfies Checks<AnyServeOptions> as Checks<AnyServeOptions>;
 type ElementOption = 'pool' | 'serve' | 'service' | 'cookies';

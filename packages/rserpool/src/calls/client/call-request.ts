@@ -46,7 +46,7 @@ export class CallRequest {
     this.target = target;
     this.method = method;
     this.options = options;
-    this.upload = Upload.of(input, target.pool.rules.encodePart);
+    this.upload = Upload.of(input, target.pool.rules);
     this.input = target.pool.rules.codec.encode(
       this.upload === undefined ? input : this.upload.rest,
       'input',

@@ -1,6 +1,13 @@
 import { Socket } from 'node:net';
-import type { PendingCall, ValueCodec } from '@rserpool/call-engine';
+import type { PendingCall } from '@rserpool/call-engine';
+import { TransportError } from '@rserpool/core';
+import type { CallRules } from '../call-rules.ts';
 import { isStream } from '../hooks.ts';
+
+type UploadRules = Pick<CallRules, 'encodePart' | 'allowsUploadReuse'>;
+
+/** The sources that a call has read or closed. */
+const usedSources = new WeakSet<object>();
 
 /** An input that streams, or has a property that does. It is read only as fast as the handler reads. */
 export class Upload {
@@ -9,32 +16,28 @@ export class Upload {
   /** The input without the stream. */
   readonly rest: object | undefined;
   readonly #source: AsyncIterable<unknown>;
-  readonly #encode: ValueCodec['encode'];
+  readonly #rules: UploadRules;
   #parts: AsyncIterator<unknown> | undefined;
   #isReading = false;
   /** A Node stream reports a missing file before anybody reads it, and would end the process with that. */
   #error: { readonly thrown: unknown } | undefined;
 
-  private constructor(
-    source: AsyncIterable<unknown>,
-    encode: ValueCodec['encode'],
-    property: string,
-    rest?: object,
-  ) {
-    this.#encode = encode;
+  private constructor(source: AsyncIterable<unknown>, rules: UploadRules, property: string, rest?: object) {
+    this.#rules = rules;
     this.#source = source;
+    this.#checkUnused();
     this.property = property;
     this.rest = rest;
     (source as Partial<NodeJS.EventEmitter>).on?.('error', (thrown: unknown) => (this.#error = { thrown }));
   }
 
-  static of(input: unknown, encode: ValueCodec['encode']): Upload | undefined {
-    if (isSource(input)) return new Upload(input, encode, '');
+  /** @throws TransportError invalid-argument */
+  static of(input: unknown, rules: UploadRules): Upload | undefined {
+    if (isSource(input)) return new Upload(input, rules, '');
     if (typeof input !== 'object' || input === null || Symbol.iterator in input) return undefined;
     for (const name in input) {
       const member: unknown = Reflect.get(input, name);
-      if (name !== '' && isSource(member))
-        return new Upload(member, encode, name, { ...input, [name]: null });
+      if (name !== '' && isSource(member)) return new Upload(member, rules, name, { ...input, [name]: null });
     }
     return undefined;
   }
@@ -47,11 +50,13 @@ export class Upload {
   async feed(call: PendingCall, onPart: () => void): Promise<void> {
     if (this.#isReading) return;
     if (this.#error !== undefined) throw this.#error.thrown;
+    if (this.#parts === undefined) this.#checkUnused(); // another call may have begun since
+    usedSources.add(this.#source);
     this.#isReading = true;
     this.#parts ??= this.#source[Symbol.asyncIterator]();
     while (call.wantsPart) {
       const part = await this.#parts.next();
-      call.addPart(part.done === true ? part : { value: this.#encode(part.value, 'part') });
+      call.addPart(part.done === true ? part : { value: this.#rules.encodePart(part.value, 'part') });
       onPart();
     }
     this.#isReading = false;
@@ -62,12 +67,21 @@ export class Upload {
     const source = this.#source as AsyncIterable<unknown> & { destroy?: () => unknown };
     // The program may still have to answer on the connection that the source comes from.
     const closesUnread = isDone && !(source instanceof Socket || 'socket' in source || 'respond' in source);
+    if (closesUnread) usedSources.add(source);
     // The iterator of a Node stream closes nothing before its first item.
     const closeUnread = (): unknown =>
       source.destroy ? source.destroy() : source[Symbol.asyncIterator]().return?.();
     Promise.resolve()
       .then(() => (this.#parts === undefined ? closesUnread && closeUnread() : this.#parts.return?.()))
       .catch(() => undefined); // the call has its outcome already
+  }
+
+  #checkUnused(): void {
+    if (this.#rules.allowsUploadReuse || !usedSources.has(this.#source)) return;
+    throw new TransportError(
+      'invalid-argument',
+      'another call has already used this upload, so its data would be missing. Open a new stream for each call and each retry.',
+    );
   }
 }
 

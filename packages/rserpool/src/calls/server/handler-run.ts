@@ -86,7 +86,10 @@ export class HandlerRun {
           : this.#next());
       if (isStream(result)) result = await this.#send(result);
       // A hook that has not waited for `next` cannot leave half a change behind.
-      if (this.#running !== undefined) await this.#running;
+      if (this.#running !== undefined) {
+        guard.onEarlyResult?.();
+        await this.#running;
+      }
       if (this.#streamed !== undefined && result !== streamEnd)
         await guard.onReplacedStream?.(this.#streamed);
       if (this.#last === 'threw') this.#served.restart(false);

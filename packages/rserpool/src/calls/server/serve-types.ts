@@ -31,10 +31,12 @@ type CheckedMembers<H, Schemas> = {
     : H[K] extends (...args: infer A) => infer R
       ? [true, Item<R>] extends [IsInput<A[0]> | IsInput<InputOf<Schemas, K, A[0]>>, Value<Item<R>>]
         ? H[K]
-        : `'${K & string}' takes or returns what cannot be serialised`
+        : `'${K & string}' takes or returns what cannot be serialised: convert that, or make a helper private`
       : H[K] extends Data<H[K]>
         ? H[K]
-        : `'${K & string}' cannot be kept: give dependencies to the option 'context'`;
+        : K extends 'prototype'
+          ? "the constructor gets no arguments: give dependencies to the option 'context'"
+          : `'${K & string}' cannot be kept: give dependencies to the option 'context', and make a getter private`;
 };
 
 /** The members of Node's base classes, which are neither served nor kept. */

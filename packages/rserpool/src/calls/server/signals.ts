@@ -93,8 +93,8 @@ async function drainAll(
   if (isFatal || watched.get(signal)?.size === 0) unwatch(signal);
   if (isFatal) raise(signal, afterDrain);
   else if (afterDrain === 'exit-if-no-listener') {
-    const text = `The application or a library listens for ${signal} too, so the server leaves it to end the process. To decide that yourself, set the option 'exitAfterDrain'.`;
-    leavers[0]?.[1].log('info', 'drained without exit', { text });
+    const text = `The process keeps running, because the application or a library listens for ${signal} too. Set the option 'exitAfterDrain': true to exit, or false if the application does that itself.`;
+    leavers[0]?.[1].log('warn', 'drained without exit', { text });
   }
 }
 

@@ -151,7 +151,7 @@ export class StepRun implements ExecutorOwner {
   onHandlerEnd(end: HandlerEnd): void {
     if (this.#names.size === 0 && this.#context.log.stop === undefined && 'value' in end)
       this.halt(
-        "the call started with steps, but this server's handler ran none. Deploy a version of the handler that has those steps.",
+        "the call started with steps, but this server's handler ran none. Deploy a version of the handler that has those steps. If it calls 'call.stream', it must iterate the result.",
       );
     if ('thrown' in end && this.#context.log.hasDroppedResult) detectPlaceholders(end.thrown);
     if (this.#hasUsedPlaceholder) return;
