@@ -29,9 +29,8 @@ function belongsTo(option: Member, { types }: Section): boolean {
 function unsortedMembersIn(section: Section): Member[] {
   const { types, entry, isResult } = section;
   if (isResult) return types.flatMap((type) => membersOf(type, entry));
-  return membersOf(types[0] ?? '', entry).filter((option) =>
-    entry === undefined ? belongsTo(option, section) : typesWith(option).length === 0,
-  );
+  if (entry === undefined) return membersOf(types[0] ?? '').filter((option) => belongsTo(option, section));
+  return types.flatMap((type) => membersOf(type, entry)).filter((option) => typesWith(option).length === 0);
 }
 
 function introductionOf({ introduction, types, entry }: Section): string {

@@ -16,7 +16,9 @@ export interface Member {
 const longestSpeltType = 120;
 const pathOf = (entry: string): string =>
   fileURLToPath(new URL(`../../packages/rserpool/src/${entry}.ts`, import.meta.url));
-const program = ts.createProgram(['index', 'handler', 'browser'].map(pathOf), {
+/** Where both export a name, the page shows the first one's, since the other's is deprecated. */
+const mainEntries = ['rpc/index', 'index'];
+const program = ts.createProgram([...mainEntries, 'rpc/handler', 'rpc/browser'].map(pathOf), {
   module: ts.ModuleKind.NodeNext,
   customConditions: ['@rserpool/source'],
   types: ['node'],
@@ -24,11 +26,16 @@ const program = ts.createProgram(['index', 'handler', 'browser'].map(pathOf), {
 });
 const checker = program.getTypeChecker();
 
-/** The public members, in the order of the source. */
-export function membersOf(typeName: string, entry = 'index'): Member[] {
+function exportOf(entry: string, name: string): ts.Symbol | undefined {
   const source = program.getSourceFile(pathOf(entry));
   const library = source && checker.getSymbolAtLocation(source);
-  const exported = library && checker.tryGetMemberInModuleExports(typeName, library);
+  return library && checker.tryGetMemberInModuleExports(name, library);
+}
+
+/** The public members, in the order of the source. */
+export function membersOf(typeName: string, entry?: string): Member[] {
+  const entries = entry === undefined ? mainEntries : [entry];
+  const [exported] = entries.flatMap((candidate) => exportOf(candidate, typeName) ?? []);
   if (exported === undefined) throw new Error(`the library exports no type ${typeName}`);
   return checker
     .getDeclaredTypeOfSymbol(exported)

@@ -5,10 +5,10 @@ import { defaultTransportTiming } from '@rserpool/transport';
 export interface Section {
   /** With its `#`. Other pages link to it. */
   readonly heading: string;
-  /** A function gets the names of the options that `entry` shares with the main entry point. */
+  /** A function gets the names of the options that `entry` shares with `rserpool/rpc`. */
   readonly introduction: string | ((sharedNames: string) => string);
-  /** The entry point that exports the types, if not the main one. The section then has the options that the main one lacks. */
-  readonly entry?: 'handler' | 'browser';
+  /** The entry point that exports the types, if not `rserpool/rpc` or `rserpool`. The section then has the options that those lack. */
+  readonly entry?: 'rpc/handler' | 'rpc/browser';
   /** The section has the options that these types share with no other type. Of a result, it has all members of each type. */
   readonly types: readonly string[];
   /** These come first, in this order. The others follow as in the source. */
@@ -30,11 +30,12 @@ const sharedBy = (side: string): string =>
 
 export const preface = `# Options
 
-This page lists the options of \`rserpool\`, \`rserpool/handler\` and \`rserpool/browser\` with their types, defaults and meanings, and what the main functions return. Most
-programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first.
+This page lists the options of \`rserpool\`, \`rserpool/rpc\`, \`rserpool/rpc/handler\` and \`rserpool/rpc/browser\` with their types, defaults and meanings, and what the main functions return. Most
+programs need only \`methods\`, \`key\`, \`registrars\` and \`credential\`. In each section the most common options come first. The deprecated \`serve\`, \`connect\` and \`handler\` have
+[further options and other defaults](older-entry-points.md#dropped-options).
 
-A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. On Node, a
-wrong value or a misspelt name is an error with the code \`invalid-argument\`; any other unknown name gets a warning. The [browser client](#rserpoolbrowser) only warns of a misspelt name. An option that is an object, such as
+A name that ends in \`Ms\` is a time in milliseconds. A default such as \`RSERPOOL_KEY\` is an environment variable. A wrong
+value or an unknown name is an error with the code \`invalid-argument\`. \`Registrar\`, \`PoolElement\` and \`PoolUser\` only warn of an unknown name, unless it looks misspelt. An option that is an object, such as
 \`timing\`, has a section for its fields. The names say "element" for a server and "user" for a client, as the RFCs do.
 The [API reference](api.md) has all other types, and the options of the other entry points.`;
 
@@ -44,7 +45,7 @@ export const sections: readonly Section[] = [
     introduction: `\`serve(pool, handlers, options)\` also takes the options of ${sharedBy('server')}. The handlers are a class, whose fields are the state of a session, or an object, which has no sessions.`,
     types: ['ServeOptions'],
     first:
-      'methods key context inputs around maxConcurrentCalls maxQueuedCalls drainTimeoutMs signals once migrate maxTokenAgeMs',
+      'methods key context inputs around maxConcurrentCalls maxQueuedCalls drainTimeoutMs signals exitAfterDrain once migrate maxTokenAgeMs',
   },
   {
     heading: '## Every server',
@@ -119,18 +120,19 @@ export const sections: readonly Section[] = [
     heading: '## `handler`',
     introduction: (
       sharedNames,
-    ) => `\`handler(handlers, options)\` from \`rserpool/handler\` makes [a route for web pages](../frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key.
+    ) => `\`handler(handlers, options)\` from \`rserpool/rpc/handler\` makes [a route for web pages](../frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key.
 
-Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames}. It joins no pool and holds no connections, so it ignores others, such as \`maxSessions\`, with a warning. Its own options follow.`,
-    entry: 'handler',
+Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \`key\`. It joins no pool and holds no connections, so it rejects others, such as \`maxSessions\`. Its own options follow.`,
+    entry: 'rpc/handler',
     types: ['HandlerOptions'],
-    first: 'pool origins forwardHeaders callerHeaders',
+    first: 'pool origins forwardHeaders',
+    omitted: ['key'],
   },
   {
-    heading: '## `rserpool/browser`',
+    heading: '## `rserpool/rpc/browser`',
     introduction:
-      '`connect(url, options)` of [the browser client](../browser.md) takes these options. The URL is that of a `handler`, or of a pool at a gateway. Here, a misspelt name and most values of a wrong type only get a warning in the console.',
-    entry: 'browser',
+      '`connect(url, options)` of [the browser client](../browser.md) takes these options. The URL is that of a `handler`, or of a pool at a gateway.',
+    entry: 'rpc/browser',
     types: ['PageOptions'],
     first: 'timeoutMs headers fetch onReconnect',
     absentByDefault: ['headers', 'fetch', 'onReconnect'],
@@ -139,15 +141,15 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames}. It j
     heading: '### Options of a browser session',
     introduction:
       '`client.session(options)` takes these options. `clearSession(session)` removes what the session has stored.',
-    entry: 'browser',
-    types: ['SessionOptions'],
+    entry: 'rpc/browser',
+    types: ['StoredSessionOptions', 'TokenSessionOptions'],
     first: 'storage name',
     absentByDefault: ['storage'],
   },
   {
     heading: '### Options of a browser call',
     introduction: 'Every remote method takes these options as its second argument.',
-    entry: 'browser',
+    entry: 'rpc/browser',
     types: ['CallOptions'],
     absentByDefault: ['signal', 'key'],
   },
@@ -155,7 +157,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames}. It j
     heading: '### What `unfinished` returns',
     introduction:
       "`await unfinished(session)` returns the session's unfinished call, or `undefined`. The call has its `method`, its `input` and these members.",
-    entry: 'browser',
+    entry: 'rpc/browser',
     types: ['ResumableCall'],
     isResult: true,
     omitted: ['method', 'input'],
@@ -217,6 +219,12 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames}. It j
     introduction: 'All servers, clients and registrars take these options.',
     types: [...servers, ...clients, 'RegistrarOptions'],
     first: 'credential log scope transport timing tlsFiles tls access environment',
+  },
+  {
+    heading: '### `compatibility`',
+    introduction:
+      '`Registrar`, `PoolElement`, `PoolUser` and [the older entry points](older-entry-points.md) take this option. `rserpool/rpc` rejects it, and ignores the environment variable.',
+    types: ['PoolElementOptions', 'PoolUserOptions', 'RegistrarOptions'],
   },
   {
     heading: '### `timing`',

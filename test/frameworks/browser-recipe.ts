@@ -28,7 +28,12 @@ export async function checkBrowserRecipe(page: Page): Promise<void> {
   await once(site.listen(0, '127.0.0.1'), 'listening');
   const origin = `http://127.0.0.1:${(site.address() as AddressInfo).port}`;
   const registrar = await Registrar.start({ asap: '127.0.0.1:0', enrp: '127.0.0.1:0' });
-  const env = { ...process.env, RSERPOOL_REGISTRAR: registrar.asapAddress, no_proxy: '*' };
+  const env = {
+    ...process.env,
+    RSERPOOL_REGISTRAR: registrar.asapAddress,
+    RSERPOOL_KEY: '5a'.repeat(32),
+    no_proxy: '*',
+  };
   const [first, [gateway, address]] = await Promise.all([startServer(env), startGateway(env, origin)]);
   files.set('main.js', bundled(files.get('main.js') ?? '', address));
 

@@ -32,7 +32,7 @@ for (const [name, code] of filesOn('frameworks.md')) {
   const path = join(project, name);
   const patient = `./${relative(dirname(path), join(project, 'lib/patient.js'))}`;
   mkdirSync(dirname(path), { recursive: true });
-  writeFileSync(path, code.replace("from 'rserpool'", `from '${patient}'`));
+  writeFileSync(path, code.replace("from 'rserpool/rpc'", `from '${patient}'`));
 }
 writeFileSync(join(project, 'commands.json'), JSON.stringify(printingCommandsOn('frameworks.md')));
 await run(project, 'npm', 'ci', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund');

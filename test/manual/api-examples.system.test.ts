@@ -19,6 +19,8 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The declarations that must have an example, by the file or folder below `packages` that holds them. */
 const mainDeclarations = {
+  'rserpool/src/rpc': ['serve', 'connect', 'handler', 'testPool', 'CallError'],
+  'rserpool/src/rpc/browser.ts': ['connect'],
   'rserpool/src/calls': ['serve', 'connect'],
   'rserpool/src/handler.ts': ['handler'],
   'rserpool/src/browser.ts': ['connect'],

@@ -1,12 +1,12 @@
 // Runs the examples of docs/calls.md as they are printed.
 import { transformSync } from 'esbuild';
-import { CallError, silent } from 'rserpool';
-import { testPool } from 'rserpool/testing';
+import { CallError, silent } from 'rserpool/rpc';
+import { testPool } from 'rserpool/rpc/testing';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { evaluate, examples } from './page-examples.ts';
 
-const options = { log: silent, strict: true } as const;
+const options = { log: silent };
 
 /** Runs statements, with the properties of `scope` in place of their imports. */
 function run(source = '', scope: object = {}): Promise<unknown> {
@@ -17,7 +17,11 @@ function run(source = '', scope: object = {}): Promise<unknown> {
 
 test('a handler gets its context, and only valid inputs', async () => {
   expect.assertions(2);
-  async function serve(_: string, stock: { count(input: { sku: unknown }): number }, printed: object) {
+  async function serve(
+    _: string,
+    stock: { count(input: { sku: unknown }): number },
+    printed: { methods: ['count'] },
+  ) {
     await using pool = await testPool(stock, { log: silent, ...printed });
     expect(await pool.count({ sku: 'tea' })).toBe(3);
     await expect(pool.count({ sku: 7 })).rejects.toMatchObject({ code: 'invalid-input' });

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { transformSync } from 'esbuild';
-import { Registrar, connect, silent } from 'rserpool';
+import { Registrar, connect, silent } from 'rserpool/rpc';
 import { expect, onTestFinished, test } from 'vitest';
 
 const read = (page: string): string => readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8');
@@ -35,13 +35,13 @@ test('after kill -9 during the charge, the bank gets the same amount and key aga
   const options = { transport: 'tcp', registrars: [registrar.asapAddress], timeoutMs: 600_000 } as const;
   const startServer = (bankAnswer: string): Subprocess =>
     start(`
-      import { serve } from 'rserpool';
+      import { serve } from 'rserpool/rpc';
       ${/class Order \{[^]*?\n\}/.exec(read('docs/steps.md'))?.[0]}
       function charge(cents, key) {
         console.log(cents + ' ' + key);
         return ${bankAnswer};
       }
-      await serve('orders', Order, { strict: true, methods: ['add', 'pay'], ...${JSON.stringify(options)} });`);
+      await serve('orders', Order, { methods: ['add', 'pay'], key: '5a'.repeat(32), ...${JSON.stringify(options)} });`);
   type Order = new () => { add(input: { apples: number }): number; pay(): string };
   await using orders = connect<Order>('orders', { ...options, log: silent });
   const order = orders.session();

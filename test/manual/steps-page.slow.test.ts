@@ -1,15 +1,15 @@
 // Runs the examples of docs/steps.md as they are printed, and checks what the manual says about them.
 import { until } from '@rserpool/testkit/until';
-import type { Call, StreamStep } from 'rserpool';
-import { CallError, silent } from 'rserpool';
-import { testPool } from 'rserpool/testing';
+import type { Call, StreamStep } from 'rserpool/rpc';
+import { CallError, silent } from 'rserpool/rpc';
+import { testPool } from 'rserpool/rpc/testing';
+import { testPool as olderTestPool } from 'rserpool/testing';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { evaluate, examples } from './page-examples.ts';
 
 /** Never reached: a test makes the timer expire. */
 const timeoutMs = 987_654;
 const options = { log: silent, client: { timeoutMs, silenceTimeoutMs: 60_000 } };
-const strict = { ...options, strict: true, unwind: true } as const;
 
 afterEach(() => void vi.restoreAllMocks());
 
@@ -37,14 +37,16 @@ const broken = (): Promise<never> => Promise.reject(new Error('the connection br
 const refusal = (code: string) => (): Promise<never> => Promise.reject(new CallError(code, 'no'));
 
 async function poolOf(ledger: Ledger) {
-  const run = (input: unknown, { key }: Call): Promise<unknown> =>
+  const ship = (input: unknown, { key }: Call): Promise<unknown> =>
     ledger.enter(input, { idempotencyKey: key });
-  const pool = await testPool({ run, ship: run }, options);
+  const pool = await testPool({ ship }, { ...options, methods: ['ship'] });
   onTestFinished(() => pool.close());
   return pool;
 }
 
-const rules = examples('steps.md', 'Rules').join('');
+const rules = ['Rules', 'Retrying and grouping steps']
+  .flatMap((heading) => examples('steps.md', heading))
+  .join('');
 
 async function startShop({ body = rules, interruptSteps = false } = {}) {
   const [charges, refunds, parcels] = [new Ledger(), new Ledger(), new Ledger()];
@@ -67,7 +69,7 @@ async function startShop({ body = rules, interruptSteps = false } = {}) {
       loyalty: { pointsFor: (paid: number) => Math.floor(paid / 100), add: points.enter },
     },
   ) as new () => { add(): void; paid(): number[]; checkOut(): void };
-  const pool = await testPool(Order, { ...strict, interruptSteps, methods: ['add', 'paid', 'checkOut'] });
+  const pool = await testPool(Order, { ...options, interruptSteps, methods: ['add', 'paid', 'checkOut'] });
   onTestFinished(() => pool.close());
   const order = pool.session();
   const pay = evaluate(examples('steps.md', 'A payment that times out')[0], { console: { warn: fine } }) as (
@@ -230,7 +232,7 @@ test.each(['break', 'signal'])('a reader who leaves by %s after a failover pays 
     payments: { charge: bills.enter },
     centsPerAnswer: 5,
   }) as new () => { ask(question: string): AsyncIterable<number> };
-  await using pool = await testPool(Chat, { ...strict, methods: ['ask'] });
+  await using pool = await testPool(Chat, { ...options, methods: ['ask'] });
   const stop = new AbortController();
   const read: number[] = [];
   try {
@@ -256,12 +258,12 @@ test("the Stripe step retries a lost answer, and turns a declined card into the 
       CallError,
     },
   ) as { pay(payment: { id: string }): string };
-  await using pool = await testPool(shop, { ...strict, methods: ['pay'] });
+  await using pool = await testPool(shop, { ...options, methods: ['pay'] });
   charges.mishaps.push(broken, fine, () =>
     Promise.reject(Object.assign(new Error(), { type: 'StripeCardError' })),
   );
-  expect([await pool.pay({ id: 'a' }), charges.entries]).toEqual(['a', [{ id: 'a' }]]);
-  await expect(pool.pay({ id: 'b' })).rejects.toMatchObject({ code: 'declined' });
+  expect([await pool.pay({ id: 'a' }, { key: 'a' }), charges.entries]).toEqual(['a', [{ id: 'a' }]]);
+  await expect(pool.pay({ id: 'b' }, { key: 'b' })).rejects.toMatchObject({ code: 'declined' });
 });
 
 test('a model that cannot continue starts again behind a reset', async () => {
@@ -276,10 +278,11 @@ test('a model that cannot continue starts again behind a reset', async () => {
   }) as (step: StreamStep) => AsyncIterable<unknown>;
   await using pool = await testPool(
     { ask: (_: undefined, call: Call) => call.stream('answer', source) },
-    { ...strict, methods: ['ask'] },
+    { ...options, methods: ['ask'] },
   );
   const read: unknown[] = [];
-  for await (const part of pool.ask()) if (read.push(part) === 1) await pool.crashServers();
+  for await (const part of pool.ask(undefined, { key: 'question-1' }))
+    if (read.push(part) === 1) await pool.crashServers();
   expect(read).toEqual(['run 1', { reset: true }, 'run 2']);
 });
 
@@ -305,10 +308,13 @@ test('a model that is always interrupted starts five times', async () => {
 
 test('checkpoints convert each file once: through a failover, a retry and a second job', async () => {
   const converted = new Ledger();
-  const Jobs = evaluate(`class { ${examples('reference/without-strict.md', 'Checkpoints')[0]} }`, {
-    converter: await poolOf(converted),
+  const run = (file: string, { key }: Call): Promise<unknown> =>
+    converted.enter(file, { idempotencyKey: key });
+  await using converter = await olderTestPool({ run }, options);
+  const Jobs = evaluate(`class { ${examples('reference/older-entry-points.md', 'Checkpoints')[0]} }`, {
+    converter,
   }) as new () => { convert(job: { jobId: string; files: string[] }): void };
-  await using pool = await testPool(Jobs, options);
+  await using pool = await olderTestPool(Jobs, options);
   const jobs = pool.session();
   const convert = (jobId: string): Promise<void> =>
     jobs.convert({ jobId, files: jobId.split(' ') }, { key: jobId });

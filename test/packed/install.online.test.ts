@@ -72,7 +72,11 @@ const install = (cwd: string, what: string) =>
 
 /** Starts a registrar. @returns a function that starts programs which use it */
 async function startSite(cwd: string, node: string): Promise<(...args: string[]) => Subprocess> {
-  const env: NodeJS.ProcessEnv = { ...process.env, RSERPOOL_LOG_LEVEL: 'warn' };
+  const env: NodeJS.ProcessEnv = {
+    ...process.env,
+    RSERPOOL_LOG_LEVEL: 'warn',
+    RSERPOOL_KEY: '5a'.repeat(32),
+  };
   const start = (...args: string[]): Subprocess => {
     const child = new Subprocess([node, ...args], { cwd, env, stderr: 'inherit' });
     onTestFinished(() => child.kill('SIGKILL'));
