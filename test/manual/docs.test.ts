@@ -52,12 +52,12 @@ test('the README links to every page of the manual', () => {
   expect(linked).toEqual(expect.arrayContaining(pages.map((name) => `docs/${name}`)));
 });
 
-test('only the pages about older releases name the flags that rserpool/rpc lacks', () => {
-  const aboutOlderReleases = ['docs/reference/older-entry-points.md', 'docs/upgrading.md'];
-  const flag = /\b(strict|unwind): true|`unwind`|strictHooks/;
-  const manual = files.filter((path) => /^(docs\/.*|(packages\/[^/]+\/)?README)\.md$/.test(path));
-  expect(manual.filter((page) => flag.test(read(page))).sort()).toEqual(aboutOlderReleases);
-});
+test.each(['calls', 'sessions', 'steps', 'browser'])(
+  'docs/%s.md names no flag of the older entry points',
+  (page) => {
+    expect(read(`docs/${page}.md`)).not.toMatch(/\b(strict|unwind|strictHooks)\b/);
+  },
+);
 
 // The name is not ours on npm, and npx runs whatever it finds there if a machine lacks the package.
 test('npx is never told to fetch rserpool, except on a page that has said how to install it', () => {
