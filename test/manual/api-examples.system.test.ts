@@ -21,10 +21,6 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 const mainDeclarations = {
   'rserpool/src/rpc': ['serve', 'connect', 'handler', 'testPool', 'CallError'],
   'rserpool/src/rpc/browser.ts': ['connect'],
-  'rserpool/src/calls': ['serve', 'connect'],
-  'rserpool/src/handler.ts': ['handler'],
-  'rserpool/src/browser.ts': ['connect'],
-  'rserpool/src/testing.ts': ['testPool'],
   'rserpool/src': ['step', 'stream'],
   'pool/src': ['RSerPoolError', 'PolicyModule', 'SecurityOptions'],
   'pool/src/registrar': ['start'],
