@@ -32,7 +32,11 @@ export type CallError = SharedCallError;
 
 /** A class cannot extend a constructor that returns a union, and the compiler's message then shows this name. */
 export type CallErrorHasNoSubclasses_UseCodeAndData =
-  SharedCallError | (SharedCallError & { readonly final?: never });
+  | SharedCallError
+  | (SharedCallError & {
+      /** Never set. It only keeps the compiler from merging the members of the union. */
+      readonly final?: never;
+    });
 
 /**
  * The error of a failed call. If the handler threw a `CallError`, this has its `code`, `message` and `data`, but never its class. The text
