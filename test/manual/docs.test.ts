@@ -52,6 +52,13 @@ test('the README links to every page of the manual', () => {
   expect(linked).toEqual(expect.arrayContaining(pages.map((name) => `docs/${name}`)));
 });
 
+test.each(['calls', 'sessions', 'steps', 'browser'])(
+  'docs/%s.md names no flag of the older entry points',
+  (page) => {
+    expect(read(`docs/${page}.md`)).not.toMatch(/\b(strict|unwind|strictHooks)\b/);
+  },
+);
+
 // The name is not ours on npm, and npx runs whatever it finds there if a machine lacks the package.
 test('npx is never told to fetch rserpool, except on a page that has said how to install it', () => {
   const fetching = /(npx|npm exec|npm x)( -y| --yes| --)* @?rserpool\b/;
