@@ -87,6 +87,11 @@ describe.each([
     expect(await (await hooked((_, next) => next().catch(() => 'later'))).soldOut()).toBe('later');
   });
 
+  test('cannot answer for a stream with a value', async () => {
+    const stock = await hooked(() => [1, 2]);
+    expect((await errorOf(all(stock.count(false)))).message).toContain('stream');
+  });
+
   test("cannot replace a stream's error by a value", async () => {
     const stock = await hooked((_, next) => next().catch(() => 'later'));
     expect((await errorOf(all(stock.count(true)))).code).toBe('sold-out');

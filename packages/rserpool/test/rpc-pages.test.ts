@@ -5,6 +5,7 @@ import type { PageOptions, Pool, SessionStore } from '../src/rpc/browser.ts';
 import { handler } from '../src/rpc/handler.ts';
 import type { Call, HandlerOptions } from '../src/rpc/handler.ts';
 import { silent } from '../src/rpc/index.ts';
+import { all } from './calls-world.ts';
 import { key, notPlain } from './rpc-world.ts';
 
 const url = 'http://localhost/api';
@@ -148,3 +149,9 @@ test.each([
     expect(onError.mock.calls.length > 0).toBe(runsCatch);
   },
 );
+
+test('a loop over a result fails, instead of getting the whole result as one item', async () => {
+  const page = pageOf({ list: () => [1, 2] }, { methods: ['list'] });
+  const items = page.list() as unknown as AsyncIterable<unknown>;
+  expect(await messageOf(() => all(items), 'not-data')).toContain('Await it');
+});

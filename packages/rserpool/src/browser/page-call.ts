@@ -110,6 +110,10 @@ export class PageCall implements CallOutput {
     this.#timeout.cancelDefault();
   }
 
+  onResultIterated(): void {
+    this.#target.rules.onResultIterated(this.#method);
+  }
+
   async leave(isAtItem: boolean): Promise<void> {
     const phase = this.#phase;
     if (phase.name === 'succeeded') return;

@@ -15,6 +15,8 @@ export interface PageRules {
   checkCall(method: string, options: CallOptions, isResume: boolean): void;
   /** For the input of a call. */
   readonly instances: Instances;
+  /** A loop is about to get the result of a call that is no stream, as its only item. */
+  onResultIterated(method: string): void;
   /** `unfinished` has met a journal that came in a token, and cannot tell its call. */
   onUnknownJournal(): void;
 }
@@ -41,5 +43,6 @@ export const releasedPageRules: PageRules = {
   checkSession: (options) => warnOfWrongOptions('session', options, sessionOptionTypes),
   checkCall: checkCallOptions,
   instances: 'copy',
+  onResultIterated: () => undefined,
   onUnknownJournal: () => warnOnce(unknownJournalText),
 };

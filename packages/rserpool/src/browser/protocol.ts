@@ -53,3 +53,7 @@ export interface Lookup {
   readonly run: string;
   readonly ticket?: string;
 }
+
+/** Both clients say this to a loop over a result. */
+export const notAStream =
+  "the call has returned a value instead of a stream. Await it. If the method is a stream, exclude it from the server's hook that has answered in its place.";

@@ -23,6 +23,8 @@ export interface CallRules {
   readonly encodePart: ValueCodec['encode'];
   /** Whether a call may upload an iterable that another call has used, and that may therefore be empty. */
   readonly allowsUploadReuse: boolean;
+  /** Whether a loop over the answer of a call that is no stream gets its result as the only item. */
+  readonly allowsIteratingResults: boolean;
   /** Why the caller must not get a handler's error with this data, if that is so. Otherwise data that cannot be sent is left out. */
   readonly rejectionOfErrorData: (data: unknown) => string | undefined;
   /** @returns a copy @throws RSerPoolError invalid-argument */
@@ -76,6 +78,7 @@ export const strictRules: CallRules = {
   codec: { ...losslessCodec, isLazy: true },
   encodePart: encodeValue,
   allowsUploadReuse: true,
+  allowsIteratingResults: true,
   rejectionOfErrorData: () => undefined,
   checkCallOptions,
   receive: (value) => value,

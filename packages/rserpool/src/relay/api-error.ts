@@ -53,6 +53,7 @@ export function shownOf(
   thrown: unknown,
   log: Log,
   logger = 'gateway',
+  advice = resumeAdvice,
 ): { code: string; message: string; data?: unknown } {
   const error = thrown instanceof CallError ? thrown : undefined;
   if (
@@ -72,18 +73,18 @@ export function shownOf(
     code,
     message:
       error !== undefined && isUnfinished(error)
-        ? unfinishedMessage(error, logger)
+        ? unfinishedMessage(error, logger, advice)
         : `the call ${code === 'reconciliation-required' ? 'may be partly done, and cannot continue' : 'has failed'}: the ${logger}'s log says why`,
     ...(isUnfinished(error) && { data: error?.data }),
   };
 }
 
-function unfinishedMessage({ message, data }: CallError, logger: string): string {
+function unfinishedMessage({ message, data }: CallError, logger: string, advice: string): string {
   const { method } = data as { method: string };
   // Only the server's message tells a blocked call from the one that blocks it.
   return message.startsWith("the session's call of ")
     ? `this call is blocked, because the session's earlier call of '${method}' is unfinished. Wait for that call, resume it or abandon it.`
-    : `the call of '${method}' is unfinished (once the cause is resolved, ${resumeAdvice}): the ${logger}'s log says why`;
+    : `the call of '${method}' is unfinished (once the cause is resolved, ${advice}): the ${logger}'s log says why`;
 }
 
 /** For a caller who may not list servers. The gateway's own client names them, and its registrars, when it cannot reach them. */

@@ -365,7 +365,12 @@ export class RelayedCall implements CallObserver, FrameSource {
     const call = { target: { pool: this.#pool }, method: this.#method };
     const error = CallError.from(failure, done, call);
     const { code, message, data } = this.context.run(() =>
-      shownOf(withoutAddresses(error), this.#pool.host.log, this.#pool.logger),
+      shownOf(
+        withoutAddresses(error),
+        this.#pool.host.log,
+        this.#pool.logger,
+        this.#pool.rules.steps.resumeAdvice,
+      ),
     );
     const advice = code === callFailures.overloaded && originOf(error) === 'client' ? connectionAdvice : '';
     this.#add({

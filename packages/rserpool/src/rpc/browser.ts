@@ -13,6 +13,7 @@ import {
 import type { OptionTypes } from '../browser/check-options.ts';
 import { queryText, rulesName, unknownJournalText } from '../browser/page-rules.ts';
 import type { PageRules } from '../browser/page-rules.ts';
+import { notAStream } from '../browser/protocol.ts';
 import type { PageOptions, Pool } from './browser-types.ts';
 
 export { clearSession, unfinished } from '../browser.ts';
@@ -119,6 +120,10 @@ const rules: PageRules = {
   },
 
   instances: 'reject',
+
+  onResultIterated(method) {
+    throw new CallError('not-data', `${method}: ${notAStream}`, { done: Promise.resolve(true), method });
+  },
 
   onUnknownJournal() {
     throw new CallError('unfinished', unknownJournalText, { done: Promise.resolve(undefined) });

@@ -26,7 +26,15 @@ export type { RouteHandler };
 
 /** Options of {@link handler}. The options that it shares with `serve` have the same meaning. */
 export interface HandlerOptions<H = object, Context = never>
-  extends MethodOptions, Omit<ReleasedHandlerOptions<H, Context>, DroppedOption | keyof MethodOptions> {}
+  extends
+    MethodOptions,
+    Omit<ReleasedHandlerOptions<H, Context>, DroppedOption | keyof MethodOptions | 'key'> {
+  /**
+   * The state key, which encrypts what browsers hold: 64 hexadecimal digits, as `openssl rand -hex 32` prints them. All instances need the
+   * same one, and requests fail with 'no-key' without it. To replace it, deploy `old,new`, then `new,old`, then `new`. Default: RSERPOOL_KEY.
+   */
+  readonly key?: string | undefined;
+}
 
 type AnyHandlerOptions = HandlerOptions<object, unknown>;
 

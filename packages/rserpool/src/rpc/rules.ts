@@ -27,6 +27,7 @@ export const rpcRules: CallRules = {
   codec: { ...plainCodec, isLazy: true },
   encodePart: plainCodec.encode,
   allowsUploadReuse: false,
+  allowsIteratingResults: false,
   rejectionOfErrorData,
   checkClass: (Session, maxStateBytes) => checkStateClass(Session, maxStateBytes, plainCodec),
   checkCallOptions,

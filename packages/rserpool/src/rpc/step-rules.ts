@@ -44,6 +44,7 @@ export const stepRules: StepRules = {
     throw new TypeError(`its error cannot be recorded, because ${rejection}`, { cause: error });
   },
 
+  resumeAdvice: 'repeat it to resume it',
   finishesCall: (thrown) => isTerminalError(thrown) && rejectionOfErrorData(thrown.data) === undefined,
 };
 

@@ -31,7 +31,7 @@ export class CallRequest {
   readonly parent: ParentCall | undefined;
   readonly key: string | undefined;
   readonly keyOrder: KeyOrder | undefined;
-  readonly reader = new ItemReader();
+  readonly reader: ItemReader;
   /** It saves the session, whatever methods the servers have. */
   isSave = false;
   /** The try whose key and progress a hook's next try takes over. Undefined until one has begun. */
@@ -46,6 +46,7 @@ export class CallRequest {
     this.target = target;
     this.method = method;
     this.options = options;
+    this.reader = new ItemReader(target.pool.rules.allowsIteratingResults ? undefined : this);
     this.upload = Upload.of(input, target.pool.rules);
     this.input = target.pool.rules.codec.encode(
       this.upload === undefined ? input : this.upload.rest,

@@ -1,6 +1,9 @@
+import { callFailures } from '@rserpool/call-engine';
 import { warnOnce } from '@rserpool/pool/internal';
 import { IncomingQueue } from '@rserpool/transport';
-import { retraced } from '../call-error.ts';
+import { notAStream } from '../../browser/protocol.ts';
+import { CallError, errorOfCall, retraced } from '../call-error.ts';
+import type { CallRequest } from './call-request.ts';
 import type { OutgoingCall } from './outgoing-call.ts';
 
 /** What callers get: for most methods a promise of the result, for streams something to iterate over. */
@@ -33,10 +36,16 @@ export class ItemReader {
   verifyEnd: (() => Promise<unknown>) | undefined;
   /** Items that the application has asked for. */
   asked = 0;
+  readonly #streamOnly: CallRequest | undefined;
   #queue: ItemQueue | undefined;
   #iterator: AsyncIterator<unknown> | undefined;
   #giveStream: (() => void) | undefined;
   #end: Promise<unknown> | undefined;
+
+  /** @param streamOnly the call, if a loop over it must fail unless it is a stream. Otherwise its result is the last item. */
+  constructor(streamOnly?: CallRequest) {
+    this.#streamOnly = streamOnly;
+  }
 
   push(value: unknown): void {
     (this.#queue ??= itemQueue()).push({ value });
@@ -133,6 +142,8 @@ export class ItemReader {
     const fail = (error: unknown): void =>
       queue.end(error instanceof Error ? error : new Error(String(error)));
     const end = (value: unknown): void => {
+      const request = this.#streamOnly;
+      if (value !== undefined && request !== undefined) return fail(notAStreamError(request));
       if (value !== undefined) queue.push({ value });
       queue.end();
     };
@@ -159,4 +170,12 @@ export class ItemReader {
       },
     };
   }
+}
+
+function notAStreamError(request: CallRequest): CallError {
+  const done = Promise.resolve(true);
+  return errorOfCall(
+    request,
+    new CallError(callFailures.notData, `${request.method}: ${notAStream}`, { done }),
+  );
 }

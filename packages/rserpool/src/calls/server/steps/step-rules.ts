@@ -1,4 +1,5 @@
 import type { ServedCall } from '@rserpool/call-engine';
+import { resumeAdvice } from '../../call-error.ts';
 import { encodeError } from './encode-error.ts';
 import { isBug } from './reconciliation.ts';
 import { encodeResult, serialise } from './recorded-value.ts';
@@ -19,6 +20,8 @@ export interface StepRules {
   readonly encodeResult: typeof encodeResult;
   readonly encodeError: typeof encodeError;
   encodePart(part: unknown, warn: WarnOfLoss): string;
+  /** Tells the caller of an unfinished call how to resume it. */
+  readonly resumeAdvice: string;
   /** Whether this exception of a handler finishes its call. Otherwise the call keeps its journal and its idempotency keys. */
   finishesCall(thrown: unknown, log: StepLog): boolean;
 }
@@ -31,5 +34,6 @@ export const releasedStepRules: StepRules = {
   encodeResult,
   encodeError,
   encodePart: (part, warn) => serialise(part, 'part', warn),
+  resumeAdvice,
   finishesCall: (thrown, log) => !isBug(thrown, log),
 };

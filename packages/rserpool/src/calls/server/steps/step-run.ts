@@ -196,7 +196,7 @@ export class StepRun implements ExecutorOwner {
   halt(reason: string, cause?: unknown, { needsFix = cause === undefined } = {}): void {
     const phase = this.#phase;
     if (phase.name === 'over' || (phase.name === 'stopping' && phase.result.type === 'halted')) return;
-    this.#stop({ type: 'halted', error: haltError(this.#context.served.method, reason, cause, needsFix) });
+    this.#stop({ type: 'halted', error: haltError(this.#context, reason, cause, needsFix) });
     for (const step of this.executor.active('step')) step.stopRetrying();
   }
 
