@@ -74,6 +74,20 @@ describe.each([{ csv: true }, { colsep: ',' }])('a table as people save it, with
   });
 });
 
+test('quoted cells can span lines, also several in one row', async () => {
+  const { commands } = await plan('"a\n\n""b""\nc","d\n" , e\nf,"\n""g",h\n', 'm', { csv: true });
+  expect(commands).toBe(`m 'a\n\n"b"\nc' 'd\n' e\nm f '\n"g' h\n`);
+});
+
+// Parsing the open record again for each line would take many minutes.
+test.each([120_000, 200_000])(
+  'an unclosed quote before %i lines is reported at its own line',
+  async (count) => {
+    const reading = plan(`a\n"b\n${'\n'.repeat(count)}`, 'm', { csv: true });
+    await expect(reading).rejects.toThrow('line 2: a quote is never closed');
+  },
+);
+
 test('a list keeps its blank lines and spaces, as in GNU parallel, but says so', async () => {
   const { commands, told } = await plan('\uFEFFa \r\n\r\n', 'm', {});
   expect(commands).toBe("m 'a '\nm ''\n");

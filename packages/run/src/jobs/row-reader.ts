@@ -88,9 +88,21 @@ export class RowReader {
   }
 
   #csvCells(line: string): Row | undefined {
+    const open = this.#open;
+    const text = open === undefined ? line : `${open.text}\n${line}`;
+    // Whether a line closes the record does not depend on the lines before it. Parsing them again would take quadratic time.
+    const staysOpen =
+      open !== undefined && (!line.includes('"') || this.#csvRecord(`"\n${line}`) === undefined);
+    const cells = staysOpen ? undefined : this.#csvRecord(text);
+    this.#open = cells === undefined ? { text, line: open?.line ?? this.#line } : undefined;
+    if (text.length > maxCommandBytes) this.end();
+    return cells;
+  }
+
+  /** @returns undefined if the text ends within a quoted cell */
+  #csvRecord(text: string): Row | undefined {
     const { colsep = ',', trim = 'lr' } = this.#options;
     const delimiter = colsep === '\\t' ? '\t' : colsep.replace(/^\\(?=\W)/, '');
-    const text = this.#open === undefined ? line : `${this.#open.text}\n${line}`;
     if (!text.includes('"')) return text.split(delimiter).map((cell) => trimmed(cell, trim));
     try {
       const [cells] = parse(text, {
@@ -99,16 +111,12 @@ export class RowReader {
         ltrim: trim.includes('l'),
         rtrim: trim.includes('r'),
       });
-      this.#open = undefined;
       return cells;
     } catch (thrown) {
-      if (!(thrown instanceof CsvError) || thrown.code !== 'CSV_QUOTE_NOT_CLOSED')
-        this.#fail(
-          `a quote in the middle of a cell; double it and quote the cell, or name the right separator with --colsep`,
-        );
-      this.#open = { text, line: this.#open?.line ?? this.#line };
-      if (text.length > maxCommandBytes) this.end();
-      return undefined;
+      if (thrown instanceof CsvError && thrown.code === 'CSV_QUOTE_NOT_CLOSED') return undefined;
+      return this.#fail(
+        `a quote in the middle of a cell; double it and quote the cell, or name the right separator with --colsep`,
+      );
     }
   }
 
