@@ -10,7 +10,8 @@ import { combinations, splitCommandLine } from '../jobs/job-values.ts';
 import type { Table, ValueSource } from '../jobs/job-values.ts';
 import { variablesFor } from '../jobs/job-variables.ts';
 import { checkedPath } from '../job-paths.ts';
-import { quoteCheck, templateChecks } from '../jobs/template-checks.ts';
+import { templateChecks } from '../jobs/template-checks.ts';
+import { checkValuesStayText } from '../jobs/value-check.ts';
 
 /** Whether 0.1 had all the options with which a command line reads its values and fills them in. */
 export function hasEarlierMeaning(line: CommandLine): boolean {
@@ -35,10 +36,10 @@ export function earlierFill(template: string, job: JobValues, quote?: (value: st
 }
 
 /** Values are always quoted, also where the command begins with one. */
-function earlierCommand(template: string, job: JobValues): string {
+function earlierCommand(template: string, job: JobValues, quote = formerlyQuoted): string {
   const hasPlaceholder = placeholdersIn(template).some((found) => earlierValuesOf(found, job) !== undefined);
-  if (hasPlaceholder) return earlierFill(template, job, formerlyQuoted);
-  return [template, ...job.values.map(formerlyQuoted)].join(' ');
+  if (hasPlaceholder) return earlierFill(template, job, quote);
+  return [template, ...job.values.map(quote)].join(' ');
 }
 
 /** 0.1 wrote a space for a line break into its logs. */
@@ -130,11 +131,10 @@ function cellsOf(line: string, separator: RegExp): readonly string[] {
 /** 0.1 ran the commands that the checks of placeholders refuse, so the first refusal is only told. But no value may become code. */
 function earlierChecks(command: string, tell: (text: string) => void): (job: JobValues) => void {
   const template = { command, inputs: [], returns: [] };
-  const checkQuotes = quoteCheck(template);
   let check: ((job: JobValues) => void) | undefined;
   let hasTold = false;
   return (job) => {
-    checkQuotes(job);
+    checkValuesStayText((quote) => earlierCommand(command, job, quote), formerlyQuoted);
     if (hasTold) return;
     try {
       check ??= templateChecks(template, [], tell);

@@ -1,9 +1,7 @@
-import { placeholdersIn, takesCommands, valuesOf } from './command-template.ts';
+import { fillCommand, placeholdersIn } from './command-template.ts';
 import type { JobValues, Placeholder } from './command-template.ts';
 import type { JobTemplate } from './plan-jobs.ts';
-
-/** Within quotes of the command, the quotes around a value do not protect these. */
-const exposed: Readonly<Record<string, RegExp>> = { '"': /[$`"']/, "'": /[;&|$`<>()'"\n]/, '`': /`/ };
+import { checkValuesStayText } from './value-check.ts';
 
 /**
  * Looks for placeholders that would not do what their user expects.
@@ -29,7 +27,6 @@ export function templateChecks(
     ...commandPlaceholders(template),
     ...paths.flatMap((text) => placeholdersIn(text, template)).map((each) => ({ ...each, around: '' })),
   ];
-  const checkQuotes = quoteCheck(template);
   return (job) => {
     if (job.seq === 1 && !isGrouped)
       for (const placeholder of found) {
@@ -40,23 +37,7 @@ export function templateChecks(
           throw new Error(problem);
         tell(problem);
       }
-    checkQuotes(job);
-  };
-}
-
-/** @returns checks that the shell takes no value of a job for code, and throws an Error otherwise */
-export function quoteCheck(template: JobTemplate): (job: JobValues) => void {
-  const { command, words } = template;
-  const quoted =
-    words === undefined ? commandPlaceholders(template).filter(({ around }) => around in exposed) : [];
-  return (job) => {
-    for (const placeholder of quoted) {
-      const value = valuesOf(placeholder, job)?.find((each) => exposed[placeholder.around]?.test(each));
-      if (value !== undefined && !takesCommands(command, job, template))
-        throw new Error(
-          `the shell would take a value for code, because ${placeholder.text} stands in quotes; values are quoted already, so put it outside: ${value}`,
-        );
-    }
+    if (words === undefined) checkValuesStayText((quote) => fillCommand(command, job, template, quote));
   };
 }
 
@@ -80,7 +61,10 @@ function columnProblem({ text, key }: Placeholder, { names, values }: JobValues)
     : `${text} is no column: the header has ${names.map((name) => JSON.stringify(name)).join(', ')}`;
 }
 
-/** @returns the quote that is open at the end of a piece of shell; `$` if braces there belong to the shell, curl or git */
+/**
+ * Only decides whether an unknown column is an error or a warning, so it ignores comments and here-documents.
+ * @returns the quote that is open at the end of a piece of shell; `$` if braces there belong to the shell, curl or git
+ */
 function aroundOf(text: string): string {
   const open: string[] = [];
   for (let index = 0; index < text.length; index++) {
