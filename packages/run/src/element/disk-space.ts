@@ -1,7 +1,7 @@
 // Many programs do not notice that they could not write. So what a process leaves counts only if its disk had room all the time.
-import { rmdirSync, rmSync, statfsSync } from 'node:fs';
+import { lstatSync, rmdirSync, rmSync, statfsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
-import { runProcess } from '@rserpool/transport/child-process';
+import { runProcess, runProcessSync } from '@rserpool/transport/child-process';
 
 /** A disk with less counts as full. */
 const leastFreeBytes = 65_536;
@@ -118,5 +118,20 @@ export async function removeFolder(folder: string): Promise<void> {
       await runProcess('chmod', ['-R', 'u+rwX', folder]).catch(() => undefined); // some files may not be ours
       await remove().catch(() => undefined); // it is no reason to throw a result away
     });
+  }
+}
+
+/** {@link removeFolder} for a process that is exiting. */
+export function removeFolderSync(folder: string): void {
+  const remove = (): void => rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  try {
+    remove();
+  } catch {
+    try {
+      if (lstatSync(folder).isDirectory()) runProcessSync('chmod', ['-R', 'u+rwX', folder]);
+      remove();
+    } catch {
+      // The keeper tries again.
+    }
   }
 }

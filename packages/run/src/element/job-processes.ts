@@ -3,9 +3,11 @@ import { tmpdir } from 'node:os';
 import type { Readable } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ConversationEnd } from '../conversation.ts';
 import type { JobEnd, JobRequest } from '../conversation.ts';
 import { machineVariables } from '../jobs/job-variables.ts';
-import { withRoom } from './disk-space.ts';
+import { atExit, sleepSync } from './at-exit.ts';
+import { removeFolderSync, withRoom } from './disk-space.ts';
 import { graceMs, startKeeper } from './keeper.ts';
 import { newLauncher } from './launcher.ts';
 import {
@@ -17,6 +19,7 @@ import {
   stateOf,
   usesMoreThan,
 } from './process-table.ts';
+import { ShutdownWatch } from './shutdown-watch.ts';
 import { StartCheck } from './start-check.ts';
 
 const defaultLimits = {
@@ -64,6 +67,7 @@ interface Surroundings {
 
 /** The processes of an element's jobs. Nothing is left of them when a job ends, or when the element dies. */
 export class JobProcesses {
+  readonly shutdown = new ShutdownWatch();
   readonly #folder: string;
   readonly #limits: typeof defaultLimits;
   readonly #mark = `${marker}=${randomBytes(12).toString('hex')}`;
@@ -77,16 +81,20 @@ export class JobProcesses {
   #count = 0;
   #timer: NodeJS.Timeout | undefined;
 
-  /** @param folder removed when this process is gone */
+  /** @param folder removed when this process exits */
   constructor(folder: string, limits: Partial<typeof defaultLimits> = {}) {
     this.#folder = folder;
     this.#launch = newLauncher(folder);
     this.#startCheck = new StartCheck(folder);
     this.#limits = { ...defaultLimits, ...limits };
-    this.#keeper = startKeeper(this.#mark, folder);
+    this.#keeper = startKeeper(this.#mark, folder, () => this.shutdown.keeperKilled());
+    atExit(() => this.#cleanUp());
   }
 
-  /** Runs a command in a shell. @throws if the element's disk was full meanwhile */
+  /**
+   * Runs a command in a shell.
+   * @throws ConversationEnd if the machine's shutdown has interrupted it; another Error if the element's disk was full meanwhile
+   */
   run(request: ProcessRequest, surroundings: Surroundings): Promise<ProcessEnd> {
     const { folder, signal } = surroundings;
     return withRoom(this.#folder, () =>
@@ -137,11 +145,15 @@ export class JobProcesses {
       const output = Promise.all([onOutput('stdout', stdout), onOutput('stderr', stderr)]);
       output.catch(() => undefined); // it may fail before the job ends
       const end = await exit;
+      const wasStopped = job.killAtMs !== undefined;
       const traffic = (): boolean => stdout.readableLength + stderr.readableLength > 0;
       const unfinished = await this.#awaitBackground(job, end.exitCode + end.signal === 0, traffic, tell);
       this.#jobs.delete(mark); // a slow reader does not count against the limit of time
       await output;
-      return { ...end, runtimeMs: performance.now() - startedAtMs, exceeded: job.exceeded, unfinished };
+      const runtimeMs = performance.now() - startedAtMs;
+      if (!wasStopped && (await this.shutdown.hasInterrupted(end, startedAtMs, signal)))
+        throw new ConversationEnd('the machine is shutting down');
+      return { ...end, runtimeMs, exceeded: job.exceeded, unfinished };
     } catch (thrown) {
       if (this.#jobs.has(mark)) await this.#awaitBackground(job, false, () => false, tell); // its parent was killed
       throw thrown;
@@ -204,6 +216,16 @@ export class JobProcesses {
     job.killAtMs = performance.now() + (job.killsAtOnce ? 0 : graceMs);
     signalJob(job, this.#processesOf(job), job.killsAtOnce ? 'SIGKILL' : 'SIGTERM');
     this.#tellKeeper();
+  }
+
+  /** Does the keeper's work before the exit, because Slurm and container runtimes kill the keeper together with this process. */
+  #cleanUp(): void {
+    for (const job of this.#jobs.values()) this.#stop(job);
+    for (const job of this.#jobs.values()) {
+      while (performance.now() < (job.killAtMs ?? 0) && this.#processesOf(job).length > 0) sleepSync(20);
+      signalJob(job, this.#processesOf(job), 'SIGKILL');
+    }
+    removeFolderSync(this.#folder);
   }
 
   #tellKeeper(): void {

@@ -21,12 +21,17 @@ for _ in 1 2 3 4 5; do look "$1" || break; kill -KILL $pids; done
 rm -rf "$2" || { [ ! -h "$2" ] && chmod -R u+rwX "$2" && rm -rf "$2"; }`;
 
 /**
- * Starts a process that waits until the element is gone, however that happened, and then ends its jobs and removes its folder. The element
- * cannot do that itself, because nobody can catch SIGKILL.
+ * Starts a process that waits until the element is gone, and then ends its jobs and removes its folder. An element does that itself when it
+ * exits, but it cannot catch SIGKILL.
  * @param mark in the environment of all processes of jobs
+ * @param onKilled the keeper has died, and another one will start
  * @returns tells it the process groups of the jobs, and those that have not got SIGTERM
  */
-export function startKeeper(mark: string, folder: string): (groups: string, unwarned: string) => void {
+export function startKeeper(
+  mark: string,
+  folder: string,
+  onKilled: () => void,
+): (groups: string, unwarned: string) => void {
   let input: Writable | null = null;
   let lastLine = '';
   const startLater = (): void => void setTimeout(start, restartMs).unref();
@@ -35,7 +40,7 @@ export function startKeeper(mark: string, folder: string): (groups: string, unwa
       stdio: ['pipe', 'ignore', 'ignore', 2], // while it holds our standard error, an ssh waits for it
       detached: true, // Ctrl-C must not reach it
     }).then((keeper) => {
-      keeper.once('exit', startLater).unref();
+      keeper.once('exit', onKilled).once('exit', startLater).unref();
       input = keeper.stdin;
       input?.write(lastLine);
     }, startLater); // meanwhile, only a SIGKILL of the element leaves jobs behind

@@ -67,6 +67,7 @@ export async function serveScripting({
     serve: async (session) => new JobSession(session, await workshop).run(),
   });
   const workshop: Promise<JobWorkshop> = registered.then((element) => {
+    element.signal.addEventListener('abort', () => basics.runner.processes.shutdown.leave());
     const reportLoad = loadReporter(element, policy, basics.slots);
     const { adaptVersion1 } = runRulesOf({ ...options, environment: false });
     return { ...basics, reportLoad, adaptVersion1, door: new OwnerDoor(element, pool) };

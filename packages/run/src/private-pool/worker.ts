@@ -1,5 +1,5 @@
 // The program that a run starts on each machine of its private pool. It is bundled into one file, which needs only Node.
-import { hostname } from 'node:os';
+import { constants, hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plainCookies } from '@rserpool/core';
@@ -29,7 +29,7 @@ interface Terms {
 /** Sessions whose jobs are not over. */
 const working = new Set<Promise<unknown>>();
 
-/** The end of the link ends the jobs, and then the worker. The keeper removes their files. */
+/** The end of the link ends the jobs, and then the worker, which removes their files as it exits. */
 function work(link: Link, terms: Terms): void {
   link.on('end', (problem) => {
     const over = Promise.race([Promise.all(working), sleep(graceMs + lookIntervalMs)]);
@@ -80,11 +80,15 @@ function serve(link: Link, host: string, jobs: number, tmpdir: string, terms: Te
   }, lookIntervalMs);
   process.on('SIGTERM', () => {
     isLeaving = true;
+    workshop.runner.processes.shutdown.leave();
     link.tell({ type: 'obstacle', text: 'is shutting down' });
     for (const session of sessions) session.emit('drain');
     setTimeout(() => sessions.forEach((session) => session.close()), leaveLimitMs);
     setTimeout(() => leave(), leaveLimitMs + 2 * lookIntervalMs);
   });
+  // By default, these end Node without the `exit` event, at which the files are removed.
+  for (const signal of ['SIGHUP', 'SIGINT', 'SIGQUIT'] as const)
+    process.on(signal, () => process.exit(128 + constants.signals[signal]));
 }
 
 function leave(problem?: string): never {
