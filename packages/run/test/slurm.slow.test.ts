@@ -129,6 +129,18 @@ test.each(['-N 2', '-N2', "--nodes='1-4'"])('%s becomes one node, and the run sa
   expect(told).toEqual([`${nodes} is left out, since each machine is one node; raise --slurm instead`]);
 });
 
+test.each([
+  ['7', 'SLURM_CONF SLURM_JOB_ID'],
+  [undefined, 'SLURM_CONF SLURM_MEM_PER_CPU SLURM_NTASKS'],
+])('a run with the job identifier %s passes on %s', (id, names) => {
+  const file = join(root, 'variables');
+  slurm('', `env | grep -o '^SLURM_[A-Z_]*' | sort | xargs >${file}`);
+  for (const name of ['SLURM_CONF', 'SLURM_MEM_PER_CPU', 'SLURM_NTASKS']) vi.stubEnv(name, '2');
+  vi.stubEnv('SLURM_JOB_ID', id);
+  startInSlurm({ elements: 1, options: '', command: ['true'], isBusy: () => true })();
+  expect(readFileSync(file, 'utf8').trim()).toBe(names);
+});
+
 test('a node that cannot reach the run joins the pool of the registrars, if the run has one', async () => {
   const script = join(root, 'script-with-fallback');
   slurm('echo 1 1 RUNNING None', `cat >${script}`);

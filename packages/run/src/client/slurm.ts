@@ -112,6 +112,21 @@ function withOneNode({ options, tell }: SlurmOptions): string {
   );
 }
 
+/** Slurm sets these only if an allocation asks for them, and `srun` reads them as options. */
+const resourceVariables =
+  /^SLURM_(MEM_PER_\w+|(CPU|MEM|GPU)_BIND\w*|NTASKS\w*|NPROCS|CPUS_PER_\w+|GPUS\w*|TRES_\w+|THREADS_PER_CORE|DISTRIBUTION)$/;
+
+/**
+ * Settings of the run are not meant for elements, and defaults of `squeue` and `scancel` would hide jobs. If the run is itself a job of
+ * Slurm, its resources would contradict those of its machines.
+ */
+function environmentForSlurm(exported: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const isInAllocation = exported['SLURM_JOB_ID'] !== undefined;
+  const isWithheld = (name: string): boolean =>
+    /^(RSERPOOL|SQUEUE|SCANCEL)_/.test(name) || (isInAllocation && resourceVariables.test(name));
+  return Object.fromEntries(Object.entries(exported).filter(([name]) => !isWithheld(name)));
+}
+
 /** The array jobs of a run. They are known by their identifiers, because the user's options can change their name. */
 class Allocations {
   readonly #options: SlurmOptions;
@@ -119,10 +134,7 @@ class Allocations {
   /** All elements add their warnings to it, so that the run can say why they end. */
   readonly #logFile = resolve(`.${this.#name}.log`);
   readonly #ids = new Set<string>();
-  /** Settings of the run are not meant for elements, and defaults of `squeue` and `scancel` would hide jobs. */
-  readonly #env = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !/^(RSERPOOL|SQUEUE|SCANCEL)_/.test(name)),
-  );
+  readonly #env = environmentForSlurm(process.env);
   #cluster: readonly string[] = [];
   /** Machines that were asked for since a job has ended. */
   #fruitless = { progress: 0, machines: 0 };
