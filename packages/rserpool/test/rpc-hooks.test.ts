@@ -1,7 +1,8 @@
 // Hooks in `rserpool/rpc` cannot lose an outcome, and a client's cannot outlast their call.
 import { once } from 'node:events';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, test, vi } from 'vitest';
+import { until } from '@rserpool/testkit/until';
+import { describe, expect, test } from 'vitest';
 import { CallError } from '../src/rpc/index.ts';
 import type { Call } from '../src/rpc/index.ts';
 import { all, failureOf } from './calls-world.ts';
@@ -55,7 +56,7 @@ describe.each([
   });
 
   test('is checked at each place in a list', async () => {
-    const drops: Hook = async (_, next) => void (await next());
+    const drops: Hook = (_, next) => next().then(() => undefined);
     const wraps: Hook = async (_, next) => ({ result: await next() });
     expect((await errorOf((await hooked([wraps, drops])).reserve())).code).toBe(code);
   });
@@ -202,7 +203,7 @@ test("retries of a client hook share the call's timeoutMs, and report that it is
     code: 'aborted',
     unfinished: true,
   });
-  await vi.waitFor(() => expect(retriesLeft).toBe(0));
+  await until(() => retriesLeft === 0);
   retriesLeft = Infinity;
   expect((await errorOf(order.pay(undefined, { timeoutMs: 100 }))).code).toBe('timeout');
 });

@@ -1,4 +1,5 @@
 // Steps in `rserpool/rpc`.
+import { until } from '@rserpool/testkit/until';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { connect as releasedConnect, serve as releasedServe } from '../src/index.ts';
 import { CallError, silent } from '../src/rpc/index.ts';
@@ -40,7 +41,8 @@ describe('after a step', () => {
     );
     const order = pool.session();
     expect(await errorOf(order.run())).toMatchObject({ code: 'failed', unfinished: true });
-    await vi.waitFor(() => expect(logged('call unfinished')[0]?.['text']).toContain('throw a CallError'));
+    await until(() => logged('call unfinished').length > 0);
+    expect(logged('call unfinished')[0]?.['text']).toContain('throw a CallError');
     await deploy(orderOf(charge));
     expect(await order.run()).toBe(1);
     expect(keys).toHaveLength(1);
@@ -79,7 +81,7 @@ test('a step whose result was rejected runs again with its key', async () => {
 class Declined extends (CallError as unknown as new (code: string, message: string) => Error) {}
 const declined = (): CallError => new CallError('declined', 'Declined.');
 
-test.each([
+test.each<[string, () => Error, string]>([
   ['a subclass', () => new Declined('declined', 'Declined.'), 'Declined is a subclass'],
   ['a field', () => Object.assign(declined(), { status: 402 }), "property 'status'"],
   ['a symbol', () => Object.assign(declined(), { [Symbol('tag')]: 1 }), "property 'Symbol(tag)'"],
@@ -130,7 +132,7 @@ describe('a stateless call with steps', () => {
     const shop = {
       async buy(_: undefined, call: Call) {
         await charge(call);
-        await call.step('ship', async () => void (await onShip()));
+        await call.step('ship', () => onShip().then(() => undefined));
         return 'bought';
       },
     };
