@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import type { CommandLine, LineJobs } from '../client/command-line.ts';
 import type { OpenValues } from '../client/value-files.ts';
 import { messageOf, wrongInput } from '../errors.ts';
-import { fill, formerlyQuoted, placeholdersIn, valuesOf } from '../jobs/command-template.ts';
+import { fill, formerlyQuoted, placeholdersIn, takesCommands, valuesOf } from '../jobs/command-template.ts';
 import type { JobValues, Placeholder } from '../jobs/command-template.ts';
 import type { Job } from '../jobs/job-queue.ts';
 import { combinations, splitCommandLine } from '../jobs/job-values.ts';
@@ -134,7 +134,9 @@ function earlierChecks(command: string, tell: (text: string) => void): (job: Job
   let check: ((job: JobValues) => void) | undefined;
   let hasTold = false;
   return (job) => {
-    checkValuesStayText((quote) => earlierCommand(command, job, quote), formerlyQuoted);
+    // Every release has run such commands unchecked.
+    if (!takesCommands(command, job, {}))
+      checkValuesStayText((quote) => earlierCommand(command, job, quote), formerlyQuoted);
     if (hasTold) return;
     try {
       check ??= templateChecks(template, [], tell);
