@@ -6,9 +6,15 @@ import type { VirtualClock } from '@rserpool/world';
 /**
  * Runs a clock for code with promises, which settle after each event. The library's client has no host, so the global timers and
  * clocks are virtual meanwhile. A process can therefore run only one such clock at a time.
+ * @param wallClockMs for `Date.now`
  * @returns false if the time is over first
  */
-export async function runUntil(clock: VirtualClock, holds: () => boolean, limitMs: number): Promise<boolean> {
+export async function runUntil(
+  clock: VirtualClock,
+  holds: () => boolean,
+  limitMs: number,
+  wallClockMs: () => number,
+): Promise<boolean> {
   const real = { setTimeout, clearTimeout, setImmediate };
   const endMs = clock.nowMs + limitMs;
   // Promises belong to the process whose event has settled them, and their timers freeze and die with it.
@@ -30,7 +36,7 @@ export async function runUntil(clock: VirtualClock, holds: () => boolean, limitM
   };
   clock.afterEvent = (owner) => (running = owner);
   const realDateNow = Date.now;
-  Date.now = () => Math.floor(clock.nowMs);
+  Date.now = () => Math.floor(wallClockMs());
   performance.now = () => clock.nowMs;
   Object.assign(globalThis, {
     setTimeout: setTimer,

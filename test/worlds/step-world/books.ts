@@ -2,6 +2,7 @@ import type { PendingCall } from '@rserpool/call-engine';
 import type { Host } from '@rserpool/core';
 import { Draw } from '@rserpool/testkit';
 import type { PoolWorld } from '@rserpool/world';
+import type { RuleMix, RuleSet } from './rule-sets.ts';
 
 /** Of a journal, as docs/formats/calls.md describes it. */
 export interface Entry {
@@ -10,7 +11,7 @@ export interface Entry {
   readonly text: string;
 }
 
-const outcomeKinds = ['value', 'error', 'part', 'end'];
+const outcomeKinds = ['value', 'unserialisable', 'error', 'part', 'end'];
 
 /** One thing that a customer wants, however many calls that takes. */
 export class Job {
@@ -24,6 +25,14 @@ export class Job {
   readonly firstAttemptsMs = new Map<string, number>();
   /** For each run, the steps that it has reached. */
   readonly runs: Set<string>[] = [];
+  /** The rules of the servers at which its runs have reached a step. */
+  readonly ruleSets = new Set<RuleSet>();
+  /** The steps with a mistake that their server had to reject. */
+  readonly rejectedSteps = new Set<string>();
+  /** Its call has neither a session nor a key. */
+  isKeyless = false;
+  /** A run has thrown what finishes a call only under the released rules. */
+  hasKeptKeys = false;
   /** The most items that a reader has asked for. */
   asked = 0;
   hasLeft = false;
@@ -53,10 +62,13 @@ export class Job {
 /** What a world knows, and none of its processes. */
 export class Books {
   readonly world: PoolWorld;
+  readonly mix: RuleMix;
   readonly draw: Draw;
   readonly counts: Record<string, number> = {};
   readonly trace: ((text: string) => void) | undefined;
   isDisturbed = true;
+  /** How far the wall clock has jumped ahead of the timers. */
+  skippedMs = 0;
   /** The runs at servers with `unwind` whose `finally` has not run. */
   readonly openRuns = new Set<{ readonly job: Job; readonly host: Host }>();
   /** The first. It is kept here, since the library catches what a handler throws. */
@@ -66,10 +78,15 @@ export class Books {
   /** Segments that no client has got yet, by their bytes. */
   readonly #segments = new Map<string, string>();
 
-  constructor(world: PoolWorld, print?: (line: string) => void) {
+  constructor(world: PoolWorld, mix: RuleMix, print?: (line: string) => void) {
     this.world = world;
+    this.mix = mix;
     this.draw = new Draw(world.clock.randomStream('steps'));
     this.trace = print && ((text) => print(`${world.clock.nowMs.toFixed(3)} ${text}`));
+  }
+
+  get wallClockMs(): number {
+    return this.world.clock.nowMs + this.skippedMs;
   }
 
   count(name: string): number {

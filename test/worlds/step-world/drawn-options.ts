@@ -3,9 +3,11 @@ import type { StepOptions } from 'rserpool';
 import { sleep } from './async-clock.ts';
 import type { Books, Job } from './books.ts';
 import { codeOf } from './program.ts';
+import type { RuleSet } from './rule-sets.ts';
 
 /** Longer than the default timeout of the world's clients. */
 const slowStepMs = 3_500;
+const defaultKeyTtlMs: Record<RuleSet, number> = { released: Infinity, rpc: 24 * 3_600_000 };
 
 /** Random options for one step in one run, the faults that need them, and the checks that they are obeyed. */
 export class DrawnOptions {
@@ -35,9 +37,9 @@ export class DrawnOptions {
   }
 
   /** Checks that an attempt may start. @param heldEntries how many journal entries the client had when it sent the call */
-  onAttempt(heldEntries: number): void {
+  onAttempt(heldEntries: number, rules: RuleSet): void {
     const [books, job, name] = [this.#books, this.#job, this.#name];
-    const { retries = 0, retryDelayMs = 0, keyTtlMs = Infinity } = this.options;
+    const { retries = 0, retryDelayMs = 0, keyTtlMs = defaultKeyTtlMs[rules] } = this.options;
     const { nowMs } = books.world.clock;
     const failure = this.#lastFailure?.attempt === this.#attempts ? this.#lastFailure : undefined;
     if (this.#attempts > 0) books.count('retries');
@@ -47,12 +49,13 @@ export class DrawnOptions {
       books.violation('retries-back-off', job, `'${name}' is retried after ${nowMs - failure.atMs} ms`);
     const isKnownRepeat =
       this.#attempts > 0 || job.held.slice(0, heldEntries).some((entry) => entry.name === name);
-    const firstMs = job.firstAttemptsMs.get(name) ?? nowMs;
-    if (isKnownRepeat && nowMs - firstMs > keyTtlMs + 1)
+    const firstMs = job.firstAttemptsMs.get(name) ?? books.wallClockMs;
+    const ageMs = books.wallClockMs - firstMs;
+    if (isKnownRepeat && ageMs > keyTtlMs + 1)
       books.violation(
         'old-steps-are-not-repeated',
         job,
-        `'${name}' runs ${nowMs - firstMs} ms after its first attempt`,
+        `'${name}' runs ${ageMs} ms after its first attempt`,
       );
     job.firstAttemptsMs.set(name, firstMs);
     this.#attempts++;

@@ -9,7 +9,9 @@ import { Handlers } from '../../../packages/rserpool/src/calls/server/handlers.t
 import type { ServiceOptions } from '../../../packages/rserpool/src/calls/server/serve-options.ts';
 import { digest } from '../../../packages/rserpool/src/calls/server/state-keys.ts';
 import { journalCiphers } from '../../../packages/rserpool/src/calls/server/steps/journal-ciphers.ts';
+import { rpcRules } from '../../../packages/rserpool/src/rpc/rules.ts';
 import type { Books } from './books.ts';
+import type { RuleSet } from './rule-sets.ts';
 import { newCallClient } from '@rserpool/testkit';
 
 export { CallError } from '../../../packages/rserpool/src/calls/call-error.ts';
@@ -30,7 +32,9 @@ export function serviceOf(
   { host, poolHandle, seal, accepts }: ServiceContext,
   handlers: object,
   options: ServiceOptions<object, unknown>,
+  rules: RuleSet,
 ): ElementService {
+  const releasedRules = options.strict === true ? strictRules : undefined;
   const servers: CallServer[] = [];
   const ciphers = journalCiphers('pool', () => [new Uint8Array(32)]);
   const watched = (cipher: JournalCipher): JournalCipher => ({
@@ -49,7 +53,7 @@ export function serviceOf(
       handlers,
       options,
       () => undefined,
-      options.strict === true ? strictRules : undefined,
+      rules === 'rpc' ? rpcRules : releasedRules,
     ),
     scheduler: new CallScheduler(host),
     sealing: {
@@ -81,14 +85,14 @@ export function serviceOf(
   };
 }
 
-export function poolOf(books: Books, user: UserProcess, name: string): CallingPool {
+export function poolOf(books: Books, user: UserProcess, name: string, rules: RuleSet): CallingPool {
   const onFailover = (): void => void books.count('failovers');
   const pool: Partial<Record<keyof CallingPool, unknown>> = {
     name,
     host: user.host,
     timers: globalThis, // `runUntil` makes them virtual
     timeoutMs: 3_000,
-    rules: strictRules,
+    rules: rules === 'rpc' ? rpcRules : strictRules,
     client: newCallClient(user, name, { silenceTimeoutMs: 600, connectTimeoutMs: 400, onFailover }),
     obstacleOf: () => 'a fault',
     onSaved: () => undefined,

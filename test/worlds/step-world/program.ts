@@ -22,6 +22,9 @@ export interface Account {
   total: number;
 }
 
+/** The message of the plain `Error` that a program throws in each of its runs. */
+export const handlerFault = 'a fault of the handler';
+
 /** It has at least one step. */
 export function drawProgram(draw: Draw, isStream: boolean): Program {
   const block = (depth: number, yields: boolean): Statement[] =>
@@ -73,7 +76,7 @@ export class Interpreter {
       if ('body' in statement) yield* this.#compound(statement, name);
       else if (statement.is === 'yield') yield this.#learn(1);
       else if (statement.is === 'store') this.#account.total = this.value;
-      else if (statement.is === 'throw') throw new Error('a fault of the handler');
+      else if (statement.is === 'throw') throw new Error(handlerFault);
       else this.#learn(await this.#step(statement.is, name));
     }
   }

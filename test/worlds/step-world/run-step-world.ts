@@ -6,6 +6,7 @@ import { Customer, watchCalls } from './customer.ts';
 import { drainTimeoutMs, poolOf, serviceOf } from './library.ts';
 import type { Call } from './library.ts';
 import { drawProgram } from './program.ts';
+import { drawRuleSet, hasRpc, ruleMixOf } from './rule-sets.ts';
 import { bankOf, shopClass, shopObject } from './shop.ts';
 import { StepJob } from './step-job.ts';
 import { payInstalments, readCounted, tipFromToken } from './stepless-jobs.ts';
@@ -23,11 +24,14 @@ const users = ['u1', 'u2'] as const;
 const settlingMs = 120_000;
 /** Longer than any step. */
 const unwindingMs = 10_000;
+/** Longer than `rserpool/rpc` trusts an idempotency key by default. */
+const longPauseMs = 25 * 3_600_000;
 
 /**
  * The library's handlers and clients run drawn programs, while servers die, freeze, drain, are cut off and come back in another version.
  * Every third world serves an object, and every second is `strict`. The other classes also have checkpoints. In three of five
- * worlds, steps have options, handlers have bugs, and most servers unwind.
+ * worlds, steps have options, handlers have bugs, and most servers unwind. In four of seven, servers or clients follow the rules of
+ * `rserpool/rpc`, and handlers make the mistakes on which the rules differ.
  * @param seconds virtual time with faults
  * @param print for a trace
  * @throws WorldViolation when a promise is broken
@@ -44,20 +48,22 @@ class StepWorld {
   readonly #world: PoolWorld;
   readonly #books: Books;
   readonly #hasState: boolean;
+  /** Whether all servers are. */
   readonly #isStrict: boolean;
   readonly #usesOptions: boolean;
 
   constructor(seed: number, print: ((line: string) => void) | undefined) {
     const network = { failureDetectionMs: 1_500, connectTimeoutMs: 400 };
     const world = (this.#world = new PoolWorld({ seed, fidelity: 'typed', network }));
-    const books = (this.#books = new Books(world, print));
+    const books = (this.#books = new Books(world, ruleMixOf(seed), print));
     this.#hasState = seed % 3 !== 0;
-    this.#isStrict = seed % 2 === 0;
+    this.#isStrict = seed % 2 === 0 || books.mix.servers === 'rpc';
     this.#usesOptions = seed % 5 < 3;
     world.startRegistrar('r1', { registrarId: 1, peers: [] });
     world.startElement('bank', {
       ...{ pool: 'bank', registrars, elementId: 100 },
-      service: (context) => serviceOf(books, context, bankOf(books), {}),
+      service: (context) =>
+        serviceOf(books, context, bankOf(books), {}, drawRuleSet(books.draw, books.mix.servers)),
     });
     for (const name of servers) this.#start(name);
     world.clock.runFor(1_000);
@@ -67,7 +73,12 @@ class StepWorld {
     const [world, books] = [this.#world, this.#books];
     const { clock } = world;
     const clientAt = (name: string): ReturnType<typeof poolOf> =>
-      poolOf(books, world.startUser(name, { registrars }), 'shop');
+      poolOf(
+        books,
+        world.startUser(name, { registrars }),
+        'shop',
+        drawRuleSet(books.draw, books.mix.clients),
+      );
     const pools = [clientAt(users[0]), clientAt(users[1])] as const;
     for (const { client } of pools) watchCalls(books, client);
     const busy = new Set(users.map(() => new Customer(books, pools, this.#hasState)));
@@ -77,14 +88,19 @@ class StepWorld {
         (thrown: unknown) => books.fail(thrown),
       );
     this.#later(100, () => this.#strike());
+    if (this.#usesOptions && hasRpc(books.mix)) this.#later(500, () => (books.skippedMs += longPauseMs));
     clock.setTimer(disturbedMs, () => (books.isDisturbed = false));
-    await runUntil(clock, () => busy.size === 0 || books.failure !== undefined, disturbedMs + settlingMs);
+    await this.#runUntil(() => busy.size === 0 || books.failure !== undefined, disturbedMs + settlingMs);
     for (const { job } of busy) books.violation('calls-end', job, 'it is still open');
-    await runUntil(clock, () => books.failure !== undefined, 2_000); // frozen servers may still charge
+    await this.#runUntil(() => books.failure !== undefined, 2_000); // frozen servers may still charge
     await this.#checkUnwinding();
     if (books.failure !== undefined) throw books.failure;
     const counts = { ...books.counts, events: clock.eventsRun };
     return { counts, digest: JSON.stringify([counts, clock.nowMs]) };
+  }
+
+  #runUntil(holds: () => boolean, limitMs: number): Promise<boolean> {
+    return runUntil(this.#world.clock, holds, limitMs, () => this.#books.wallClockMs);
   }
 
   /** The timers of a server that has died never fire, so its runs are excused. */
@@ -95,25 +111,22 @@ class StepWorld {
       run.host.setTimer(unwindingMs, () => {
         if (openRuns.has(run)) books.violation('discarded-runs-unwind', run.job, "its 'finally' has not run");
       });
-    await runUntil(
-      this.#world.clock,
-      () => openRuns.size === 0 || books.failure !== undefined,
-      unwindingMs + 1,
-    );
+    await this.#runUntil(() => openRuns.size === 0 || books.failure !== undefined, unwindingMs + 1);
   }
 
   async #shop(customer: Customer): Promise<void> {
     const books = this.#books;
     const { draw } = books;
+    const hasCheckpoints = !this.#isStrict && books.mix.servers === 'released';
     await customer.pause(20);
     while (books.isDisturbed) {
       const isStream = draw.chance(0.6);
       const program = drawProgram(draw, isStream);
       let work = (by: Customer): Promise<void> => new StepJob(by, program, isStream, this.#isStrict).run();
-      if (this.#hasState && draw.chance(this.#isStrict ? 0.1 : 0.5))
-        work = this.#isStrict
-          ? tipFromToken
-          : draw.oneOf(tipFromToken, payInstalments, readCounted, readCounted);
+      if (this.#hasState && draw.chance(hasCheckpoints ? 0.5 : 0.1))
+        work = hasCheckpoints
+          ? draw.oneOf(tipFromToken, payInstalments, readCounted, readCounted)
+          : tipFromToken;
       // The same call after one that has ended is a new one.
       do {
         await work(customer);
@@ -125,14 +138,15 @@ class StepWorld {
 
   #start(name: (typeof servers)[number]): void {
     const [world, books] = [this.#world, this.#books];
-    const pool = poolOf(books, world.startUser(clientOf(name), { registrars }), 'bank');
+    const rules = drawRuleSet(books.draw, books.mix.servers);
+    const pool = poolOf(books, world.startUser(clientOf(name), { registrars }), 'bank', rules);
     const bank = { pool, session: undefined, around: undefined };
     const methods = ['order', 'chat', ...(this.#hasState ? ['view', 'add', 'tip'] : [])];
     const usesOptions = this.#usesOptions;
-    const unwind = usesOptions && books.draw.chance(0.7);
+    const unwind = rules === 'rpc' || (usesOptions && books.draw.chance(0.7));
     const options = {
       unwind,
-      ...(this.#isStrict && { strict: true, methods }),
+      ...(rules === 'rpc' ? { methods } : this.#isStrict && { strict: true, methods }),
       ...(books.draw.chance(0.3) && { around: (_: Call, next: () => Promise<unknown>) => next() }),
     };
     world.startElement(name, {
@@ -148,12 +162,19 @@ class StepWorld {
           name,
           books,
           bank,
+          rules,
           usesOptions,
           unwind,
           host: context.host,
           isNewer: books.draw.chance(0.5),
         };
-        return serviceOf(books, context, this.#hasState ? shopClass(server) : shopObject(server), options);
+        return serviceOf(
+          books,
+          context,
+          this.#hasState ? shopClass(server) : shopObject(server),
+          options,
+          rules,
+        );
       },
     });
   }

@@ -6,8 +6,10 @@ import type { Books, Job } from './books.ts';
 import { DrawnOptions } from './drawn-options.ts';
 import { CallError, callByName } from './library.ts';
 import type { Call, CallOptions, RemoteParts } from './library.ts';
+import { Mistakes } from './mistakes.ts';
 import { Interpreter, isAbort } from './program.ts';
 import type { Account, Effects, Program } from './program.ts';
+import type { RuleSet } from './rule-sets.ts';
 
 export interface Server {
   readonly name: string;
@@ -16,6 +18,7 @@ export interface Server {
   readonly bank: RemoteParts;
   /** It has another field, a step in front of some others, and sends the bank another input. */
   readonly isNewer: boolean;
+  readonly rules: RuleSet;
   readonly usesOptions: boolean;
   readonly unwind: boolean;
 }
@@ -44,12 +47,9 @@ export function shopObject(server: Server): object {
 export function shopClass(server: Server): object {
   const { books, host, bank } = server;
   const pay = async (name: number, call: Call): Promise<void> => {
-    await callByName(
-      bank,
-      'charge',
-      { cents: 1 },
-      { parent: call, meta: { ...call.meta, name: String(name) } },
-    );
+    // `rserpool/rpc` takes no Call as a parent, and all servers of a pool must derive the same key.
+    const keying = books.mix.servers === 'released' ? { parent: call } : { key: call.key };
+    await callByName(bank, 'charge', { cents: 1 }, { ...keying, meta: { ...call.meta, name: String(name) } });
     await sleep(host, books.draw.exponential(40));
   };
   class Shop {
@@ -112,6 +112,7 @@ class StepsOfRun implements Effects {
   readonly #server: Server;
   readonly #call: Call;
   readonly #job: Job;
+  readonly #mistakes: Mistakes;
   /** The last outcome that the handler has got, and the how-manieth of its step that was. */
   #last = { name: '', count: 0 };
   #items = 0;
@@ -122,10 +123,11 @@ class StepsOfRun implements Effects {
     this.#server = server;
     this.#call = call;
     this.#job = server.books.job(call.meta['job']);
+    this.#mistakes = new Mistakes(server.books, this.#job, server.rules);
     this.#job.runs.push(this.#reached);
     server.books.count('runs');
     server.books.trace?.(
-      `job ${this.#job.id}: runs at ${server.name}${server.isNewer ? ', which is newer' : ''}`,
+      `job ${this.#job.id}: runs at ${server.name} (${server.rules})${server.isNewer ? ', which is newer' : ''}`,
     );
   }
 
@@ -136,7 +138,10 @@ class StepsOfRun implements Effects {
       const result = await new Interpreter(this, account).result(program);
       if (usesOptions && books.isDisturbed && books.draw.chance(0.1))
         throw new TypeError(`bug ${books.count('bugs')}`);
+      this.#mistakes.afterSteps();
       return result;
+    } catch (thrown) {
+      throw this.#labelled(thrown);
     } finally {
       release();
     }
@@ -149,6 +154,9 @@ class StepsOfRun implements Effects {
         this.#items++;
         yield item;
       }
+      this.#mistakes.afterSteps();
+    } catch (thrown) {
+      throw this.#labelled(thrown);
     } finally {
       release();
       // Cleanup that is slow enough to overlap with the next run. None of it may have an effect.
@@ -178,6 +186,7 @@ class StepsOfRun implements Effects {
     const { books } = this.#server;
     const onStart = this.#reach(name);
     const work = this.#work.bind(this);
+    const mistakes = this.#mistakes;
     const drawn = this.#drawOptions(name);
     const parts = this.#call.stream(
       name,
@@ -185,7 +194,7 @@ class StepsOfRun implements Effects {
         onStart(drawn);
         for (let at = kind === 'model' ? step.parts.length : 0; at < length; at++) {
           await work(step);
-          yield kind === 'model' ? books.count('words') : at;
+          yield kind === 'model' ? mistakes.partOf(name, books.count('words')) : at;
         }
       },
       drawn?.options,
@@ -193,7 +202,8 @@ class StepsOfRun implements Effects {
     let count = 0;
     for await (const part of parts) {
       this.#last = { name, count: ++count };
-      yield part;
+      if (kind === 'model') mistakes.onWord(name, part as number);
+      yield part as number;
     }
   }
 
@@ -203,14 +213,15 @@ class StepsOfRun implements Effects {
   ): Promise<number> {
     const onStart = this.#reach(name);
     const drawn = this.#drawOptions(name);
-    const attempt = async (step: Step): Promise<number> => {
-      await this.#work(step);
-      const value = await act(step);
-      await this.#work(step);
-      return value;
-    };
+    const attempt = async (step: Step): Promise<unknown> =>
+      this.#mistakes.attempt(this.#call, name, async () => {
+        await this.#work(step);
+        const value = await act(step);
+        await this.#work(step);
+        return value;
+      });
     try {
-      return await this.#call.step(
+      const result = await this.#call.step(
         name,
         (step) => {
           onStart(drawn);
@@ -219,14 +230,21 @@ class StepsOfRun implements Effects {
         },
         drawn?.options,
       );
+      this.#mistakes.onOutcome(name);
+      return result as number;
     } catch (thrown) {
       if (this.#server.unwind && isAbort(thrown)) this.#isDiscarded = true;
-      else if (!(thrown instanceof CallError) || thrown.code !== 'declined')
-        this.#server.books.violation('handlers-catch-only-verdicts', this.#job, String(thrown));
+      else if (thrown instanceof CallError && thrown.code === 'declined') this.#mistakes.onOutcome(name);
+      else this.#server.books.violation('handlers-catch-only-verdicts', this.#job, String(thrown));
       throw thrown;
     } finally {
       this.#last = { name, count: 1 };
     }
+  }
+
+  /** Before the first step, any exception finishes a call. */
+  #labelled(thrown: unknown): unknown {
+    return this.#reached.size > 0 ? this.#mistakes.labelled(thrown) : thrown;
   }
 
   #drawOptions(name: string): DrawnOptions | undefined {
@@ -244,11 +262,14 @@ class StepsOfRun implements Effects {
 
   /** @returns what the step's function calls first */
   #reach(name: string): (drawn: DrawnOptions | undefined) => void {
-    const { books } = this.#server;
+    const { books, rules } = this.#server;
     const [job, last, items] = [this.#job, this.#last, this.#items];
     this.#reached.add(name);
+    job.ruleSets.add(rules);
     return (drawn) => {
-      drawn?.onAttempt(Number(this.#call.meta['held']));
+      drawn?.onAttempt(Number(this.#call.meta['held']), rules);
+      if (job.isKeyless && !job.ruleSets.has('released'))
+        books.violation('steps-need-a-key', job, `'${name}' starts without a session or a key`);
       if (this.#isDiscarded) books.violation('discarded-runs-start-no-step', job, `'${name}' starts`);
       books.count('steps');
       job.hasStartedSteps = true;

@@ -3,8 +3,15 @@ import { passingCodes } from './customer.ts';
 import type { Customer } from './customer.ts';
 import { listed, runLocally } from './local-run.ts';
 import type { Ending, Leaving } from './local-run.ts';
+import { keepsKeys } from './mistakes.ts';
 import { codeOf } from './program.ts';
 import type { Program } from './program.ts';
+import { hasRpc } from './rule-sets.ts';
+
+const keylessRejection = "a call with steps needs a session, a 'key' or a 'parent'";
+/** The messages with which a server rejects a step. Each begins with the step's name. */
+const stepRejection =
+  /step '([^']*)'(?: starts inside|: its error cannot be recorded|: (?:result|value|part)\b)/;
 
 /** Repeats a call with steps until it has ended, and compares what has come of it with a local run. */
 export class StepJob {
@@ -24,11 +31,13 @@ export class StepJob {
 
   constructor(customer: Customer, program: Program, isStream: boolean, isStrict: boolean) {
     this.#isStrict = isStrict;
-    const { draw } = customer.books;
+    const { draw, mix } = customer.books;
     this.#customer = customer;
     this.#program = program;
     this.#isStream = isStream;
-    this.#key = !customer.hasState || draw.chance(0.3) ? customer.job.id : undefined;
+    const { job, hasState } = customer;
+    job.isKeyless = !hasState && hasRpc(mix) && draw.chance(0.25);
+    this.#key = (hasState ? draw.chance(0.3) : !job.isKeyless) ? job.id : undefined;
     this.#wanted = draw.chance(0.4) ? draw.small(1, 12, 3) : Infinity;
   }
 
@@ -42,6 +51,8 @@ export class StepJob {
         await this.#try();
       } catch (thrown) {
         customer.trace(`${codeOf(thrown)}: ${String(thrown)}`);
+        if (String(thrown).includes(keylessRejection)) return this.#auditKeylessRejection();
+        this.#checkRules(thrown as CallError);
         code = this.#isStream && codeOf(thrown) === 'aborted' ? undefined : codeOf(thrown);
         isStuck = !passingCodes.includes(codeOf(thrown)) && this.#saysUnfinished(thrown as CallError);
       }
@@ -50,10 +61,12 @@ export class StepJob {
         if (job.isUnfinished) {
           books.count('unfinishedUnnoticed');
           code = 'unfinished';
+          isStuck ||= job.hasKeptKeys;
         }
       }
       if (isStuck && books.draw.chance(0.2)) return this.#abandon();
       if (!isStuck && !passingCodes.includes(code)) return this.#audit(code);
+      if (job.isKeyless) return this.#abandon(); // a repetition would have other keys
       books.count('repeatedCalls');
       if (books.draw.chance(0.5)) await customer.pause(100);
       if (!customer.hasState) continue;
@@ -63,13 +76,37 @@ export class StepJob {
     }
   }
 
-  /** Only a bug, an expired key or a step of the newer version may leave a call unfinished with such an error. */
+  /** A call that a released server has begun continues anywhere, so a rejected one has had no step. */
+  #auditKeylessRejection(): void {
+    const { books, job } = this.#customer;
+    books.count('rejected without a key');
+    job.isAudited = true;
+    if (!job.isKeyless || !job.ruleSets.has('rpc') || job.hasStartedSteps)
+      books.violation('rejections-have-a-cause', job, 'it was rejected for lack of a key');
+  }
+
+  /** Compares an error with what the rules of its server promise. */
+  #checkRules({ message, unfinished }: CallError): void {
+    const { books, job } = this.#customer;
+    if (message.includes(keepsKeys) && unfinished !== true)
+      books.violation('exceptions-keep-the-keys', job, message);
+    const step = stepRejection.exec(message)?.[1];
+    if (step === undefined) return;
+    books.count('rejected steps');
+    if (!job.rejectedSteps.has(step)) books.violation('rejections-have-a-cause', job, message);
+  }
+
+  /**
+   * Only a bug, an expired key or a step of the newer version may leave a call unfinished with such an error. Under the rules of
+   * `rserpool/rpc`, so does any exception but a CallError.
+   */
   #saysUnfinished({ code, message, unfinished }: CallError): boolean {
     const { books, job } = this.#customer;
     if (unfinished !== true) return false;
     books.count(`unfinished by ${code}`);
     const hasCause =
       /^bug |'keyTtlMs'/.test(message) ||
+      message.includes(keepsKeys) ||
       job.runs.some((reached) => [...reached].some((name) => name.endsWith(' audit')));
     if (!hasCause) books.violation('deliberate-errors-finish', job, message);
     return true;
