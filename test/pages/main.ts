@@ -33,13 +33,21 @@ const seeds = Array.from({ length: Number(values.seeds) }, (_, index) => Number(
 const counts: Record<string, number> = {};
 const [site, browser] = await Promise.all([startSite(), launchChromium()]);
 
+/** Only `rserpool/browser` accepts `sessionStorage`. On `localStorage`, 18 seeds in a row have each route with each of the three. */
+function entriesOf(seed: number): string | undefined {
+  if (seed % 2 !== 0) return 'released';
+  return ['released', 'mixed', 'rpc'][(seed / 2 + Math.floor((seed - 1) / 6)) % 3];
+}
+
 /** Any six seeds in a row have each route with each storage. @returns what went wrong */
 async function visit(seed: number, plant = ''): Promise<unknown> {
   const [route, isShared] = [routes[seed % routes.length], seed % 2 === 0];
   const kind = isShared ? 'localStorage' : 'sessionStorage';
+  const entries = entriesOf(seed);
+  const title = `seed ${seed}, ${route}, ${kind}, ${entries} pages`;
   const name = `${seed}${plant}`;
   const visitor = site.visitor(name);
-  const url = `${site.origin}/?route=${route}&kind=${kind}&plant=${plant}&visitor=${name}`;
+  const url = `${site.origin}/?route=${route}&kind=${kind}&entries=${entries}&plant=${plant}&visitor=${name}`;
   const story: [string, unknown][] = [];
   const note = (event: string, detail?: unknown): void => {
     counts[event] = (counts[event] ?? 0) + 1;
@@ -63,13 +71,13 @@ async function visit(seed: number, plant = ''): Promise<unknown> {
       tab,
     );
     for (let made = 0; made < Number(values.moves); made++) await move(user);
-    if (plant === '') console.log(`seed ${seed}, ${route}, ${kind}: cart, text and bill agree`);
+    if (plant === '') console.log(`${title}: cart, text and bill agree`);
     return undefined;
   } catch (error) {
     const end = story
       .slice(-9)
       .map(([event, detail]) => `  ${event} ${detail ? JSON.stringify(detail) : ''}\n`);
-    if (plant === '') console.log(`seed ${seed}, ${route}, ${kind}: FAILED after\n${end.join('')}`, error);
+    if (plant === '') console.log(`${title}: FAILED after\n${end.join('')}`, error);
     return error;
   } finally {
     await context.close();

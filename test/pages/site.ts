@@ -15,6 +15,9 @@ import { Traffic } from './traffic.ts';
 /** On 'mixed', requests go to both kinds in turn, as while a class moves from `handler` to `serve`. */
 export const routes = ['gateway', 'handler', 'mixed'] as const;
 
+/** A process of the shop starts somewhere in this cycle, and each successor takes the next place. So either follows either. */
+const entryCycle = ['released', 'released', 'rpc', 'rpc'];
+
 interface Failure {
   readonly pids: number[];
   readonly startMs: number;
@@ -30,8 +33,10 @@ export class Instance {
   /** How many users keep the process frozen. */
   #freezes = 0;
 
-  constructor(args: readonly string[], options: CliProcessOptions) {
-    this.#start = () => new CliProcess(args, options);
+  /** @param argsOf gets the number of predecessors */
+  constructor(argsOf: (generation: number) => readonly string[], options: CliProcessOptions) {
+    let generation = 0;
+    this.#start = () => new CliProcess(argsOf(generation++), options);
     this.process = this.#start();
   }
 
@@ -108,19 +113,24 @@ async function startProcesses(origin: string, outsidePort: number, ports: readon
       `OUTSIDE=http://127.0.0.1:${outsidePort}`,
     ],
   };
+  const startShop = (place: number, ownPorts: readonly number[] = []): Instance =>
+    new Instance(
+      (generation) => [entryCycle[(place + generation) % entryCycle.length], ...ownPorts].map(String),
+      shop,
+    );
   const command = `gateway shop --json --public-pool shop --allow-origin ${origin} --http-name shop.test --forward-header Cookie`;
   const gateway = ports.slice(0, 2).map((port) => ({
     port,
-    instance: new Instance(`${command} --listen 127.0.0.1:${port}`.split(' '), { within }),
+    instance: new Instance(() => `${command} --listen 127.0.0.1:${port}`.split(' '), { within }),
   }));
-  const handler = [2, 4, 6, 8].flatMap((first) => {
+  const handler = [2, 4, 6, 8].flatMap((first, place) => {
     const pair = ports.slice(first, first + 2);
-    const instance = new Instance(pair.map(String), shop);
+    const instance = startShop(place, pair);
     return pair.map((port) => ({ port, instance }));
   });
   const mixed = handler.flatMap((upstream, index) => (index % 2 ? [upstream] : [...gateway, upstream]));
   const gateways = gateway.map(({ instance }) => instance);
-  const servers = [new Instance([], shop), new Instance([], shop)];
+  const servers = [startShop(1), startShop(2)];
   const instances = [...servers, ...new Set(handler.map(({ instance }) => instance))];
   await Promise.all([...gateways, ...instances].map(({ process }) => process.event('ready')));
   return { gateways, instances, balancer: new Balancer({ gateway, handler, mixed }) };

@@ -18,9 +18,11 @@ export interface Click {
   readonly unfinished?: boolean;
 }
 
-/** `rserpool/browser` as one module. */
+/** `rserpool/browser` as one module, with the `connect` of `rserpool/rpc/browser` as `connectRpc`. */
 export async function bundleClient(): Promise<string> {
-  const stdin = { contents: "export * from 'rserpool/browser';", resolveDir: import.meta.dirname };
+  const contents =
+    "export * from 'rserpool/browser'; export { connect as connectRpc } from 'rserpool/rpc/browser';";
+  const stdin = { contents, resolveDir: import.meta.dirname };
   const { outputFiles } = await build({ stdin, bundle: true, format: 'esm', write: false });
   return outputFiles.map(({ text }) => text).join('');
 }
