@@ -69,7 +69,7 @@ export class Mistakes {
 
   /** @param word unique in its world */
   partOf(name: string, word: number): unknown {
-    if (!this.#occurs(0.01)) return word;
+    if (!this.#occurs(0.04)) return word;
     if (this.#note('instances as parts', name)) this.#rejectedWords.add(word);
     return new Amount(word);
   }

@@ -51,7 +51,10 @@ export class StepJob {
         await this.#try();
       } catch (thrown) {
         customer.trace(`${codeOf(thrown)}: ${String(thrown)}`);
-        if (String(thrown).includes(keylessRejection)) return this.#auditKeylessRejection();
+        if (String(thrown).includes(keylessRejection)) {
+          this.#auditKeylessRejection();
+          return;
+        }
         this.#checkRules(thrown as CallError);
         code = this.#isStream && codeOf(thrown) === 'aborted' ? undefined : codeOf(thrown);
         isStuck = !passingCodes.includes(codeOf(thrown)) && this.#saysUnfinished(thrown as CallError);
