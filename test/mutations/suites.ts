@@ -6,6 +6,7 @@ import type { Mutation } from './mutation.ts';
 import { partitionMutations } from './partition-mutations.ts';
 import { registrarMutations } from './registrar-mutations.ts';
 import { roamingMutations } from './roaming-mutations.ts';
+import { rpcStepMutations } from './rpc-step-mutations.ts';
 import { saraMutations } from './sara-mutations.ts';
 import { sctpAssociationMutations } from './sctp-association-mutations.ts';
 import { sctpDataMutations } from './sctp-data-mutations.ts';
@@ -67,7 +68,7 @@ export const callSuite: MutationSuite = {
 
 export const stepSuite: MutationSuite = {
   package: 'call-engine',
-  mutations: stepMutations,
+  mutations: [...stepMutations, ...rpcStepMutations],
   worlds: 'steps',
   length: 3,
   seeds: 500,

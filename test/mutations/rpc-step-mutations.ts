@@ -1,0 +1,120 @@
+import type { Mutation } from './mutation.ts';
+
+const stepRules = { package: 'rserpool', file: 'rpc/step-rules.ts' };
+
+/** Of the rules that `rserpool/rpc` has for steps. */
+export const rpcStepMutations: readonly Mutation[] = [
+  {
+    name: 'any-exception-finishes-call',
+    broken: 'a SyntaxError after a charge discards the journal',
+    ...stepRules,
+    from: 'isTerminalError(thrown) && ',
+    to: '!(thrown instanceof TypeError) && ',
+  },
+  {
+    name: 'unsendable-error-finishes-call',
+    broken: 'a CallError whose data the caller cannot get discards the journal',
+    ...stepRules,
+    from: ' && rejectionOfErrorData(thrown.data) === undefined',
+    to: '',
+  },
+  {
+    name: 'no-error-finishes-call',
+    broken: 'a declined charge leaves its call unfinished',
+    ...stepRules,
+    from: 'isTerminalError(thrown) && ',
+    to: 'false && ',
+  },
+  {
+    name: 'instance-is-a-result',
+    broken: "a step's result is recorded without its class",
+    ...stepRules,
+    from: "plainTextOf(value, 'result')",
+    to: "textOfValue(value, 'result')",
+  },
+  {
+    name: 'instance-is-a-part',
+    broken: "a source's part is recorded without its class",
+    ...stepRules,
+    from: "plainTextOf(part, 'part')",
+    to: "textOfValue(part, 'part')",
+  },
+  {
+    name: 'error-subclass-is-recorded',
+    broken: 'a step may end with a subclass of CallError',
+    ...stepRules,
+    from: 'subclassPrototypesOf(error).length > 0',
+    to: 'false',
+  },
+  {
+    name: 'error-property-is-recorded',
+    broken: "a step's error may have properties of its own",
+    ...stepRules,
+    from: 'extra !== undefined',
+    to: 'false',
+  },
+  {
+    name: 'instance-is-error-data',
+    broken: "the data of a step's error is recorded without its class",
+    ...stepRules,
+    from: 'return rejectionOfErrorData(error.data);',
+    to: 'return undefined;',
+  },
+  {
+    name: 'plain-error-is-rejected',
+    broken: 'the standard properties of an error count as its own',
+    ...stepRules,
+    from: '!standardProperties.has(name)',
+    to: 'true',
+  },
+  {
+    name: 'steps-without-a-key',
+    broken: 'a call that no retry could resume starts its steps',
+    ...stepRules,
+    from: 'isResumable || journal !== undefined',
+    to: 'true',
+  },
+  {
+    name: 'keyless-call-is-not-continued',
+    broken: 'a call without a key that a released server has begun fails after a failover',
+    ...stepRules,
+    from: ' || journal !== undefined',
+    to: '',
+  },
+  {
+    name: 'keyed-call-is-rejected',
+    broken: 'a call with a key but without a session can have no steps',
+    file: 'server/incoming-call.ts',
+    from: ' || chosenKey !== undefined',
+    to: '',
+  },
+  {
+    name: 'step-starts-inside-step',
+    broken: 'a step runs inside the function of another, which a replay skips',
+    ...stepRules,
+    from: 'outer?.served === served',
+    to: 'false',
+  },
+  {
+    name: 'keys-never-expire',
+    broken: 'a step without keyTtlMs is repeated after more than a day',
+    ...stepRules,
+    from: 'keyTtlMs: usualKeyTtlMs, ',
+    to: '',
+  },
+  {
+    name: 'default-overrides-key-ttl',
+    broken: "a step's own keyTtlMs is ignored",
+    ...stepRules,
+    from: 'keyTtlMs: usualKeyTtlMs, ...checked',
+    to: '...checked, keyTtlMs: usualKeyTtlMs',
+  },
+  {
+    name: 'released-server-rejects-results',
+    broken: 'the released entry points get the rule for results too',
+    package: 'rserpool',
+    file: 'calls/server/steps/recorded-value.ts',
+    from: 'isValueLimitError(thrown) || !canHavePlaceholder(value)',
+    to: 'true',
+  },
+];
