@@ -53,6 +53,8 @@ export interface Hello {
   readonly workingMs: number;
   /** A cookie may have only what has changed. */
   readonly joins?: boolean;
+  /** The calls of a session must fail if the service has no state. Gateways and `rserpool call` use a session for any service. */
+  readonly needsState?: boolean;
   /** The newest that the caller speaks. Default 1. */
   readonly version?: number;
 }

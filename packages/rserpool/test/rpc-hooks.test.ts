@@ -75,6 +75,16 @@ describe.each([
     expect(error.message).toContain("called 'next' again");
   });
 
+  test("that passes an error to 'next', as in Express, does not let the call run", async () => {
+    const keys: string[] = [];
+    const stock = await hooked(
+      (_, next) => Reflect.apply(next, undefined, [new CallError('denied', 'Sign in.')]),
+      keys,
+    );
+    expect((await errorOf(stock.flaky())).message).toContain('throw the error instead');
+    expect(keys).toEqual([]);
+  });
+
   test('may retry after a failure, with the same key', async () => {
     const keys: string[] = [];
     const stock = await hooked((_, next) => next().catch(next).catch(next), keys);

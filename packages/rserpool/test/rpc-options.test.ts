@@ -115,6 +115,29 @@ test('sessions never share a served instance', async () => {
   expect(await pool.add('pot')).toEqual(['pot']);
 });
 
+test('a released client can call an object in a session, as gateways and the command do for every service', async () => {
+  const { registrars } = await rpcPool({ hello: () => 'Hello' });
+  await using client = root.connect<new () => { hello(): string }>('Pool', { registrars });
+  expect(await client.session().hello()).toBe('Hello');
+});
+
+test("the built-in 'save' rejects a wrong option, and a class's own takes any input", async () => {
+  const cart = (await rpcPool(Cart)).pool.session();
+  for (const options of [{ frsh: true }, { fresh: 'yes' }, true])
+    expect(await failureOf(cart.save(options as never))).toEqual(['invalid-argument', false]);
+  expect(await cart.save({ fresh: true, abandon: undefined })).not.toBe(
+    await cart.save({}).then(() => cart.save({ fresh: true })),
+  );
+  const { pool } = await rpcPool(
+    class {
+      save(text: string): string {
+        return text;
+      }
+    },
+  );
+  expect(await pool.session().save('draft')).toBe('draft');
+});
+
 test('a migration cannot return the new state', async () => {
   const restore = async (migrate: (state: object) => unknown): Promise<unknown> => {
     const { pool, deploy } = await rpcPool(Cart, { migrate });

@@ -86,6 +86,7 @@ test('a page rejects the arguments that it would ignore or misuse', async () => 
     [() => shop.echo(1, AbortSignal.abort() as never), '{ signal }'],
     [() => shop.echo(1, { signal: {} as never }), 'AbortSignal'],
     [() => shop.echo(1, { meta: {} } as never), "no option 'meta'"],
+    [() => shop.save({ frsh: true } as never), "did you mean 'fresh'?"],
     [() => shop.echo(1, { key: '' }), 'not empty'],
     [() => shop.echo(1, { key: new Date() as never }), 'of type string'],
     [() => shop.save(undefined as never, ...([{ retries: 1 }] as unknown as [])), "no option 'retries'"],

@@ -1,4 +1,5 @@
 // `rserpool/rpc` sends plain data, or fails.
+import { PassThrough, Readable } from 'node:stream';
 import { runInNewContext } from 'node:vm';
 import { describe, expect, test } from 'vitest';
 import { CallError } from '../src/rpc/index.ts';
@@ -144,4 +145,33 @@ test('an upload that one call has used is not sent empty by another', async () =
   const unread = partsOf('data');
   await errorOf(pool.reject(unread));
   expect(await pool.put(unread)).toEqual(['data']);
+});
+
+test('a stream with another reader is no upload', async () => {
+  const { pool } = await rpcPool({ put: (parts: AsyncIterable<unknown>) => all(parts) });
+  const [watched, piped, ended, paused] = [1, 2, 3, 4].map(() => Readable.from(['a', 'b'])) as [
+    Readable,
+    Readable,
+    Readable,
+    Readable,
+  ];
+  await all(ended);
+  piped.pipe(new PassThrough());
+  const errors = [watched.on('data', () => undefined), piped.pause(), ended].map((stream) =>
+    errorOf(pool.put(stream)),
+  );
+  expect((await Promise.all(errors)).map(({ code }) => code)).toEqual(Array(3).fill('invalid-argument'));
+  expect(await pool.put(paused.pause())).toEqual(['a', 'b']);
+});
+
+test("a handler's second loop over its upload fails, and a loop after a first chunk does not", async () => {
+  const { pool } = await rpcPool({
+    twice: (parts: AsyncIterable<unknown>) => all(parts).then(() => all(parts)),
+    sniff: async (parts: AsyncIterable<unknown>) => [
+      (await parts[Symbol.asyncIterator]().next()).value as unknown,
+      await all(parts),
+    ],
+  });
+  expect((await errorOf(pool.twice(Readable.from(['a', 'b'])))).code).toBe('upload-lost');
+  expect(await pool.sniff(Readable.from(['a', 'b']))).toEqual(['a', ['b']]);
 });

@@ -12,6 +12,8 @@ export interface CallClientOptions extends Pick<
   readonly holdsIdleSessions?: boolean;
   /** Each cookie has the whole state and the name of its history, and so can serve as a token. Default: only changes travel. */
   readonly wantsWholeCookies?: boolean;
+  /** Servers of 0.6 and later reject the calls of a session if they serve an object. Default: all sessions then share that object. */
+  readonly needsState?: boolean;
   /** A session, or a call without one, continues at another server. */
   readonly onFailover?: ((event: FailoverCompleted) => void) | undefined;
 }

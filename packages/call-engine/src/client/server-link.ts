@@ -297,10 +297,16 @@ export class ServerLink implements AssociationHandler {
 
   onUp(): void {
     if (this.#phase === 'over') return;
-    const { host, silenceTimeoutMs, wantsWholeCookies, maxVersion = callVersion } = this.#options;
+    const { host, silenceTimeoutMs, wantsWholeCookies, needsState, maxVersion = callVersion } = this.#options;
     const workingMs = Math.floor(Math.min(longestWorkingMs, silenceTimeoutMs / 3));
     const joins = wantsWholeCookies !== true;
-    const hello = { type: 'hello', session: this.#clientName, workingMs, joins } as const;
+    const hello = {
+      type: 'hello',
+      session: this.#clientName,
+      workingMs,
+      joins,
+      ...(needsState && { needsState }),
+    } as const;
     this.#phase = 'greeting';
     this.#heardAtMs = host.nowMs();
     this.#timer?.cancel();

@@ -206,7 +206,7 @@ export class CallServer implements ServedSessionHandler {
     }
     const session = this.#sessions.get(head.session);
     if (session === undefined) return; // it has been sent away, and takes its calls along
-    const refusal = this.#refusalOf(head, session);
+    const refusal = this.#refusalOf(head, session, link);
     const meter = link.meterOf(head.method);
     meter?.onCall(head.method, head.attempt);
     if (refusal === undefined) {
@@ -222,7 +222,11 @@ export class CallServer implements ServedSessionHandler {
     }
   }
 
-  #refusalOf({ method, attempt }: CallHead, { kept }: HostedSession): CallFailure | undefined {
+  #refusalOf(
+    { method, attempt, session }: CallHead,
+    { kept }: HostedSession,
+    link: ClientLink,
+  ): CallFailure | undefined {
     const { service } = this.#options;
     if (service.newState !== undefined && kept === undefined) {
       const message =
@@ -233,6 +237,11 @@ export class CallServer implements ServedSessionHandler {
       const message =
         'these servers serve an object, so there is no state to save. Serve a class to use session tokens.';
       return kept === undefined ? { code: callFailures.noState, message } : undefined;
+    }
+    if (service.newState === undefined && session !== undefined && link.hello.needsState === true) {
+      const message =
+        "this pool serves an object, which all sessions would share. Serve the class instead of an instance, or call without 'session()'.";
+      return { code: callFailures.noState, message };
     }
     if (service.kindOf(method) === undefined) {
       const hint = method === 'save' && kept !== undefined ? saveHint : (service.methodHint ?? '');

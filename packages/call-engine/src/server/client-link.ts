@@ -46,7 +46,7 @@ export class ClientLink {
   readonly connection: ServedSession;
   readonly options: CallServerOptions;
   /** Only these members are kept, since a peer can add others of any size. */
-  readonly hello: Pick<Hello, 'session' | 'hasState' | 'workingMs' | 'joins'>;
+  readonly hello: Pick<Hello, 'session' | 'hasState' | 'workingMs' | 'joins' | 'needsState'>;
   readonly dialect: ClientDialect;
   /** Set by the first call. */
   #clock: CallerClock | undefined;
@@ -67,8 +67,8 @@ export class ClientLink {
   constructor(connection: ServedSession, options: CallServerOptions, hello: Hello, dialect: ClientDialect) {
     this.connection = connection;
     this.options = options;
-    const { session, hasState, workingMs, joins } = hello;
-    this.hello = { session, hasState, workingMs, joins: joins === true };
+    const { session, hasState, workingMs, joins, needsState } = hello;
+    this.hello = { session, hasState, workingMs, joins: joins === true, needsState: needsState === true };
     this.dialect = dialect;
     connection.keepBacklog(); // calls that run cannot be stopped from answering
     connection.setIdleCheck(() => this.#calls.size === 0);

@@ -1,5 +1,5 @@
 import { encodeValue, losslessCodec } from '@rserpool/call-engine';
-import type { ValueCodec } from '@rserpool/call-engine';
+import type { EncodedValue, ValueCodec } from '@rserpool/call-engine';
 import type { CallError } from './call-error.ts';
 import type { CallOptions } from './call-types.ts';
 import { checkCallOptions } from './client/call-options.ts';
@@ -21,12 +21,14 @@ export interface CallRules {
   readonly codec: ValueCodec;
   /** Encodes a chunk of an upload. */
   readonly encodePart: ValueCodec['encode'];
-  /** Whether a call may upload an iterable that another call has used, and that may therefore be empty. */
+  /** Whether an upload may have another reader, before or beside this one, and may therefore lack data. On a server, that is a second loop. */
   readonly allowsUploadReuse: boolean;
   /** Whether a loop over the answer of a call that is no stream gets its result as the only item. */
   readonly allowsIteratingResults: boolean;
   /** Why the caller must not get a handler's error with this data, if that is so. Otherwise data that cannot be sent is left out. */
   readonly rejectionOfErrorData: (data: unknown) => string | undefined;
+  /** Why the built-in `save` cannot take this input, if that is so. Only the server's answer shows that a call of `save` is the built-in one. */
+  readonly rejectionOfSave: (input: EncodedValue) => string | undefined;
   /** @returns a copy @throws RSerPoolError invalid-argument */
   readonly checkCallOptions: (method: string, options: CallOptions | null | undefined) => CallOptions;
   /** What the application gets for an input, a result, an item or the data of an error. @throws TransportError to refuse it */
@@ -65,7 +67,7 @@ export interface CallRules {
   readonly queuesHookedCalls: boolean;
   /** Follows the message that a method is unknown. */
   readonly methodHint: string;
-  /** Whether a session may call a served object, which it then shares with all other sessions. */
+  /** Whether a client's session may call a served object, which it then shares with all other sessions. */
   readonly allowsSessionsOfObjects: boolean;
   /** Whether a server that no other host can reach may work without a state key. */
   readonly allowsKeylessLoopback: boolean;
@@ -80,6 +82,7 @@ export const strictRules: CallRules = {
   allowsUploadReuse: true,
   allowsIteratingResults: true,
   rejectionOfErrorData: () => undefined,
+  rejectionOfSave: () => undefined,
   checkCallOptions,
   receive: (value) => value,
   isClass: (handlers): handlers is SessionClass => typeof handlers === 'function',

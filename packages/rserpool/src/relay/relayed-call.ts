@@ -250,6 +250,8 @@ export class RelayedCall implements CallObserver, FrameSource {
       if (this.#position.leftAt === undefined || this.#hasLeft) this.#addValue('result', outcome.result, {});
       else this.#fail(diverged(this.#method, this.#position.items + 1), undefined);
     } else if (this.#from !== undefined && this.#pending !== undefined && this.#isOurSave(outcome.failure)) {
+      const rejection = this.#pool.rules.rejectionOfSave(this.#pending.order.input);
+      if (rejection !== undefined) return this.#fail({ code: 'invalid-argument', message: rejection }, false);
       if (renewalOf(this.#pending.order.input) !== undefined) {
         const order = { ...this.#pending.order, isSave: true, key: undefined };
         this.#pending = this.context.run(() => this.#session?.call(order, this));

@@ -5,6 +5,8 @@ type Hook<Call> = (call: Call, next: () => Promise<unknown>) => unknown;
 const mistakes = {
   repeated:
     "an 'around' hook has called 'next' again, although it had not failed. Await 'next', and retry only after an error.",
+  passedError:
+    "an 'around' hook has passed an error to 'next', which would run the call. To reject a call, throw the error instead.",
   skipped:
     "an 'around' hook has returned nothing without calling 'next'. Write 'return next()', or throw a CallError to reject the call.",
   dropped:
@@ -22,9 +24,13 @@ export function checkedHook<Call>(
 ): Hook<Call> {
   return async (call, next) => {
     const tries: { last?: Promise<unknown>; failed?: Promise<unknown>; misuse?: Error } = {};
-    const result = await hook(call, () => {
-      if (tries.last !== tries.failed) {
-        const rejected = Promise.reject((tries.misuse ??= errorOf(call, mistakes.repeated)));
+    const result = await hook(call, (argument?: unknown) => {
+      // Express rejects a request with `next(error)`. Only the first try counts, since `next().catch(next)` passes an error too.
+      if (tries.last === undefined && argument instanceof Error)
+        tries.misuse ??= errorOf(call, mistakes.passedError);
+      if (tries.last !== tries.failed) tries.misuse ??= errorOf(call, mistakes.repeated);
+      if (tries.misuse !== undefined) {
+        const rejected = Promise.reject(tries.misuse);
         rejected.catch(() => undefined); // the call fails with it in any case
         return rejected;
       }

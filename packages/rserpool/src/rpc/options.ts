@@ -1,9 +1,13 @@
 // The option checks of `rserpool/rpc`. They are those of the released entry points, except that nothing is ignored.
+import { decodeText } from '@rserpool/call-engine';
+import type { EncodedValue } from '@rserpool/call-engine';
 import { ErrorCode, RSerPoolError } from '@rserpool/pool';
-import { checkExactOptions, plainObject, wrongArgument } from '@rserpool/pool/internal';
+import { checkExactOptions, flag, plainObject, wrongArgument } from '@rserpool/pool/internal';
 import type { Checks, Given } from '@rserpool/pool/internal';
+import { messageOf } from '../calls/call-error.ts';
 import type { CallOptions } from '../calls/call-types.ts';
 import { callChecks } from '../calls/client/call-options.ts';
+import type { SaveOptions } from '../calls/client/connect.ts';
 import { checkMeta } from '../calls/hooks.ts';
 import { isParentCall } from '../calls/parent-call.ts';
 
@@ -79,6 +83,23 @@ export function checkCallOptions(method: string, options: CallOptions | null | u
     'an object of options after the input (put all inputs into one object)',
     options,
   );
+}
+
+const saveChecks: Checks<SaveOptions> = { fresh: flag, abandon: flag };
+
+/** @returns undefined for nothing, or for the options of `save` */
+export function rejectionOfSave(input: EncodedValue): string | undefined {
+  if (input === undefined) return undefined;
+  try {
+    checkExactOptions(
+      'save',
+      (typeof input === 'string' ? decodeText(input) : input) as SaveOptions,
+      saveChecks,
+    );
+    return undefined;
+  } catch (thrown) {
+    return messageOf(thrown);
+  }
 }
 
 export function invalid(text: string): RSerPoolError {

@@ -92,6 +92,7 @@ export class CallingPool implements ElementSelector {
       silenceTimeoutMs,
       maxVersion: rules.maxVersion,
       holdsIdleSessions: rules.holdsIdleSessions,
+      needsState: !rules.allowsSessionsOfObjects,
       wantsWholeCookies: sharedUser !== undefined,
       onFailover: onFailover && guarded('onFailover', onFailover, log),
       ...pick(user, ['profile']),

@@ -235,7 +235,7 @@ export class OutgoingCall implements CallObserver {
   onEnd(arrived: CallOutcome): void {
     if (this.#outcome !== undefined) return;
     const outcome = this.#countEarlierTries(this.#receive(arrived));
-    const { parent, target } = this.#request;
+    const { parent } = this.#request;
     this.#outcome = outcome;
     this.#ended?.resolve(outcome);
     if (this.isFinished || doneOf(outcome) === true) this.#request.isUnfinished = false;
@@ -246,10 +246,15 @@ export class OutgoingCall implements CallObserver {
     if ('result' in outcome && this.#departure !== undefined) this.#result.reject(this.#departure);
     else if ('result' in outcome) this.#result.resolve(outcome.result);
     else if ('failure' in outcome) this.#reject(CallError.from(outcome.failure, outcome.done, this.#request));
-    else {
-      if (target.session !== undefined) target.pool.onSaved(target.session);
-      this.#result.resolve(tokenOf({ cookie: outcome.saved, journal: outcome.journal }));
-    }
+    else this.#onSaved(tokenOf({ cookie: outcome.saved, journal: outcome.journal }));
+  }
+
+  #onSaved(token: string): void {
+    const { target, input } = this.#request;
+    const rejection = target.pool.rules.rejectionOfSave(input);
+    if (target.session !== undefined) target.pool.onSaved(target.session);
+    if (rejection === undefined) this.#result.resolve(token);
+    else this.#reject(errorOfCall(this.#request, new CallError(ErrorCode.invalidArgument, rejection)));
   }
 
   /** This try has not run, but if it would have continued a journal, the steps of an earlier try have. */

@@ -1,4 +1,5 @@
 import { Socket } from 'node:net';
+import type { Readable } from 'node:stream';
 import type { PendingCall } from '@rserpool/call-engine';
 import { TransportError } from '@rserpool/core';
 import type { CallRules } from '../call-rules.ts';
@@ -77,12 +78,22 @@ export class Upload {
   }
 
   #checkUnused(): void {
-    if (this.#rules.allowsUploadReuse || !usedSources.has(this.#source)) return;
-    throw new TransportError(
-      'invalid-argument',
-      'another call has already used this upload, so its data would be missing. Open a new stream for each call and each retry.',
-    );
+    const rejection = this.#rules.allowsUploadReuse ? undefined : otherReaderOf(this.#source);
+    if (rejection !== undefined) throw new TransportError('invalid-argument', rejection);
   }
+}
+
+/** Says who else takes data from the source, and what to do about it. An upload is read only once its handler asks for it. */
+function otherReaderOf(source: AsyncIterable<unknown>): string | undefined {
+  const stream = source as Partial<Readable>;
+  if (usedSources.has(source) || stream.readableEnded === true)
+    return 'this upload has already been read, so its data would be missing. Open a new stream for each call and each retry.';
+  // A pipe has such a listener too, and resumes its stream at any time.
+  const isFlowing =
+    stream.readableFlowing === true ||
+    (stream.readableFlowing === false && stream.listenerCount?.('data') !== 0);
+  if (!isFlowing) return undefined;
+  return "a pipe or a 'data' listener would take data from this upload. To watch its chunks, pass an async generator that reads the stream and yields them.";
 }
 
 /** The answer of another call is iterable too. As an input, it is more likely a missing `await`. */

@@ -8,6 +8,7 @@ import { Cancellation } from './cancellation.ts';
 import { itemQueue } from '../client/item-reader.ts';
 import type { ItemQueue } from '../client/item-reader.ts';
 import type { ParentCall } from '../parent-call.ts';
+import { readOnce } from './read-once.ts';
 import { digest } from './state-keys.ts';
 import { CallSteps } from './steps/call-steps.ts';
 import type { StepSettings } from './steps/call-steps.ts';
@@ -16,6 +17,8 @@ import type { Invocation } from './steps/invocation.ts';
 export interface CallSettings extends StepSettings {
   /** It may make checkpoints, and leave out items although it has effects. */
   readonly resumesByHand: boolean;
+  /** A loop over an upload that has ended gets no parts, instead of an error. */
+  readonly allowsUploadReuse: boolean;
 }
 
 const ignore = (): void => undefined;
@@ -216,12 +219,11 @@ export class HandlerCall implements RunningCall, ParentCall {
     this.#inner = this.#innerAt = undefined;
     this.#hasReadReceived = this.#hasReadKey = false;
     if (upload === undefined) return input;
-    if (this.#parts !== undefined)
-      throw new CallError(
-        'upload-lost',
-        `${this.method}: an upload that has been read cannot be read again. Iterate it once, and do not retry the handler from a hook.`,
-      );
-    return upload === '' ? this.#readParts() : { ...(input as object), [upload]: this.#readParts() };
+    if (this.#parts !== undefined) throw this.#uploadLost();
+    const parts = this.#settings.allowsUploadReuse
+      ? this.#readParts()
+      : readOnce(this.#readParts(), () => this.#uploadLost());
+    return upload === '' ? parts : { ...(input as object), [upload]: parts };
   }
 
   /** @param invocation undefined for a stream that a hook has returned */
@@ -332,6 +334,13 @@ export class HandlerCall implements RunningCall, ParentCall {
       this.#served.pull(++taken);
       yield value;
     }
+  }
+
+  #uploadLost(): CallError {
+    return new CallError(
+      'upload-lost',
+      `${this.method}: an upload that has been read cannot be read again. Iterate it once, and do not retry the handler from a hook.`,
+    );
   }
 
   /** Half an upload must not look like a whole one. */

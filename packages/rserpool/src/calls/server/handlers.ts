@@ -1,12 +1,9 @@
-import { callFailures } from '@rserpool/call-engine';
 import type { CallKind, CallService, RunningCall, ServedCall, ValueCodec } from '@rserpool/call-engine';
 import type { Log } from '@rserpool/pool';
 import { wrongArgument } from '@rserpool/pool/internal';
 import { callRulesOf } from '../../compatibility/call-table.ts';
-import type { CallRules } from '../call-rules.ts';
 import { callClassWith } from './call-members.ts';
 import { schemasOf } from './contracts.ts';
-import { HandlerCall } from './handler-call.ts';
 import { HandlerRun } from './handler-run.ts';
 import type { Handler } from './handler-run.ts';
 import { nested } from '../hooks.ts';
@@ -15,8 +12,6 @@ import { ancestryOf, checkNames, servedMethods, wrongHandler } from './served-me
 import type { Method } from './served-methods.ts';
 import { StepMonitor } from './steps/step-monitor.ts';
 import type { StepTestOptions } from './steps/test-checks.ts';
-
-type SessionTreatment = 'serve' | 'warn' | 'reject';
 
 const notReplayable =
   "steps cannot be used with a hook that iterates streams, or with compatibility '0.1'. Set the option 'strict', and change items with 'mapItems'.";
@@ -41,8 +36,8 @@ export class Handlers implements CallService {
   readonly #handlers = new Map<string, Handler>();
   readonly #pool: string;
   readonly #context: unknown;
-  /** What happens to the next call of a session. `serve('carts', new Cart())` is right only for calls without one. */
-  #sessions: SessionTreatment;
+  /** `serve('carts', new Cart())` is right for calls without a session, and most likely a mistake for others. */
+  #warnsOfSessions: boolean;
 
   /** @throws RSerPoolError invalid-argument for what cannot be served */
   constructor(
@@ -80,6 +75,7 @@ export class Handlers implements CallService {
         whyNoSteps: isReplayable ? undefined : notReplayable,
         unwinds: options.unwind === true,
         stepRules: rules.steps,
+        allowsUploadReuse: rules.allowsUploadReuse,
         testing,
         monitor: this.steps,
         resumesByHand: rules.resumesByHand,
@@ -112,7 +108,7 @@ export class Handlers implements CallService {
     this.undoesTimedOutStreams = rules.undoesTimedOutStreams;
     this.#pool = pool;
     this.#context = options.context;
-    this.#sessions = Session === undefined ? treatmentOf(target, rules) : 'serve';
+    this.#warnsOfSessions = Session === undefined && ancestryOf(target).own.length > 1;
   }
 
   kindOf(name: string): CallKind | undefined {
@@ -123,14 +119,8 @@ export class Handlers implements CallService {
     const handler = this.#handlers.get(served.method);
     if (handler === undefined) throw new RangeError(`there is no method '${served.method}'`);
     const call = new handler.Call(served, this.#pool, this.#context, handler);
-    if (this.#sessions === 'reject' && served.hasSession) {
-      const message = `${served.method}: pool '${this.#pool}' serves an object, which all sessions would share. Serve the class instead of an instance, or call without 'session()'.`;
-      HandlerCall.rest(call);
-      served.fail({ code: callFailures.noState, message });
-      return call;
-    }
-    if (this.#sessions === 'warn' && served.hasSession) {
-      this.#sessions = 'serve';
+    if (this.#warnsOfSessions && served.hasSession) {
+      this.#warnsOfSessions = false;
       const text =
         "'serve' was given an instance. Pass the class instead if each session needs its own state.";
       handler.log('warn', 'all sessions share one object', { text, pool: this.#pool });
@@ -138,11 +128,6 @@ export class Handlers implements CallService {
     void new HandlerRun(handler, served, call, state).run();
     return call;
   }
-}
-
-function treatmentOf(served: object, rules: CallRules): SessionTreatment {
-  if (!rules.allowsSessionsOfObjects) return 'reject';
-  return ancestryOf(served).own.length > 1 ? 'warn' : 'serve';
 }
 
 /** @throws RSerPoolError invalid-argument for options that do not fit what is served */
