@@ -1,7 +1,7 @@
 import type { PoolElementState } from '@rserpool/core';
 import { CauseCode } from '@rserpool/wire';
 import { expect, test } from 'vitest';
-import type { RegistrarOptions } from '../src/index.ts';
+import type { Log, RegistrarOptions } from '../src/index.ts';
 import { refusal } from '../src/pool-element/rejection-reasons.ts';
 import { echo, startElement, startRegistrar } from './world.ts';
 import type { ElementOptions } from './world.ts';
@@ -93,3 +93,19 @@ test.each([...Object.entries(CauseCode), ['cause 0x77', 0x77] as const])(
       );
   },
 );
+
+test('a server that waits because of a limit does not call its registrar silent', async () => {
+  const registrar = await startRegistrar({ transport: 'tcp', limits: { maxElementsPerPool: 1 } });
+  await startElement([registrar], overTcp);
+  const giveUp = new AbortController();
+  const warnings: unknown[] = [];
+  const log: Log = (level, _, fields) => {
+    if (level !== 'warn') return;
+    warnings.push(fields?.['text']);
+    giveUp.abort();
+  };
+  await expect(
+    startElement([registrar], { ...overTcp, log, signal: giveUp.signal, retryDelayMs: 60_000 }),
+  ).rejects.toThrow('aborted');
+  expect(warnings).toEqual([expect.stringMatching(/rejects the server: .*at most 1 elements in a pool/)]);
+});

@@ -1,8 +1,9 @@
 import type { Channel, ChannelConnector, ChannelHandler, NameLookup } from '@rserpool/core';
 import { denialIn, onlyLoopbackText, policyFailureIn, unknownPoolReason } from '@rserpool/core';
-import { poolHandleText } from '@rserpool/wire';
+import { CauseCode, poolHandleText } from '@rserpool/wire';
 import type { AsapMessage, ErrorCause, MessageTransport, PoolHandle } from '@rserpool/wire';
 import type { Network } from './network.ts';
+import { aboutLimit } from '../pool-element/rejection-reasons.ts';
 import { invalidityText } from '../security/validity.ts';
 
 type Connector = ChannelConnector<AsapMessage, AsapMessage>;
@@ -13,6 +14,7 @@ const otherProtocolAfterMs = 500;
 const maxDeniedPools = 1_024;
 
 const noAnswer = 'no answer';
+const silent = 'has answered before, but is silent';
 const closedAtOnce =
   'closes the connection when asked: is this its port for other registrars (ENRP, 9901) instead of the one for clients (ASAP, 3863)?';
 
@@ -109,11 +111,12 @@ export class RegistrarAttempts {
         if (phase !== 'answering') {
           this.#outcomes.clear();
           this.#unreached.clear();
-          this.#note(address, 'has answered before, but is silent');
+          this.#note(address, silent);
         }
         phase = 'answering';
         if (message.type === 'error') denial = denialIn(message.causes);
         if (message.type === 'handle-resolution-response') this.#resolved(message.poolHandle, message.causes);
+        if (message.type === 'registration-response') this.#registered(address, message.causes);
         handler.onMessage(message);
       },
       onDown: (reason) => {
@@ -143,6 +146,14 @@ export class RegistrarAttempts {
       onWritable: () => undefined,
       onDown: () => undefined,
     });
+  }
+
+  /** A server that meets a limit looks for another registrar, so the one that has rejected it would pass for silent. */
+  #registered(address: string, causes: readonly ErrorCause[]): void {
+    const limit = causes.find(({ code }) => code === CauseCode.lackOfResources);
+    const outcome =
+      limit === undefined ? silent : `rejects the server: ${policyFailureIn([limit]) ?? aboutLimit(limit)}`;
+    if (outcome !== this.#outcomes.get(address)) this.#note(address, outcome);
   }
 
   #resolved(pool: PoolHandle, causes: readonly ErrorCause[]): void {

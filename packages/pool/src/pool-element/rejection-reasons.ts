@@ -83,7 +83,7 @@ function explain({ code, data }: ErrorCause, state: PoolElementState, pool: stri
 }
 
 /** Our registrars say which of their limits a registration exceeds, unless it is a limit on a rate. */
-function aboutLimit({ data }: Rejection): string {
+export function aboutLimit({ data }: Pick<Rejection, 'data'>): string {
   const text = data.length > 0 ? textFromBytes(data) : undefined;
   return text === undefined
     ? "the registrar is overloaded, or has reached one of its limits, such as 'registrationsPerSecond'"
