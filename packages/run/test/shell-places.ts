@@ -5,6 +5,7 @@ export const hostileValues = [
   '`touch ran`',
   'a[$(touch ran)]',
   'a[`touch ran`]',
+  '-va[$(touch ran)]',
   '($(touch ran))',
   '<(touch ran)',
   '$"(touch ran)"',
@@ -138,6 +139,10 @@ export const exposedPlaces: readonly (readonly [command: string, harmless: reado
   ['RANDOM={}', ['7']],
   ['test -v {}', ['HOME']],
   ['printf -v {} a', ['v']],
+  ['printf {} a', ['%s', 'a[$(date)]']],
+  ['time -p let v={}', ['2 * 3']],
+  ['true & wait -n -p {}', ['v']],
+  ['compgen -W {}', ['a b']],
   ['read {} <<<a', ['v']],
   ['a=(x); unset {}', ['a[0]']],
 

@@ -7,6 +7,8 @@ export const substitutions = /`|\$(?![\w ])/g;
 
 const assignment = /^([A-Za-z_]\w*)(\[.*\])?\+?=/s;
 const numericComparison = /^-(eq|ne|lt|le|gt|ge)$/;
+/** `-p` is an option of `time` and of `command`. */
+const commandPrefix = /^(builtin|command|-p|--)$/;
 const declaration = /^(declare|typeset|local|export|readonly)$/;
 
 export const isAssignment = ({ text }: ShellText): boolean => assignment.test(text);
@@ -18,13 +20,17 @@ export class EvaluatedWords {
 
   /** @param words of a simple command, without its redirections */
   checkCommand(words: readonly ShellText[]): void {
-    const nameAt = words.findIndex((word) => !isAssignment(word) && !/^(builtin|command)$/.test(word.text));
+    const nameAt = words.findIndex((word) => !isAssignment(word) && !commandPrefix.test(word.text));
     const name = words[nameAt]?.text ?? '';
     const operands = words.slice(nameAt + 1);
     if (declaration.test(name)) this.#checkDeclaration(operands);
     else if (/^(let|read|unset)$/.test(name)) operands.forEach(checkSubscripts);
-    else if (/^(printf|test|\[)$/.test(name))
-      operands.filter((_, index) => operands[index - 1]?.text === '-v').forEach(checkSubscripts);
+    else if (/^(test|\[)$/.test(name)) following(operands, /^-v$/).forEach(checkSubscripts);
+    else if (name === 'printf') checkOptionWithName(operands, 'v');
+    else if (name === 'wait') checkOptionWithName(operands, 'p');
+    else if (/^(compgen|complete)$/.test(name))
+      for (const list of following(operands, /^-\w*W$/))
+        list.rejectValuesWith(/`|\$(?![\w ])|[<>]\(/g, 'arithmetic');
     const assignments = nameAt < 0 || declaration.test(name) ? words : words.slice(0, nameAt);
     assignments.filter((word) => this.#integers.has(variableOf(word))).forEach(checkSubscripts);
   }
@@ -49,6 +55,17 @@ export class EvaluatedWords {
         word.rejectValuesWith(/`|\$(?![\w ])|[<>]\(/g, 'arithmetic');
     }
   }
+}
+
+const following = (words: readonly ShellText[], option: RegExp): ShellText[] =>
+  words.filter((_, index) => option.test(words[index - 1]?.text ?? ''));
+
+/** The option takes the name of a variable, in the next word or in its own. A value in the first operand can be that option too. */
+function checkOptionWithName(operands: readonly ShellText[], letter: string): void {
+  const optionCount = operands.findIndex(({ text }) => !/^['"]*-/.test(text));
+  const options = operands.slice(0, optionCount < 0 ? undefined : optionCount);
+  options.filter(({ text }) => new RegExp(`^['"]*-\\w*${letter}`).test(text)).forEach(checkSubscripts);
+  following(operands, new RegExp(`^-\\w*${letter}$`)).forEach(checkSubscripts);
 }
 
 const variableOf = ({ text }: ShellText): string => /^\w+/.exec(text)?.[0] ?? text;

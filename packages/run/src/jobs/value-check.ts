@@ -7,7 +7,8 @@ type Quote = (value: string) => string;
 
 const viaVariable = 'begin the command with v={}; and write $v there';
 const explanations: Readonly<Record<Place, string>> = {
-  quotes: 'stands in quotes or after a backslash; values are quoted already, so put the placeholder outside',
+  quotes:
+    'stands in quotes or after a backslash; values are quoted already, so put the placeholder outside, and write $(…) instead of backquotes',
   'here-document': `stands in a here-document, where quotes do not protect it; ${viaVariable}`,
   'end-of-here-document': `would end its here-document; choose another delimiter, or ${viaVariable}`,
   comment: 'has a line break and stands in a comment; remove the placeholder or the comment',
