@@ -52,9 +52,12 @@ async function runAndRender(action: () => Promise<void>, output = byId('error'))
     render(await cart.view());
   } catch (error) {
     if (!(error instanceof CallError)) throw error;
-    // The server no longer has the key of the stored cart, so start a new one.
-    if (error.code === 'state-refused') clearSession(cart);
-    else if (error.code === 'unfinished') notify('Your order is not confirmed yet. Retrying…');
+    // The server no longer has the key of the stored cart. Its orders are safe in the database, but this page cannot list them.
+    if (error.code === 'state-refused') {
+      clearSession(cart);
+      byId('error').textContent =
+        'Your cart has expired. Orders that you have placed still ship, so do not order them again.';
+    } else if (error.code === 'unfinished') notify('Your order is not confirmed yet. Retrying…');
     else output.textContent = error.message;
   }
 }
