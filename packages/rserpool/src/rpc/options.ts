@@ -98,7 +98,7 @@ export function rejectionOfSave(input: EncodedValue): string | undefined {
     );
     return undefined;
   } catch (thrown) {
-    return messageOf(thrown);
+    return messageOf(thrown).replace(`[${ErrorCode.invalidArgument}] `, '');
   }
 }
 
