@@ -103,7 +103,7 @@ export class ValueWriter {
 
   #visitObject(value: object, place: Place): unknown {
     if (Array.isArray(value)) {
-      this.#onClass(value, place, 'Array');
+      if (value.constructor !== Array) this.#onClass(value, place, 'Array');
       if (this.#isState || this.#instances === 'reject') this.#checkBuiltIn(value, place, 'Array');
       return this.#visitArray(value, place);
     }
