@@ -190,10 +190,15 @@ describe('a dispatcher', () => {
     );
     const [active, standby] = pair[0].status.role === 'active' ? pair : [pair[1], pair[0]];
     const repair = failSockets('EMFILE', options.address.port);
-    const yielded = once(standby, 'standby');
+    // It may first stand by for another reason, and then take over again: the partner's last heartbeat can arrive after one of its connections
+    // has ended, and has a higher epoch so soon after its start.
+    const yielded = new Promise((resolve) =>
+      standby.on('standby', (reason) => {
+        if (reason === 'bind EMFILE') resolve(standby.status);
+      }),
+    );
     await active.stop();
-    await yielded;
-    expect(standby.status).toMatchObject({ role: 'starting', obstacle: 'bind EMFILE' });
+    expect(await yielded).toMatchObject({ role: 'starting', obstacle: 'bind EMFILE' });
     repair();
     await until(() => standby.status.role === 'active');
     const phone = new Phone(host, options.address);
