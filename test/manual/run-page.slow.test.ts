@@ -41,9 +41,9 @@ const results: Readonly<Record<string, (output: string) => void>> = {
     ),
   './convert.sh': () => expect(read('sweep.txt')).toBe(read('sweep.csv').replaceAll(',', '\t')),
   '--on-all hostname': (output) => expect(output).toContain(`${hostname()}\n`),
-  '--slurm 50': (output) => {
+  '--slurm 13': (output) => {
     expect(numbers(output)).toEqual(upTo(100));
-    expect(read('sbatch-options')).toMatch(/--array=1-50 .*-p short -t 2:00:00 -c 8\n$/);
+    expect(read('sbatch-options')).toMatch(/--array=1-13 .*-p short -t 2:00:00 -c 8\n$/);
     expect(read('left-nodes')).toBe('');
   },
   povray: () => expect(count(/^frame\d\d\.png$/)).toBe(12),
