@@ -47,7 +47,7 @@ export class RequestRoom {
     use: (text: string) => Promise<void>,
   ): Promise<void> {
     if (this.#budgets === undefined) {
-      const text = await textOf(host, chunks, maxBytes, () => undefined);
+      const text = await textOf(host, chunks, { maxBytes, maxTextBytes: Infinity }, () => undefined);
       measure(text);
       return use(text);
     }
@@ -65,18 +65,14 @@ export class RequestRoom {
     };
     try {
       reserve(0);
-      const text = await textOf(host, chunks, maxBytes, (bodyBytes) => {
+      const maxTextBytes = leastHeapBytes === undefined ? Infinity : maxRequestBytes;
+      const text = await textOf(host, chunks, { maxBytes, maxTextBytes }, (bodyBytes) => {
         reserve(bodyBytes);
         bodies.sizeBytes += bodyBytes - receivedBytes;
         receivedBytes = bodyBytes;
       });
       const heapBytes = measure(text);
-      if (heapBytes > maxRequestBytes && (leastHeapBytes?.(text) ?? 0) > maxRequestBytes)
-        throw new ApiError(
-          413,
-          'too-large',
-          "the request does not fit into the server's heap. Send less, or raise --max-old-space-size.",
-        );
+      if (heapBytes > maxRequestBytes && (leastHeapBytes?.(text) ?? 0) > maxRequestBytes) throw beyondHeap();
       reserve(heapBytes);
       await use(text);
     } finally {
@@ -86,11 +82,31 @@ export class RequestRoom {
   }
 }
 
-/** Collects the chunks in one buffer. In a list, each would take a hundred bytes of heap, even if it has only one byte. */
+function beyondHeap(): ApiError {
+  const text = "the request does not fit into the server's heap. Send less, or raise --max-old-space-size.";
+  return new ApiError(413, 'too-large', text);
+}
+
+/** Whether the text of this UTF-8 and a parsed copy need more heap. One character beyond Latin-1 makes V8 store all of the text in two bytes. */
+function exceedsAsText(body: Uint8Array, limitBytes: number): boolean {
+  if (3 * body.length <= limitBytes) return false;
+  let characters = 0;
+  let characterBytes = 1;
+  for (const byte of body) {
+    if ((byte & 0xc0) !== 0x80) characters++; // any but a continuation byte
+    if (byte >= 0xc4) characterBytes = 2; // the first byte of U+0100 or higher
+  }
+  return characters * (characterBytes + 1) > limitBytes;
+}
+
+/**
+ * Collects the chunks in one buffer. In a list, each would take a hundred bytes of heap, even if it has only one byte.
+ * @param maxTextBytes a text that needs more heap is not decoded, since decoding alone can exhaust the heap
+ */
 async function textOf(
   host: Host,
   chunks: AsyncIterable<Uint8Array>,
-  maxBytes: number,
+  { maxBytes, maxTextBytes }: { readonly maxBytes: number; readonly maxTextBytes: number },
   reserve: (bodyBytes: number) => void,
 ): Promise<string> {
   let body: Uint8Array | undefined;
@@ -110,7 +126,9 @@ async function textOf(
       else if (sizeBytes <= body.length) body.set(chunk, offset);
       else body = Buffer.concat([body.subarray(0, offset), chunk], Math.min(2 * sizeBytes, maxBytes));
     }
-    return utf8.decode(body?.subarray(0, sizeBytes));
+    body = body?.subarray(0, sizeBytes);
+    if (body !== undefined && exceedsAsText(body, maxTextBytes)) throw beyondHeap();
+    return utf8.decode(body);
   } catch (thrown) {
     if (thrown instanceof ApiError || thrown instanceof RelayFull) throw thrown;
     if ((thrown as { code?: unknown } | undefined)?.code === bodyReadCode) {
