@@ -1,4 +1,4 @@
-# Registrars, servers and clients use the same image. Put the package beside this file first: docs/guide.md#install
+# Registrars, servers and clients use the same image. Put the package beside this file first: docs/rpc/guide.md#install
 FROM node:24-slim
 WORKDIR /app
 ENV NODE_ENV=production PATH=/app/node_modules/.bin:$PATH

@@ -1,4 +1,4 @@
-# A pod to start `rserpool run` in, since it has to reach the pods of kubernetes-run.yaml. docs/run.md#machines-from-kubernetes has the steps.
+# A pod to start `rserpool run` in, since it has to reach the pods of kubernetes-run.yaml. docs/tools/jobs.md#machines-from-kubernetes has the steps.
 apiVersion: v1
 kind: Pod
 metadata:

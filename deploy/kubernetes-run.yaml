@@ -1,5 +1,5 @@
 # Twenty machines for `rserpool run`, at the registrars of kubernetes.yaml, until they have had no job for five minutes.
-# docs/run.md#machines-from-kubernetes has the steps.
+# docs/tools/jobs.md#machines-from-kubernetes has the steps.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,4 +1,4 @@
-# Scrape your registrars as the job "rserpool", and your servers as "rserpool-servers". docs/metrics.md says what to do about each alert.
+# Scrape your registrars as the job "rserpool", and your servers as "rserpool-servers". docs/operations/monitoring.md says what to do about each alert.
 groups:
   - name: rserpool
     rules:

@@ -37,7 +37,7 @@ export const bareFraming: Framing = {
 
 const asapPayloadProtocolId = 11;
 
-/** The framing of docs/formats/tcp.md, with acknowledgements as a peer of ours sends them: one ahead of what is sent together. */
+/** The framing of docs/reference/formats/tcp.md, with acknowledgements as a peer of ours sends them: one ahead of what is sent together. */
 export const rserpoolFraming: Framing = {
   name: 'rserpool',
   opening: Buffer.from([0xd2, 0x53, 0x50, 0x46, 1, 0, 0, 16, 0, 0x10, 0, 0, 0, 0, 0, 0]), // takes 1 MiB, does not watch

@@ -113,14 +113,14 @@ export const sections: readonly Section[] = [
   {
     heading: '## A step',
     introduction:
-      '`call.step` and `call.stream` take these options as their third argument. See [steps](../steps.md).',
+      '`call.step` and `call.stream` take these options as their third argument. See [steps](../rpc/steps.md).',
     types: ['StepOptions'],
   },
   {
     heading: '## `handler`',
     introduction: (
       sharedNames,
-    ) => `\`handler(handlers, options)\` from \`rserpool/rpc/handler\` makes [a route for web pages](../frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key.
+    ) => `\`handler(handlers, options)\` from \`rserpool/rpc/handler\` makes [a route for web pages](../rpc/frameworks.md#mounting-a-handler). It needs \`pool\`, \`methods\` and a state key.
 
 Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \`key\`. It joins no pool and holds no connections, so it rejects others, such as \`maxSessions\`. Its own options follow.`,
     entry: 'rpc/handler',
@@ -131,7 +131,7 @@ Of the options of [\`serve\`](#serve), it takes only these: ${sharedNames} and \
   {
     heading: '## `rserpool/rpc/browser`',
     introduction:
-      '`connect(url, options)` of [the browser client](../browser.md) takes these options. The URL is that of a `handler`, or of a pool at a gateway.',
+      '`connect(url, options)` of [the browser client](../rpc/browser.md) takes these options. The URL is that of a `handler`, or of a pool at a gateway.',
     entry: 'rpc/browser',
     types: ['PageOptions'],
     first: 'timeoutMs headers fetch onReconnect',

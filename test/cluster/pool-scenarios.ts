@@ -14,7 +14,8 @@ import { machineDockerfile, tryWorkers } from './workers.ts';
 
 const place = { folder: '/home/kubernetes' };
 const rserpool = 'node_modules/.bin/rserpool'; // starts sooner than npx
-const follow = (words: string): Promise<string> => shell(fromManual('production.md', words), place);
+const follow = (words: string): Promise<string> =>
+  shell(fromManual('operations/production.md', words), place);
 const makeSecrets = (): Promise<string> => follow('kubectl create secret');
 const staysConnected = ({ spec }: Pod): boolean => spec.nodeName === 'node-1';
 
@@ -54,7 +55,7 @@ async function prepareFiles(): Promise<void> {
   await copyOfDeploy('kubernetes');
   const wrongRegistrar = '--import=data:text/javascript,process.env.RSERPOOL_REGISTRAR=%27nowhere%27';
   await Promise.all([
-    shell(`${fromManual('run.md', 'keys/access.txt')}\n${rserpool} keys --renew --days 10`, place),
+    shell(`${fromManual('tools/jobs.md', 'keys/access.txt')}\n${rserpool} keys --renew --days 10`, place),
     shell(`docker tag orders:1 orders:2
       tar -c -C /usr/bin catatonit | docker import --change 'USER 65535' --change 'CMD ["/catatonit", "-P"]' - pause:1`),
     buildImage('orders:stuck', `FROM orders:1\nENV NODE_OPTIONS=${wrongRegistrar}`),
@@ -124,7 +125,9 @@ async function releaseStuckImage(): Promise<void> {
   const before = (await pods('orders')).map(nameOf);
   const allow = (seconds: number): Promise<string> =>
     shell(`kubectl patch deployment/orders --patch '{"spec": {"progressDeadlineSeconds": ${seconds}}}'`);
-  const releasing = shell(fromManual('production.md', 'set image').replace('orders:2', 'orders:stuck'));
+  const releasing = shell(
+    fromManual('operations/production.md', 'set image').replace('orders:2', 'orders:stuck'),
+  );
   const fails = rejects(releasing, /exceeded its progress deadline/);
   const runs = ({ spec, status }: Pod): boolean =>
     spec.containers[0].image === 'orders:stuck' && status.containerStatuses?.[0].started === true;

@@ -7,7 +7,7 @@ import type { Place } from './steps.ts';
 
 /** The manual's, without the line that needs a registry: the stand-in for node:24-slim has openssh-client. */
 export const machineDockerfile = (): string =>
-  fromManual('run.md', 'FROM orders:1').replace(/^RUN apt-get .*/m, '');
+  fromManual('tools/jobs.md', 'FROM orders:1').replace(/^RUN apt-get .*/m, '');
 
 async function twoMachines(): Promise<string[]> {
   let names: string[] = [];
@@ -31,7 +31,7 @@ export async function tryWorkers(place: Place): Promise<void> {
   const smaller =
     's/parallelism: 20/parallelism: 2/; s/cpu: 4, memory: 8Gi/cpu: 10m/; s/leave-limit=100s/leave-limit=5s/';
   await shell(`sed -i '${smaller}' kubernetes-run.yaml`, place);
-  const printed = await shell(fromManual('run.md', 'kubernetes-run.yaml'), place);
+  const printed = await shell(fromManual('tools/jobs.md', 'kubernetes-run.yaml'), place);
   deepEqual(printed.match(/^\w+ is ready$/gm)?.sort(), ['bread is ready', 'salad is ready', 'soup is ready']);
 
   // A job never ends on the first two machines, so results can come only from replacements. One of the two is idle.

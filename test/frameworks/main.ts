@@ -1,5 +1,5 @@
 // Installs the packed library beside the frameworks of frameworks/project, in a temporary folder, and runs that project's checks.
-// The files that docs/frameworks.md shows are added to the project. It only reads the build.
+// The files that docs/rpc/frameworks.md shows are added to the project. It only reads the build.
 // Arguments choose checks: `npx tsx test/frameworks/main.ts nest vite`.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -28,13 +28,13 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 await run(root, process.execPath, '--import', 'tsx', 'scripts/npm-packages.ts', join(folder, 'npm'));
 await run(folder, 'npm', 'pack', '--silent', './npm/rserpool');
 cpSync(source, project, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
-for (const [name, code] of filesOn('frameworks.md')) {
+for (const [name, code] of filesOn('rpc/frameworks.md')) {
   const path = join(project, name);
   const patient = `./${relative(dirname(path), join(project, 'lib/patient.js'))}`;
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, code.replace("from 'rserpool/rpc'", `from '${patient}'`));
 }
-writeFileSync(join(project, 'commands.json'), JSON.stringify(printingCommandsOn('frameworks.md')));
+writeFileSync(join(project, 'commands.json'), JSON.stringify(printingCommandsOn('rpc/frameworks.md')));
 await run(project, 'npm', 'ci', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund');
 // Not by npm, which might ask the registry for other versions than the locked ones.
 const installed = join(project, 'node_modules/rserpool');

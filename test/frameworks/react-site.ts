@@ -1,4 +1,4 @@
-// Hosts the files of docs/react.md as printed, with what the page leaves to the app: a login, a payment provider and a warehouse.
+// Hosts the files of docs/rpc/react.md as printed, with what the page leaves to the app: a login, a payment provider and a warehouse.
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -84,7 +84,7 @@ let deploys = 0;
  */
 export function build(edit = (code: string): string => code): void {
   execSync('node scripts/install-if-missing.js examples/chat', { cwd: root, stdio: 'inherit' });
-  const files = filesOn('react.md').set('services.js', services).set('entry.js', entry);
+  const files = filesOn('rpc/react.md').set('services.js', services).set('entry.js', entry);
   for (const [name, code] of files) writeFileSync(join(folder, name), edit(code));
   const nodePaths = [join(root, 'examples/chat/node_modules')];
   const options = { absWorkingDir: folder, nodePaths, bundle: true, jsx: 'automatic' } as const;

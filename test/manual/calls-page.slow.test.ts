@@ -1,4 +1,4 @@
-// Runs the examples of docs/calls.md as they are printed.
+// Runs the examples of docs/rpc/calls.md as they are printed.
 import { transformSync } from 'esbuild';
 import { CallError, silent } from 'rserpool/rpc';
 import { testPool } from 'rserpool/rpc/testing';
@@ -27,11 +27,11 @@ test('a handler gets its context, and only valid inputs', async () => {
     await expect(pool.count({ sku: 7 })).rejects.toMatchObject({ code: 'invalid-input' });
   }
   const db = { countInStock: (sku: string) => sku.length };
-  await run(examples('calls.md', 'Dependencies and input validation')[0], { serve, db, z });
+  await run(examples('rpc/calls.md', 'Dependencies and input validation')[0], { serve, db, z });
 });
 
 test('an application error reaches the caller unchanged', async () => {
-  const buy = () => run(examples('calls.md', 'Errors')[0], { CallError });
+  const buy = () => run(examples('rpc/calls.md', 'Errors')[0], { CallError });
   await using pool = await testPool({ buy }, { ...options, methods: ['buy'] });
   await expect(pool.buy()).rejects.toMatchObject({
     code: 'sold-out',
@@ -41,7 +41,7 @@ test('an application error reaches the caller unchanged', async () => {
 });
 
 test('the reader of a stream gets each item once across a failover', async () => {
-  const [handler] = examples('calls.md', 'Streams');
+  const [handler] = examples('rpc/calls.md', 'Streams');
   const service = evaluate(`{ ${handler} }`) as { countTo(last: number): AsyncIterable<number> };
   await using counter = await testPool(service, { ...options, methods: ['countTo'] });
   const read: number[] = [];
@@ -59,5 +59,5 @@ test('the example of a test passes', async () => {
       return (this.apples += apples);
     }
   }
-  await run(examples('calls.md', 'Testing')[0], { testPool, Order, expect });
+  await run(examples('rpc/calls.md', 'Testing')[0], { testPool, Order, expect });
 });

@@ -18,7 +18,7 @@ const files = filesBelow('');
 
 test.each([
   ['README.md', 'examples/01-first-pool/main.ts'],
-  ['docs/rfc-api.md', 'examples/02-failover/main.ts'],
+  ['docs/rserpool/messages.md', 'examples/02-failover/main.ts'],
 ])('the first program of %s is %s, which CI runs', (page, example) => {
   const shown = /```ts\n([\s\S]*?)```/.exec(read(page))?.[1];
   const [, ...code] = read(example).split('\n'); // its first line says what it is
@@ -48,14 +48,14 @@ test('every link between pages leads to a file, and to a heading of it', () => {
 
 test('the README links to every page of the manual', () => {
   const linked = links.filter(({ text }) => text.startsWith('README.md')).map(({ target }) => target);
-  const pages = readdirSync(`${root}docs`).filter((name) => name.endsWith('.md'));
-  expect(linked).toEqual(expect.arrayContaining(pages.map((name) => `docs/${name}`)));
+  const pages = files.filter((path) => /^docs\/(?!reference\/).*\.md$/.test(path));
+  expect(linked).toEqual(expect.arrayContaining(pages));
 });
 
 test.each(['calls', 'sessions', 'steps', 'browser'])(
-  'docs/%s.md names no flag of the older entry points',
+  'docs/rpc/%s.md names no flag of the older entry points',
   (page) => {
-    expect(read(`docs/${page}.md`)).not.toMatch(/\b(strict|unwind|strictHooks)\b/);
+    expect(read(`docs/rpc/${page}.md`)).not.toMatch(/\b(strict|unwind|strictHooks)\b/);
   },
 );
 

@@ -15,7 +15,7 @@ import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const pages = ['packages/rserpool/README.md', 'docs/guide.md', 'docs/security.md'];
+const pages = ['packages/rserpool/README.md', 'docs/rpc/guide.md', 'docs/operations/security.md'];
 const runtime = process.env['TEST_RUNTIME'] ?? 'node';
 /** Runs the commands that name no machine. */
 const workstation = '10.0.0.9';

@@ -1,4 +1,4 @@
-// Runs the commands of docs/papers.md and docs/table-1.md, and compares their output with the pages' tables.
+// Runs the commands of docs/rserpool/papers.md and docs/rserpool/table-1.md, and compares their output with the pages' tables.
 import { expect, test } from 'vitest';
 import { columnsOf, commandsOf, expectLastLine, readPage, runCommandOf, sectionOf } from './papers-page.ts';
 
@@ -46,7 +46,7 @@ test("IJAIT: the command prints the page's utilizations and speeds", async () =>
 
 test('GLOBECOM: the demo ends as the page says', () => expectLastLine('GLOBECOM'));
 
-test('the command of docs/table-1.md agrees with its column Simulated', async () => {
+test('the command of docs/rserpool/table-1.md agrees with its column Simulated', async () => {
   const page = readPage('table-1');
   const printed = printedMeans(await runCommandOf(page), 'handling time');
   const shown = columnsOf(page, 'Simulated')[0]?.[0]?.split('/') ?? [];

@@ -1,4 +1,4 @@
-// Reads the sections of docs/papers.md, and runs their commands as printed.
+// Reads the sections of docs/rserpool/papers.md, and runs their commands as printed.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,8 @@ import { expect, onTestFinished } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-export const readPage = (name: string): string => readFileSync(join(root, `docs/${name}.md`), 'utf8');
+export const readPage = (name: string): string =>
+  readFileSync(join(root, `docs/rserpool/${name}.md`), 'utf8');
 
 export function sectionOf(paper: string): string {
   const sections = readPage('papers').split(/^## /m);

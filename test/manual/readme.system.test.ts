@@ -19,7 +19,7 @@ function start(source = ''): Subprocess {
   return child;
 }
 
-test.each(['README.md', 'docs/steps.md'])('the program of %s prints what it says', async (page) => {
+test.each(['README.md', 'docs/rpc/steps.md'])('the program of %s prints what it says', async (page) => {
   const program = start(/```ts\n([^]*?)```/.exec(read(page))?.[1]);
   expect(read(page)).toContain(`prints \`${await program.stdout.take()}\``);
   expect(await program.ended).toMatchObject({ code: 0 });
@@ -36,7 +36,7 @@ test('after kill -9 during the charge, the bank gets the same amount and key aga
   const startServer = (bankAnswer: string): Subprocess =>
     start(`
       import { serve } from 'rserpool/rpc';
-      ${/class Order \{[^]*?\n\}/.exec(read('docs/steps.md'))?.[0]}
+      ${/class Order \{[^]*?\n\}/.exec(read('docs/rpc/steps.md'))?.[0]}
       function charge(cents, key) {
         console.log(cents + ' ' + key);
         return ${bankAnswer};

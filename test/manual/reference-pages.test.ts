@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 const page = (name: string): string => readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8');
 
 test('limits.md has the defaults of the code', () => {
-  const limits = page('limits.md').matchAll(/(\d[\d,]*)\s[a-z\s-]+\(`(\w+)`\)/g);
+  const limits = page('reference/limits.md').matchAll(/(\d[\d,]*)\s[a-z\s-]+\(`(\w+)`\)/g);
   const stated = [...limits].map(
     ([, value = '', name = '']) => [name, Number(value.replaceAll(',', ''))] as const,
   );
@@ -16,5 +16,5 @@ test('limits.md has the defaults of the code', () => {
 });
 
 test.each(Object.values(ErrorCode))('troubleshooting.md explains the code %s', (code) => {
-  expect(page('troubleshooting.md')).toContain(`| \`${code}\``);
+  expect(page('operations/troubleshooting.md')).toContain(`| \`${code}\``);
 });

@@ -4,10 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect, test } from 'vitest';
 
-test('the program of docs/rfc-api.md prints what the page shows', async () => {
+test('the program of docs/rserpool/messages.md prints what the page shows', async () => {
   const cwd = fileURLToPath(new URL('../..', import.meta.url));
   const shown = /`npx tsx (\S+)` prints:\s+```text\n(.*?)```/s.exec(
-    readFileSync(`${cwd}docs/rfc-api.md`, 'utf8'),
+    readFileSync(`${cwd}docs/rserpool/messages.md`, 'utf8'),
   );
   const { stdout } = await promisify(execFile)(process.execPath, ['--import', 'tsx', shown?.[1] ?? ''], {
     cwd,

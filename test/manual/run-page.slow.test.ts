@@ -1,4 +1,4 @@
-// Types what docs/run.md shows into a shell, in their order, with the inputs of examples/05-run, and looks at what comes out.
+// Types what docs/tools/jobs.md shows into a shell, in their order, with the inputs of examples/05-run, and looks at what comes out.
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 // The section on Kubernetes needs a cluster, so test/cluster follows it.
-const page = readFileSync(join(root, 'docs/run.md'), 'utf8').replace(
+const page = readFileSync(join(root, 'docs/tools/jobs.md'), 'utf8').replace(
   /### Machines from Kubernetes.*?\n(?=##)/s,
   '',
 );
@@ -90,7 +90,7 @@ function prepareFolder(sshd: Sshd): void {
 }
 
 describe.skipIf(lacks(hasPlace ? undefined : 'needs Linux, root and iproute2', missingSshd()))(
-  'a reader of docs/run.md',
+  'a reader of docs/tools/jobs.md',
   () => {
     let shell: ChildProcessWithoutNullStreams;
     let sshd: Sshd;

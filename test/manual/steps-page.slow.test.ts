@@ -1,4 +1,4 @@
-// Runs the examples of docs/steps.md as they are printed, and checks what the manual says about them.
+// Runs the examples of docs/rpc/steps.md as they are printed, and checks what the manual says about them.
 import { until } from '@rserpool/testkit/until';
 import type { Call, StreamStep } from 'rserpool/rpc';
 import { CallError, silent } from 'rserpool/rpc';
@@ -45,7 +45,7 @@ async function poolOf(ledger: Ledger) {
 }
 
 const rules = ['Rules', 'Retrying and grouping steps']
-  .flatMap((heading) => examples('steps.md', heading))
+  .flatMap((heading) => examples('rpc/steps.md', heading))
   .join('');
 
 async function startShop({ body = rules, interruptSteps = false } = {}) {
@@ -72,10 +72,9 @@ async function startShop({ body = rules, interruptSteps = false } = {}) {
   const pool = await testPool(Order, { ...options, interruptSteps, methods: ['add', 'paid', 'checkOut'] });
   onTestFinished(() => pool.close());
   const order = pool.session();
-  const pay = evaluate(examples('steps.md', 'A payment that times out')[0], { console: { warn: fine } }) as (
-    order: object,
-    id: string,
-  ) => Promise<string>;
+  const pay = evaluate(examples('rpc/steps.md', 'A payment that times out')[0], {
+    console: { warn: fine },
+  }) as (order: object, id: string) => Promise<string>;
   const books = async (session = order): Promise<unknown> => [
     charges.entries,
     parcels.entries,
@@ -227,7 +226,7 @@ test('a fresh token gives a declined card a new key', async () => {
 test.each(['break', 'signal'])('a reader who leaves by %s after a failover pays once', async (how) => {
   const bills = new Ledger();
   const words = Array.from({ length: 200 }, (_, index) => index);
-  const Chat = evaluate(`class { ${examples('steps.md', 'Steps in streams')[0]} }`, {
+  const Chat = evaluate(`class { ${examples('rpc/steps.md', 'Steps in streams')[0]} }`, {
     model: { answer: (_: string, parts: number[]) => words.slice(parts.length) },
     payments: { charge: bills.enter },
     centsPerAnswer: 5,
@@ -252,7 +251,7 @@ test.each(['break', 'signal'])('a reader who leaves by %s after a failover pays 
 test("the Stripe step retries a lost answer, and turns a declined card into the call's error", async () => {
   const charges = new Ledger();
   const shop = evaluate(
-    `{ async pay(payment, call) { ${examples('steps.md', 'Retries and timeouts')[0]} return paymentId; } }`,
+    `{ async pay(payment, call) { ${examples('rpc/steps.md', 'Retries and timeouts')[0]} return paymentId; } }`,
     {
       stripe: { paymentIntents: { create: charges.enter } },
       CallError,
@@ -272,7 +271,7 @@ test('a model that cannot continue starts again behind a reset', async () => {
     yield `run ${++runs}`;
     if (runs === 1) await new Promise(fine);
   }
-  const source = evaluate(examples('steps.md', 'Steps in streams')[1], {
+  const source = evaluate(examples('rpc/steps.md', 'Steps in streams')[1], {
     model: { answer },
     question: '?',
   }) as (step: StreamStep) => AsyncIterable<unknown>;
@@ -292,7 +291,7 @@ test('a model that is always interrupted starts five times', async () => {
     yield `run ${++runs}`;
     throw new Error('interrupted');
   }
-  const source = evaluate(examples('steps.md', 'Steps in streams')[1], {
+  const source = evaluate(examples('rpc/steps.md', 'Steps in streams')[1], {
     model: { answer },
     question: '?',
     CallError,

@@ -16,7 +16,7 @@ const folder = mkdtempSync(join(tmpdir(), 'rserpool-install-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const nodeLts = process.env['NODE_LTS'] ?? '';
-const guide = readFileSync(join(root, 'docs/guide.md'), 'utf8');
+const guide = readFileSync(join(root, 'docs/rpc/guide.md'), 'utf8');
 /** Each program of the guide follows its file's name. */
 const guidePrograms = Object.fromEntries(
   Array.from(guide.matchAll(/```js\n(.*?)```/gs), ({ 1: code = '', index }) => [

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import { readOptions, refuse } from '../../scripts/command-line.ts';
 import { runScript } from './run-script.ts';
 
-const help = `Runs packetdrill scripts against our SCTP engine, in virtual time: docs/conformance.md.
+const help = `Runs packetdrill scripts against our SCTP engine, in virtual time: docs/reference/conformance.md.
 
   npx tsx test/packetdrill/main.ts --scripts PATH   a script, or a folder with .pkt files at any depth
 

@@ -7,13 +7,15 @@ import { finalCorrections } from './changes/final-corrections.ts';
 import { programs } from './changes/programs.ts';
 import { versions } from './versions.ts';
 
-const sections = readFileSync(new URL('../../docs/upgrading.md', import.meta.url), 'utf8').split(/^## /m);
+const sections = readFileSync(new URL('../../docs/operations/upgrading.md', import.meta.url), 'utf8').split(
+  /^## /m,
+);
 
 /** A bullet with its further lines, or a row of a table's body. */
 const entryPattern = /^ *- .*(?:\n +(?!- )\S.*)*|^\|(?! :?-+:? \|).*$(?!\n\| :?-+:? \|)/gm;
 const namesIn = (text: string): string[] => text.match(/(?<=<!-- )[\w.-]+(?= -->)/g) ?? [];
 
-test('docs/upgrading.md has a section for each release, and no other', () => {
+test('docs/operations/upgrading.md has a section for each release, and no other', () => {
   expect(sections.slice(1).map((section) => section.split('\n')[0])).toEqual(
     releases.toReversed().map((release) => versions[release].heading),
   );

@@ -16,7 +16,7 @@ const transportMs = 10_000;
 /** 60,000 bytes, divided by an element of 512 bytes and a pool handle of 256, which are the limits. */
 const elementsPerPage = 77;
 
-/** The promise of docs/production.md: by then all elements are back, at every registrar. */
+/** The promise of docs/operations/production.md: by then all elements are back, at every registrar. */
 const returnMs = 6_000;
 
 /** The longest time that a world may need. */

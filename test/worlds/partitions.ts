@@ -4,7 +4,7 @@ import type { PoolWorld } from '@rserpool/world';
 import { integerFrom, readOptions } from '../../scripts/command-line.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
 
-const help = `Holds partial partitions in virtual time. A client must be served whenever it can reach a server: docs/testing.md.
+const help = `Holds partial partitions in virtual time. A client must be served whenever it can reach a server: test/simulation.md.
 
   npm run partition-worlds -- [--seeds N] [--from N]   many; stops at the first violated invariant
   npm run partition-worlds -- --seed N [--trace]       one; with every message and event of it

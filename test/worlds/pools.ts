@@ -7,7 +7,7 @@ import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts'
 import type { SeedFailure } from './run-seeds.ts';
 import { Totals } from './totals.ts';
 
-const help = `Runs mixed worlds drawn from seeds, all invariants watching: docs/testing.md. Run "npm run build" first.
+const help = `Runs mixed worlds drawn from seeds, all invariants watching: test/simulation.md. Run "npm run build" first.
 
   npx tsx test/worlds/pools.ts [--seeds 2000] [--from 1]  many; stops at the first broken invariant
   npx tsx test/worlds/pools.ts --seed N [--trace]         one; with every message and event of it

@@ -5,7 +5,7 @@ import { SctpTotals } from './sctp-hunt-record.ts';
 import { huntOptions, print, runOne, runSeeds, seedRange } from './run-seeds.ts';
 
 const help = `Seeded worlds of SCTP: the engine that ships, on a virtual network that loses, doubles, delays, changes and cuts.
-The checkers of docs/testing.md watch every world. It stops at the first broken invariant.
+The checkers of test/simulation.md watch every world. It stops at the first broken invariant.
 
   npm run sctp-worlds -- [options]          on the compiled packages, which it builds
   npx tsx -C @rserpool/source test/worlds/sctp.ts [options]     from source

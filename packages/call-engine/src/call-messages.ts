@@ -1,4 +1,4 @@
-// The messages of calls, on stream 0: a head in JSON, and behind a line feed the value that it carries (docs/formats/calls.md).
+// The messages of calls, on stream 0: a head in JSON, and behind a line feed the value that it carries (docs/reference/formats/calls.md).
 import { PayloadProtocol } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { concatenate, decodeUtf8, encodeUtf8 } from '@rserpool/core/internal';

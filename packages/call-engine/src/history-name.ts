@@ -1,5 +1,5 @@
 // The name of a session's history stands in the readable header of its whole cookies, so a client knows it from a token alone. Servers of
-// version 2 count the header's sequence up, which takes the name away again (docs/formats/calls.md).
+// version 2 count the header's sequence up, which takes the name away again (docs/reference/formats/calls.md).
 import type { CookieOrder } from '@rserpool/core';
 import { decodeHeader, nameOf, partsOf } from '@rserpool/core/internal';
 import { fromBase64, toBase64 } from './value-notes.ts';

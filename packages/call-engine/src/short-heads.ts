@@ -1,5 +1,5 @@
 // From version 2 on there is a second form for the heads of ordinary calls and results, since JSON takes a tenth of a call's CPU time: a byte for the
-// type, then numbers in LEB128, and texts behind their length (docs/formats/calls.md).
+// type, then numbers in LEB128, and texts behind their length (docs/reference/formats/calls.md).
 import { PayloadProtocol } from '@rserpool/core';
 import type { Message } from '@rserpool/core';
 import { allocate, borrowUtf8, decodeUtf8 } from '@rserpool/core/internal';

@@ -1,4 +1,4 @@
-// The fields of a state, each encoded by itself, and their text in a cookie (docs/formats/calls.md).
+// The fields of a state, each encoded by itself, and their text in a cookie (docs/reference/formats/calls.md).
 import { forEachMember } from './json-members.ts';
 import { defineLazy, lazyTextOf } from './lazy-fields.ts';
 import { applyNotes, define } from './value-notes.ts';

@@ -1,4 +1,4 @@
-// What JSON loses of a value, and how it is put back (docs/formats/calls.md).
+// What JSON loses of a value, and how it is put back (docs/reference/formats/calls.md).
 
 // Every JavaScript runtime has these, but the type libraries allowed in this package do not.
 declare function btoa(binary: string): string;

@@ -15,7 +15,7 @@ test('the reference lists the exit codes', () => {
 });
 
 test('each command line of the manual has only options that its command takes', () => {
-  const lines = readdirSync(docs)
+  const lines = readdirSync(docs, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.md'))
     .flatMap((name) => [
       ...page(name)

@@ -15,7 +15,7 @@ const servers = [
   { weight: 1, priority: 3, load: 0.93, degradation: 0.0007 },
 ];
 type Server = (typeof servers)[number];
-/** The table of docs/policies.md. `n` counts the server's selections. */
+/** The table of docs/rserpool/policies.md. `n` counts the server's selections. */
 type Rule =
   { lowest: (server: Server, n: number) => number } | { chance: (server: Server, n: number) => number };
 

@@ -131,7 +131,7 @@ test.each([
   ['a failover', 'interrupted', []],
   ['an error', 'source failed', []],
 ])("the manual's upload, with %s between its rows", async (fault, outcome, expected) => {
-  const page = readFileSync(new URL('../../../docs/rfc-api.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/rserpool/messages.md', import.meta.url), 'utf8');
   const [, client, server] = /```ts\n\/\/ client:\n(.*?)\/\/ server:\n(.*?)```/s.exec(page) ?? [];
   type Snippet = (session: Session | ServedSession, argument: unknown) => Promise<void>;
   const upload = runInThisContext(`async (session, rows) => {${client}}`) as Snippet;
@@ -184,7 +184,7 @@ test('with processingTimeoutMs a pipeline finishes before the signal is aborted'
 test.each([1, 100_000])(
   "the manual's pipeline stores all with processingTimeoutMs %i",
   async (processingTimeoutMs) => {
-    const page = readFileSync(new URL('../../../docs/rfc-api.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../docs/rserpool/messages.md', import.meta.url), 'utf8');
     const [, code] = /```ts\n(const sink .*?)```/s.exec(page) ?? [];
     type Snippet = (scope: object) => Promise<void>;
     const receive = runInThisContext(`async ({ served, store, pipeline, Writable }) => {${code}}`) as Snippet;

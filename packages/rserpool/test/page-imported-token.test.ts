@@ -1,4 +1,4 @@
-// The recipe of docs/browser.md for starting a stored session from a token.
+// The recipe of docs/rpc/browser.md for starting a stored session from a token.
 import { clearSession, unfinished } from 'rserpool/browser';
 import { expect, test } from 'vitest';
 import { appOf } from './web-app.ts';

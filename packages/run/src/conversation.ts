@@ -17,7 +17,7 @@ import * as z from 'zod';
 
 /**
  * Each side names its version in its first message, and uses only what the other knows; no version means 1. Unknown members are ignored, so a
- * job that depends on a newer one must not go to an older element. See docs/formats/jobs.md.
+ * job that depends on a newer one must not go to an older element. See docs/reference/formats/jobs.md.
  */
 export const formatVersion = 3;
 

@@ -1,4 +1,4 @@
-// The recipe of docs/interoperability.md: a pool moves from RSPLIB to us while its pingpongclient runs, and no reply number is skipped or repeated
+// The recipe of docs/rserpool/rsplib.md: a pool moves from RSPLIB to us while its pingpongclient runs, and no reply number is skipped or repeated
 // timeout: 400
 import { deepEqual, equal } from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

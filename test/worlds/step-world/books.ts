@@ -4,7 +4,7 @@ import { Draw } from '@rserpool/testkit';
 import type { PoolWorld } from '@rserpool/world';
 import type { RuleMix, RuleSet } from './rule-sets.ts';
 
-/** Of a journal, as docs/formats/calls.md describes it. */
+/** Of a journal, as docs/reference/formats/calls.md describes it. */
 export interface Entry {
   readonly kind: string;
   readonly name: string;

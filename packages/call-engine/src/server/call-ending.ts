@@ -3,7 +3,7 @@ import { callFailures } from '../call-failures.ts';
 import type { CallFailure } from '../call-failures.ts';
 import type { CallHead } from '../call-messages.ts';
 
-/** How a call can end at one server, as its caller sees it. docs/metrics.md explains each. */
+/** How a call can end at one server, as its caller sees it. docs/operations/monitoring.md explains each. */
 export const callEndings = ['ok', 'declined', 'failed', 'timeout', 'refused', 'cancelled', 'moved'] as const;
 
 export type CallEnding = (typeof callEndings)[number];

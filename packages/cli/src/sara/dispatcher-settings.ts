@@ -59,7 +59,7 @@ export const settings = {
   dataPlane: withDefault(
     choice(
       '<kind>',
-      'what relays audio and video. proxy: this process. kernel: nftables (Linux, as root); IP forwarding can stay off, and the rules vanish with the process. direct: direct server return, see docs/sara.md',
+      'what relays audio and video. proxy: this process. kernel: nftables (Linux, as root); IP forwarding can stay off, and the rules vanish with the process. direct: direct server return, see docs/tools/sara.md',
       ['proxy', 'kernel', 'direct'],
     ),
     'proxy',

@@ -1,6 +1,6 @@
 -- Wireshark knows ASAP, ENRP and RSPLIB's services, but looks for SCTP in UDP only at port 9899. This plugin finds
 -- them at every port, and adds what is our own: probes, the framing of TCP, calls, labels and scope names
--- (docs/formats). It does nothing unless its preference is set, as the profile RSerPool does.
+-- (docs/reference/formats). It does nothing unless its preference is set, as the profile RSerPool does.
 local rserpool = Proto('rserpool', 'RSerPool Extensions')
 local framing = Proto('rserpool_tcp', 'RSerPool over TCP')
 local calls = Proto('rserpool_call', 'RSerPool Call')

@@ -25,7 +25,7 @@ type Patterns = Map<string, { readonly expression: RegExp; readonly grants: Gran
 
 const form = 'IDENTITY registrar, IDENTITY operate, IDENTITY serve POOL... or IDENTITY use POOL...';
 
-/** Who may do what: the content of an access file (docs/security.md). What it does not allow is denied. */
+/** Who may do what: the content of an access file (docs/operations/security.md). What it does not allow is denied. */
 export class AccessRules {
   readonly #grants = new Map<string, Grants>();
   /** The rules that begin with `match`, by their pattern. Without that word a `*` is part of a name, as in a wildcard certificate. */

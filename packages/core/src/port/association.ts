@@ -122,7 +122,7 @@ export interface Association {
    * - The transport keeps a bounded amount of messages, and then the peer has to wait.
    *
    * Messages that the transport has acknowledged come before `onDown`. If the association ends while the application waits
-   * for room, they come in spite of the pause, since there will be no room. docs/transports.md says where the kernel's
+   * for room, they come in spite of the pause, since there will be no room. docs/operations/transports.md says where the kernel's
    * SCTP falls short.
    */
   pause(): void;

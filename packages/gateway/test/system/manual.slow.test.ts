@@ -1,4 +1,4 @@
-// Follows docs/gateway.md with Debian's programs: five servers and the registrar on one machine, and the clients on another.
+// Follows docs/tools/proxy.md with Debian's programs: five servers and the registrar on one machine, and the clients on another.
 // The tests build on each other, as the page does.
 import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,7 +39,7 @@ const ports = [8081, 8082, 8083, 8084, 8085];
 /** Its answer is also a metric. */
 const webServer = (port: number): string => `server { listen ${port}; return 200 "web${port} 1\\n"; }`;
 
-describe.skipIf(isSkipped)('docs/gateway.md', () => {
+describe.skipIf(isSkipped)('docs/tools/proxy.md', () => {
   let servers: Shell;
   let clients: Shell;
   let registrar: Subprocess;

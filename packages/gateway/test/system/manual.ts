@@ -6,16 +6,16 @@ import { Lan, type Machine } from '@rserpool/testkit/lan';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { onTestFinished } from 'vitest';
 
-/** docs/gateway.md, and the page that continues it. */
-const page = ['gateway', 'browser']
+/** docs/tools/proxy.md, and the page that continues it. */
+const page = ['tools/proxy', 'rpc/browser']
   .map((name) => readFileSync(new URL(`../../../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('\n');
 const launcher = fileURLToPath(new URL('../../../cli/bin/rserpool.js', import.meta.url));
 
-/** The line of docs/gateway.md that begins so. */
+/** The line of docs/tools/proxy.md that begins so. */
 export function line(start: string): string {
   const found = page.split('\n').find((each) => each.startsWith(start));
-  if (found === undefined) throw new Error(`docs/gateway.md has no line '${start}'`);
+  if (found === undefined) throw new Error(`docs/tools/proxy.md has no line '${start}'`);
   return found;
 }
 
@@ -23,7 +23,7 @@ export function line(start: string): string {
 export function block(language: string, text: string): string {
   const blocks = [...page.matchAll(new RegExp(`^\`{3}${language}\n(.*?)^\`{3}`, 'gms'))];
   const found = blocks.map(([, content = '']) => content).find((content) => content.includes(text));
-  if (found === undefined) throw new Error(`docs/gateway.md has no ${language} block with '${text}'`);
+  if (found === undefined) throw new Error(`docs/tools/proxy.md has no ${language} block with '${text}'`);
   return found;
 }
 

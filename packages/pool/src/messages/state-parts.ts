@@ -1,4 +1,4 @@
-// A state in parts, on both sides of a session (docs/sessions.md).
+// A state in parts, on both sides of a session (docs/rpc/sessions.md).
 import type { Message, ReadableParts, SessionEngine, StateParts } from '@rserpool/core';
 import { applicationMessage } from './application-message.ts';
 import type { ApplicationMessage } from './application-message.ts';

@@ -1,4 +1,4 @@
-// What a page and a relay, which is a gateway or a `handler`, tell each other (docs/formats/calls.md). The page holds all that a call needs,
+// What a page and a relay, which is a gateway or a `handler`, tell each other (docs/reference/formats/calls.md). The page holds all that a call needs,
 // so any relay can continue it. Values are texts of core's codec.
 
 export const requestType = 'application/vnd.rserpool.call+json';

@@ -46,7 +46,7 @@ interface BrowserStorage extends SessionStore {
 }
 
 /**
- * A session in a storage (docs/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
+ * A session in a storage (docs/reference/formats/calls.md). The entry `NAME` has a line for each member of the head, and writing it commits. What
  * is large and seldom changes stands beside it: the whole cookie in the side entry `#a` or `#b`, and the journal in `#0` and following.
  */
 export class StoredEntry {

@@ -1,4 +1,4 @@
-// Ends what a module has left behind when a development server evaluates it again. docs/frameworks.md states the rules.
+// Ends what a module has left behind when a development server evaluates it again. docs/rpc/frameworks.md states the rules.
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { PoolElement } from '@rserpool/pool';
 import { warnOnce } from '@rserpool/pool/internal';

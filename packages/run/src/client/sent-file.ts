@@ -1,5 +1,5 @@
 // The file beside a job log that says what was sent with its jobs. The log itself has no room for that: GNU parallel and
-// people's scripts read its nine columns. See docs/formats/jobs.md.
+// people's scripts read its nine columns. See docs/reference/formats/jobs.md.
 import { randomBytes } from 'node:crypto';
 import { closeSync, existsSync, openSync, readSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

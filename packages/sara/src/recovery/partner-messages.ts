@@ -7,7 +7,7 @@ import { retransmissionMs } from '../sessions/call-table.ts';
 import { firstRequestOf } from '../sessions/sip/call-state.ts';
 import { kindFor } from '../sessions/sip/legs.ts';
 
-/** Of the format, see docs/formats/sara.md. Each side sends only what the lower of both versions has. */
+/** Of the format, see docs/reference/formats/sara.md. Each side sends only what the lower of both versions has. */
 export const replicationVersion = 2;
 
 export const roles = ['starting', 'standby', 'active'] as const;

@@ -12,7 +12,7 @@ import type { Machine } from '@rserpool/testkit/lan';
 import { Baresip, Linphone, patience } from './telephones.ts';
 import type { Telephone } from './telephones.ts';
 
-const page = readFileSync(new URL('../../../../docs/sara.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../../docs/tools/sara.md', import.meta.url), 'utf8');
 const blocks = Array.from(
   page.slice(page.indexOf('## Recipe')).matchAll(/```\w+\n(.*?)```/gs),
   ([, text = '']) => text.trim(),

@@ -7,7 +7,7 @@ import { ParameterReader } from '../parameters/parameter-reader.ts';
 import { parametersLengthBytes, writeParameters } from '../parameters/parameter.ts';
 import { expectAtLeast } from './malformed.ts';
 
-/** A chunk type of our own (docs/formats/sctp.md). It is sent only to a peer that lists it among its Supported Extensions. */
+/** A chunk type of our own (docs/reference/formats/sctp.md). It is sent only to a peer that lists it among its Supported Extensions. */
 export const addressOfferType = 0xbe;
 
 const answerFlag = 1;

@@ -49,7 +49,7 @@ function startNext(): void {
 /**
  * Lets the two sides of an open TLS connection show each other new certificates, so that calls that cannot move to another connection
  * outlive the authority that it began with. TLS 1.3 cannot renegotiate, so a whole handshake runs inside HANDSHAKE frames
- * (docs/formats/tcp.md), and OpenSSL judges it like any other.
+ * (docs/reference/formats/tcp.md), and OpenSSL judges it like any other.
  */
 export class RepeatedHandshake {
   /** Before TLS 1.3, two connections can be made to export the same key (RFC 7627). Deno exports none. */

@@ -21,7 +21,7 @@ import { mustWait, waitForTurn } from './turns.ts';
 const maxControlFrameBytes = 16;
 
 /**
- * An association over one TCP or TLS connection with the framing of `@rserpool/wire`. docs/formats/tcp.md explains the rules.
+ * An association over one TCP or TLS connection with the framing of `@rserpool/wire`. docs/reference/formats/tcp.md explains the rules.
  *
  * Phases: `opening` until the peer's hello; `up`; `ended` after both sides have closed gracefully, while the connection is still closing; `down`.
  * If a handler throws, its association is aborted, and Node.js gets the exception as uncaught.

@@ -35,7 +35,7 @@ export interface TcpTransportOptions {
   readonly log?: TransportLog;
 }
 
-/** Associations over TCP or TLS with the framing of docs/formats/tcp.md. */
+/** Associations over TCP or TLS with the framing of docs/reference/formats/tcp.md. */
 export class TcpTransport implements TransportPort {
   readonly #options: TcpTransportOptions;
   readonly #limits: TransportLimits;

@@ -5,7 +5,7 @@ import { poolHandleFromBytes } from '../parameters/pool-handle.ts';
 import type { PoolHandle } from '../parameters/pool-handle.ts';
 
 /*
- * Our extension of the control channel between a pool user and a pool element; docs/formats/extensions.md has its rules. Each notice is a
+ * Our extension of the control channel between a pool user and a pool element; docs/reference/formats/extensions.md has its rules. Each notice is a
  * private cause of an ASAP_ERROR, because that is the one message which earlier releases accept from either side without a warning.
  */
 

@@ -1,5 +1,5 @@
 /*
- * The framing that carries messages over TCP and TLS. All numbers are in network byte order. docs/formats/tcp.md tells what
+ * The framing that carries messages over TCP and TLS. All numbers are in network byte order. docs/reference/formats/tcp.md tells what
  * it takes from draft-ietf-rserpool-tcpmapping, what it adds, and how the two sides use the frames.
  *
  * Each side opens with a HELLO:

@@ -10,7 +10,7 @@ const maxParameterTextBytes = 1_280;
 const rememberedTexts = 4_096;
 
 /**
- * One of our own parameters whose value is UTF-8 (docs/formats/extensions.md). Peers repeat the same few texts in every request, so
+ * One of our own parameters whose value is UTF-8 (docs/reference/formats/extensions.md). Peers repeat the same few texts in every request, so
  * each is converted once, and equal texts give the same object.
  */
 export class TextParameter<Value> {

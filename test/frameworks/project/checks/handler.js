@@ -1,4 +1,4 @@
-// The servers of docs/frameworks.md for Hono, Express, Fastify and node:http stream, cancel and survive a kill. Only their ports differ.
+// The servers of docs/rpc/frameworks.md for Hono, Express, Fastify and node:http stream, cancel and survive a kill. Only their ports differ.
 import { readFileSync } from 'node:fs';
 import { start } from '../lib/checking.js';
 import { checkHandler, copyForProbe } from '../lib/handler-check.js';

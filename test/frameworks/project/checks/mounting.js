@@ -1,4 +1,4 @@
-// Mounting mistakes log their remedy in the real frameworks, and the Fastify recipe of docs/frameworks.md keeps its hooks.
+// Mounting mistakes log their remedy in the real frameworks, and the Fastify recipe of docs/rpc/frameworks.md keeps its hooks.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// The NestJS application of docs/frameworks.md answers as the page says, and leaves its pool on SIGTERM.
+// The NestJS application of docs/rpc/frameworks.md answers as the page says, and leaves its pool on SIGTERM.
 import assert from 'node:assert/strict';
 import { buildSync } from 'esbuild';
 import { connect, serve } from 'rserpool';

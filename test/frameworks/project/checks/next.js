@@ -1,4 +1,4 @@
-// Next.js builds, minified as by default, and runs the recipes of docs/frameworks.md. Its development server survives edits.
+// Next.js builds, minified as by default, and runs the recipes of docs/rpc/frameworks.md. Its development server survives edits.
 import assert from 'node:assert/strict';
 import { exec } from 'node:child_process';
 import { once } from 'node:events';

@@ -12,7 +12,7 @@ import { Order } from './order.js';
 export const registrar = await Registrar.start(registrarOptions);
 process.env.RSERPOOL_REGISTRAR = registrar.asapAddress;
 
-/** The commands of docs/frameworks.md that contain this text, with what they print. */
+/** The commands of docs/rpc/frameworks.md that contain this text, with what they print. */
 export function shownCommands(text) {
   const all = JSON.parse(readFileSync('commands.json', 'utf8'));
   const commands = all.filter(({ command }) => command.includes(text));

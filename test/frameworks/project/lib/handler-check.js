@@ -1,4 +1,4 @@
-// Calls a framework's `handler` routes as a page does: the cart of docs/frameworks.md, and probes.js mounted in the same way.
+// Calls a framework's `handler` routes as a page does: the cart of docs/rpc/frameworks.md, and probes.js mounted in the same way.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-// The library as the files of docs/frameworks.md get it here: with the same functions, and time limits that no busy machine reaches.
+// The library as the files of docs/rpc/frameworks.md get it here: with the same functions, and time limits that no busy machine reaches.
 import { connect as hastyConnect, serve as hastyServe } from 'rserpool/rpc';
 import { clientOptions, serverOptions } from './network.js';
 

@@ -1,4 +1,4 @@
-// The entries of a journal. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/formats/calls.md).
+// The entries of a journal. Each is a kind, a space, the step's name in JSON, a tab and a value (docs/reference/formats/calls.md).
 import { decodeText, textOfValue } from '@rserpool/call-engine';
 import type { Departure, Journal } from '@rserpool/call-engine';
 
