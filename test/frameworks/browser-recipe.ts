@@ -1,4 +1,4 @@
-// Follows docs/rpc/browser.md with its own files and commands. Only ports and time limits differ, and esbuild stands in for Vite.
+// Follows docs/tools/http-gateway.md with its own files and commands. Only ports and time limits differ, and esbuild stands in for Vite.
 import assert from 'node:assert/strict';
 import { exec } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +20,7 @@ const folder = fileURLToPath(new URL('..', import.meta.url));
 const shownGateway = '127.0.0.1:8500';
 
 export async function checkBrowserRecipe(page: Page): Promise<void> {
-  const files = filesOn('rpc/browser.md');
+  const files = filesOn('tools/http-gateway.md');
   const site = createServer(({ url }, response) => {
     const [type, name] = url === '/main.js' ? ['text/javascript', 'main.js'] : ['text/html', 'index.html'];
     response.setHeader('content-type', type).end(files.get(name));
@@ -50,7 +50,7 @@ export async function checkBrowserRecipe(page: Page): Promise<void> {
   assert.equal(await click(), '3 apples');
 
   const cwd = mkdtempSync(join(tmpdir(), 'rserpool-browser-'));
-  const commands = printingCommandsOn('rpc/browser.md');
+  const commands = printingCommandsOn('tools/http-gateway.md');
   assert.notEqual(commands.length, 0);
   for (const { command, output } of commands) {
     const { stdout } = await promisify(exec)(command.replace(shownGateway, address), { cwd, env });
@@ -74,7 +74,7 @@ async function startServer(env: NodeJS.ProcessEnv): Promise<Subprocess> {
 
 /** @returns the process, and its address */
 async function startGateway(env: NodeJS.ProcessEnv, origin: string): Promise<[Subprocess, string]> {
-  const [, shown = ''] = / rserpool (gateway orders .*)$/m.exec(textOf('rpc/browser.md')) ?? [];
+  const [, shown = ''] = / rserpool (gateway orders .*)$/m.exec(textOf('tools/http-gateway.md')) ?? [];
   const args = `${shown.replace('http://localhost:5173', origin)} --listen 127.0.0.1:0 --timeout 1h`.split(
     ' ',
   );

@@ -1,4 +1,4 @@
-// Compiles the policy that docs/rserpool/policies.md shows in TypeScript, and runs it with the packed package.
+// Compiles the policy that docs/rserpool/custom-policies.md shows in TypeScript, and runs it with the packed package.
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -12,7 +12,7 @@ test('the policy compiles, and spreads a burst by capacity', async () => {
   mkdirSync(join(project, 'node_modules'));
   symlinkSync(join(root, 'dist/npm/rserpool'), join(project, 'node_modules/rserpool'));
   symlinkSync(join(root, 'node_modules/@types'), join(project, 'node_modules/@types'));
-  const page = readFileSync(join(root, 'docs/rserpool/policies.md'), 'utf8');
+  const page = readFileSync(join(root, 'docs/rserpool/custom-policies.md'), 'utf8');
   writeFileSync(
     join(project, 'counted.mts'),
     /```ts\n(import type \{ PolicyMember[^]*?)```/.exec(page)?.[1] ?? '',

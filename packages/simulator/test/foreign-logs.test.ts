@@ -128,7 +128,7 @@ test.each(proxyLines)('$title is read by its recipe, which the errors name', ({ 
     expect(recording.warnings).toEqual([]);
   }
   for (const wrong of [undefined, format, recipe === 'alb' ? 'envoy' : 'alb'])
-    expect(() => read(log, wrong)).toThrow(`give --log-format ${recipe} (docs/rserpool/simulator.md#logs)`);
+    expect(() => read(log, wrong)).toThrow(`give --log-format ${recipe} (docs/tools/log-replay.md#logs)`);
 });
 
 test.each(proxyLines)('$title warns of two services', ({ recipe, lineOf }) => {

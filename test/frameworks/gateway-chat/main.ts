@@ -1,5 +1,5 @@
 // Drives a chat with checkpoints in Chromium behind nginx, through killed servers and gateways, a deploy, a reload and a second question. Text, history and bill must agree.
-// Then the same browser runs the recipe of docs/rpc/browser.md.
+// Then the same browser runs the recipe of docs/tools/http-gateway.md.
 // No clock decides: billing books a word in the middle of each answer, and holds its reply back until the event has happened.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -150,8 +150,8 @@ await agrees(page);
 assert.equal(await page.locator('h1').textContent(), '<b>Is</b> this <img src=x>');
 assert.equal(await page.locator('b, img').count(), 0);
 console.log('text, history and bill agree');
-awaited = 'the recipe of docs/rpc/browser.md';
+awaited = 'the recipe of docs/tools/http-gateway.md';
 await checkBrowserRecipe(await context.newPage());
-console.log('the recipe of docs/rpc/browser.md works');
+console.log('the recipe of docs/tools/http-gateway.md works');
 await context.browser()?.close();
 process.exit();

@@ -19,7 +19,7 @@ export const simSettings = {
   vary: texts('<name=a,b>', 'run each of these values; without a figure, this makes a study of your own'),
   workload: text(
     '<file>',
-    'replay these requests at a proxy: an access log (docs/rserpool/simulator.md#logs), lines of JSON, or a CSV table; also in gzip',
+    'replay these requests at a proxy: an access log (docs/tools/log-replay.md#logs), lines of JSON, or a CSV table; also in gzip',
   ),
   column: texts(
     '<role=name[:unit]>',

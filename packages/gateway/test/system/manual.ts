@@ -7,7 +7,7 @@ import { Subprocess } from '@rserpool/transport/subprocess';
 import { onTestFinished } from 'vitest';
 
 /** docs/tools/proxy.md, and the page that continues it. */
-const page = ['tools/proxy', 'rpc/browser']
+const page = ['tools/proxy', 'tools/http-gateway', 'rpc/browser']
   .map((name) => readFileSync(new URL(`../../../../docs/${name}.md`, import.meta.url), 'utf8'))
   .join('\n');
 const launcher = fileURLToPath(new URL('../../../cli/bin/rserpool.js', import.meta.url));

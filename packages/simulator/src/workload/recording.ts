@@ -1,7 +1,7 @@
 import { RandomStream } from '@rserpool/world';
 import { ServiceCounts } from './services.ts';
 
-export const logsPage = 'docs/rserpool/simulator.md#logs';
+export const logsPage = 'docs/tools/log-replay.md#logs';
 
 /** This many requests take up to a gigabyte of memory in each thread. */
 export const mostRequests = 2_000_000;
