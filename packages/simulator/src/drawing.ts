@@ -1,4 +1,5 @@
 import type { TopLevelSpec } from 'vega-lite';
+import { labelsOf } from './experiment.ts';
 import type { Experiment, Panel, Parameter } from './experiment.ts';
 import { doubtOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
@@ -40,13 +41,14 @@ export function drawFigure({ experiment, points }: ExperimentResult): Promise<st
   const { title, panels, facets = [] } = experiment;
   const groups = new Map<string, PointResult[]>();
   for (const point of points) {
-    const name = facets.map((facet, index) => `${facet.title}: ${point.place[index]}`).join(', ');
+    const labels = labelsOf(experiment, point.place);
+    const name = facets.map((facet, index) => `${facet.title}: ${labels[index]}`).join(', ');
     groups.set(name, [...(groups.get(name) ?? []), point]);
   }
   const draw = isHeatMap(experiment) ? drawHeatMap : drawCurves;
   const columns = panels.length > 1 ? Math.min(panels.length, 4) : 3;
   const concat = [...groups].flatMap(([name, some]) =>
-    panels.map((panel) => ({ panel, name, rows: some.map((point) => rowOf(point, panel, facets.length)) })),
+    panels.map((panel) => ({ panel, name, rows: some.map((point) => rowOf(experiment, point, panel)) })),
   );
   return drawSvg({
     title: { text: title, subtitle: notesOf(experiment, points), anchor: 'start', offset: 12 },
@@ -150,11 +152,12 @@ type PanelSpec = Extract<Extract<TopLevelSpec, { concat: unknown }>['concat'][nu
 
 type Row = ReturnType<typeof rowOf>;
 
-function rowOf(point: PointResult, { measure, published }: Panel, facets: number) {
+function rowOf(experiment: Experiment, point: PointResult, { measure, published }: Panel) {
   const { mean, halfWidth } = estimateOf(measure, point);
   const margin = Number.isFinite(halfWidth) ? halfWidth : 0; // a single run has no interval
-  const [first, second] = point.place.slice(facets, -1).map(String);
-  const x = point.place.at(-1);
+  const [first, second] = labelsOf(experiment, point.place).slice(experiment.facets?.length ?? 0, -1);
+  const x =
+    experiment.x.levels.find(({ value }) => value === point.place.at(-1))?.label ?? point.place.at(-1);
   const isDoubtful = doubtOf(point) !== undefined;
   return {
     first,
@@ -228,7 +231,7 @@ function drawCurves(
     field,
     type: 'nominal' as const,
     title: parameter.title,
-    scale: { domain: parameter.levels.map(({ value }) => String(value)), range: ranges },
+    scale: { domain: parameter.levels.map(({ value, label }) => label ?? String(value)), range: ranges },
   });
   const color = ofCurve(marker, 'first', colours);
   const shape = ofCurve(marker, 'first', shapes);

@@ -31,7 +31,13 @@ export interface Parameter {
   /** The parameter's column name in tables. */
   readonly name: string;
   readonly title: string;
-  readonly levels: readonly { readonly value: Value; readonly change: Change }[];
+  readonly levels: readonly {
+    /** Identifies the level in tables, in JSON and for `--vary`. */
+    readonly value: Value;
+    /** What plots and reports show instead of the value, such as `LU-DPF` for 1. */
+    readonly label?: string;
+    readonly change: Change;
+  }[];
 }
 
 /** What a value changes in a scenario. That of x sees what the curve has changed. */
@@ -48,6 +54,23 @@ export function vary<const V extends Value>(
     title,
     levels: values.map((value) => ({ value, change: (scenario) => change(value, scenario) })),
   };
+}
+
+/** Returns the parameter with a label for each of its values. */
+export function withLabels(parameter: Parameter, labels: Readonly<Record<Value, string>>): Parameter {
+  const levels = parameter.levels.map((level) => ({
+    ...level,
+    label: labels[level.value] ?? String(level.value),
+  }));
+  return { ...parameter, levels };
+}
+
+/** What plots and reports show for each value of a place. */
+export function labelsOf(experiment: Experiment, place: Place): string[] {
+  return parametersOf(experiment).map(({ levels }, index) => {
+    const value = place[index];
+    return levels.find((level) => level.value === value)?.label ?? String(value);
+  });
 }
 
 export interface Panel {

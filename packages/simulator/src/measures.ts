@@ -17,7 +17,7 @@ const noiseOfLostWork = (percent: number, requests: number): number =>
 const definitions = {
   utilization: { title: 'utilization (%)', of: ({ utilization }) => 100 * utilization },
   speed: {
-    title: "handling speed (% of an element's)",
+    title: 'handling speed (% of server capacity)',
     of: ({ handlingSpeed }) => 100 * handlingSpeed,
     // In RSPSIM's results, low speeds vary almost as much as high ones, until they are near 0.
     noise: (percent, requests) => Math.min(8 * percent, Math.max(percent, 50)) / Math.sqrt(requests),

@@ -1,4 +1,4 @@
-import { parametersOf } from './experiment.ts';
+import { labelsOf, parametersOf } from './experiment.ts';
 import type { Panel } from './experiment.ts';
 import { doubtOf, verdictOf } from './experiment-result.ts';
 import type { ExperimentResult } from './experiment-result.ts';
@@ -73,9 +73,11 @@ ${items.length === 0 ? '' : '<p>The paper says:</p>'}
 /** A table with a row for each curve. */
 function numbersOf({ experiment, points }: ExperimentResult, { measure }: Panel): string {
   const columns = parametersOf(experiment);
-  const xs = [...new Set(points.map(({ place }) => String(place.at(-1))))];
+  const xs = [...new Set(points.map(({ place }) => labelsOf(experiment, place).at(-1) ?? ''))];
   const rows = points.map((point, index) => {
-    const curve = point.place.slice(0, -1).map((value) => `<th>${escape(String(value))}`);
+    const curve = labelsOf(experiment, point.place)
+      .slice(0, -1)
+      .map((label) => `<th>${escape(label)}`);
     const doubt = doubtOf(point);
     const cell = `<td>${estimateText(estimateOf(measure, point))}${doubt === undefined ? '' : ` (${doubt})`}`;
     return index % xs.length === 0 ? `<tr>${curve.join('')}${cell}` : cell;

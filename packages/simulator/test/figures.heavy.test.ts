@@ -161,6 +161,16 @@ test('eight curves have eight markers, and text of users stays text', async () =
   expect(reportPage([{ result, svg, table: '' }])).not.toMatch(/<i>|"#?<b>/);
 });
 
+test('plots and reports say LU and LU-DPF, while tables and JSON keep the values 0 and 1', async () => {
+  const result = resultFrom(figure('planetlab'), () => [{}]);
+  const svg = await drawFigure(result);
+  const legend = [...svg.matchAll(/role-legend-label[^>]*><text[^>]*>([^<]*)</g)].map(([, label]) => label);
+  expect(legend).toEqual(['LU', 'LU-DPF']);
+  expect(reportPage([{ result, svg: '', table: '' }])).toContain('<tr><th>LU-DPF<td>');
+  expect(writeTable(result, [])).toContain('\n1\tnormal\t1\t');
+  expect(summaryOf(result).points[0]?.at).toEqual({ penalty: 0, phase: 'normal' });
+});
+
 /** Where the marks of a kind are, in pixels of a panel of 360 × 300. */
 function placesIn(svg: string, kind: 'rule' | 'symbol') {
   const [, marks = ''] = new RegExp(`mark-${kind} role-mark[^>]*>(.*?)</g>`).exec(svg) ?? [];

@@ -1,6 +1,7 @@
 import {
   doubtTexts,
   estimateText,
+  type Experiment,
   type ExperimentResult,
   type Measure,
   measures,
@@ -99,6 +100,7 @@ function printNumbers(
     [...head, ...inPaper.map(({ measure }) => `paper: ${measures[measure].title}`), 'runs', ''],
     rows,
   );
+  printLabels(experiment, output);
   printShares(points, output);
   if (experiment.statements.length > 0) return; // they make the comparisons
   const differences = points.flatMap(({ at, differences: paired }) =>
@@ -107,6 +109,16 @@ function printNumbers(
   if (differences.length === 0) return;
   output.line(`\nDifferences to ${baseline.name}=${baseline.value}, paired by seed:`);
   output.table(head, differences);
+}
+
+/** The table has the values that `--vary` takes. This line says what the plot calls them. */
+function printLabels({ facets = [], curves, x }: Experiment, output: Output): void {
+  for (const parameter of [...facets, ...curves, x]) {
+    const meanings =
+      parameter?.levels.flatMap(({ value, label }) => (label === undefined ? [] : `${value} = ${label}`)) ??
+      [];
+    if (meanings.length > 0) output.line(`  ${parameter?.name}: ${meanings.join(', ')}`);
+  }
 }
 
 function printShares(points: Summary['points'], output: Output): void {

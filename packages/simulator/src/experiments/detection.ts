@@ -1,4 +1,4 @@
-import { vary } from '../experiment.ts';
+import { vary, withLabels } from '../experiment.ts';
 import type { Experiment, Margins, Place, Reading } from '../experiment.ts';
 import { above, alike, below, claim, falling, near, rising } from '../margins.ts';
 import { sum } from '../scenario.ts';
@@ -12,11 +12,11 @@ const delaysMs = [0, 10, 50];
 export const dynamicPools: Experiment = {
   name: 'dynamic-pools',
   figure: 'IJAIT 2009, figure 7; ICDS 2008, figure 4',
-  title: 'Elements that come and go',
+  title: 'Dynamic pools',
   about:
     'Every element shuts down after a while, hands its sessions over, and comes back at once as a new one. A request takes 10 s on an idle element, which is the unit of the uptime.',
   scenario: {},
-  x: vary('uptime', 'mean uptime (in request times)', uptimes, (requests) => ({
+  x: vary('uptime', 'server MTBF (in request processing times)', uptimes, (requests) => ({
     meanUptimeMs: requests * 10_000,
   })),
   curves: [policy, vary('lanDelayMs', 'network delay (ms)', delaysMs, (lanDelayMs) => ({ lanDelayMs }))],
@@ -77,7 +77,7 @@ function isUtilizationAlike({ workDone }: Reading, places: readonly Place[]): Ma
 export const cleanShutdowns: Experiment = {
   name: 'clean-shutdowns',
   figure: 'IJAIT 2009, figure 8; ICDS 2008, figure 5',
-  title: 'Elements that vanish, and elements that leave gracefully',
+  title: 'Clean shutdowns and crashes',
   about:
     'Elements run for 50 s on average. Some hand their sessions over when they leave. The others vanish: their users notice that by keep-alives, and lose the work since the last state cookie.',
   scenario: vanishing,
@@ -152,7 +152,7 @@ const sessionIntervalsS = [1, 2, 3.5, 5, 7.5, 10, 15, 22.5, 30, 45, 60, 80, 100]
 export const sessionMonitoring: Experiment = {
   name: 'session-monitoring',
   figure: 'IJAIT 2009, figure 9; ICDS 2008, figure 6',
-  title: 'How often users ask whether their element lives',
+  title: 'Session monitoring: keep-alives from clients to servers',
   about:
     'All elements vanish, after 50 s on average. Requests ask for 40 % of the capacity. The dashes tell how often the registrar asks whether elements live.',
   scenario: { ...vanishing, targetUtilization: 0.4 },
@@ -161,7 +161,7 @@ export const sessionMonitoring: Experiment = {
   })),
   curves: [
     policy,
-    vary('elementKeepAliveS', 'element keep-alive interval (s)', intervalsS, (seconds) => ({
+    vary('elementKeepAliveS', 'endpoint keep-alive interval (s)', intervalsS, (seconds) => ({
       elementKeepAliveMs: 1_000 * seconds,
     })),
   ],
@@ -212,16 +212,16 @@ function slowsDown({ speed }: Reading, curves: readonly Place[]): Margins {
 export const elementMonitoring: Experiment = {
   name: 'element-monitoring',
   figure: 'IJAIT 2009, figure 10; ICDS 2008, figure 7',
-  title: 'How often registrars ask whether elements live',
+  title: 'Server health monitoring: endpoint keep-alives from registrars',
   about:
     'Requests take only a second on an idle element, and ask for 25 % of the capacity. Until the registrar notices that an element has vanished, it sends users there. It ignores their reports.',
   scenario: { ...shortRequests, reportsUntilRemoval: Infinity },
-  x: vary('elementKeepAliveS', 'element keep-alive interval (s)', elementIntervalsS, (seconds) => ({
+  x: vary('elementKeepAliveS', 'endpoint keep-alive interval (s)', elementIntervalsS, (seconds) => ({
     elementKeepAliveMs: 1_000 * seconds,
   })),
   curves: [
     policy,
-    vary('uptimeS', 'mean uptime (s)', uptimesS, (seconds) => ({ meanUptimeMs: 1_000 * seconds })),
+    vary('uptimeS', 'server MTBF (s)', uptimesS, (seconds) => ({ meanUptimeMs: 1_000 * seconds })),
   ],
   panels: [
     { measure: 'utilization', range: [20, 80] },
@@ -265,16 +265,21 @@ const reportIntervalsS = [1, 5, 30];
 export const failureReports: Experiment = {
   name: 'failure-reports',
   figure: 'IJAIT 2009, figure 11; ICDS 2008, figure 8',
-  title: 'How many reports of users remove an element',
+  title: 'Failure reports from clients',
   about:
     'The same short requests, and elements that run for 5 s on average. The registrar removes an element when enough users have reported that it does not answer.',
   scenario: { ...shortRequests, meanUptimeMs: 5_000 },
-  x: vary('reports', 'reports until an element is removed', reports, (reportsUntilRemoval) => ({
-    reportsUntilRemoval,
-  })),
+  x: vary(
+    'reports',
+    'reports until a server is removed (MAX-BAD-PE-REPORT)',
+    reports,
+    (reportsUntilRemoval) => ({
+      reportsUntilRemoval,
+    }),
+  ),
   curves: [
     policy,
-    vary('elementKeepAliveS', 'element keep-alive interval (s)', reportIntervalsS, (seconds) => ({
+    vary('elementKeepAliveS', 'endpoint keep-alive interval (s)', reportIntervalsS, (seconds) => ({
       elementKeepAliveMs: 1_000 * seconds,
     })),
   ],
@@ -306,22 +311,25 @@ const rarely = 'each 30 s';
 export const shortAndLong: Experiment = {
   name: 'short-and-long',
   figure: 'IJAIT 2009, conclusions',
-  title: 'Who should watch elements, for short and for long requests',
+  title: 'Session and endpoint keep-alives by request size',
   about:
     'The paper concludes this from figures 9 and 10. We vary the size of requests in one setting: elements live for five times as long as a request takes, and requests ask for 25 % of the capacity.',
   scenario: { ...vanishing, targetUtilization: 0.25, reportsUntilRemoval: Infinity },
-  x: vary('requestS', 'request size / element capacity (s)', requestTimesS, (seconds) => ({
+  x: vary('requestS', 'request size / server capacity (s)', requestTimesS, (seconds) => ({
     calculationsPerRequest: seconds * 1e6,
     calculationsPerCookie: seconds * 1e6,
     meanUptimeMs: seconds * 5_000,
   })),
   curves: [
-    vary('elementKeepAliveS', 'element keep-alive interval (s)', [1, 30], (seconds) => ({
+    vary('elementKeepAliveS', 'endpoint keep-alive interval (s)', [1, 30], (seconds) => ({
       elementKeepAliveMs: seconds * 1_000,
     })),
-    vary('sessionKeepAlives', 'session keep-alives', [often, rarely], (interval) => ({
-      sessionKeepAliveMs: interval === often ? 1_000 : 30_000,
-    })),
+    withLabels(
+      vary('sessionKeepAlives', 'session keep-alive interval (s)', [often, rarely], (interval) => ({
+        sessionKeepAliveMs: interval === often ? 1_000 : 30_000,
+      })),
+      { [often]: '1', [rarely]: '30' },
+    ),
   ],
   panels: [{ measure: 'speed', range: [0, 100] }],
   repetitions: 6,

@@ -1,4 +1,4 @@
-import { vary } from '../experiment.ts';
+import { vary, withLabels } from '../experiment.ts';
 import type { Experiment, Margins, Parameter, Place, Reading } from '../experiment.ts';
 import { above, alike, below, claim, falling, near, rising } from '../margins.ts';
 import { headStartsMs } from '../scenario.ts';
@@ -17,10 +17,12 @@ const measuredMs = 900_000;
 
 /** In units of 0.00001 load per ms. An element takes 100 requests, so a penalty of 1 decides only between equally loaded elements. */
 const penaltyOf = (penalties: readonly number[]): Parameter =>
-  vary('penalty', 'distance penalty (10⁻⁵ per ms)', penalties, (penalty) => ({
+  vary('penalty', 'distance penalty factor, DPF (10⁻⁵ per ms)', penalties, (penalty) => ({
     loadPerDistanceMs: penalty / 1e5,
   }));
 const penalties = [0, 1];
+/** Without a penalty, the policy is plain least used. */
+const luOrLuDpf = withLabels({ ...penaltyOf(penalties), title: 'policy' }, { 0: 'LU', 1: 'LU-DPF' });
 
 const delaysMs = [0, 50, 100, 175, 250, 375, 500];
 const ratios = [1, 3, 10];
@@ -32,16 +34,16 @@ function isAllWorkDone({ workDone }: Reading, curves: readonly Place[], delays: 
 export const wanDelay: Experiment = {
   name: 'wan-delay',
   figure: 'KiVS 2007, figure 4 (left)',
-  title: 'Distance between the LANs',
+  title: 'LU and LU-DPF by WAN delay',
   about:
     'Three LANs in a chain have ten elements each. Requests take a second on an idle element. A distance penalty makes registrars prefer near elements.',
   scenario: { ...threeLans, measuredMs },
   x: vary('wanDelayMs', 'WAN delay (ms)', delaysMs, (wanDelayMs) => ({ wanDelayMs })),
   curves: [
-    vary('usersPerElement', 'users per element', ratios, (ratio) => ({
+    vary('usersPerElement', 'clients per server (PU:PE ratio)', ratios, (ratio) => ({
       users: [10 * ratio, 10 * ratio, 10 * ratio],
     })),
-    penaltyOf(penalties),
+    luOrLuDpf,
   ],
   panels: [{ measure: 'speed', range: [0, 90] }],
   repetitions: 6,
@@ -86,20 +88,17 @@ const sizeDelaysMs = [75, 150, 300];
 export const requestSize: Experiment = {
   name: 'request-size',
   figure: 'KiVS 2007, figure 4 (right)',
-  title: 'Size of requests',
+  title: 'LU and LU-DPF by request size',
   about:
     'The same three LANs with three users for each element. Short requests suffer most from a distant element.',
   scenario: { ...threeLans, users: [30, 30, 30] },
-  x: vary('requestS', 'request size / element capacity (s)', sizes, (size, given) => ({
+  x: vary('requestS', 'request size / server capacity (s)', sizes, (size, given) => ({
     calculationsPerRequest: size * 1e6,
     // Short requests need no more of them than those of a second.
     warmUpMs: given.warmUpMs ?? headStartsMs + 300_000 * Math.min(size, 1),
     measuredMs: given.measuredMs ?? measuredMs * Math.min(size, 1),
   })),
-  curves: [
-    vary('wanDelayMs', 'WAN delay (ms)', sizeDelaysMs, (wanDelayMs) => ({ wanDelayMs })),
-    penaltyOf(penalties),
-  ],
+  curves: [vary('wanDelayMs', 'WAN delay (ms)', sizeDelaysMs, (wanDelayMs) => ({ wanDelayMs })), luOrLuDpf],
   panels: [{ measure: 'speed', range: [0, 90] }],
   repetitions: 6,
   statements: [
@@ -145,12 +144,14 @@ const shares = [100, 75, 50, 25] as const;
 export const disaster: Experiment = {
   name: 'disaster',
   figure: 'KiVS 2007, figure 5',
-  title: 'Elements of one LAN have moved to the others',
+  title: 'Choosing the distance penalty factor for a disaster in one LAN',
   about:
     'A disaster leaves only a share of the twelve elements of one LAN. The other two LANs, 150 ms away from their neighbours, get as many new ones. How strong should the penalty for distant elements be?',
   scenario: { ...threeLans, users: [36, 36, 36], wanDelayMs: 150, measuredMs },
   x: penaltyOf(strengths),
-  curves: [vary('percentLeft', 'elements left (%)', shares, (share) => ({ elements: layouts[share] }))],
+  curves: [
+    vary('percentLeft', 'servers left in that LAN (%)', shares, (share) => ({ elements: layouts[share] })),
+  ],
   panels: [{ measure: 'speed', range: [30, 80] }],
   repetitions: 6,
   statements: [
@@ -214,7 +215,7 @@ function savedPercent({ handlingTime }: Reading, phase: Phase): number {
 export const planetLab: Experiment = {
   name: 'planetlab',
   figure: 'KiVS 2007, table 1',
-  title: 'A failure on another continent',
+  title: 'LU and LU-DPF during a failure in Asia',
   about:
     'The paper measured this in the Internet, with five elements and fifteen users in Europe, America and Asia each: two Asian elements fail, one more starts in Europe and one in America, the Asian ones come back, and the spares stop. We simulate it with 112 ms from continent to continent.',
   scenario: {
@@ -229,7 +230,7 @@ export const planetLab: Experiment = {
     events: eventsBefore(phase),
     measuredMs: given.measuredMs ?? phases[phase].minutes * 60_000,
   })),
-  curves: [penaltyOf(penalties)],
+  curves: [luOrLuDpf],
   panels: [
     {
       measure: 'handlingTime',

@@ -1,4 +1,4 @@
-import { vary } from '../experiment.ts';
+import { vary, withLabels } from '../experiment.ts';
 import type { Experiment } from '../experiment.ts';
 import { above, below, claim, falling, near, rising } from '../margins.ts';
 import { areRanked, pairs, policies, policy, vanishing } from './vanishing-elements.ts';
@@ -11,16 +11,16 @@ const uptimesS = [20, 50, 1_000];
 export const abortAndRestart: Experiment = {
   name: 'abort-and-restart',
   figure: 'IJAIT 2009, figure 12',
-  title: 'Requests that begin anew after a failure',
+  title: 'Failover by abort and restart',
   about:
     'There are no state cookies: when an element vanishes, all work for its requests is lost. Requests ask for 25 % of the capacity.',
   scenario: { ...vanishing, targetUtilization: 0.25, calculationsPerCookie: Infinity },
-  x: vary('requestS', 'request size / element capacity (s)', sizes, (seconds) => ({
+  x: vary('requestS', 'request size / server capacity (s)', sizes, (seconds) => ({
     calculationsPerRequest: seconds * 1e6,
   })),
   curves: [
     policy,
-    vary('uptimeS', 'mean uptime (s)', uptimesS, (seconds) => ({ meanUptimeMs: 1_000 * seconds })),
+    vary('uptimeS', 'server MTBF (s)', uptimesS, (seconds) => ({ meanUptimeMs: 1_000 * seconds })),
   ],
   panels: [
     { measure: 'utilization', range: [10, 100] },
@@ -73,16 +73,16 @@ const cookieUptimesS = [20, 50, 100];
 export const stateCookies: Experiment = {
   name: 'state-cookies',
   figure: 'IJAIT 2009, figure 13; ICDS 2008, figure 9',
-  title: 'How often elements save the state of sessions at their users',
+  title: 'Failover with state cookies',
   about:
     'With state cookies, only the work since the last one is lost. Requests take 10 s on an idle element, and ask for 60 % of the capacity.',
   scenario: vanishing,
-  x: vary('cookieShare', 'work per state cookie / request size', cookieShares, (share) => ({
+  x: vary('cookieShare', 'cookie interval / request size', cookieShares, (share) => ({
     calculationsPerCookie: share * 1e7,
   })),
   curves: [
     policy,
-    vary('uptimeS', 'mean uptime (s)', cookieUptimesS, (seconds) => ({ meanUptimeMs: 1_000 * seconds })),
+    vary('uptimeS', 'server MTBF (s)', cookieUptimesS, (seconds) => ({ meanUptimeMs: 1_000 * seconds })),
   ],
   panels: [
     { measure: 'utilization', range: [60, 95] },
@@ -125,7 +125,7 @@ const uptimes = [1, 5, 10, 50];
 export const cookiesPerRequest: Experiment = {
   name: 'cookies-per-request',
   figure: 'IJAIT 2009, figure 14; ICDS 2008, figure 10',
-  title: 'How many state cookies a request needs',
+  title: 'State cookies per request for a given goodput',
   about:
     'The paper has a formula for how many cookies it takes to lose no more than a given share of the work: a failure costs half of the work between two cookies. We draw the formula (left), and measure what it promises (right).',
   scenario: { ...vanishing, targetUtilization: 0.25 },
@@ -133,7 +133,7 @@ export const cookiesPerRequest: Experiment = {
     calculationsPerCookie: 2 * (meanUptimeMs / 1_000) * 1e6 * (1 - goodput / 100),
   })),
   curves: [
-    vary('uptime', 'mean uptime (in request times)', uptimes, (requests) => ({
+    vary('uptime', 'server MTBF (in request processing times)', uptimes, (requests) => ({
       meanUptimeMs: requests * 10_000,
     })),
   ],
@@ -179,17 +179,24 @@ const failoverUptimes = [1, 2, 5, 10, 20];
 export const failoverMechanisms: Experiment = {
   name: 'failover-mechanisms',
   figure: 'IJAIT 2009, conclusions',
-  title: 'Begin anew, or go on from a state cookie',
+  title: 'Abort and restart, or state cookies',
   about:
     'The paper concludes this from figures 12 and 13. We compare both mechanisms in one setting, where requests ask for 25 % of the capacity.',
   scenario: { ...vanishing, targetUtilization: 0.25 },
-  x: vary('uptime', 'mean uptime (in request times)', failoverUptimes, (requests) => ({
+  x: vary('uptime', 'server MTBF (in request processing times)', failoverUptimes, (requests) => ({
     meanUptimeMs: requests * 10_000,
   })),
   curves: [
-    vary('mechanism', 'in the time of a request', mechanismNames, (name) => ({
-      calculationsPerCookie: mechanisms[name] * 1e7,
-    })),
+    withLabels(
+      vary('mechanism', 'failover mechanism', mechanismNames, (name) => ({
+        calculationsPerCookie: mechanisms[name] * 1e7,
+      })),
+      {
+        'begin anew': 'abort and restart',
+        'one state cookie': '1 cookie per request',
+        'ten state cookies': '10 cookies per request',
+      },
+    ),
   ],
   panels: [{ measure: 'speed', range: [0, 100] }],
   repetitions: 10,
