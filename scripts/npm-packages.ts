@@ -4,6 +4,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, write
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleBrowser, bundleLibrary, bundleSimulator } from './npm-packages/bundles.ts';
+import { author, repository, repositoryUrl } from './repository.ts';
 
 interface Entry {
   readonly '@rserpool/source': string;
@@ -26,14 +27,7 @@ const packages = join(root, 'packages');
 const newFolder = process.argv[2];
 const output = newFolder ?? join(root, 'dist/npm');
 
-/** The owner fills these in: see CONTRIBUTING.md. */
-const { author, repository } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
-  readonly author?: unknown;
-  readonly repository?: { readonly url?: string };
-};
-/** The page of the repository. */
-const home = repository?.url?.replace(/^git\+|\.git$/g, '');
-if (home === undefined)
+if (repositoryUrl === undefined)
   console.log('package.json has no repository.url: the packages will not link to the manual');
 
 if (newFolder === undefined) rmSync(output, { recursive: true, force: true });
@@ -110,7 +104,7 @@ async function writePackage(name: string, additions: Additions = {}): Promise<vo
     ...bundled,
     author,
     repository,
-    homepage: home,
+    homepage: repositoryUrl,
     publishConfig,
     main,
     types: types?.default,
@@ -192,6 +186,8 @@ function declarationsOf(target: string, importer: string): string | undefined {
 function withWholeLinks(page: string): string {
   // All packages are in `packages/NAME`.
   return page.replace(/\[([^\]]+)\]\(\.\.\/\.\.\/([^)]+)\)/g, (_, text: string, path: string) =>
-    home === undefined ? `${text} (\`${path}\` in the repository)` : `[${text}](${home}/blob/HEAD/${path})`,
+    repositoryUrl === undefined
+      ? `${text} (\`${path}\` in the repository)`
+      : `[${text}](${repositoryUrl}/blob/HEAD/${path})`,
   );
 }
