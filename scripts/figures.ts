@@ -1,17 +1,52 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { drawFigure, experiments, readTable } from '@rserpool/simulator';
-import { readOptions } from './command-line.ts';
+import { fileURLToPath } from 'node:url';
+import { drawFigure, type ExperimentResult, experiments, readTable } from '@rserpool/simulator';
+import { format, resolveConfig } from 'prettier';
+import { readOptions, refuse } from './command-line.ts';
+import { verdictsPage } from './figures/verdicts-page.ts';
 
 const images = 'docs/images/figures';
-const help = `Draws the pictures in ${images} from the tables of all figures.
+const page = 'docs/reference/verdicts.md';
+const defaultFolder = 'dist/figures';
+const runsInThePapers = 24;
+const help = `Redraws the pictures in ${images}, and rewrites the table of verdicts, ${page}.
 
-  npx --no-install rserpool sim run --output DIRECTORY
-  npx tsx scripts/figures.ts --from DIRECTORY
+  npm run figures                       first runs the campaign, into ${defaultFolder}. That takes hours, and resumes after Ctrl+C
+  npm run figures -- --from DIRECTORY   uses the tables that 'rserpool sim run --output DIRECTORY' has written
+
+The campaign runs every figure, and then raises those with an undecided statement to the papers' ${runsInThePapers} runs.
 `;
 
-const { from } = readOptions(help, { from: { type: 'string', default: '.' } });
-for (const experiment of experiments) {
-  const result = readTable(experiment, readFileSync(join(from, `${experiment.name}.tsv`), 'utf8'));
-  writeFileSync(new URL(`../${images}/${experiment.name}.svg`, import.meta.url), await drawFigure(result));
+const inRepository = (path: string): string => fileURLToPath(new URL(`../${path}`, import.meta.url));
+
+function readResults(folder: string): ExperimentResult[] {
+  return experiments.map((experiment) => {
+    const path = join(folder, `${experiment.name}.tsv`);
+    if (!existsSync(path)) refuse(`${path}: no such file`);
+    return readTable(experiment, readFileSync(path, 'utf8'));
+  });
 }
+
+function runCampaign(folder: string): void {
+  const simulate = (...words: string[]): unknown =>
+    execFileSync(
+      process.execPath,
+      [inRepository('packages/cli/bin/rserpool.js'), 'sim', 'run', '--output', folder, ...words],
+      { stdio: 'inherit' },
+    );
+  simulate();
+  const undecided = readResults(folder)
+    .filter(({ statements }) => statements.some(({ verdict }) => verdict === 'undecided'))
+    .map(({ experiment }) => experiment.name);
+  if (undecided.length > 0) simulate(...undecided, '--repetitions', String(runsInThePapers));
+}
+
+const { from } = readOptions(help, { from: { type: 'string' } });
+if (from === undefined) runCampaign(inRepository(defaultFolder));
+const results = readResults(from ?? inRepository(defaultFolder));
+for (const result of results)
+  writeFileSync(inRepository(`${images}/${result.experiment.name}.svg`), await drawFigure(result));
+const path = inRepository(page);
+writeFileSync(path, await format(verdictsPage(results), { ...(await resolveConfig(path)), filepath: path }));
