@@ -14,7 +14,10 @@ const folder = mkdtempSync(join(tmpdir(), 'rserpool-world-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 afterAll(endAll);
 
-const page = readFileSync(fileURLToPath(new URL('../../../test/simulation.md', import.meta.url)), 'utf8');
+const page = readFileSync(
+  fileURLToPath(new URL('../../../docs/reference/scenario-files.md', import.meta.url)),
+  'utf8',
+);
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
 const [takeover = ''] = worlds;
 const first = `title An element registers
@@ -31,7 +34,7 @@ function file(name: string, text: string): string {
   return path;
 }
 
-describe('rserpool world, as test/simulation.md shows it', () => {
+describe('rserpool world, as docs/reference/scenario-files.md shows it', () => {
   test('exit code 0 if all expectations hold', async () => {
     const { code, stdout, stderr } = await runHere(['world', file('first.world', first)]);
     expect(stdout).toMatch(/^An element registers: all 2 conditions hold \(seed 1, typed, .* events\)$/);

@@ -17,7 +17,9 @@ import { choice, flag, integer, text } from '../settings/setting.ts';
 export const worldCommand = defineCommand({
   name: 'world',
   summary: 'run a scenario file as a deterministic simulation, and check its expectations',
-  arguments: [{ name: '<file>', description: 'scenario file (test/simulation.md); - for standard input' }],
+  arguments: [
+    { name: '<file>', description: 'scenario file (docs/reference/scenario-files.md); - for standard input' },
+  ],
   settings: {
     seed: integer('<n>', 'random seed (default: the one in the file)', { min: 0 }),
     trace: flag('print every message and event'),

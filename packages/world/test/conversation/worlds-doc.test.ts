@@ -8,12 +8,15 @@ import { registrarVerbs } from '../../src/conversation/registrar-conditions.ts';
 import { userVerbs } from '../../src/conversation/user-conditions.ts';
 import { parseConversation, runConversation } from '../../src/index.ts';
 
-const page = readFileSync(fileURLToPath(new URL('../../../../test/simulation.md', import.meta.url)), 'utf8');
+const page = readFileSync(
+  fileURLToPath(new URL('../../../../docs/reference/scenario-files.md', import.meta.url)),
+  'utf8',
+);
 const language = readFileSync(new URL('../../conversations/README.md', import.meta.url), 'utf8');
 const worlds = Array.from(page.matchAll(/```world\n([^`]*)```/g), ([, text = '']) => text);
 
-test.each(worlds)('world %# of test/simulation.md holds', (text) => {
-  expect(runConversation(parseConversation(text, 'simulation.md')).failures).toEqual([]);
+test.each(worlds)('world %# of docs/reference/scenario-files.md holds', (text) => {
+  expect(runConversation(parseConversation(text, 'scenario-files.md')).failures).toEqual([]);
 });
 
 test('conversations/README.md names every word of the language', () => {
