@@ -7,18 +7,31 @@ import { finalCorrections } from './changes/final-corrections.ts';
 import { programs } from './changes/programs.ts';
 import { versions } from './versions.ts';
 
-const sections = readFileSync(new URL('../../docs/operations/upgrading.md', import.meta.url), 'utf8').split(
-  /^## /m,
-);
+const sectionsOf = (page: string): string[] =>
+  readFileSync(new URL(`../../docs/${page}`, import.meta.url), 'utf8').split(/^## /m);
+const headingOf = (section: string): string => section.split('\n')[0] ?? '';
+const isAboutOneRelease = (section: string): boolean => section.startsWith('From ');
+
+const upgrading = sectionsOf('operations/upgrading.md');
+const olderReleases = sectionsOf('reference/older-releases.md');
+const sections = [...upgrading, ...olderReleases];
 
 /** A bullet with its further lines, or a row of a table's body. */
 const entryPattern = /^ *- .*(?:\n +(?!- )\S.*)*|^\|(?! :?-+:? \|).*$(?!\n\| :?-+:? \|)/gm;
 const namesIn = (text: string): string[] => text.match(/(?<=<!-- )[\w.-]+(?= -->)/g) ?? [];
 
-test('docs/operations/upgrading.md has a section for each release, and no other', () => {
-  expect(sections.slice(1).map((section) => section.split('\n')[0])).toEqual(
-    releases.toReversed().map((release) => versions[release].heading),
-  );
+const [lastHeading, ...olderHeadings] = releases.toReversed().map((release) => versions[release].heading);
+
+test('docs/operations/upgrading.md has a section for the last release, and no other', () => {
+  expect(upgrading.slice(1).map(headingOf)).toEqual([lastHeading]);
+});
+
+test('docs/reference/older-releases.md has a section for each earlier release', () => {
+  expect(olderReleases.filter(isAboutOneRelease).map(headingOf)).toEqual(olderHeadings);
+});
+
+test('no program is named outside the section of a release, where nothing would check it', () => {
+  expect(sections.filter((section) => !isAboutOneRelease(section)).flatMap(namesIn)).toEqual([]);
 });
 
 test.each([

@@ -2,7 +2,7 @@ import type { Release } from '@rserpool/testkit/releases';
 
 interface Version {
   readonly version: string;
-  /** The heading of its section in docs/operations/upgrading.md. */
+  /** The heading of its section in docs/operations/upgrading.md or docs/reference/older-releases.md. */
   readonly heading: string;
   /** What that section tells its users to put into RSERPOOL_COMPATIBILITY. No further release gets one. */
   readonly compatibility?: '0.1' | '0.2';

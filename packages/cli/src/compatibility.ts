@@ -6,7 +6,7 @@ import { parsed, type Setting } from './settings/setting.ts';
 /** Every command takes it, so that one variable or configuration entry serves a whole installation. */
 export const compatibilitySetting = parsed(
   '<release>',
-  '0.1 or 0.2 asks for the meanings of that release, where later ones differ (docs/operations/upgrading.md)',
+  '0.1 or 0.2 asks for the meanings of that release, where later ones differ (docs/reference/older-releases.md)',
   (text) => {
     const release = text.trim();
     if (release === '0.1' || release === '0.2') return release;

@@ -58,7 +58,7 @@ test(`the reference of the commands is what this writes: ${regenerate}`, async (
   const parts = [
     `<!-- Generated from the help texts: ${regenerate} -->`,
     '# Commands',
-    'This page has the `--help` of every command. [Command line and configuration](../operations/cli.md) explains how to set options by variables and files.',
+    'This page has the `--help` of every command. [Command line and configuration](configuration.md) explains how to set options by variables and files.',
     block(helpOf(program, 80)),
     ...below(program).flatMap((command) => section(command, shared.map(textOf))),
     '## Shared options',

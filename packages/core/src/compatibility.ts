@@ -1,4 +1,4 @@
-// Names of the first release. docs/operations/upgrading.md lists them.
+// Names of the first release. docs/reference/older-releases.md lists them.
 import type { PoolElementEngineOptions } from './pool-element/pool-element-options.ts';
 import type { PoolUserEngineOptions } from './pool-user/pool-user-options.ts';
 import type { RegistrarEngineOptions } from './registrar/registrar-options.ts';

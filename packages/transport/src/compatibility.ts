@@ -1,4 +1,4 @@
-// Names of the first release. docs/operations/upgrading.md lists them.
+// Names of the first release. docs/reference/older-releases.md lists them.
 export {
   /** @deprecated Import it from `@rserpool/core`. */
   messageOverheadBytes,

@@ -1,4 +1,4 @@
-// Each entry of docs/operations/upgrading.md has a program, in the folder of the release for which it is written.
+// Each entry of docs/operations/upgrading.md and docs/reference/older-releases.md has a program, in the folder of the release for which it is written.
 // NAME.json, beside NAME.mjs, has what it prints. `npx tsx test/releases/changes/record.ts NAME...` writes that file.
 // A correction also has a second program, NAME.right.mjs, whose output must not change.
 import { execFile, spawnSync } from 'node:child_process';

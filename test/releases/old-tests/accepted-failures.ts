@@ -1,5 +1,5 @@
 // The tests of earlier releases that fail, and why that breaks no promise. Any other failure is to be mended.
-// docs/upgrading.md or CHANGELOG.md has a line for each entry that a user can notice.
+// docs/operations/upgrading.md, docs/reference/older-releases.md or CHANGELOG.md has a line for each entry that a user can notice.
 import type { AcceptedFailure } from './judge.ts';
 
 export const acceptedFailures: readonly AcceptedFailure[] = [

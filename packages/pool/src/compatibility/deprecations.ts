@@ -1,4 +1,4 @@
-// What programs for the first release may pass to the library. docs/operations/upgrading.md lists it.
+// What programs for the first release may pass to the library. docs/reference/older-releases.md lists it.
 import { emitWarning } from '@rserpool/transport';
 
 /** The warnings that were given. Tests clear it. */

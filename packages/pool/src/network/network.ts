@@ -53,7 +53,7 @@ export interface NetworkOptions extends TransportOptions, PathOptions {
   /** Whether environment variables such as RSERPOOL_REGISTRAR and RSERPOOL_CREDENTIAL give the defaults. Default: true. */
   readonly environment?: boolean;
   /**
-   * Where releases give the same program different meanings, '0.1' or '0.2' asks for the meaning of that release, as docs/operations/upgrading.md
+   * Where releases give the same program different meanings, '0.1' or '0.2' asks for the meaning of that release, as docs/reference/older-releases.md
    * lists them. `testPool` follows it too. With '0.1', calls behave as follows.
    *
    * - Inputs, results, items and `error.data` are JSON or a single Uint8Array. A Date arrives as a string, NaN as `null`, and a Map as
