@@ -1,4 +1,4 @@
-# Two registrars, three servers and a client on one machine, with TLS and roles. docs/operations/production.md#docker has the steps.
+# Two registrars, three servers and a client on one machine, with TLS and roles. docs/operations/deployment.md#docker has the steps.
 x-process: &process
   image: orders:1
   user: ${KEYS_OWNER:?only the owner of the folder keys can read it}

@@ -1,4 +1,4 @@
-# Three registrars, three servers of the pool "orders", and a client. docs/operations/production.md#kubernetes has the steps.
+# Three registrars, three servers of the pool "orders", and a client. docs/operations/deployment.md#kubernetes has the steps.
 apiVersion: v1
 kind: Service
 metadata:

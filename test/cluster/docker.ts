@@ -34,7 +34,7 @@ export async function tryCompose(): Promise<void> {
   const place = await copyOfDeploy('compose');
   const compose = (words: string): Promise<string> => shell(`docker compose ${words}`, place);
   await step('Docker: the pool starts', async () => {
-    await shell(fromManual('operations/production.md', 'docker compose up'), place);
+    await shell(fromManual('operations/deployment.md', 'docker compose up'), place);
     await until('the client has an answer', async () => match(await compose('logs shop'), /apples: 1$/m));
   });
   const calls = new Calls(

@@ -25,7 +25,7 @@ const platforms: Readonly<Record<string, Platform>> = {
 
 async function prepare(): Promise<void> {
   await Promise.all([startDocker(), shell('cp -r /lab/deploy .')]);
-  await shell(fromManual('operations/production.md', 'docker build'), { folder: '/home/deploy' });
+  await shell(fromManual('operations/deployment.md', 'docker build'), { folder: '/home/deploy' });
 }
 
 /** @returns why it has failed, after the logs that may explain it */

@@ -15,7 +15,7 @@ import { machineDockerfile, tryWorkers } from './workers.ts';
 const place = { folder: '/home/kubernetes' };
 const rserpool = 'node_modules/.bin/rserpool'; // starts sooner than npx
 const follow = (words: string): Promise<string> =>
-  shell(fromManual('operations/production.md', words), place);
+  shell(fromManual('operations/deployment.md', words), place);
 const makeSecrets = (): Promise<string> => follow('kubectl create secret');
 const staysConnected = ({ spec }: Pod): boolean => spec.nodeName === 'node-1';
 
@@ -126,7 +126,7 @@ async function releaseStuckImage(): Promise<void> {
   const allow = (seconds: number): Promise<string> =>
     shell(`kubectl patch deployment/orders --patch '{"spec": {"progressDeadlineSeconds": ${seconds}}}'`);
   const releasing = shell(
-    fromManual('operations/production.md', 'set image').replace('orders:2', 'orders:stuck'),
+    fromManual('operations/deployment.md', 'set image').replace('orders:2', 'orders:stuck'),
   );
   const fails = rejects(releasing, /exceeded its progress deadline/);
   const runs = ({ spec, status }: Pod): boolean =>

@@ -18,7 +18,7 @@ async function install(host: number, peer: number): Promise<Machine> {
     place,
   );
   await until('systemd has booted', () => shell('systemctl is-active multi-user.target', machine));
-  await shell(fromManual('operations/production.md', 'systemctl enable'), place);
+  await shell(fromManual('operations/deployment.md', 'systemctl enable'), place);
   return machine;
 }
 

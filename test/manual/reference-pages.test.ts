@@ -15,6 +15,6 @@ test('limits.md has the defaults of the code', () => {
   expect(defaultRegistrarLimits).toMatchObject(Object.fromEntries(stated));
 });
 
-test.each(Object.values(ErrorCode))('troubleshooting.md explains the code %s', (code) => {
-  expect(page('operations/troubleshooting.md')).toContain(`| \`${code}\``);
+test.each(Object.values(ErrorCode))('errors.md explains the code %s', (code) => {
+  expect(page('reference/errors.md')).toContain(`| \`${code}\``);
 });

@@ -208,7 +208,7 @@ test.each(['rserpool/browser', 'rserpool/rpc/browser'])(
 );
 
 test('the manual lists and drains servers from a program, with import and with require', () => {
-  const manual = readFileSync(join(root, 'docs/operations/cli.md'), 'utf8');
+  const manual = readFileSync(join(root, 'docs/reference/configuration.md'), 'utf8');
   const [, imports = '', steps = ''] =
     /```js\n(import .*operations';).*\n\nconst options = .*([^`]*)```/.exec(manual) ?? [];
   const source = `${imports}

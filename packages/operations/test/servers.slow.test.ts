@@ -65,7 +65,7 @@ test('dump prints what the manual shows, and its old fields and those of top lea
   await drainServers({ ...operator, server: 3 });
   await expect.poll(states, waiting).toBe('serving,sick,drained');
 
-  const manual = readFileSync(new URL('../../../docs/operations/cli.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/operations/monitoring.md', import.meta.url), 'utf8');
   const [, shown = ''] = /\$ rserpool dump .*\n([^`]*)\n```/.exec(manual) ?? [];
   const anywhere = (text: string) => text.replaceAll(/\/[\d.]+:\d+/g, '/ADDRESS').replaceAll(/ +/g, ' ');
   expect(anywhere((await run('dump')).stdout)).toBe(anywhere(shown));

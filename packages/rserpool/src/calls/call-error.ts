@@ -56,7 +56,7 @@ interface FailedCall {
 export class CallError extends Error {
   /** Always 'CallError'. */
   override readonly name = 'CallError';
-  /** The code that the handler chose, or one from docs/operations/troubleshooting.md, such as 'timeout'. Compare this, not the message. */
+  /** The code that the handler chose, or one from docs/reference/errors.md, such as 'timeout'. Compare this, not the message. */
   readonly code: string;
   /** Details of the failure, such as the `data` that the handler passed, or the schema's issues for 'invalid-input'. */
   readonly data: unknown;
