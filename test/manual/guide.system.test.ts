@@ -1,9 +1,17 @@
-// Does what the guide, the page on security and the package's README show, in their order: saves the programs, runs the commands, compares the output.
+// Follows the guide, and the pages that use its project: saves the programs, runs the commands, compares the output.
 // TEST_RUNTIME is a command to use in place of `node`.
 import { execFileSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { createReadStream, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  createReadStream,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
@@ -13,9 +21,20 @@ import { until } from '@rserpool/testkit/until';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Lan, whyNoNetworks } from '@rserpool/testkit/lan';
 import type { Machine } from '@rserpool/testkit/lan';
+import { blocksOf, guideParts, readPage } from './page-blocks.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const pages = ['packages/rserpool/README.md', 'docs/rpc/guide.md', 'docs/operations/security.md'];
+const guide = guideParts();
+const otherPages = [
+  'docs/operations/first-deployment.md',
+  'docs/operations/security.md',
+  'docs/reference/calls.md',
+  'packages/rserpool/README.md',
+];
+const pages = [
+  { page: 'docs/rpc/guide.md', text: guide.usage },
+  ...otherPages.map((page) => ({ page, text: readPage(page) })),
+];
 const runtime = process.env['TEST_RUNTIME'] ?? 'node';
 /** Runs the commands that name no machine. */
 const workstation = '10.0.0.9';
@@ -36,48 +55,57 @@ let servers: Program[] = [];
 let serverCommand = '';
 const exported = new Map<string, string>();
 let directory = '';
+/** Stands in for the reader's clone, and has only the tarball. */
+let clone = '';
 const machines = new Map<string, Machine>();
 let lan: Lan;
 
 describe.skipIf(lacks(whyNoNetworks()))('a reader who follows the instructions', () => {
-  beforeAll(() => {
+  beforeAll(async () => {
     directory = mkdtempSync(join(tmpdir(), 'rserpool-guide-'));
+    clone = mkdtempSync(join(tmpdir(), 'rserpool-clone-'));
     lan = new Lan();
-    installTarball();
+    packTarball();
+    await follow(guide.setup);
   }, limitMs);
 
   afterAll(async () => {
     await endAll();
     await lan.close();
-    rmSync(directory, { recursive: true });
+    for (const folder of [directory, clone]) rmSync(folder, { recursive: true });
   });
 
-  test.each(pages)('%s', { timeout: limitMs }, async (page) => {
+  test.each(pages)('$page', { timeout: limitMs }, async ({ text }) => {
     await endAll();
     exported.clear();
     rmSync(join(directory, 'keys'), { recursive: true, force: true });
-    const text = readFileSync(join(root, page), 'utf8');
-    let output = '';
-    for (const { 1: language = '', 2: code = '', index } of text.matchAll(/```(\w+)\n([\s\S]*?)```/g)) {
-      if (language === 'js') {
-        const names = [...text.slice(0, index).matchAll(/`([\w-]+\.mjs)`/g)];
-        writeFileSync(join(directory, names.at(-1)?.[1] ?? ''), code);
-      } else if (language === 'sh') {
-        for (const command of code.trim().split('\n')) output = await run(command);
-      } else if (language === 'text') expect(shape(output)).toBe(shape(code));
-    }
+    expect(text).toContain('```sh\n');
+    await follow(text);
   });
 });
 
-/** The reader has the packed package, and nothing else of this repository. */
-function installTarball(): void {
-  const packages = join(directory, 'packages');
+async function follow(text: string): Promise<void> {
+  let output = '';
+  for (const { language, code, file } of blocksOf(text)) {
+    if (file !== undefined) writeFileSync(join(directory, file), code);
+    else if (language === 'sh') {
+      for (const command of code.trim().split('\n')) output = await run(command);
+    } else if (language === 'text') expect(shape(output)).toBe(shape(code));
+  }
+}
+
+function packTarball(): void {
+  const packages = join(clone, 'dist/npm');
   execFileSync(process.execPath, ['--import', 'tsx', 'scripts/npm-packages.ts', packages], { cwd: root });
-  const npm = (...args: string[]): string => execFileSync('npm', args, { cwd: directory, encoding: 'utf8' });
-  writeFileSync(join(directory, 'package.json'), '{}');
-  const tarball = npm('pack', '--silent', join(packages, 'rserpool')).trim();
-  npm('install', '--offline', '--no-audit', '--no-fund', `./${tarball}`);
-  rmSync(packages, { recursive: true });
+  execFileSync('npm', ['pack', '--silent', './rserpool'], { cwd: packages });
+}
+
+/** The machines cannot reach npm's registry, so they get this repository's copies. test/packed/install.online.test.ts installs the current ones. */
+function linkTypeScript(): void {
+  const links = { '.bin/tsc': 'typescript-native/bin/tsc', '@types/node': '@types/node' };
+  mkdirSync(join(directory, 'node_modules/@types'));
+  for (const [link, target] of Object.entries(links))
+    symlinkSync(join(root, 'node_modules', target), join(directory, 'node_modules', link));
 }
 
 async function endAll(): Promise<void> {
@@ -98,7 +126,10 @@ function machineOf(command: string): Machine {
 }
 
 function start(command: string): Program {
-  const line = command.replace(/^npx /, 'node_modules/.bin/').replace(/\bnode /, `${runtime} `);
+  const line = command
+    .replace(/^npx /, 'node_modules/.bin/')
+    .replace(/^npm install CLONE/, `npm install --offline --no-audit --no-fund ${clone}`)
+    .replace(/\bnode (?=\S+\.m?js)/, `${runtime} `);
   const shell = `cd '${directory}' && exec 2>&1 env ${[...exported.values()].join(' ')} ${line}`;
   const child = machineOf(command).start('bash', '-c', shell);
   const ended = new Promise<number | null>((resolve) => child.once('close', resolve));
@@ -118,19 +149,26 @@ async function run(command: string): Promise<string> {
     else exported.delete(name);
     return '';
   }
-  if (command.includes('server.mjs')) serverCommand = command;
-  // A pipe holds the download back until its servers are replaced.
-  if (command.includes('download.mjs')) execFileSync('mkfifo', [join(directory, 'copy.bin')]);
-  const program = start(command);
-  if (/rserpool registrar|server\.mjs/.test(command)) {
-    await until(() => expect(program.output).toMatch(/ ready: |^serving /m));
-    if (command.includes('server.mjs')) servers.push(program);
+  if (command === 'npm install --save-dev typescript @types/node') {
+    linkTypeScript();
     return '';
   }
-  if (command.includes('client.mjs')) await countApples(program);
-  if (command.includes('download.mjs')) await download(program);
+  const isServer = /server\.m?js/.test(command);
+  const isClient = /client\.m?js/.test(command);
+  const isDownload = command.includes('download.mjs');
+  if (isServer) serverCommand = command;
+  // A pipe holds the download back until its servers are replaced.
+  if (isDownload) execFileSync('mkfifo', [join(directory, 'copy.bin')]);
+  const program = start(command);
+  if (isServer || command.includes('rserpool registrar')) {
+    await until(() => expect(program.output).toMatch(/ ready: |^serving /m));
+    if (isServer) servers.push(program);
+    return '';
+  }
+  if (isClient) await countApples(program);
+  if (isDownload) await download(program);
   expect(await program.ended, `${command}: ${program.output}`).toBe(0);
-  if (/client\.mjs|download\.mjs/.test(command)) servers = [];
+  if (isClient || isDownload) servers = [];
   return program.output;
 }
 

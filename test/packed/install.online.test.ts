@@ -1,4 +1,4 @@
-// Both ways of installing that the README names, each into an empty project. It needs npm's registry, and installs the last commit and the tarball of `npm run pack`.
+// Follows the guide with both ways of installing, each in an empty project. It needs npm's registry, and installs the last commit and the tarball of `npm run pack`.
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,23 +10,14 @@ import { lacks } from '@rserpool/testkit/needs';
 import { transformSync } from 'esbuild';
 import { Subprocess } from '@rserpool/transport/subprocess';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { blocksOf, guideParts, readPage } from '../manual/page-blocks.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'rserpool-install-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const nodeLts = process.env['NODE_LTS'] ?? '';
-const guide = readFileSync(join(root, 'docs/rpc/guide.md'), 'utf8');
-/** Each program of the guide follows its file's name. */
-const guidePrograms = Object.fromEntries(
-  Array.from(guide.matchAll(/```js\n(.*?)```/gs), ({ 1: code = '', index }) => [
-    guide
-      .slice(0, index)
-      .match(/(?<=`)[\w-]+\.mjs(?=`)/g)
-      ?.at(-1) ?? '',
-    code,
-  ]),
-);
+
 const typedOrder = `class Order {
   apples = 0;
   add({ apples }: { apples: number }) { return (this.apples += apples); }
@@ -34,9 +25,9 @@ const typedOrder = `class Order {
 const order = transformSync(typedOrder, { loader: 'ts' }).code;
 const command = 'node_modules/.bin/rserpool';
 
-const files = {
+/** A CommonJS package in a subfolder of the guide's project. */
+const commonJsFiles = {
   'package.json': '{}',
-  ...guidePrograms,
   'typed.mts': `
     import { connect } from 'rserpool';
     ${typedOrder}
@@ -67,8 +58,13 @@ async function run(cwd: string, program: string, ...args: string[]): Promise<str
   return stdout + stderr;
 }
 
-const install = (cwd: string, what: string) =>
-  run(cwd, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', what);
+/** Saves the guide's files, and runs its commands as printed, with `source` in place of the tarball. */
+async function setUp(cwd: string, source: string): Promise<void> {
+  for (const { language, code, file } of blocksOf(guideParts().setup)) {
+    if (file !== undefined) writeFileSync(join(cwd, file), code);
+    else if (language === 'sh') await run(cwd, 'bash', '-ec', code.replace(/CLONE\S+/, source));
+  }
+}
 
 /** Starts a registrar. @returns a function that starts programs which use it */
 async function startSite(cwd: string, node: string): Promise<(...args: string[]) => Subprocess> {
@@ -88,14 +84,14 @@ async function startSite(cwd: string, node: string): Promise<(...args: string[])
 }
 
 /** What the guide's client prints, if its server is killed after the first call. */
-async function countApples(cwd: string, node: string): Promise<string[]> {
+async function countApples(cwd: string, node: string, extension: 'js' | 'ts'): Promise<string[]> {
   const start = await startSite(cwd, node);
-  const server = start('server.mjs');
+  const server = start(`server.${extension}`);
   await server.stdout.take();
-  const client = start('client.mjs');
+  const client = start(`client.${extension}`);
   const lines = [await client.stdout.take()];
   client.kill('SIGSTOP'); // so that it cannot finish first
-  await start('server.mjs').stdout.take();
+  await start(`server.${extension}`).stdout.take();
   await server.stop('SIGKILL');
   client.kill('SIGCONT');
   while (lines.at(-1) !== '50 apples') lines.push(await client.stdout.take());
@@ -110,7 +106,7 @@ function expectFailover(lines: readonly string[]): void {
 
 beforeAll(async () => {
   writeFileSync(join(folder, 'package.json'), '{}');
-  await install(folder, 'jest@30.5.2');
+  await run(folder, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', 'jest@30.5.2');
 }, 300_000);
 
 describe.each([
@@ -118,17 +114,30 @@ describe.each([
   ['git', `git+${pathToFileURL(root).href}`],
 ])('installed from %s', (name, source) => {
   const project = join(folder, name);
+  const commonJs = join(project, 'commonjs');
   beforeAll(async () => {
     mkdirSync(project);
-    for (const [file, text] of Object.entries(files)) writeFileSync(join(project, file), text);
-    await install(project, source);
+    await setUp(project, source);
+    mkdirSync(commonJs);
+    for (const [file, text] of Object.entries(commonJsFiles)) writeFileSync(join(commonJs, file), text);
   }, 1_200_000); // only ends a hang: an install from git builds the package, while the slow tests use most of the CPU
 
   test("the guide's basket survives a killed server", async () => {
-    expectFailover(await countApples(project, process.execPath));
+    expectFailover(await countApples(project, process.execPath, 'js'));
   });
 
-  test("the guide's download copies a file", async () => {
+  test("the guide's client does not compile with a wrong input", async () => {
+    const client = readFileSync(join(project, 'client.ts'), 'utf8');
+    writeFileSync(join(project, 'wrong.ts'), client.replace('apples: 1', "apples: 'two'"));
+    onTestFinished(() => rmSync(join(project, 'wrong.ts')));
+    await expect(run(project, 'npx', 'tsc', '--noEmit')).rejects.toMatchObject({
+      stdout: expect.stringMatching(/^wrong\.ts.*'string' is not assignable to type 'number'/) as string,
+    });
+  });
+
+  test('the resumable stream copies a file', async () => {
+    for (const { code, file } of blocksOf(readPage('docs/reference/calls.md')))
+      if (file !== undefined) writeFileSync(join(project, file), code);
     const bytes = randomBytes(1_000_000);
     mkdirSync(join(project, 'shared'));
     writeFileSync(join(project, 'shared/big.bin'), bytes);
@@ -145,19 +154,22 @@ describe.each([
   });
 
   const noLts = nodeLts === '' ? 'NODE_LTS does not name the program of the current Node LTS' : undefined;
-  test.skipIf(lacks(noLts))('the basket also survives on the current Node LTS', async () => {
-    expectFailover(await countApples(project, nodeLts));
-  });
+  test.skipIf(lacks(noLts)).each(['js', 'ts'] as const)(
+    'the current Node LTS runs the .%s files',
+    async (extension) => {
+      expectFailover(await countApples(project, nodeLts, extension));
+    },
+  );
 
   test('the types know the class', async () => {
     const compiler = join(root, 'node_modules/typescript-native/bin/tsc');
     const types = ['--types', 'node', '--typeRoots', join(root, 'node_modules/@types')];
-    const options = ['--strict', '--noEmit', '--module', 'nodenext', ...types];
-    expect(await run(project, process.execPath, compiler, ...options, 'typed.mts')).toBe('');
+    const options = ['--ignoreConfig', '--strict', '--noEmit', '--module', 'nodenext', ...types];
+    expect(await run(commonJs, process.execPath, compiler, ...options, 'typed.mts')).toBe('');
   });
 
   test('Jest needs no configuration', async () => {
-    expect(await run(project, join(folder, 'node_modules/.bin/jest'), '--no-color')).toContain('1 passed');
+    expect(await run(commonJs, join(folder, 'node_modules/.bin/jest'), '--no-color')).toContain('1 passed');
   });
 
   test('the demo runs', async () => {
