@@ -1,4 +1,4 @@
-// Drives the page of docs/rpc/react.md in Chromium and Firefox, and counts the charges and parcels at its providers.
+// Drives the page of examples/react in Chromium and Firefox, and counts the charges and parcels at its providers.
 // No clock decides: the payment provider holds its reply back until the event has happened.
 import assert from 'node:assert/strict';
 import { until } from '@rserpool/testkit/until';

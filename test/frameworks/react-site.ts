@@ -1,7 +1,8 @@
-// Hosts the files of docs/rpc/react.md as printed, with what the page leaves to the app: a login, a payment provider and a warehouse.
+// Hosts the files of examples/react, with what they leave to the app: a login, a payment provider and a warehouse.
+import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { type IncomingMessage, type RequestListener, type ServerResponse, createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -10,7 +11,7 @@ import { json } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { until } from '@rserpool/testkit/until';
 import { buildSync } from 'esbuild';
-import { filesOn } from './recipes.ts';
+import { textOf } from './recipes.ts';
 
 interface Order {
   readonly orderId: string;
@@ -78,13 +79,28 @@ let client = '';
 let app: App;
 let deploys = 0;
 
+/** The example's code by file name. It must contain what docs/rpc/react.md quotes. */
+function exampleFiles(): Map<string, string> {
+  const example = join(root, 'examples/react');
+  const names = readdirSync(example).filter((name) => /\.jsx?$/.test(name));
+  const files = new Map(names.map((name) => [name, readFileSync(join(example, name), 'utf8')]));
+  const withoutSpaces = (text: string): string => text.replace(/\s/g, '');
+  const code = withoutSpaces([...files.values()].join(''));
+  for (const [, quoted = ''] of textOf('rpc/react.md').matchAll(/```jsx?\n(.*?)```/gs))
+    assert.ok(
+      code.includes(withoutSpaces(quoted)),
+      `examples/react lacks what docs/rpc/react.md quotes:\n${quoted}`,
+    );
+  return files;
+}
+
 /**
  * Bundles React's development build, which runs effects twice and reports hydration errors. React is the chat example's.
  * @param edit changes the code of each file
  */
 export function build(edit = (code: string): string => code): void {
   execSync('node scripts/install-if-missing.js examples/chat', { cwd: root, stdio: 'inherit' });
-  const files = filesOn('rpc/react.md').set('services.js', services).set('entry.js', entry);
+  const files = exampleFiles().set('services.js', services).set('entry.js', entry);
   for (const [name, code] of files) writeFileSync(join(folder, name), edit(code));
   const nodePaths = [join(root, 'examples/chat/node_modules')];
   const options = { absWorkingDir: folder, nodePaths, bundle: true, jsx: 'automatic' } as const;
