@@ -1,4 +1,4 @@
-// Reads the recipes of docs/rpc/frameworks.md and docs/rpc/browser.md, so that the checks run what the pages show.
+// Reads the recipes of docs/rpc/frameworks.md and docs/tools/http-gateway.md, so that the checks run what the pages show.
 import { readFileSync } from 'node:fs';
 
 export function textOf(page: string): string {

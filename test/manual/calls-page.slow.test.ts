@@ -1,5 +1,7 @@
-// Runs the examples of docs/rpc/calls.md as they are printed.
+// Runs the examples of docs/rpc/calls.md, middleware.md and testing.md as they are printed.
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { transformSync } from 'esbuild';
+import type { Call, ConnectOptions } from 'rserpool/rpc';
 import { CallError, silent } from 'rserpool/rpc';
 import { testPool } from 'rserpool/rpc/testing';
 import { expect, test } from 'vitest';
@@ -50,6 +52,42 @@ test('the reader of a stream gets each item once across a failover', async () =>
   expect(read).toEqual(Array.from({ length: 10_000 }, (_, index) => index + 1));
 });
 
+const userOf = (token?: string): string | undefined => (token === 'secret' ? 'ada' : undefined);
+
+/** The options that an example of the page on middleware passes to `serve` or `connect`. */
+async function optionsShownUnder<Options>(heading: string, scope: object): Promise<Options> {
+  let shown: unknown;
+  const keep = (...args: unknown[]): void => void (shown = args.at(-1));
+  await run(examples('rpc/middleware.md', heading)[0], { serve: keep, connect: keep, Order: {}, ...scope });
+  return shown as Options;
+}
+
+test("the server's hook admits only calls with the token that the client's hook adds", async () => {
+  const service = { add: (_: undefined, call: Call) => String(Reflect.get(call, 'user')) };
+  const server = await optionsShownUnder<{ methods: ['add'] }>('Hooks on a server', { userOf, CallError });
+  let token = 'secret';
+  const client = await optionsShownUnder<Pick<ConnectOptions, 'around'>>('Hooks on a client', {
+    accessToken: () => token,
+  });
+  await using pool = await testPool(service, { ...options, ...server, client });
+  expect(await pool.add()).toBe('ada');
+  token = 'expired';
+  await expect(pool.add()).rejects.toMatchObject({ code: 'signed-out' });
+});
+
+test('a handler finds its user in the async context', async () => {
+  const login = new AsyncLocalStorage<string>();
+  const server = await optionsShownUnder<{ methods: ['add'] }>('Async context (`AsyncLocalStorage`)', {
+    userOf,
+    AsyncLocalStorage: function () {
+      return login;
+    },
+  });
+  await using pool = await testPool({ add: () => login.getStore() }, { ...options, ...server });
+  expect(await pool.add(undefined, { meta: { token: 'secret' } })).toBe('ada');
+  expect(await pool.add()).toBeUndefined();
+});
+
 test('the example of a test passes', async () => {
   expect.assertions(1);
   class Order {
@@ -59,5 +97,5 @@ test('the example of a test passes', async () => {
       return (this.apples += apples);
     }
   }
-  await run(examples('rpc/calls.md', 'Testing')[0], { testPool, Order, expect });
+  await run(examples('rpc/testing.md', 'Testing a service')[0], { testPool, Order, expect });
 });

@@ -52,10 +52,11 @@ test('the README links to every page of the manual', () => {
   expect(linked).toEqual(expect.arrayContaining(pages));
 });
 
-test.each(['calls', 'sessions', 'steps', 'browser'])(
-  'docs/rpc/%s.md names no flag of the older entry points',
+test.each(files.filter((path) => path.startsWith('docs/rpc/')))(
+  '%s names no flag of the older entry points',
   (page) => {
-    expect(read(`docs/rpc/${page}.md`)).not.toMatch(/\b(strict|unwind|strictHooks)\b/);
+    const compilerOption = /"strict": true|--strict\b/g;
+    expect(read(page).replace(compilerOption, '')).not.toMatch(/\b(strict|unwind|strictHooks)\b/);
   },
 );
 

@@ -1,4 +1,4 @@
-// Runs the examples of docs/rpc/steps.md as they are printed, and checks what the manual says about them.
+// Runs the examples of the manual's pages on steps and idempotency as they are printed, and checks what they say about them.
 import { until } from '@rserpool/testkit/until';
 import type { Call, StreamStep } from 'rserpool/rpc';
 import { CallError, silent } from 'rserpool/rpc';
@@ -72,7 +72,7 @@ async function startShop({ body = rules, interruptSteps = false } = {}) {
   const pool = await testPool(Order, { ...options, interruptSteps, methods: ['add', 'paid', 'checkOut'] });
   onTestFinished(() => pool.close());
   const order = pool.session();
-  const pay = evaluate(examples('rpc/steps.md', 'A payment that times out')[0], {
+  const pay = evaluate(examples('rpc/idempotency.md', 'A payment that times out')[0], {
     console: { warn: fine },
   }) as (order: object, id: string) => Promise<string>;
   const books = async (session = order): Promise<unknown> => [
@@ -271,7 +271,7 @@ test('a model that cannot continue starts again behind a reset', async () => {
     yield `run ${++runs}`;
     if (runs === 1) await new Promise(fine);
   }
-  const source = evaluate(examples('rpc/steps.md', 'Steps in streams')[1], {
+  const source = evaluate(examples('reference/steps.md', 'A source that cannot resume')[0], {
     model: { answer },
     question: '?',
   }) as (step: StreamStep) => AsyncIterable<unknown>;
@@ -291,7 +291,7 @@ test('a model that is always interrupted starts five times', async () => {
     yield `run ${++runs}`;
     throw new Error('interrupted');
   }
-  const source = evaluate(examples('rpc/steps.md', 'Steps in streams')[1], {
+  const source = evaluate(examples('reference/steps.md', 'A source that cannot resume')[0], {
     model: { answer },
     question: '?',
     CallError,
