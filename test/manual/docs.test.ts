@@ -2,6 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { indexPage, sectionsOf } from '../../scripts/site/contents.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const read = (path: string): string => readFileSync(root + path, 'utf8');
@@ -46,10 +47,22 @@ test('every link between pages leads to a file, and to a heading of it', () => {
   expect(broken).toEqual([]);
 });
 
-test('the README links to every page of the manual', () => {
-  const linked = links.filter(({ text }) => text.startsWith('README.md')).map(({ target }) => target);
-  const pages = files.filter((path) => /^docs\/(?!reference\/).*\.md$/.test(path));
-  expect(linked).toEqual(expect.arrayContaining(pages));
+test('the index lists every page of the manual once, so the site has it too', () => {
+  const listed = sectionsOf(read(indexPage)).flatMap(({ pages }) => pages);
+  const pages = files.filter((path) => /^docs\/.*\.md$/.test(path) && path !== indexPage);
+  expect(listed.filter((path) => path.startsWith('docs/')).sort()).toEqual(pages.sort());
+});
+
+test('every page that a comment, a help text or an error message cites exists', () => {
+  const cited = files
+    .filter((path) => /^(packages\/[^/]+\/src|deploy|scripts)\//.test(path))
+    .flatMap((path) => [...read(path).matchAll(/\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g)]);
+  const broken = cited.filter(
+    ([, page = '', anchor]) =>
+      !existsSync(root + page) || (anchor !== undefined && !anchorsOf(page).includes(anchor)),
+  );
+  expect(cited.length).toBeGreaterThan(20);
+  expect(broken.map(([text]) => text)).toEqual([]);
 });
 
 test.each(files.filter((path) => path.startsWith('docs/rpc/')))(

@@ -265,7 +265,7 @@ export const planetLab: Experiment = {
       ({ handlingTime }) => above(handlingTime(1, 'resolved'), 1.04 * handlingTime(1, 'normal')),
       {
         difference:
-          'The paper found 8 % more, because spare capacity attracted requests from Asia. Here they take up to 10 % less.',
+          'The paper found 8 % more, because spare capacity attracted requests from Asia. Here they take no longer than in normal operation.',
         exception: ({ handlingTime }) =>
           near(handlingTime(1, 'resolved') / handlingTime(1, 'normal'), 0.95, 0.05),
       },
