@@ -55,7 +55,7 @@ function pictureOf(user: string, record: DemoRecord, previous?: PoolView): Pictu
   return { user, number, partCount: parts.length, newParts: parts.slice(known?.partCount) };
 }
 
-type Doing = Pick<ComponentView, 'detail' | 'load' | 'home' | 'sessions'>;
+type Doing = Pick<ComponentView, 'detail' | 'load' | 'isMidTile' | 'home' | 'sessions'>;
 
 function doing(name: string, record: DemoRecord): Doing {
   if (kindOf(name) === 'registrar') return { detail: `home of ${record.elementsOf(idOf(name)).length}` };
@@ -75,6 +75,7 @@ function doing(name: string, record: DemoRecord): Doing {
   return {
     detail: elementDetail(count, home),
     load: Math.min(count / fullSessions, 1),
+    isMidTile: userNames.some((user) => record.user(user).isMidTileAt(idOf(name))),
     ...(home !== undefined && { home }),
   };
 }

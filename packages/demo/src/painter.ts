@@ -1,7 +1,8 @@
+import { once } from 'node:events';
 import { setTimeout } from 'node:timers/promises';
 import type { PoolUser } from '@rserpool/pool';
 import { computeFractal } from '@rserpool/services';
-import { restMs, tilesOf } from '@rserpool/web/pictures';
+import { tilesOf } from '@rserpool/web/pictures';
 import type { FractalParameters } from '@rserpool/wire';
 
 /** Between the starts of two tiles, so that the load of the elements is known when the next one asks. */
@@ -17,17 +18,17 @@ export interface PainterOptions {
   readonly signal: AbortSignal;
 }
 
-/** Asks the pool for one picture after the other, until the signal fires. */
+/** Asks the pool for one picture after the other, until the signal fires. The demo says when each begins: see stagger-users.ts. */
 export async function paint(options: PainterOptions): Promise<void> {
   const { name, report, signal } = options;
   try {
     for (let number = options.firstPicture; ; number++) {
+      await once(process, 'SIGALRM', { signal });
       report('picture-begun', { number });
       const missing = await Promise.all(
         tilesOf(name, number).map((parameters, tile) => paintTile(tile, parameters, options)),
       );
       report('picture', { number, missingPoints: missing.reduce((sum, some) => sum + some) });
-      await setTimeout(restMs, undefined, { signal });
     }
   } catch (error) {
     if (!signal.aborted) throw error;

@@ -13,6 +13,7 @@ import type { DemoResult } from './demo-result.ts';
 import { type DemoState, demoView } from './demo-view.ts';
 import type { Invitation } from './invitation.ts';
 import { JoinedMachines } from './joined-machines.ts';
+import { staggerUsers } from './stagger-users.ts';
 
 export interface DemoOptions {
   /** How long the users send pings, if nobody watches in a browser. Infinity waits for somebody. */
@@ -73,6 +74,7 @@ export async function runDemo(options: DemoOptions): Promise<DemoResult> {
     view: (previous) => demoView(state, previous),
     act: (deed) => (network.isStarted ? act(state, deed) : 'The demo is still starting.'),
   });
+  const stopStaggering = staggerUsers(network.of('user'), record);
   try {
     options.onPage(page.url);
     await network.start();
@@ -93,6 +95,7 @@ export async function runDemo(options: DemoOptions): Promise<DemoResult> {
     return resultOf(record, visited);
   } finally {
     isEnding = true;
+    stopStaggering();
     await Promise.all([page.close(), network.end('user')]);
     await Promise.all([machines.close(), network.end('element')]);
     await network.end('registrar');

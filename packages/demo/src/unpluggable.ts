@@ -15,7 +15,7 @@ function obey(signals: string): void {
   let hangs = false;
   for (const signal of signals.trim().split('\n')) {
     if (signal === 'SIGUSR2') isUnplugged = !isUnplugged;
-    if (signal === 'SIGTERM') process.emit('SIGTERM');
+    if (signal === 'SIGTERM' || signal === 'SIGALRM') process.emit(signal);
     hangs = signal === 'SIGSTOP';
   }
   if (hangs) obey(blockUntilInput());

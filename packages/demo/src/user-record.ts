@@ -1,5 +1,6 @@
 import { nameOf } from '@rserpool/web/cast';
 import type { PoolEvent } from '@rserpool/web/events';
+import { columns, isMidTile, rows, tileHeight, tileWidth } from '@rserpool/web/pictures';
 import type { PicturePart } from '@rserpool/web/view';
 import * as z from 'zod';
 import type { DemoEvent } from './demo-process.ts';
@@ -39,6 +40,10 @@ export class UserRecord {
   pictureNumber = 0;
   /** Of that picture, in the order in which they came. */
   parts: PicturePart[] = [];
+  /** When its last picture was complete: -Infinity before the first one of its process, and undefined while it paints. */
+  restingSinceMs: number | undefined = -Infinity;
+  /** How much of each tile of that picture has arrived, from 0 to 1. */
+  readonly #tileShares = new Map<number, number>();
   readonly #totals: UserTotals;
   /** The latest message of each session. */
   readonly #heard = new Map<SessionName, { readonly elementId: number; readonly atMs: number }>();
@@ -49,8 +54,25 @@ export class UserRecord {
     this.#totals = totals;
   }
 
+  /** How much of its picture has arrived; 1 while it rests. */
+  get share(): number {
+    if (this.restingSinceMs !== undefined) return 1;
+    return [...this.#tileShares.values()].reduce((sum, share) => sum + share, 0) / (columns * rows);
+  }
+
+  /** Whether this element is in the middle of one of its tiles. */
+  isMidTileAt(elementId: number): boolean {
+    return [...this.#tileShares].some(
+      ([tile, share]) =>
+        isMidTile(share) &&
+        this.sessions.get(tile) === elementId &&
+        this.#heard.get(tile)?.elementId === elementId,
+    );
+  }
+
   /** Its process has ended. */
   onGone(): void {
+    this.restingSinceMs = -Infinity;
     this.sessions.clear();
     this.#heard.clear();
     this.#messageNumber = 0;
@@ -85,6 +107,8 @@ export class UserRecord {
         for (const { tile } of this.parts) this.#heard.delete(tile);
         this.pictureNumber = ofPicture.parse(event).number;
         this.parts = [];
+        this.#tileShares.clear();
+        this.restingSinceMs = undefined;
         return undefined;
       case 'tile': {
         const { tile: number, elementId } = tile.parse(event);
@@ -96,6 +120,7 @@ export class UserRecord {
         return this.#onPart(part.parse(event));
       case 'picture': {
         const { number, missingPoints } = picture.parse(event);
+        this.restingSinceMs = performance.now();
         this.#totals.pictures++;
         this.#totals.missingPoints += missingPoints;
         return { type: 'picture', number, missingPoints };
@@ -114,6 +139,8 @@ export class UserRecord {
 
   #onPart(part: PicturePart): PoolEvent | undefined {
     this.parts.push(part);
+    const endPoint = part.startY * tileWidth + part.startX + part.points.length;
+    this.#tileShares.set(part.tile, endPoint / (tileWidth * tileHeight));
     this.#totals.parts++;
     const change = this.#hear(part.tile, part.elementId);
     if (change === undefined) return undefined;

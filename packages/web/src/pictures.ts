@@ -9,7 +9,29 @@ export const rows = 2;
 export const tileWidth = 108;
 export const tileHeight = 72;
 /** How long a user looks at a complete picture before it asks for the next one. */
-export const restMs = 1_500;
+const restMs = 1_500;
+/** A user begins its picture while the other user's picture is between these shares of complete. */
+const beginWindow = { earliest: 0.5, latest: 0.8 };
+/** A tile beyond this share can be complete before a visitor's click reaches its server. */
+const nearlyCompleteShare = 0.85;
+/** How often a resting user checks {@link mayBeginPicture}. */
+export const restCheckIntervalMs = 50;
+
+/**
+ * Staggers the two users, so that some tile is always in progress and a killed server always has a successor to show. The rule follows the
+ * other picture instead of a clock, because each failover delays a picture.
+ * @param otherShare how much of the other user's picture has arrived: 1 while that user rests, and undefined if it is off or hangs
+ */
+export function mayBeginPicture(restedMs: number, otherShare: number | undefined): boolean {
+  if (otherShare === undefined) return restedMs >= restMs;
+  if (otherShare >= beginWindow.latest) return true;
+  return otherShare >= beginWindow.earliest && restedMs >= restMs;
+}
+
+/** Whether another server would visibly continue a tile of which this share has arrived. */
+export function isMidTile(share: number): boolean {
+  return share > 0 && share < nearlyCompleteShare;
+}
 
 /** Places worth a look, as the corners of a picture: re, im, re, im. */
 const places = [

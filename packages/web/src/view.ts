@@ -49,6 +49,8 @@ export interface ComponentView {
   readonly state: 'works' | 'hangs' | 'off';
   /** Of an element, from 0 to 1. */
   readonly load?: number;
+  /** Of an element that paints pictures: it has sent the beginning of a tile, and is not about to finish it. */
+  readonly isMidTile?: boolean;
   /** Address of the machine that it runs on, if the demo has several. */
   readonly machine?: string;
   /** Pool handle of an element. */

@@ -23,6 +23,50 @@ test('one failure after the other, and the users get whole pictures', () => {
   expect(scene.totals.missingPoints).toBe(0);
 });
 
+test('killing the busiest server moves a part of a picture, whenever the visitor does it', () => {
+  const scene = new Scene({ seed: 1, timeMs: 200, actions: [] });
+  const actions: Action[] = [];
+  const play = (title: string): string | undefined => {
+    const deeds = stories.find((story) => story.title === title)?.deeds(viewOf(scene)) ?? [];
+    actions.push(...deeds.map((deed) => ({ ...deed, atMs: scene.nowMs })));
+    scene.continueWith(actions);
+    return deeds[0]?.who;
+  };
+  /** Lets time pass, and checks that a kill would hit a tile at each moment. */
+  const watch = (durationMs: number): void => {
+    for (const endMs = scene.nowMs + durationMs; scene.nowMs < endMs;) {
+      scene.advanceTo(scene.nowMs + 100);
+      const tiles = [...scene.pictures.values()].flatMap((picture) => picture.tiles);
+      const begun = tiles.filter(({ parts, picture }) => parts > 0 && picture.missingPoints > 0);
+      expect(begun.length, `at ${scene.nowMs} ms`).toBeGreaterThan(0);
+    }
+  };
+  watch(12_000);
+  // Growing pauses put the kills at different phases of the pictures.
+  for (let pauseMs = 500; pauseMs <= 3_000; pauseMs += 500) {
+    const killedAtMs = scene.nowMs;
+    const killed = play('Kill the busiest server');
+    watch(3_000);
+    const texts = scene.log.notes.filter(({ atMs }) => atMs > killedAtMs).map(({ text }) => text);
+    expect(texts.join('\n'), `at ${killedAtMs} ms`).toMatch(new RegExp(`part \\d: ${killed} → `));
+    play('Start everything');
+    watch(pauseMs);
+  }
+  expect(scene.totals.missingPoints).toBe(0);
+});
+
+test('a client goes on painting while the other is off, and both do after its start', () => {
+  const actions: Action[] = [
+    { atMs: 1_000, verb: 'kill', who: 'Anna' },
+    { atMs: 8_000, verb: 'start', who: 'Anna' },
+  ];
+  const scene = new Scene({ seed: 1, timeMs: 7_900, actions });
+  const numbers = (): unknown => ['Anna', 'Ben'].map((name) => scene.pictures.get(name)?.number);
+  expect(numbers()).toEqual([1, 2]);
+  scene.advanceTo(13_000);
+  expect(numbers()).toEqual([2, 3]);
+});
+
 test('the same moment looks the same, whether it was reached in one step or in many', () => {
   const actions: Action[] = [
     { atMs: 2_500, verb: 'kill', who: 'A' },

@@ -6,13 +6,16 @@ import type { Picture } from '../pictures.ts';
 import { nameOfElement, userNames } from '../scene/cast.ts';
 import { channelsOf, colourOf } from './colours.ts';
 
+/** Keeps the place of the second user, which begins later. */
+const notBegun: Picture = { number: 1, tiles: [] };
+
 /** What the users get: the colour says which element computed a point, and a white line where another one continued. */
 export function Pictures({ pictures }: { readonly pictures: ReadonlyMap<string, Picture> }): JSX.Element {
   return (
     <section class="pictures" aria-label="Pictures">
       {userNames.map((user) => {
-        const picture = pictures.get(user);
-        return picture && <UserPicture key={`${user} ${picture.number}`} user={user} picture={picture} />;
+        const picture = pictures.get(user) ?? notBegun;
+        return <UserPicture key={`${user} ${picture.number}`} user={user} picture={picture} />;
       })}
       <p>
         Colour and letter show which server painted a part; hatched areas are still to come. At a white line,
@@ -40,8 +43,11 @@ function UserPicture({ user, picture }: { readonly user: string; readonly pictur
     }
   });
   const points = columns * rows * tileWidth * tileHeight;
-  const missing = picture.tiles.reduce((sum, tile) => sum + tile.picture.missingPoints, 0);
-  const share = Math.floor((100 * (points - missing)) / points);
+  const arrived = picture.tiles.reduce(
+    (sum, tile) => sum + tileWidth * tileHeight - tile.picture.missingPoints,
+    0,
+  );
+  const share = Math.floor((100 * arrived) / points);
   return (
     <figure>
       <canvas

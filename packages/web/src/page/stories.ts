@@ -38,8 +38,11 @@ function working({ components }: PoolView, kind: ComponentView['kind']): Compone
   return components.filter((component) => component.kind === kind && component.state === 'works');
 }
 
+/** Prefers the servers in the middle of a tile: the load also counts pings and tiles that are about to end. */
 function busiestElement(view: PoolView): ComponentView[] {
-  return working(view, 'element')
+  const elements = working(view, 'element');
+  const painting = elements.filter(({ isMidTile }) => isMidTile);
+  return (painting.length > 0 ? painting : elements)
     .sort((left, right) => (right.load ?? 0) - (left.load ?? 0))
     .slice(0, 1);
 }

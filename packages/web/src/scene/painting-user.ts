@@ -41,6 +41,16 @@ export class Tile implements SessionHandler {
     return this.#session.state.element?.elementId;
   }
 
+  /** How much of the tile has arrived, from 0 to 1. */
+  get share(): number {
+    return 1 - this.picture.missingPoints / this.picture.iterations.length;
+  }
+
+  /** The element that has sent the latest part. */
+  get painterId(): number | undefined {
+    return this.#lastElementId;
+  }
+
   onOpen(): void {
     this.#ask();
   }

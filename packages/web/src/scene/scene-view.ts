@@ -1,7 +1,8 @@
 import type { PoolProcess } from '@rserpool/world';
 import { counted, elementDetail } from '../events.ts';
+import { isMidTile } from '../pictures.ts';
 import type { ComponentView, PoolView, Verb } from '../view.ts';
-import { elementNames, kindOf, registrarNames, titleOf, userNames } from './cast.ts';
+import { elementNames, idOf, kindOf, registrarNames, titleOf, userNames } from './cast.ts';
 import type { Scene } from './scene.ts';
 import type { WorldLog } from './world-log.ts';
 
@@ -10,13 +11,21 @@ const fullSessions = 6;
 
 export function viewOf(scene: Scene): PoolView {
   const { parts, pictures, missingPoints, moved, longestPauseMs } = scene.totals;
+  const midTileIds = userNames
+    .filter((name) => scene.process(name) !== undefined)
+    .flatMap((name) => scene.pictures.get(name)?.tiles ?? [])
+    .filter(({ share, elementId, painterId }) => isMidTile(share) && elementId === painterId)
+    .map(({ painterId }) => painterId);
   return {
     nowMs: scene.nowMs,
     components: [...registrarNames, ...elementNames, ...userNames].map((name) => {
       const named = { name, title: titleOf(name), kind: kindOf(name) };
       const tiles = scene.pictures.get(name)?.tiles ?? [];
       const elementIds = tiles.map(({ elementId }) => elementId);
-      return componentOf(named, scene.process(name), scene.log, elementIds);
+      const component = componentOf(named, scene.process(name), scene.log, elementIds);
+      return named.kind === 'element'
+        ? { ...component, isMidTile: midTileIds.includes(idOf(name)) }
+        : component;
     }),
     notes: scene.log.notes,
     totals: [

@@ -1,7 +1,7 @@
 import { CaptureWriter } from '@rserpool/capture';
 import { PoolWorld } from '@rserpool/world';
 import type { PoolProcess } from '@rserpool/world';
-import { restMs, tilesOf } from '../pictures.ts';
+import { mayBeginPicture, restCheckIntervalMs, tilesOf } from '../pictures.ts';
 import type { PoolView } from '../view.ts';
 import type { Action, Moment } from './action.ts';
 import { elementNames, idOf, kindOf, nameOf, registrarNames, userNames } from './cast.ts';
@@ -43,6 +43,8 @@ export class Scene {
   /** Parts that arrived, complete pictures and the points missing in them, sessions that moved, and the longest pause that a user felt. */
   readonly totals = { parts: 0, pictures: 0, missingPoints: 0, moved: 0, longestPauseMs: 0 };
   readonly #world: PoolWorld;
+  /** Names of the users that wait to begin their next picture. */
+  readonly #resting = new Set<string>();
   #actions: readonly Action[];
   #nextAction = 0;
 
@@ -139,8 +141,31 @@ export class Scene {
       });
     else {
       this.#world.startUser(name, { registrars });
-      this.#paint(name);
+      this.#rest(name, -Infinity);
     }
+  }
+
+  /** Lets a user wait until it may begin its next picture. */
+  #rest(name: string, sinceMs: number): void {
+    const user = this.process(name);
+    if (user?.kind !== 'user') return;
+    const other = userNames.find((each) => each !== name) ?? '';
+    if (mayBeginPicture(this.nowMs - sinceMs, this.#shareOf(other))) {
+      this.#resting.delete(name);
+      this.#paint(name);
+    } else {
+      this.#resting.add(name);
+      user.host.setTimer(restCheckIntervalMs, () => this.#rest(name, sinceMs));
+    }
+  }
+
+  /** How much of a user's picture has arrived, as {@link mayBeginPicture} takes it. */
+  #shareOf(name: string): number | undefined {
+    const user = this.process(name);
+    if (user === undefined || user.node.suspended) return undefined;
+    if (this.#resting.has(name)) return 1;
+    const tiles = this.pictures.get(name)?.tiles ?? [];
+    return tiles.reduce((sum, { share }) => sum + share / tiles.length, 0);
   }
 
   /** The next picture of a user. */
@@ -171,7 +196,7 @@ export class Scene {
             const missing = picture.tiles.reduce((sum, tile) => sum + tile.picture.missingPoints, 0);
             this.totals.missingPoints += missing;
             this.log.add(name, { type: 'picture', number, missingPoints: missing });
-            user.host.setTimer(restMs, () => this.#paint(name));
+            this.#rest(name, this.nowMs);
           },
         }),
       );
